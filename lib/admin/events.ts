@@ -5,6 +5,7 @@
  * @module
  */
 import type { Cause } from "../model/cause.ts";
+import { wallTimeOf } from "../model/steady_time.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { Publication } from "../snapshot/hub.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -197,6 +198,6 @@ function cut(text: string): string {
   return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text;
 }
 
-function iso(ms: number): string {
-  return new Date(ms).toISOString();
+function iso(steady: number): string {
+  return new Date(wallTimeOf(steady)).toISOString();
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
+import { wallTimeOf } from "../model/steady_time.ts";
 import type { PublisherStatus } from "../rollout/publishing.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Meters, Reading } from "./meters.ts";
@@ -189,7 +190,7 @@ function addSnapshot(meters: Meters, { snapshot, publisher }: MetricSources): vo
   meters.gauge(
     "pinnace_snapshot_published_time_seconds",
     "When the snapshot served was published.",
-    () => only(seconds(publisher().published?.publishedAt)),
+    () => only(instant(publisher().published?.publishedAt)),
   );
   meters.gauge(
     "pinnace_snapshot_saved",
@@ -217,7 +218,7 @@ function addConfig(meters: Meters, { reload }: MetricSources): void {
   meters.gauge(
     "pinnace_config_reload_time_seconds",
     "When the configuration was last loaded.",
-    () => only(seconds(reload()?.at)),
+    () => only(instant(reload()?.at)),
   );
   meters.gauge(
     "pinnace_config_reload_duration_seconds",
@@ -233,6 +234,11 @@ function addConfig(meters: Meters, { reload }: MetricSources): void {
 
 function only(value: number | undefined): Reading[] {
   return value === undefined ? [] : [{ value }];
+}
+
+/** Seconds since the epoch, by the machine's clock. */
+function instant(steady: number | undefined): number | undefined {
+  return steady === undefined ? undefined : wallTimeOf(steady) / 1000;
 }
 
 function seconds(ms: number | undefined): number | undefined {

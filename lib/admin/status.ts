@@ -5,6 +5,7 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
+import { wallTimeOf } from "../model/steady_time.ts";
 import type { SubscriptionStatus } from "../protocol/stream.ts";
 import type { PublisherStatus } from "../rollout/publishing.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -255,7 +256,11 @@ function describeCertificate(
 ): Status["certificates"][number] {
   return {
     use,
-    ...given({ subject: optionally(subject, brief), notAfter: optionally(notAfter, iso), problem }),
+    ...given({
+      subject: optionally(subject, brief),
+      notAfter: optionally(notAfter, (at) => new Date(at).toISOString()),
+      problem,
+    }),
   };
 }
 
@@ -282,6 +287,6 @@ function shortened(text: string, most: number): string {
   return text.length > most ? `${text.slice(0, most)}…` : text;
 }
 
-function iso(ms: number): string {
-  return new Date(ms).toISOString();
+function iso(steady: number): string {
+  return new Date(wallTimeOf(steady)).toISOString();
 }

@@ -5,8 +5,9 @@
  *
  * @module
  */
-import { type Clock, systemClock } from "../rollout/clock.ts";
+import type { Clock } from "../rollout/clock.ts";
 import type { SessionObserver } from "../transport/session.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 
 /** How a change fared with the peers connected. */
 export interface Summary {
@@ -81,7 +82,7 @@ class AckSummary implements SessionObserver, Disposable {
 
   constructor(say: (summary: Summary) => void, options: SummaryOptions) {
     this.#say = say;
-    this.#clock = options.clock ?? systemClock;
+    this.#clock = options.clock ?? steadyClock;
     this.#patience = options.patience ?? 10_000;
     this.#settle = options.settle ?? 50;
   }

@@ -21,6 +21,7 @@ import { Sender } from "../transport/sender.ts";
 import { ServingState } from "../transport/serving_state.ts";
 import type { SinkStatus } from "../transport/sink_dialer.ts";
 import type { Dial } from "../transport/sink_link.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { ClientCertificates, clientUses } from "./client_certificates.ts";
 import { collectionsFor } from "./collections.ts";
 import { ConfigFollower } from "./config_follower.ts";
@@ -119,7 +120,7 @@ export class App implements AsyncDisposable {
 
   /** Loads the configuration now, whether or not a file seems to have changed. Does not reject. */
   reload(): Promise<void> {
-    return this.#files.reload(systemClock.now());
+    return this.#files.reload(steadyClock.now());
   }
 
   /** Where sinks and clients can dial us. */
@@ -273,7 +274,7 @@ export class App implements AsyncDisposable {
     return new Publisher({
       hub: this.#hub,
       store,
-      clock: systemClock,
+      clock: steadyClock,
       unite: this.#uniting.unite,
       onEvent: tell,
     });

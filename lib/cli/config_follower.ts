@@ -10,8 +10,8 @@ import { ConfigWatcher, type WatchTimes } from "../config/watch.ts";
 import { watchInWorker } from "../config/watch_worker.ts";
 import { explain, type Log } from "../log.ts";
 import type { Settings } from "../model/settings.ts";
-import { systemClock } from "../rollout/clock.ts";
 import type { Publisher } from "../rollout/publisher.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { FindingLog } from "./finding_log.ts";
 import { logLoad } from "./load_log.ts";
 import { Reloader, type ReloadState } from "./reloader.ts";
@@ -60,7 +60,7 @@ export class ConfigFollower implements AsyncDisposable {
     this.#reloader = new Reloader({
       loader: this.#loader,
       publisher,
-      now: systemClock.now,
+      now: steadyClock.now,
       onLoaded: (result, state) => this.#loaded(result, state),
     });
     this.#watcher = new ConfigWatcher({
@@ -82,7 +82,7 @@ export class ConfigFollower implements AsyncDisposable {
 
   /** The first load. Rejects with an AbortError when disposed meanwhile. */
   first(): Promise<void> {
-    return this.#reloader.reload(systemClock.now());
+    return this.#reloader.reload(steadyClock.now());
   }
 
   /** Loads, whether or not a file seems to have changed; `changedAt`: milliseconds since the epoch. Does not reject. */

@@ -15,6 +15,7 @@ import type { Sender } from "../transport/sender.ts";
 import type { ServingState } from "../transport/serving_state.ts";
 import type { SessionObserver } from "../transport/session.ts";
 import { Sessions } from "../transport/sessions.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { Doors } from "./doors.ts";
 import type { ListenersOptions, OpenPort } from "./listeners.ts";
 import { observers } from "./observers.ts";
@@ -46,7 +47,7 @@ export class Front implements AsyncDisposable {
       targets: hub,
       sender,
       observer: observers(watch, observer),
-      clock: systemClock,
+      clock: steadyClock,
       views: this.#viewing.views,
     });
     this.#doors = new Doors({ ...options, sessions: this.sessions, watch });

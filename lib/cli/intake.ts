@@ -12,11 +12,11 @@ import type { SourceEvent } from "../receive/source_events.ts";
 import { type SourceRules, Sources, type SourcesOptions } from "../receive/sources.ts";
 import type { HeldCandidate } from "../rollout/publishing.ts";
 import type { Collections } from "../rollout/parts.ts";
-import { systemClock } from "../rollout/clock.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Sender } from "../transport/sender.ts";
 import type { PullContext, PullObserver } from "../transport/pull_link.ts";
 import { Pulls } from "../transport/puller.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { pullTargets } from "./dial_targets.ts";
 import type { OpenPort } from "./listeners.ts";
 import { sourceStatuses } from "./source_status.ts";
@@ -56,7 +56,7 @@ export class Intake implements AsyncDisposable {
     this.#options = options;
     this.sources = new Sources({
       store: options.store,
-      clock: systemClock,
+      clock: steadyClock,
       offer: options.offer,
       pause: options.pause,
       allowed: options.allowed,
@@ -129,7 +129,7 @@ export class Intake implements AsyncDisposable {
       dial,
       resolve,
       observer: pullObserver,
-      clock: systemClock,
+      clock: steadyClock,
       random: Math.random,
       instance,
       serves,

@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { type Clock, systemClock } from "../rollout/clock.ts";
+import type { Clock } from "../rollout/clock.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 
 /** How much is said. */
 export interface LatestNewsOptions {
@@ -38,7 +39,7 @@ export class LatestNews implements Disposable {
   /** In the order of their beginning. */
   readonly #topics = new Map<string, Topic>();
 
-  constructor({ clock = systemClock, period = 10_000, topics = 2000 }: LatestNewsOptions = {}) {
+  constructor({ clock = steadyClock, period = 10_000, topics = 2000 }: LatestNewsOptions = {}) {
     this.#clock = clock;
     this.#period = period;
     this.#most = topics;

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { systemClock } from "../rollout/clock.ts";
 import { NameLookUp } from "../transport/name_look_up.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import type { Addresses } from "../view/served_service.ts";
 
 /** Look-ups at once. */
@@ -40,7 +40,7 @@ export async function findAddresses(
       const host = name;
       onNext(all - left.length - 1, all);
       try {
-        const addresses = await new NameLookUp(() => look(host), systemClock).find(signal);
+        const addresses = await new NameLookUp(() => look(host), steadyClock).find(signal);
         found.set(host, addresses.toSorted());
       } catch (error) {
         signal.throwIfAborted();

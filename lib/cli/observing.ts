@@ -7,7 +7,6 @@ import { EventLog } from "../admin/events.ts";
 import type { Metrics } from "../admin/metrics.ts";
 import type { Log } from "../log.ts";
 import type { PublisherEvent } from "../rollout/publisher.ts";
-import { systemClock } from "../rollout/clock.ts";
 import type { Hub } from "../snapshot/hub.ts";
 import type { SourceEvent } from "../receive/source_events.ts";
 import type { ListenerHooks } from "../transport/listener.ts";
@@ -15,6 +14,7 @@ import type { PullObserver } from "../transport/pull_link.ts";
 import type { ReceiverObserver } from "../transport/receiver_observer.ts";
 import type { SessionObserver } from "../transport/session.ts";
 import type { LinkObserver } from "../transport/sink_link.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { summariseAcks } from "./ack_summary.ts";
 import {
   linkObservers,
@@ -53,7 +53,7 @@ export interface Observing extends Disposable {
 
 /** Puts observers together. To be called before anything else follows the hub: the history has to know a change before it is sent. */
 export function observe(log: Log, metrics: Metrics, hub: Hub): Observing {
-  const events = new EventLog({ now: systemClock.now });
+  const events = new EventLog({ now: steadyClock.now });
   const following = hub.subscribe((publication) => void events.published(publication));
   const summaries = summariseAcks(logSummaries(log));
   const news = new LatestNews();

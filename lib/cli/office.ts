@@ -24,12 +24,12 @@ import {
 import { type AdminToken, loadToken } from "../admin/token.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
-import { systemClock } from "../rollout/clock.ts";
 import type { Publisher } from "../rollout/publisher.ts";
 import type { Hub } from "../snapshot/hub.ts";
 import type { SnapshotStore } from "../snapshot/store.ts";
 import type { SessionInfo } from "../transport/session.ts";
 import type { SinkStatus } from "../transport/sink_dialer.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import type { OpenPort } from "./listeners.ts";
 import type { ReloadState } from "./reloader.ts";
 import { VERSION } from "./version.ts";
@@ -64,7 +64,7 @@ export interface OfficeSources {
 export class Office implements AsyncDisposable {
   readonly metrics: Metrics;
   readonly #sources: OfficeSources;
-  readonly #startedAt = systemClock.now();
+  readonly #startedAt = steadyClock.now();
   readonly #heartbeat: Heartbeat;
   #instance = "";
   #hasPorts = true;
@@ -77,7 +77,7 @@ export class Office implements AsyncDisposable {
     this.metrics = new Metrics({
       version: VERSION,
       startedAt: this.#startedAt,
-      now: systemClock.now,
+      now: steadyClock.now,
       snapshot: () => sources.hub.current?.snapshot,
       publisher: () => sources.publisher().status(),
       reload: sources.reload,
@@ -170,7 +170,7 @@ export class Office implements AsyncDisposable {
       instance: this.#instance,
       version: VERSION,
       startedAt: this.#startedAt,
-      now: systemClock.now(),
+      now: steadyClock.now(),
       listen: [...listen.map(shown("peers")), ...receive.map(shown("sources"))],
       snapshot: hub.current?.snapshot,
       publisher: publishing,

@@ -7,10 +7,10 @@ import type { Log } from "../log.ts";
 import type { Settings } from "../model/settings.ts";
 import { limitedResolver } from "../protocol/limited_resolver.ts";
 import type { Resolver } from "../protocol/resolve.ts";
-import { systemClock } from "../rollout/clock.ts";
 import type { Sessions } from "../transport/sessions.ts";
 import { SinkDialer, type SinkStatus } from "../transport/sink_dialer.ts";
 import type { Dial, LinkObserver } from "../transport/sink_link.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { sinkTargets } from "./dial_targets.ts";
 import { resolveHost } from "./dialling.ts";
 import { logUnresolved } from "./peer_log.ts";
@@ -43,7 +43,7 @@ export class Outlet implements AsyncDisposable {
     this.#undialable = logUndialable(log, "sink");
     this.#dialer = new SinkDialer({
       sessions,
-      clock: systemClock,
+      clock: steadyClock,
       random: Math.random,
       resolver: ({ collections }) => limitedResolver(options.collections(), collections),
       instance,

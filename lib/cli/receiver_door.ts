@@ -10,7 +10,6 @@ import { isLoopback } from "../model/loopback.ts";
 import type { ReceiveSettings, Settings } from "../model/settings.ts";
 import type { Judge } from "../receive/received.ts";
 import type { SourceRegistry } from "../receive/registry.ts";
-import { systemClock } from "../rollout/clock.ts";
 import { ListenError } from "../transport/listener.ts";
 import { Receiver } from "../transport/receiver.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "../transport/receiver_observer.ts";
@@ -18,6 +17,7 @@ import type { Sender } from "../transport/sender.ts";
 import { PushServer } from "../transport/server.ts";
 import type { ServingState } from "../transport/serving_state.ts";
 import { addSideServices } from "../transport/side_services.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { Listeners, type ListenersOptions, type OpenPort, type Port } from "./listeners.ts";
 import { SourceTokens } from "./source_tokens.ts";
 
@@ -106,7 +106,7 @@ export class ReceiverDoor implements AsyncDisposable {
         judge,
         sender,
         observer,
-        clock: systemClock,
+        clock: steadyClock,
         inbox: { bytes: Math.max(LEAST_WAITING, 4 * maxReceive) },
       }),
     );

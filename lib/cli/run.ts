@@ -12,13 +12,13 @@ import { openSourceStore } from "../receive/open_source_store.ts";
 import type { SourceStore } from "../receive/received.ts";
 import { disk } from "../snapshot/file_layer.ts";
 import { resourceCount } from "../snapshot/snapshot.ts";
-import { systemClock } from "../rollout/clock.ts";
 import { type OpenedStore, openStore } from "../snapshot/open_store.ts";
 import { type SnapshotStore, StoreError } from "../snapshot/store.ts";
 import { lockStore } from "../snapshot/store_lock.ts";
 import { StoreWatch, type WatchedStore } from "../snapshot/store_watch.ts";
 import { TimedLayer } from "../snapshot/timed_layer.ts";
 import { ListenError } from "../transport/listener.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { App, NothingToServeError } from "./app.ts";
 import { EXIT } from "./exit.ts";
 import { defaultStore } from "./store_place.ts";
@@ -75,7 +75,7 @@ async function openStores(place: string, log: Log): Promise<Stores> {
   const onFinding = ({ message, hint }: Finding) =>
     logger.warn(message, hint === undefined ? {} : { hint });
   await using opening = new AsyncDisposableStack();
-  const files = new TimedLayer(disk, systemClock);
+  const files = new TimedLayer(disk, steadyClock);
   const snapshots = opening.use(
     await openStore(place, {
       files,
@@ -129,7 +129,7 @@ function watch(
     place,
     hold,
     parts: [store, sources, new TokenKeeper(place)],
-    ...systemClock,
+    ...steadyClock,
     onTrouble: (trouble) => {
       store.trouble = trouble;
       if (trouble === undefined) logger.info("the store can be written again");

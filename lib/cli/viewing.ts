@@ -6,9 +6,9 @@
  */
 import type { Log } from "../log.ts";
 import type { Finding } from "../model/finding.ts";
-import { systemClock } from "../rollout/clock.ts";
 import { AddressBook, type NameStatus } from "../transport/address_book.ts";
 import { systemLookUps } from "../transport/shared_look_ups.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
 import { ClientViews, type ViewKind } from "../view/client_views.ts";
 import type { ViewFinding } from "../view/recipe.ts";
 import { systemSlices } from "../view/slices.ts";
@@ -37,7 +37,7 @@ export class Viewing implements AsyncDisposable {
     this.#findings = new FindingLog(log, { category: "view" });
     this.#book = new AddressBook({
       resolve: (host) => systemLookUps.find(host),
-      clock: systemClock,
+      clock: steadyClock,
       random: Math.random,
       onChange,
       onTried: onChange,

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { steadyNow } from "../model/steady_time.ts";
 import { findWatchTargets, type WatchTargets } from "./watch_targets.ts";
 
 /** What is used of a `Deno.FsWatcher`. */
@@ -26,7 +27,7 @@ export interface WatchTimes {
 /** How a configuration is watched. */
 export interface WatcherOptions extends WatchTimes {
   /**
-   * Something may have changed; `since` is when it was first seen, in milliseconds since the epoch.
+   * Something may have changed; `since` is when it was first seen, by `steadyNow`.
    * Calls do not overlap.
    */
   readonly onChange: (since: number) => Promise<void> | void;
@@ -195,7 +196,7 @@ export class ConfigWatcher implements AsyncDisposable {
   /** Something may have changed: waits until it is quiet, then reports. */
   #notice(): void {
     if (this.#isClosed) return;
-    const now = Date.now();
+    const now = steadyNow();
     this.#since ??= now;
     const { quiet, max } = this.#times;
     const wait = Math.max(0, Math.min(quiet, this.#since + max - now));
@@ -212,7 +213,7 @@ export class ConfigWatcher implements AsyncDisposable {
     this.#isRunning = true;
     do {
       this.#isDue = false;
-      const since = this.#since ?? Date.now();
+      const since = this.#since ?? steadyNow();
       this.#since = undefined;
       try {
         await this.#options.onChange(since);

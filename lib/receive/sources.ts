@@ -70,6 +70,8 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   /** Those that no rule admits and the guard holds. */
   readonly #leaving = new Set<string>();
   #rules: SourceRules = { pull: [] };
+  /** The latest `firstSeen` of any source. */
+  #lastSeen = -Infinity;
 
   constructor(options: SourcesOptions) {
     this.#options = options;
@@ -132,8 +134,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
       if (this.#sources.size >= MAX_SOURCES && !this.#makeRoom()) {
         return { refused: `there are ${MAX_SOURCES} sources already; no more are taken` };
       }
-      const now = this.#options.clock.now();
-      source = this.#add({ name, set: emptySet(), firstSeen: now });
+      source = this.#add({ name, set: emptySet(), firstSeen: this.#seenNow() });
     }
     if (source.isProven && !isPulled(name) && !isProof(introduction.namedBy)) {
       return {
@@ -180,17 +181,23 @@ export class Sources implements SourceRegistry, AsyncDisposable {
 
   /** What the source itself calls its versions is lost, so that it gives everything anew. */
   #recover(name: string, collections: Collections): void {
-    const { clock, onEvent } = this.#options;
+    const { onEvent } = this.#options;
     const unknown = (collection: Iterable<{ readonly name: string }>) =>
       new Map(Array.from(collection, ({ name }) => [name, ""] as const));
     const told = new Map([...collections].map(([kind, all]) => [kind, unknown(all)] as const));
     const set = { collections, told };
-    this.#restore({ name, set, firstSeen: clock.now() }).recovered();
+    this.#restore({ name, set, firstSeen: this.#seenNow() }).recovered();
     const resources = [...collections.values()].reduce((sum, { size }) => sum + size, 0);
     onEvent({ kind: "recovered", name, resources });
   }
 
+  /** Who comes later ranks later, also where the clock was set back since the others were stored. */
+  #seenNow(): number {
+    return Math.max(this.#options.clock.now(), this.#lastSeen + 1);
+  }
+
   #add(stored: StoredSource): KnownSource {
+    this.#lastSeen = Math.max(this.#lastSeen, stored.firstSeen);
     const source = new KnownSource(stored, this.#context);
     this.#sources.set(stored.name, source);
     return source;

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ConfigReader } from "../../lib/config/load.ts";
 import { ConfigWatcher, type FsEvents, type WatcherOptions } from "../../lib/config/watch.ts";
+import { steadyNow } from "../../lib/model/steady_time.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 
@@ -57,9 +58,9 @@ class Watched implements AsyncDisposable {
   }
 
   async #until(holds: () => boolean, found: () => string): Promise<void> {
-    const deadline = Date.now() + 10_000;
+    const deadline = steadyNow() + 10_000;
     while (!holds()) {
-      assert(Date.now() < deadline, `waited in vain: ${found()}`);
+      assert(steadyNow() < deadline, `waited in vain: ${found()}`);
       await delay(10);
     }
   }
@@ -86,11 +87,11 @@ const delay = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 Deno.test("watch: a file saved in place", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")));
-  const before = Date.now();
+  const before = steadyNow();
   folder.write("c.yaml", text("a", "b"));
   await watched.until("a", "b");
   const since = watched.sinceTimes[0]!;
-  assert(since >= before && since <= Date.now(), "the time is that of the first event");
+  assert(since >= before && since <= steadyNow(), "the time is that of the first event");
 });
 
 Deno.test("watch: a file saved under another name and renamed over", async () => {
@@ -178,9 +179,9 @@ Deno.test("watch: files come and go in an included folder, which goes and comes 
 Deno.test("watch: many saves a second are merged, but none waits longer than max", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")), { quiet: 100, max: 300 });
-  const start = Date.now();
+  const start = steadyNow();
   let count = 0;
-  while (Date.now() - start < 1200) {
+  while (steadyNow() - start < 1200) {
     folder.write("c.yaml", text(`n${++count}`));
     await delay(5);
   }

@@ -431,6 +431,19 @@ Deno.test("sources: after a restart each first has what it had, then what it wou
   assertEquals(next.names("first"), ["a/contested", "a/x"]);
 });
 
+Deno.test("sources: a clock set back between starts does not put a newcomer first", async () => {
+  await using b = bench();
+  await b.clock.advance(86_400_000);
+  await take(b.connect("old"), "a/x");
+  await using setBack = new Bench(b.disk);
+  await setBack.sources.load(restored({}));
+  setBack.sources.configure({ receive: RECEIVE, pull: [] });
+  await take(setBack.connect("new"), "a/y");
+  await using next = new Bench(b.disk);
+  await next.sources.load(restored({}));
+  assertEquals(next.sources.status().map(({ name }) => name), ["old", "new"]);
+});
+
 Deno.test("sources: only who says that it heeds what is held is asked for everything at once", async () => {
   await using b = bench();
   assertEquals(b.connect("galley", { instance: "galley-a" }).cautious, true);
