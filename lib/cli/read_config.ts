@@ -10,6 +10,7 @@ import type { LoadResult } from "../config/messages.ts";
 import type { LoadedService } from "../config/services.ts";
 import { type Finding, formatFinding, type Position } from "../model/finding.ts";
 import { istioConverter } from "./converter.ts";
+import { visible } from "./terminal.ts";
 
 /** A configuration as it is now. */
 export interface ReadConfig {
@@ -47,7 +48,7 @@ export function readConfig(config: string): ReadConfig {
 
 /** Findings as lines, with paths as short as they can be from here. */
 export function describeFindings(findings: readonly Finding[]): string {
-  return findings.map((finding) => `${formatFinding(shortPlace(finding))}\n`).join("");
+  return findings.map((finding) => `${visible(formatFinding(shortPlace(finding)))}\n`).join("");
 }
 
 /** Servers to pull from that are named; of further ones only their number is said. */

@@ -127,6 +127,8 @@ function itemsOf(
   const { path, value } = document;
   const { kind, apiVersion, items } = value;
   if (typeof kind !== "string" || !kind.endsWith("List")) return [document];
+  // Somebody else's kind, such as an AllowList: it is refused as that.
+  if (kind !== "List" && items === undefined && "spec" in value) return [document];
   const wrong = (rule: string, at: Path, message: string, hint?: string) => {
     problems.push({ problem: problem(rule, at, message, hint), prefix: path });
     return [];

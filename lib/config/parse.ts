@@ -119,7 +119,7 @@ export function parse(text: string): Parsed {
     return odd === undefined ? parsed : { ok: false, problem: odd };
   } catch (error) {
     // The parser asks its callers to catch whatever it throws, a range error of a deep document too.
-    return { ok: false, problem: syntaxProblem(error) };
+    return { ok: false, problem: templateProblem(text, error) ?? syntaxProblem(error) };
   }
 }
 
@@ -185,6 +185,19 @@ function notMapping(document: unknown, index: number | undefined): Parsed {
 
 /** How to say that there are no services. */
 export const KEEP_NONE = "to have no services write `services: []`";
+
+/** `name: {{ .Values.name }}` is a mapping as a key, of which the parser does not know the place. */
+function templateProblem(text: string, error: unknown): SyntaxProblem | undefined {
+  if (!(error instanceof YAMLException) || error.reason !== notText(describe({}))) return undefined;
+  const found = /^[^#"'\r\n\u2028\u2029]*?(?=\{\{)/m.exec(text);
+  if (found === null) return undefined;
+  const message = "`{{` begins a template that was not filled in";
+  const hint = "give the output of `helm template`, or put it in quotes if text is meant";
+  return {
+    ...problem("config/syntax", [], message, hint),
+    ...placeOf(text, found.index + found[0].length),
+  };
+}
 
 function syntaxProblem(error: unknown): SyntaxProblem {
   if (error instanceof AliasError) return problem("config/aliases", [], error.message);

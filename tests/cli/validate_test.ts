@@ -119,3 +119,11 @@ Deno.test("rule docs: the committed sentences are those of docs/rules.md (else r
 Deno.test("validate: docs/api/validate.schema.json is that of the schema (else run deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/validate.schema.json"), validateJsonSchema());
 });
+
+Deno.test("validate: a finding is one line, and a file cannot steer the terminal", async () => {
+  await using dir = await folder({
+    "p.yaml": '{ apiVersion: v1, kind: Pod, metadata: { name: "a\\e[2J\\nb" } }\n',
+  });
+  const { stdout } = await pinnace("validate", "--config", `${dir.path}/p.yaml`);
+  assertMatch(stdout, /^.*default\/a\\u\{1b\}\[2J\\nb: .*\n$/);
+});

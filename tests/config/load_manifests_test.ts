@@ -250,3 +250,30 @@ Deno.test("manifests: a plain TCP port that another has already is told, of ours
     "istio/a.yaml:6:11: warning: default/a: TCP port 5432 without an address is taken by default/ours already",
   ]);
 });
+
+Deno.test("manifests: generateName is passed over beside a name, and refused in its place", () => {
+  using conf = new Case({ "istio/a.yaml": entry("a-x1, generateName: a-", "a.example.com") });
+  assertEquals(conf.load().findings, []);
+  const { findings } = conf.load({
+    "istio/a.yaml": entry("null, generateName: a-", "a.example.com"),
+  });
+  assertEquals(findings.map(({ rule }) => rule), ["pinnace/manifest-metadata"]);
+});
+
+Deno.test("manifests: somebody else's kind that ends in List is no list", () => {
+  using conf = new Case({
+    "istio/a.yaml": "{ apiVersion: example.com/v1, kind: AllowList, spec: {} }\n",
+  });
+  assertEquals(conf.load().findings.map(({ rule }) => rule), ["pinnace/manifest-kind"]);
+});
+
+Deno.test("manifests: a template that was not filled in is told at its place", () => {
+  using conf = new Case({
+    "istio/a.yaml": `# {{ x }}\n${entry("{{ .Values.name }}", "a.example.com")}`,
+  });
+  conf.load();
+  assert(
+    conf.said()[0]?.startsWith("istio/a.yaml:4:19: error: `{{` begins a template"),
+    conf.said()[0],
+  );
+});

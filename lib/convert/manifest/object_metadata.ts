@@ -76,6 +76,8 @@ class Reader {
     for (const key of Object.keys(fields)) {
       if (KEYS.includes(key) || OF_THE_CLUSTER.includes(key)) continue;
       if (key === "generateName") {
+        // A cluster keeps it beside the name that it made of it.
+        if (fields["name"]) continue;
         this.report([key], "`generateName` makes another object each time", "write `name`");
         continue;
       }
