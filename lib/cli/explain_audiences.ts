@@ -14,12 +14,12 @@ type Audience = Explanation["audiences"][number];
 
 const ENTRIES = "ServiceEntry";
 
-/** Each rule of `peers` and each sink that is limited in some way, and whether it gets the ServiceEntry of this name. */
-export function audiencesOf(key: string, snapshot: Snapshot): Audience[] {
+/** Each rule of `peers` and each sink that is limited in some way, and whether it gets the ServiceEntry of this name and revision. */
+export function audiencesOf(key: string, snapshot: Snapshot, revision?: string): Audience[] {
   const { peers, sinks } = snapshot.settings;
   const alone = only(key, snapshot);
   return [
-    ...peers.map((rule, index) => ofRule(rule, index, key, alone)),
+    ...peers.map((rule, index) => ofRule(rule, index, { key, revision }, alone)),
     ...sinks.flatMap((sink) => ofSink(sink)),
   ];
 }
@@ -43,9 +43,19 @@ function only(key: string, snapshot: Snapshot): Snapshot {
   });
 }
 
-function ofRule(rule: PeerRule, index: number, key: string, snapshot: Snapshot): Audience {
+function ofRule(
+  rule: PeerRule,
+  index: number,
+  { key, revision }: { readonly key: string; readonly revision: string | undefined },
+  snapshot: Snapshot,
+): Audience {
   const { match, as, namespaces, labels } = rule;
   const who = `peers[${index}] (${describeMatch(match)}${as === undefined ? "" : `, as ${as}`})`;
+  // Where the rule does not say the kind, the peer may be an istiod, which tells its revision itself.
+  const theirs = rule.revision ?? ((as ?? "istio") === "istio" ? revision : undefined);
+  if (revision !== undefined && theirs !== revision) {
+    return { who, gets: false, why: `it is for revision ${revision} alone` };
+  }
   const has = (select: Select) =>
     new Views().of(select, snapshot).collections.get(ENTRIES)!.get(key) !== undefined;
   if (has({ namespaces, labels })) return { who, gets: true };

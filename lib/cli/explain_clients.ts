@@ -4,6 +4,7 @@
  * @module
  */
 import { endpointsInService } from "../convert/drain.ts";
+import { REVISION_LABEL } from "../model/resource.ts";
 import type { Service } from "../model/service.ts";
 import type { ClientKind } from "../model/settings.ts";
 import type { ViewKind } from "../view/client_views.ts";
@@ -49,11 +50,20 @@ function ofIstio({ service }: KnownService, { objects }: ClientSources): ClientE
       says: [],
     })),
     without: [
+      ...otherRevisions(service, "for control planes of another revision"),
       ...drained(service),
       ...said(service.aliases, (texts) => `aliases, for Istio has none: ${texts}`),
     ],
     lookUps: [],
   };
+}
+
+/** Who gets nothing of a service that names a revision. */
+function otherRevisions({ labels }: Service, who: string): Without[] {
+  const revision = labels[REVISION_LABEL];
+  return revision === undefined
+    ? []
+    : [{ what: `it is of revision ${revision}: none of this ${who}` }];
 }
 
 /** Endpoints that clients do not get that know no draining. */
@@ -81,6 +91,7 @@ function ofView(
     addresses: NO_ADDRESSES,
   });
   const without: Without[] = [
+    ...otherRevisions(service, "unless a rule of `peers` gives the client that revision"),
     ...(isHidden(service) ? [{ what: "`exportTo` shows it to nobody" }] : []),
     ...(kind === "dubbo" ? drained(service) : []),
     ...findings.map(({ rule, message }) => ({ what: message, rule, docs: ruleLink(rule) })),

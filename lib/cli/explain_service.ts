@@ -8,6 +8,7 @@ import { resolve } from "node:path";
 import { endpointsInService } from "../convert/drain.ts";
 import type { Finding } from "../model/finding.ts";
 import { hasLabels, honoursDrain } from "../model/in_service.ts";
+import { REVISION_LABEL } from "../model/resource.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 import type { ClientKind } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -15,6 +16,7 @@ import { Catalogues } from "../view/catalogue.ts";
 import type { Catalogue } from "../view/served_service.ts";
 import { TrafficRules } from "../view/traffic_rules.ts";
 import { type ConfigObject, objectsOf, ownerOf } from "./config_objects.ts";
+import { forRevision } from "./config_snapshot.ts";
 import { audiencesOf } from "./explain_audiences.ts";
 import { clientsOf } from "./explain_clients.ts";
 import type { KnownService } from "./explain_find.ts";
@@ -36,9 +38,11 @@ export interface ExplainSources {
 export function explainService(known: KnownService, sources: ExplainSources): Explanation {
   const { read, snapshot } = sources;
   const { key, service } = known;
-  const catalogue = new Catalogues().of(snapshot);
+  const revision = service.labels[REVISION_LABEL];
+  const served = forRevision(snapshot, revision);
+  const catalogue = new Catalogues().of(served);
   const rules = new TrafficRules();
-  rules.take(snapshot.collections, catalogue.context);
+  rules.take(served.collections, catalogue.context);
   const traffic = [...rules.standings(inLowerCase(service))];
   const objects = objectsOf(read).filter((one) =>
     (ownerOf(one) === key && (one.kind === "ServiceEntry" || one.service !== undefined)) ||
@@ -61,7 +65,7 @@ export function explainService(known: KnownService, sources: ExplainSources): Ex
     traffic,
     exportTo: [...exportTo],
     visibleTo: visibleTo(service),
-    audiences: audiencesOf(key, snapshot),
+    audiences: audiencesOf(key, snapshot, revision),
     findings: findingsOf(key, read.findings),
     clients: clientsOf(known, { catalogue, objects, kinds: sources.kinds }),
   };

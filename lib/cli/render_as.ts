@@ -13,7 +13,7 @@ import { NO_ADDRESSES } from "../view/recipe.ts";
 import { runThrough } from "../view/run_through.ts";
 import type { Addresses } from "../view/served_service.ts";
 import type { XdsView } from "../view/view_maker.ts";
-import { snapshotOf } from "./config_snapshot.ts";
+import { forRevision, snapshotOf } from "./config_snapshot.ts";
 import { resolveHost } from "./dialling.ts";
 import { EXIT } from "./exit.ts";
 import { findAddresses } from "./name_addresses.ts";
@@ -119,7 +119,7 @@ async function viewOf(
   { as, resolve }: RenderAsOptions,
   { err, look, signal }: RenderAsWith,
 ): Promise<{ readonly view: XdsView; readonly notes: readonly string[] }> {
-  const catalogue = new Catalogues().of(snapshot);
+  const catalogue = new Catalogues().of(forRevision(snapshot));
   const maker = VIEW_MAKERS[as]();
   const make = (addresses: Addresses) => runThrough(maker.making(catalogue, addresses));
   const unresolved = make(NO_ADDRESSES);

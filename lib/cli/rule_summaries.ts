@@ -376,7 +376,7 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "pinnace/manifest-kind":
     "The object is of no kind that is carried, or of a version that is not served: a kind of Kubernetes itself, of the Gateway API, or a slip",
   "pinnace/manifest-metadata":
-    "The metadata are not such as a cluster would take: no name, generateName, a label that no label can be, a value that is no text, a key that is not known",
+    "The metadata are not such as a cluster would take: no name (generateName is none), a label that no label can be, a value that is no text, a key that is not known",
   "pinnace/name":
     "The name must be one that Kubernetes would take for an object: a DNS-1123 subdomain, that is small letters, digits, - and ., 253 characters at most",
   "pinnace/namespace":

@@ -6,7 +6,8 @@
 import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
-import { type JsonObject, messageJson } from "../wire/proto_json.ts";
+import { type JsonObject, messageJson, timeText } from "../wire/proto_json.ts";
+import { isOwnTime } from "./encode_resource.ts";
 
 /** An Istio object in the form of the Kubernetes API. Keys stand in the order in which they are to be written. */
 export interface RenderedObject {
@@ -17,6 +18,8 @@ export interface RenderedObject {
     readonly namespace?: string;
     readonly labels?: StringMap;
     readonly annotations?: StringMap;
+    /** Absent where it has no time of its own. */
+    readonly creationTimestamp?: string;
   };
   readonly spec: JsonObject;
 }
@@ -55,6 +58,7 @@ export function renderResource(resource: Resource): RenderedObject {
     throw new TypeError(`the body of ${resource.name} cannot be shown: it has fields unknown here`);
   }
   const [name, namespace] = resource.name.split("/").reverse();
+  const time = metadata?.createTime;
   return {
     apiVersion: `${kind.group}/${kind.versions[0]}`,
     kind: kind.kind,
@@ -63,6 +67,7 @@ export function renderResource(resource: Resource): RenderedObject {
       ...(namespace === undefined ? {} : { namespace }),
       ...nonEmpty("labels", metadata?.labels ?? {}),
       ...nonEmpty("annotations", metadata?.annotations ?? {}),
+      ...(time !== undefined && isOwnTime(time) ? { creationTimestamp: timeText(time) } : {}),
     },
     spec: ordered({ ...ALWAYS[kind.kind], ...json }, FIRST[kind.kind] ?? []),
   };

@@ -13,3 +13,6 @@ export interface Resource {
   /** The encoded message; for Istio kinds an `istio.mcp.v1alpha1.Resource` (metadata and body). */
   readonly bytes: Uint8Array;
 }
+
+/** The label that says for which revision an object is. */
+export const REVISION_LABEL = "istio.io/rev";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { CREATE_TIME, encodeResource } from "../convert/encode_resource.ts";
+import { CREATE_TIME, encodeResource, isOwnTime } from "../convert/encode_resource.ts";
 import { rulesOf } from "../convert/rules/kind_rules.ts";
 import {
   isKubernetesLabel,
@@ -47,6 +47,9 @@ const SUBJECT_LENGTH = 320;
 /** The last second that a `google.protobuf.Timestamp` may have: 9999-12-31T23:59:59Z. */
 const LAST_SECOND = 253402300799;
 
+/** The form of the versions that a Pinnace gives. */
+const OUR_VERSION = /^[0-9a-f]{16}$/;
+
 /** Judges one resource. Pure. */
 export function judgeResource(item: PushItem, context: ResourceContext): ResourceVerdict {
   const subject = subjectOf(item.label);
@@ -76,14 +79,20 @@ export function judgeResource(item: PushItem, context: ResourceContext): Resourc
 
 function accept(
   { told }: PushItem,
-  { createTime, labels, annotations }: McpMetadata,
+  { createTime, labels, annotations, version }: McpMetadata,
   parts: NameParts,
   value: Uint8Array,
   { message }: Kind,
   findings: readonly Finding[],
 ): ResourceVerdict {
   const body = { typeUrl: `type.googleapis.com/${message}`, value };
-  const resource = encodeResource({ ...parts, labels, annotations }, body, timeOf(createTime));
+  const metadata = { ...parts, labels, annotations };
+  const time = timeOf(createTime);
+  // Another Pinnace shows by its version that a person wrote the time: a change of it must go on.
+  const timed = isOwnTime(time) && OUR_VERSION.test(version)
+    ? encodeResource(metadata, body, time, { timeCounts: true })
+    : undefined;
+  const resource = timed?.version === version ? timed : encodeResource(metadata, body, time);
   return { received: { resource, told }, findings };
 }
 

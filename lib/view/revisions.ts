@@ -5,15 +5,12 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import type { Resource } from "../model/resource.ts";
+import { type Resource, REVISION_LABEL } from "../model/resource.ts";
 import type { ClientKind, PeerRule } from "../model/settings.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec } from "../wire/messages.ts";
 import type { PeerFacts } from "./peer_rules.ts";
-
-/** The label that says for which revision an object is. */
-export const REVISION_LABEL = "istio.io/rev";
 
 /** What stands for every revision that no object names: its peers get what is for all. */
 export const NO_REVISION = "";

@@ -7,12 +7,11 @@
  */
 import { canonicalJson } from "../model/canonical_json.ts";
 import { matchesAny } from "../model/pattern.ts";
-import type { Resource } from "../model/resource.ts";
+import { type Resource, REVISION_LABEL } from "../model/resource.ts";
 import type { ServiceRecord } from "../model/service.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { makeSnapshot, type Snapshot, type SnapshotParts } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
-import { REVISION_LABEL } from "./revisions.ts";
 
 /** Which resources a peer may have. A {@link PeerRule} says it of those it matches. */
 export interface Select {

@@ -67,8 +67,8 @@ function endpointOf({ bytes }: Resource): Endpoint | undefined {
     const { metadata, body } = mcpResourceCodec.decode(bytes);
     if (body === undefined) return undefined;
     const endpoint = toEndpoint(workloadEntryCodec.decode(body.value));
-    // Labels of the object itself count where the entry has none of that name, as in Istio.
-    return { ...endpoint, labels: { ...metadata?.labels, ...endpoint.labels } };
+    // Labels of the object itself go before those of its spec, as in Istio's ConvertWorkloadEntry.
+    return { ...endpoint, labels: { ...endpoint.labels, ...metadata?.labels } };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return undefined;

@@ -175,7 +175,7 @@ function durationText({ seconds, nanos }: Duration): string {
 }
 
 /** `2020-01-01T00:00:00Z`; what no calendar has as its seconds. */
-function timeText({ seconds, nanos }: Duration): string {
+export function timeText({ seconds, nanos }: Duration): string {
   const date = new Date(Number(seconds) * 1000);
   if (Number.isNaN(date.getTime())) return durationText({ seconds, nanos });
   return date.toISOString().replace(".000Z", `${fraction(nanos)}Z`);

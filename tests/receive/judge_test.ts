@@ -7,6 +7,7 @@ import {
   encodeResources,
   flatten,
 } from "../../lib/wire/compose.ts";
+import { convertManifest } from "../../lib/convert/manifest/manifest.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL, TRIGGER_COLLECTION } from "../../lib/model/kind.ts";
 import { judge } from "../../lib/receive/judge.ts";
 import type { Judgement, JudgeOptions } from "../../lib/receive/received.ts";
@@ -368,4 +369,17 @@ Deno.test("judge: whatever bytes come, the answer is a judgement", () => {
     }),
     { numRuns: 2000 },
   );
+});
+
+Deno.test("judge: a time that a person wrote at another Pinnace stays part of the version", () => {
+  const versions = ["2021", "2022"].map((year) => {
+    const metadata = { name: "b", creationTimestamp: `${year}-01-01T00:00:00Z` };
+    const spec = { hosts: ["b.example.com"] };
+    const manifest = { apiVersion: "networking.istio.io/v1", kind: "ServiceEntry", metadata, spec };
+    const { bytes, version } = convertManifest(manifest, { namespace: "a" }).resource!;
+    const push = mcpPush([mcpResourceCodec.decode(bytes)]);
+    assertEquals(accepted(judge(push, MCP)).resources[0]!.resource.version, version);
+    return version;
+  });
+  assert(versions[0] !== versions[1]);
 });

@@ -37,6 +37,9 @@ export const ANALYSIS_RULES: readonly RuleInfo[] = RULES;
 /** Findings of one rule over all objects; what is beyond is counted in one more. */
 const FINDINGS = 5 * FINDINGS_PER_RULE;
 
+/** Revisions that are looked at apart, each at the cost of a whole run; more are looked at as one. */
+const MAX_REVISIONS = 8;
+
 /** Looks at objects together, again and again; what it read of one it keeps as long as that is there. */
 export class Analysis {
   #facts = new WeakMap<Resource, Facts>();
@@ -52,8 +55,15 @@ export class Analysis {
     if (context.domain !== this.#domain) this.#facts = new WeakMap();
     this.#domain = context.domain;
     const facts = objects.map(({ kind, resource }) => this.#factsOf(kind, resource, context));
-    const world = worldOf(facts, context);
-    return RULES.flatMap((rule) => findingsOf(rule, world));
+    const told = new Set<string>();
+    return byRevision(facts).flatMap((indexes) => {
+      const world = worldOf(indexes.map((index) => facts[index]!), context);
+      const fresh = RULES.flatMap((rule) => findingsOf(rule, world))
+        .map(({ object, finding }) => ({ object: indexes[object]!, finding }))
+        .filter((one) => !told.has(JSON.stringify(one)));
+      for (const one of fresh) told.add(JSON.stringify(one));
+      return fresh;
+    });
   }
 
   #factsOf(kind: KindName, resource: Resource, context: FactContext): Facts {
@@ -61,6 +71,14 @@ export class Analysis {
     this.#facts.set(resource, facts);
     return facts;
   }
+}
+
+/** For each revision that is named, the indexes of the objects that its control planes get. */
+function byRevision(facts: readonly Facts[]): number[][] {
+  const all = [...facts.keys()];
+  const named = new Set(facts.flatMap(({ revision }) => revision ?? []));
+  if (named.size === 0 || named.size > MAX_REVISIONS) return [all];
+  return [...named].map((one) => all.filter((index) => (facts[index]!.revision ?? one) === one));
 }
 
 function findingsOf(rule: AnalysisRule, world: World): AnalysisFinding[] {

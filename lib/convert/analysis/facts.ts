@@ -103,6 +103,8 @@ export interface Facts {
   readonly name: string;
   /** As written; empty: everybody. */
   readonly exportTo: readonly string[];
+  /** The revision of control planes that it is for; absent: all. */
+  readonly revision?: string;
   readonly entry?: EntryFacts;
   readonly route?: RouteFacts;
   readonly policy?: PolicyFacts;

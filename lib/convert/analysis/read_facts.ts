@@ -4,7 +4,7 @@
  * @module
  */
 import { fullHost } from "../../model/full_host.ts";
-import type { Resource } from "../../model/resource.ts";
+import { type Resource, REVISION_LABEL } from "../../model/resource.ts";
 import { type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";
 import type * as istio from "../../wire/istio.ts";
 import { mcpResourceCodec, type StringMap } from "../../wire/messages.ts";
@@ -36,7 +36,7 @@ type Readers = { readonly [K in KindName]?: (spec: SpecByKind[K], reader: Reader
 
 const READERS: Readers = {
   ServiceEntry: (spec) => ({ exportTo: spec.exportTo, entry: entryFacts(spec) }),
-  WorkloadEntry: ({ labels }, reader) => ({ labels: { ...reader.labels, ...labels } }),
+  WorkloadEntry: ({ labels }, reader) => ({ labels: { ...labels, ...reader.labels } }),
   WorkloadGroup: ({ metadata, template }) => ({
     labels: { ...metadata?.labels, ...template?.labels },
   }),
@@ -78,7 +78,13 @@ export function factsOf(kind: KindName, resource: Resource, { domain }: FactCont
     whole: (host) => fullHost(host, namespace, domain),
     labels: metadata?.labels ?? {},
   };
-  return { exportTo: [], ...read(spec, reader), ...about };
+  const revision = reader.labels[REVISION_LABEL];
+  return {
+    exportTo: [],
+    ...read(spec, reader),
+    ...about,
+    ...(revision === undefined ? {} : { revision }),
+  };
 }
 
 function routeFacts(spec: istio.VirtualService, reader: Reader): RouteFacts {

@@ -131,8 +131,8 @@ function convertBody(spec: unknown, head: Head): ConvertedManifest {
   const all = [...findings, ...runKindRules(kindName, { metadata, spec: read.spec })];
   const hosts = kindName === "ServiceEntry" ? (read.spec as ServiceEntry).hosts : [];
   if (all.some(({ severity }) => severity === "error")) return { ...about, hosts, findings: all };
-  const { typeUrl } = specCodec(kindName);
-  const resource = encodeResource(metadata, { typeUrl, value: read.bytes }, createTime);
+  const body = { typeUrl: specCodec(kindName).typeUrl, value: read.bytes };
+  const resource = encodeResource(metadata, body, createTime, { timeCounts: true });
   return {
     ...about,
     hosts,
