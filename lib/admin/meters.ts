@@ -6,7 +6,7 @@
  */
 import type { Attributes, Histogram, Meter, Observable } from "@opentelemetry/api";
 import { PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
-import { MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
+import { type CollectionResult, MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
 
 /** Labels of a sample. */
 export type Labels = Readonly<Record<string, string>>;
@@ -26,6 +26,7 @@ export class Meters implements AsyncDisposable {
   readonly #provider = new MeterProvider({ readers: [this.#reader] });
   readonly #meter: Meter = this.#provider.getMeter("pinnace");
   readonly #serializer = new PrometheusSerializer("", false, undefined, true, true);
+  readonly #gauges: ((meter: Meter) => void)[] = [];
 
   /** A value that only grows, read at each scrape: what happens often is counted in plain numbers. Names end in `_total`. */
   counter(name: string, description: string, read: Read): void {
@@ -34,7 +35,9 @@ export class Meters implements AsyncDisposable {
 
   /** A value that comes and goes, read at each scrape. */
   gauge(name: string, description: string, read: Read): void {
-    observe(name, this.#meter.createObservableGauge(name, { description }), read);
+    this.#gauges.push((meter) =>
+      observe(name, meter.createObservableGauge(name, { description }), read)
+    );
   }
 
   /** A distribution, with these upper bounds. Names end in their unit. */
@@ -48,15 +51,32 @@ export class Meters implements AsyncDisposable {
    * be read: one that is missing without a word would pass for one with nothing to say.
    */
   async render(): Promise<string> {
-    const { resourceMetrics, errors } = await this.#reader.collect();
+    const results = await Promise.all([this.#reader.collect(), this.#collectGauges()]);
+    const errors = results.flatMap(({ errors }) => errors);
     if (errors.length > 0) {
       throw new AggregateError(errors, errors.map((one) => messageOf(one)).join("; "));
     }
-    return this.#serializer.serialize(resourceMetrics);
+    const scopeMetrics = results.flatMap(({ resourceMetrics }) => resourceMetrics.scopeMetrics);
+    return this.#serializer.serialize({ ...results[0].resourceMetrics, scopeMetrics });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#provider.shutdown();
+  }
+
+  /**
+   * By a provider that remembers nothing. One that does keeps labels that are gone, and of two values
+   * the later by the machine's clock: once that is set back, every gauge would stand still.
+   */
+  async #collectGauges(): Promise<CollectionResult> {
+    const reader = new ReaderOnDemand();
+    const provider = new MeterProvider({ readers: [reader] });
+    try {
+      for (const add of this.#gauges) add(provider.getMeter("pinnace"));
+      return await reader.collect();
+    } finally {
+      await provider.shutdown();
+    }
   }
 }
 
