@@ -181,7 +181,7 @@ const ACTS = {
 const names = Object.keys(ACTS);
 async function worker() {
   while (Date.now() < end && refused < REFUSED_MEANS_DOWN) {
-    const name = random.pick(names);
+    const name = names.find((one) => !(one in counts)) ?? random.pick(names); // each at least once
     counts[name] = (counts[name] ?? 0) + 1;
     try {
       await ACTS[name]();

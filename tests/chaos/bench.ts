@@ -4,10 +4,11 @@
  *
  * @module
  */
-import { Pinnace } from "../interop/lib/pinnace.ts";
+import { Pinnace, type PinnaceOptions } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { type JsonLine, Process } from "../interop/lib/process.ts";
 import { pause } from "../interop/lib/wait.ts";
+import { HonestPeers, revision } from "./honest_peers.ts";
 
 /** One thing that had to hold. */
 export interface Finding {
@@ -22,12 +23,23 @@ export interface ScenarioOptions {
   readonly round: number;
 }
 
-/** What an honest peer reports. */
-interface HonestReport {
-  readonly name: string;
-  readonly pushes: number;
-  readonly ends: readonly string[];
-  readonly revisions: readonly string[];
+/** What a part of the run is given. */
+export interface PartOptions {
+  readonly short: boolean;
+  readonly seed: number;
+  readonly rounds: number;
+  /** How long an attack or a fault lasts; undefined: as the part has it for this form. */
+  readonly seconds: number | undefined;
+}
+
+/** How a bench differs from the usual one. */
+export interface BenchOptions extends PinnaceOptions {
+  /** Honest peers; default 5. */
+  readonly peers?: number;
+  /** Default 50. */
+  readonly services?: number;
+  /** Port of a sink that is dialled all the time. */
+  readonly sink?: number;
 }
 
 /** What the hostile sink reports of a session. */
@@ -40,6 +52,8 @@ interface SinkSession {
 }
 
 const SERVICES = 50;
+/** The 99th percentile of a short run is its slowest change, on a machine that is shared. Milliseconds. */
+const P99 = { long: 1000, short: 3000 };
 /** Hostile sinks dialled at once. */
 const SINKS = 6;
 /** Of the sinks dialled here; the shortest that a test can wait for. Seconds. */
@@ -50,41 +64,46 @@ const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAgg
 
 /** A Pinnace under attack. */
 export class Bench implements AsyncDisposable {
-  readonly #pinnace: Pinnace;
-  readonly #honest: Process;
+  readonly pinnace: Pinnace;
+  readonly #honest: HonestPeers;
+  readonly #options: BenchOptions;
+  /** When each revision was written. Milliseconds since the epoch. */
+  readonly #written = new Map<string, number>();
   readonly #pid: number;
   readonly #ticking: Promise<void>;
   readonly #stop = new AbortController();
   #revision = 0;
-  #asked = 0;
   /** Why there are no further revisions, if they ended by themselves. */
   #stalled: string | undefined;
   #sinkPorts: readonly number[] = [];
 
-  private constructor(pinnace: Pinnace, honest: Process) {
-    this.#pinnace = pinnace;
+  private constructor(pinnace: Pinnace, honest: HonestPeers, options: BenchOptions) {
+    this.pinnace = pinnace;
     this.#honest = honest;
+    this.#options = options;
     this.#pid = pinnace.process.pid;
     this.#ticking = this.#tick();
   }
 
   /** Starts Pinnace, then the honest peers, then the changes. */
-  static async start(): Promise<Bench> {
-    const pinnace = await Pinnace.start(configuration(0, []));
-    const port = Number(pinnace.address.split(":")[1]);
-    const honest = node("honest.mjs", { port });
-    const bench = new Bench(pinnace, honest);
-    await honest.expect("all honest peers are served", async () => {
-      const reports = await bench.#reports();
-      return reports.every((report) => report.pushes > 0);
-    });
-    return bench;
+  static async start(options: BenchOptions = {}): Promise<Bench> {
+    await using opened = new AsyncDisposableStack();
+    const pinnace = opened.use(await Pinnace.start(configuration(0, [], options), options));
+    const honest = opened.use(honestPeers(portOf(pinnace), options.peers));
+    await honest.reach(0);
+    opened.move();
+    return new Bench(pinnace, honest, options);
+  }
+
+  /** Number of the revision that was written last. */
+  get revision(): number {
+    return this.#revision;
   }
 
   /** Runs a script that attacks the listener, to its end. */
   async abuse(script: string, { seconds, seed, round }: ScenarioOptions): Promise<Finding> {
-    const port = Number(this.#pinnace.address.split(":")[1]);
-    const process = node(script, { port, path: METHOD, seconds, seed });
+    const port = portOf(this.pinnace);
+    await using process = node(script, { port, path: METHOD, seconds, seed });
     const { code } = await process.end((seconds + 60) * 1000);
     const [figures] = process.objects;
     const alive = this.#alive();
@@ -127,46 +146,37 @@ export class Bench implements AsyncDisposable {
     };
   }
 
-  /** Resident memory once the attack is over and settled. Bytes. */
-  async settledMemory(): Promise<number> {
-    return await settledMemoryOf(this.#pid);
-  }
-
   /** Stops the changes and says what the honest peers saw of them. */
   async verdicts(): Promise<Finding[]> {
     this.#stop.abort();
     await this.#ticking;
-    const last = revision(this.#revision);
-    const seen = await this.#honest.expect("honest peers see the last revision", async () => {
-      const reports = await this.#reports();
-      return reports.every((report) => report.revisions.includes(last)) && reports;
-    }).catch(() => this.#reports());
+    await this.#honest.reach(this.#revision).catch(() => {}); // who did not is named below
     const stalled = {
-      ok: this.#stalled === undefined,
-      what: `a change every second: ${this.#stalled ?? "all published"}`,
+      ok: this.#stalled === undefined && this.#alive(),
+      what: `a change every second: ${
+        this.#stalled ?? (this.#alive() ? "all published" : this.#end())
+      }`,
     };
-    const expected = Array.from({ length: this.#revision }, (_, i) => revision(i + 1));
-    return [
-      stalled,
-      ...seen.map(({ name, pushes, ends, revisions }) => {
-        const missed = expected.filter((r) => !revisions.includes(r));
-        return {
-          ok: missed.length === 0 && ends.length === 0,
-          what:
-            `${name}: ${pushes} pushes, missed ${missed.length} of ${expected.length} revisions` +
-            `${
-              missed.length > 0 ? ` (${missed.slice(0, 5)})` : ""
-            }, ended ${ends.length} times ${ends}`,
-        };
-      }),
-    ];
+    return [stalled, await this.#honest.sawAll(this.#revision)];
+  }
+
+  /** Judges the times from the writing of a revision to its arrival at each honest peer. */
+  latency({ short }: Pick<PartOptions, "short">): Finding {
+    const most = short ? P99.short : P99.long;
+    const took = this.#honest.delays(this.#written);
+    const [p50, p99, worst] = [0.5, 0.99, 1].map((share) => quantile(took, share));
+    return {
+      ok: p99! <= most,
+      what: `from file to honest peer, ${took.length} times: median ${p50} ms, ` +
+        `p99 ${p99} ms (at most ${most}), slowest ${worst} ms`,
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
     await this.#ticking;
     await this.#honest[Symbol.asyncDispose]();
-    await this.#pinnace[Symbol.asyncDispose]();
+    await this.pinnace[Symbol.asyncDispose]();
   }
 
   /**
@@ -176,14 +186,16 @@ export class Bench implements AsyncDisposable {
    */
   async #tick(): Promise<void> {
     while (!this.#stop.signal.aborted && this.#alive()) {
-      const { process } = this.#pinnace;
+      const { process } = this.pinnace;
       const from = process.objects.length;
       this.#revision++;
-      await this.#pinnace.write(configuration(this.#revision, this.#sinkPorts));
+      const second = pause(1000);
+      this.#written.set(revision(this.#revision), Date.now());
+      await this.pinnace.write(configuration(this.#revision, this.#sinkPorts, this.#options));
       try {
         const isPublished = (line: JsonLine) => line.msg === "published";
         const what = `revision ${this.#revision} is published`;
-        await Promise.all([process.expectObject(what, isPublished, { from }), pause(1000)]);
+        await Promise.all([process.expectObject(what, isPublished, { from }), second]);
       } catch (error) {
         this.#stalled = error instanceof Error ? error.message : String(error);
         return;
@@ -191,22 +203,12 @@ export class Bench implements AsyncDisposable {
     }
   }
 
-  async #reports(): Promise<readonly HonestReport[]> {
-    const number = ++this.#asked;
-    await this.#honest.say("report");
-    const { peers } = await this.#honest.expectObject(
-      `report ${number}`,
-      (line) => line.number === number,
-    );
-    return peers as readonly HonestReport[];
-  }
-
   #alive(): boolean {
-    return this.#pinnace.process.ended === undefined && this.#pinnace.process.pid === this.#pid;
+    return this.pinnace.process.ended === undefined && this.pinnace.process.pid === this.#pid;
   }
 
   #end(): string {
-    return this.#pinnace.process.describe();
+    return this.pinnace.process.describe();
   }
 }
 
@@ -218,18 +220,17 @@ function lateReturn(session: SinkSession, next: number | undefined, end: number)
   return inTime ? [] : [`${session.how}: ${next === undefined ? "never back in" : ""} ${took} ms`];
 }
 
-function revision(n: number): string {
-  return `rev-${String(n).padStart(6, "0")}`;
-}
-
-function configuration(n: number, sinkPorts: readonly number[]) {
-  const services = Array.from({ length: SERVICES }, (_, i) => ({
+function configuration(n: number, sinkPorts: readonly number[], options: BenchOptions) {
+  const services = Array.from({ length: options.services ?? SERVICES }, (_, i) => ({
     name: `service-${i}`,
     ports: ["80:8080/HTTP"],
-    endpoints: [{ address: `192.0.2.${i + 1}`, labels: i === 0 ? { revision: revision(n) } : {} }],
+    endpoints: [{
+      address: `192.0.2.${i % 250 + 1}`,
+      labels: i === 0 ? { revision: revision(n) } : {},
+    }],
   }));
-  const sinks = sinkPorts.map((port) => ({
-    name: `hostile-${port}`,
+  const sinks = sinkPorts.concat(options.sink ?? []).map((port) => ({
+    name: `sink-${port}`,
     address: `127.0.0.1:${port}`,
     heartbeat: `${HEARTBEAT}s`,
   }));
@@ -243,18 +244,51 @@ export async function memoryOf(pid: number): Promise<number> {
   return Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) * 1024;
 }
 
+/** How much memory may grow from the first round to a later one. */
+export const GROWTH = 1.3;
+
 /**
  * The least resident memory of a process within half a minute from five seconds on: what it needs, not
- * what it has not yet given back. Bytes.
+ * what it has not yet given back. Looks no further once it is within {@link GROWTH} of `first`. Bytes.
  */
-export async function settledMemoryOf(pid: number): Promise<number> {
+export async function settledMemoryOf(pid: number, first = 0): Promise<number> {
   await pause(5000);
   let least = await memoryOf(pid);
-  for (let second = 0; second < 25; second++) {
+  for (let second = 0; second < 25 && least > GROWTH * first; second++) {
     await pause(1000);
     least = Math.min(least, await memoryOf(pid));
   }
   return least;
+}
+
+/** Judges the settled memory of a process after each round. Bytes. */
+export function growthOf(name: string, rounds: readonly number[]): Finding {
+  return {
+    ok: rounds.every((bytes) => bytes <= GROWTH * rounds[0]!),
+    what: `${name}: memory after each round: ${
+      megabytes(rounds)
+    }; at most ${GROWTH} times the first`,
+  };
+}
+
+/** Numbers of bytes, for a person. */
+export function megabytes(all: readonly number[]): string {
+  return `${all.map((bytes) => Math.round(bytes / 1e6)).join(", ")} MB`;
+}
+
+/** The value that this share of all do not exceed; of none NaN, which is within no bound. */
+export function quantile(values: readonly number[], share: number): number {
+  return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] ?? NaN;
+}
+
+/** The port where clients dial it. */
+export function portOf(pinnace: Pinnace): number {
+  return Number(pinnace.address.split(":")[1]);
+}
+
+/** Starts honest peers that dial this port. */
+export function honestPeers(port: number, peers = 5): HonestPeers {
+  return new HonestPeers(node("honest.mjs", { port, peers }));
 }
 
 /** Runs a script of this folder, with these options on its command line. */

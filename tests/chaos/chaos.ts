@@ -1,66 +1,89 @@
 // deno-lint-ignore-file no-console -- a program that reports on standard output
 /**
  * The chaos run: the program as its users run it, honest peers attached, a change every second, and
- * beside them clients, sinks and sources that break every rule. Usage: chaos.ts [--short] [--seed N]
- * [--rounds N]
- *
- * What must hold: no crash; every honest stream sees every revision and is never ended; memory after a
- * later round is within 1.3 times of that after the first; dial-out comes back in time.
+ * beside them peers, disks, networks and clocks that fail. docs/chaos.md says what each part checks.
+ * Usage: chaos.ts [PART…] [--short] [--seed N] [--rounds N] [--seconds N]
  *
  * @module
  */
 import { parseArgs } from "node:util";
+import type { Finding, PartOptions } from "./bench.ts";
+import { clockJumps } from "./clock_jumps.ts";
 import { crashScenario } from "./crash.ts";
-import { Bench, type Finding } from "./bench.ts";
+import { diskFaults } from "./disk_faults.ts";
+import { networkFaults } from "./network_faults.ts";
+import { pullChaos } from "./pull_bench.ts";
 import { receiverCrashScenario } from "./receiver_crash.ts";
-import { sourceChaos } from "./source_chaos.ts";
+import { abuseRounds, sourceRounds } from "./rounds.ts";
+import { siege } from "./siege.ts";
 
-const { values } = parseArgs({
+const PARTS: Readonly<Record<string, (options: PartOptions) => AsyncIterable<Finding>>> = {
+  siege,
+  async *disk({ short, seed }) {
+    yield await diskFaults({ seed, states: short ? 3 : 10, changes: short ? 3 : 8 });
+  },
+  network: networkFaults,
+  clock: clockJumps,
+  abuse: abuseRounds,
+  sources: sourceRounds,
+  async *pulls({ short, seed, seconds = short ? 8 : 60 }) {
+    yield* await pullChaos({ seconds, seed });
+  },
+  async *crash({ short, seed }) {
+    yield await crashScenario({ kills: short ? 100 : 1000, seed });
+  },
+  async *"receiver-crash"({ short, seed }) {
+    yield await receiverCrashScenario({ kills: short ? 30 : 300, seed });
+  },
+};
+
+const { values, positionals } = parseArgs({
   args: Deno.args,
+  allowPositionals: true,
   options: {
     short: { type: "boolean", default: false },
     seed: { type: "string" },
-    rounds: { type: "string", default: "2" },
+    rounds: { type: "string" },
+    seconds: { type: "string" },
   },
 });
-const seconds = values.short ? 15 : 60;
-const seed = Number(values.seed ?? Date.now() % 1_000_000);
-const rounds = Number(values.rounds);
 
-/** How much memory may grow from the first round to a later one. */
-const GROWTH = 1.3;
+function misused(message: string): never {
+  console.error(message);
+  Deno.exit(2);
+}
 
-const findings: Finding[] = [];
-const report = (finding: Finding) => {
-  findings.push(finding);
-  console.log(`${finding.ok ? "ok  " : "FAIL"} ${finding.what}`);
+function whole(name: "seed" | "rounds" | "seconds", least: number): number | undefined {
+  const text = values[name];
+  if (text === undefined) return undefined;
+  if (/^\d+$/.test(text) && Number(text) >= least) return Number(text);
+  misused(`--${name} is ${text}; give a whole number from ${least} on`);
+}
+
+const known = Object.keys(PARTS);
+const unknown = positionals.find((name) => !known.includes(name));
+if (unknown !== undefined) misused(`there is no part ${unknown}; there are ${known.join(", ")}`);
+const options: PartOptions = {
+  short: values.short,
+  seed: whole("seed", 0) ?? Date.now() % 1_000_000,
+  rounds: whole("rounds", 1) ?? 2,
+  seconds: whole("seconds", 1),
 };
 
-console.log(`seed ${seed}, ${rounds} rounds, ${seconds} s each of abuse, frames and hostile sinks`);
-{
-  await using bench = await Bench.start();
-  const memory: number[] = [];
-  for (let round = 0; round < rounds; round++) {
-    const options = { seconds, seed: seed + round, round: round + 1 };
-    report(await bench.abuse("abuse.mjs", options));
-    report(await bench.abuse("frame_fuzz.mjs", options));
-    report(await bench.hostileSinks(options));
-    memory.push(await bench.settledMemory());
+const counts = { passed: 0, failed: 0 };
+console.log(`seed ${options.seed}, ${options.short ? "short" : "long"} form`);
+for (const name of positionals.length > 0 ? positionals : known) {
+  const began = performance.now();
+  const report = ({ ok, what }: Finding) => {
+    counts[ok ? "passed" : "failed"]++;
+    console.log(`${ok ? "ok  " : "FAIL"} ${name}: ${what}`);
+  };
+  try {
+    for await (const finding of PARTS[name]!(options)) report(finding);
+  } catch (error) {
+    report({ ok: false, what: Deno.inspect(error) }); // the other parts still have something to say
   }
-  for (const finding of await bench.verdicts()) report(finding);
-  const growth = memory.map((bytes) => bytes / memory[0]!);
-  report({
-    ok: growth.every((factor) => factor <= GROWTH),
-    what: `memory after each round: ${
-      memory.map((b) => `${Math.round(b / 1e6)} MB`).join(", ")
-    }; ` +
-      `at most ${GROWTH} times the first`,
-  });
+  console.log(`     ${name} took ${Math.round((performance.now() - began) / 1000)} s`);
 }
-await sourceChaos({ seconds: values.short ? 8 : 60, seed, rounds }, report);
-report(await crashScenario({ kills: values.short ? 100 : 1000, seed }));
-report(await receiverCrashScenario({ kills: values.short ? 30 : 300, seed }));
-
-const failed = findings.filter((finding) => !finding.ok).length;
-console.log(`${findings.length - failed} passed, ${failed} failed`);
-Deno.exit(failed === 0 ? 0 : 1);
+console.log(`${counts.passed} passed, ${counts.failed} failed`);
+Deno.exit(counts.failed === 0 ? 0 : 1);

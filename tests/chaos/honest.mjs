@@ -1,14 +1,15 @@
 // deno-lint-ignore-file no-console -- a program that reports on standard output
 /**
- * Honest peers beside the abuse: node honest.mjs --port P. Five streams (state of the world, delta and
- * MCP), each ACKs every push, notes which revisions it saw and prints each when it sees it first. A
- * line on standard input asks for a report; the answer is one numbered JSON line. A stream that ends is opened again, and counted.
+ * Honest peers beside the abuse: node honest.mjs --port P [--peers N]. Five streams or N (state of the
+ * world, delta and MCP), each ACKs every push, notes which revisions it saw and prints each when it
+ * sees it first. A line on standard input asks for a report; the answer is one numbered JSON line.
+ * A stream that ends is opened again, and counted.
  */
 import http2 from "node:http2";
 import readline from "node:readline";
 import { grpcFrame, options } from "./random.mjs";
 
-const { port } = options({ port: 0 });
+const { port, peers: count } = options({ port: 0, peers: 5 });
 const ADS = "/envoy.service.discovery.v3.AggregatedDiscoveryService";
 const TYPE_URL = "networking.istio.io/v1/ServiceEntry";
 const COLLECTION = "istio/networking/v1alpha3/serviceentries";
@@ -107,7 +108,7 @@ class Honest {
     for (const [revision] of message.toString("latin1").matchAll(/rev-\d{6}/g)) {
       if (this.revisions.has(revision)) continue;
       this.revisions.add(revision);
-      console.log(JSON.stringify({ saw: revision, by: this.name }));
+      console.log(JSON.stringify({ saw: revision, by: this.name, at: Date.now() }));
     }
   }
 
@@ -120,9 +121,11 @@ class Honest {
   }
 }
 
-const peers = ["sotw", "sotw", "delta", "delta", "mcp"].map((protocol, i) =>
-  new Honest(`honest-${i}-${protocol}`, protocol)
-);
+const MIX = ["sotw", "sotw", "delta", "delta", "mcp"];
+const peers = Array.from({ length: count }, (_, i) => {
+  const protocol = MIX[i % MIX.length];
+  return new Honest(`honest-${i}-${protocol}`, protocol);
+});
 let reports = 0;
 readline.createInterface({ input: process.stdin }).on("line", () => {
   const report = peers.map(({ name, pushes, ends, revisions }) => ({

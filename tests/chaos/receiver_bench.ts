@@ -128,9 +128,9 @@ export class ReceiverBench implements AsyncDisposable {
     return findings;
   }
 
-  /** Resident memory of each receiver once the attack is over and settled. Bytes. */
-  async settledMemory(): Promise<number[]> {
-    return await Promise.all(this.#targets.map(({ pid }) => settledMemoryOf(pid)));
+  /** Resident memory of each receiver once the attack is over and settled; `first`: of round 1. Bytes. */
+  async settledMemory(first: readonly number[] = []): Promise<number[]> {
+    return await Promise.all(this.#targets.map(({ pid }, i) => settledMemoryOf(pid, first[i])));
   }
 
   /** Stops the changes and says what became of them. */

@@ -158,6 +158,25 @@ Deno.test("store watch: a disk without room is told once, and what was not saved
   assertEquals(b.remade, []);
 });
 
+Deno.test("store watch: permissions lost, read-only or failing for a while, it saves once that is over", async () => {
+  await using b = await bench();
+  for (const code of ["EACCES", "EROFS", "EIO"]) {
+    const before = await onDisk(b.folder);
+    b.state.fault = () => {
+      throw Object.assign(new Error(code), { code });
+    };
+    const next = snapshotOf({ "a/b": code });
+    await assertRejects(() => b.store.save(next, { signal }), StoreError);
+    for (let i = 0; i < 3; i++) await b.look();
+    assertStringIncludes(b.troubles.at(-1)!.message, code);
+    assertEquals(await onDisk(b.folder), before);
+    b.state.fault = () => {};
+    await b.look();
+    assertEquals(b.troubles.at(-1), undefined);
+    assertEquals(await onDisk(b.folder), { ...before, id: next.id });
+  }
+});
+
 Deno.test("store watch: each reason why nothing can be written has its hint", async () => {
   const hints = {
     EROFS: "mount its disk",

@@ -1,0 +1,73 @@
+/**
+ * A bench with every kind of link through a proxy: clients that dial it, a receiver that it dials, and
+ * a Pinnace that pulls from it. The bench's own honest peers go through none.
+ *
+ * @module
+ */
+import { Pinnace } from "../interop/lib/pinnace.ts";
+import { freePort } from "../interop/lib/ports.ts";
+import { Bench, type BenchOptions, honestPeers, portOf } from "./bench.ts";
+import { FaultyProxy, type NetworkFault } from "./faulty_proxy.ts";
+import type { HonestPeers } from "./honest_peers.ts";
+
+/** A proxy, and the peers at the far end of what goes through it. */
+export interface Link {
+  readonly name: string;
+  readonly proxy: FaultyProxy;
+  readonly peers: HonestPeers;
+}
+
+/** All of it, running. */
+export interface ProxiedBench extends AsyncDisposable {
+  readonly bench: Bench;
+  readonly receiver: Pinnace;
+  readonly links: readonly Link[];
+  /** Gives every proxy this fault, or none. */
+  fail(fault: NetworkFault | undefined): void;
+  /** Waits until what was written last is behind every proxy; gives how long that took. Milliseconds. */
+  caughtUp(): Promise<number>;
+}
+
+/** Resolves once everybody is served. `receive`: further settings of the receiver. */
+export async function startProxiedBench(
+  { seed, receive, ...options }: BenchOptions & {
+    readonly seed: number;
+    readonly receive?: object;
+  },
+): Promise<ProxiedBench> {
+  await using opened = new AsyncDisposableStack();
+  const proxyTo = (port: number) => opened.use(new FaultyProxy(port, seed++));
+  const log = { level: "info", format: "json" };
+  const start = async (config: object) =>
+    opened.use(await Pinnace.start({ services: [], log, ...config }, options));
+  const port = freePort();
+  const address = `127.0.0.1:${port}`;
+  const receiver = await start({ instance: "receiver", receive: { address, ...receive } });
+  const sink = proxyTo(port);
+  const bench = opened.use(await Bench.start({ ...options, sink: sink.port }));
+  const [clients, pull] = [proxyTo(portOf(bench.pinnace)), proxyTo(portOf(bench.pinnace))];
+  const tier = await start({ instance: "tier", include: [`xds://127.0.0.1:${pull.port}`] });
+  const links = [
+    { name: "clients", proxy: clients, peers: opened.use(honestPeers(clients.port)) },
+    { name: "dial-out", proxy: sink, peers: opened.use(honestPeers(portOf(receiver), 1)) },
+    { name: "pull", proxy: pull, peers: opened.use(honestPeers(portOf(tier), 1)) },
+  ];
+  const fail = (fault: NetworkFault | undefined) => {
+    for (const { proxy } of links) proxy.fault = fault;
+  };
+  const caughtUp = async () => {
+    const began = performance.now();
+    await Promise.all(links.map(({ peers }) => peers.reach(bench.revision)));
+    return Math.round(performance.now() - began);
+  };
+  await caughtUp();
+  const held = opened.move();
+  return {
+    bench,
+    receiver,
+    links,
+    fail,
+    caughtUp,
+    [Symbol.asyncDispose]: () => held.disposeAsync(),
+  };
+}
