@@ -69,7 +69,7 @@ services:
 #     headers: { x-site: "${SITE}" } # gRPC metadata; ${NAME} is an environment variable, $$ a $
 #     heartbeat: 30s               # a stream idle this long is asked for a sign of life
 #     collections: []              # MCP collections that it may have; []: all
-#     wave: 1                      # without effect in this version
+#     wave: 1                      # later waves get a change when earlier ones have accepted it
 
 # Be a ResourceSink: other sources dial in, and what they give is served along with our own. Default: not.
 # receive:
@@ -119,6 +119,23 @@ services:
 #   quiet: 100ms                   # a change waits until the files have been quiet for this long
 #   max: 1s                        # but never longer than this
 #   guard: 0.5                     # a load that removes this share of what is published, or more, waits for a person
+#   waves: # where `peers` or `sinks` name more than one
+#     advance: auto # or manual: a change leaves a wave by `pinnace snapshots promote`
+#     hold: 30s # how long a wave has a change, from its last ACK on, before the next gets it
+#   rollback: "off" # or auto: when a peer refuses a change, its wave goes back to what it ACKed last
+
+# An istiod never refuses; ask it what it holds, and count a difference as a refusal. One, or a list. Default: none.
+# verify:
+#   istiod: http://127.0.0.1:15114 # its monitoring port
+#   node: "*" # the node id under which it dials us
+#   tokenFile: tokens/istiod # sent as a bearer token; default: none
+#   every: 1m # how often it is asked while nothing changes
+#   within: 5s # how long a difference may last before it counts
+
+# Alerts are posted here as JSON, when they begin and when they end. Default: nowhere.
+# alerts:
+#   webhook: "https://alerts.example/${SITE}"
+#   tokenFile: tokens/alerts # sent as a bearer token; default: none
 
 # What Envoys are told that Pinnace serves directly.
 # envoy:

@@ -124,6 +124,11 @@ export class EventLog {
       .map(({ event }) => event.seq);
   }
 
+  /** Number of the last event that published this snapshot; of the newest, where none that is remembered did. */
+  seqOf(id: string | undefined): number {
+    return this.#entries.findLast(({ event }) => event.id === id)?.event.seq ?? this.#newest;
+  }
+
   /** A push that carries these events is on its way. */
   sent(seqs: readonly number[]): void {
     for (const entry of this.#of(seqs)) entry.answers.pending++;

@@ -5,7 +5,8 @@
  */
 import type { Finding } from "../model/finding.ts";
 import { wallTimeOf } from "../model/steady_time.ts";
-import type { PublisherStatus } from "../rollout/publishing.ts";
+import type { Alert, PublisherStatus } from "../rollout/publishing.ts";
+import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Meters, Reading } from "./meters.ts";
 import type { StatusCertificate, StatusSource } from "./status.ts";
@@ -45,6 +46,11 @@ export interface MetricSources {
   readonly now: () => number;
   readonly snapshot: () => Snapshot | undefined;
   readonly publisher: () => PublisherStatus;
+  readonly rollout: () => RolloutStatus;
+  /** All that are firing. */
+  readonly alerts: () => readonly Alert[];
+  /** What came of notices to the webhook, counted. */
+  readonly notices: () => Readonly<Record<string, number>>;
   readonly reload: () => MeteredReload | undefined;
   readonly streams: () => readonly MeteredStream[];
   readonly sinks: () => readonly MeteredSink[];
@@ -250,7 +256,11 @@ function flag(value: boolean | undefined): number | undefined {
 }
 
 /** How often each value occurs, 0 for those of `known` that do not. */
-function countBy(values: readonly string[], label: string, known: readonly string[]): Reading[] {
+export function countBy(
+  values: readonly string[],
+  label: string,
+  known: readonly string[],
+): Reading[] {
   const counts = new Map(known.map((value) => [value, 0]));
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
   return [...counts].map(([key, value]) => ({ value, labels: { [label]: key } }));

@@ -10,6 +10,7 @@ import { isLoopback } from "../model/loopback.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
 import type { Health } from "./health.ts";
 import { type Listed, ResourceListings } from "./resource_listing.ts";
+import { addRolloutRoutes, ROLLOUT_PATHS, type Steering } from "./rollout_routes.ts";
 import type { Status } from "./status.ts";
 import { type AdminToken, bears, TOKEN_FILE } from "./token.ts";
 
@@ -34,6 +35,7 @@ export interface AdminSources {
   /** What is published, and our name; undefined: nothing is yet. */
   readonly published: () => Pick<Listed, "snapshot" | "instance"> | undefined;
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
+  readonly rollout: Steering;
   readonly confirm: (
     id: string,
   ) => { readonly ok: true } | { readonly ok: false; readonly message: string };
@@ -127,9 +129,10 @@ const PATHS = [
   "/api/v1/peers",
   "/api/v1/findings",
   "/api/v1/events?after=SEQ&limit=N",
-  "/api/v1/resources?kind=KIND",
+  "/api/v1/resources?kind=KIND&snapshot=ID",
   "/api/v1/snapshots",
   "POST /api/v1/snapshots/ID/confirm",
+  ...ROLLOUT_PATHS,
 ];
 
 /** The application alone, for tests. No request's body is ever read, so none needs a bound. */
@@ -157,10 +160,10 @@ export function adminApp({ host, token, sources }: AdminOptions): Hono {
   const listings = new ResourceListings();
   app.get("/api/v1/resources", (context) => listResources(context, sources, listings));
   app.get("/api/v1/snapshots", async (context) => {
-    const { held, sources: all } = sources.status();
+    const { held, rollout, sources: all } = sources.status();
     const heldSources = all.flatMap(({ name, held }) => held ? [{ source: name, ...held }] : []);
     const waiting = { ...(held && { held }), heldSources };
-    return context.json({ snapshots: await sources.snapshots(), ...waiting });
+    return context.json({ snapshots: await sources.snapshots(), rollout, ...waiting });
   });
   app.post("/api/v1/snapshots/:id/confirm", (context) => {
     const confirmed = sources.confirm(context.req.param("id"));
@@ -168,17 +171,18 @@ export function adminApp({ host, token, sources }: AdminOptions): Hono {
       ? context.json({ ok: true })
       : context.json({ error: confirmed.message }, 409);
   });
+  addRolloutRoutes(app, sources.rollout);
   app.notFound((context) => context.json({ error: `there is only ${PATHS.join(", ")}` }, 404));
   app.onError((error, context) => context.json({ error: error.message }, 500));
   return app;
 }
 
-/** A line of JSON each resource that is published. */
-function listResources(
+/** A line of JSON each resource that is published, or that another snapshot has. */
+async function listResources(
   context: Context,
-  { published }: AdminSources,
+  { published, rollout }: AdminSources,
   listings: ResourceListings,
-): Response {
+): Promise<Response> {
   const kind = context.req.query("kind");
   if (kind !== undefined && kindByName(kind) === undefined) {
     const known = KINDS.map((one) => one.kind).join(", ");
@@ -186,7 +190,10 @@ function listResources(
   }
   const now = published();
   if (now === undefined) return context.json({ error: "there is nothing to serve yet" }, 503);
-  const body = listings.tell({ ...now, ...(kind !== undefined && { kind }) });
+  const id = context.req.query("snapshot");
+  const snapshot = id === undefined ? now.snapshot : await rollout.find(id);
+  if (typeof snapshot === "string") return context.json({ error: snapshot }, 404);
+  const body = listings.tell({ ...now, snapshot, ...(kind !== undefined && { kind }) });
   if (body === undefined) {
     return context.json({ error: "resources are being listed too often just now" }, 503);
   }

@@ -5,6 +5,7 @@
  */
 import { addGauges, type MeteredSource, type MetricSources, PROTOCOL_NAMES } from "./gauges.ts";
 import { Meters, type Read } from "./meters.ts";
+import { addRolloutGauges } from "./rollout_gauges.ts";
 import { Tally, TypeTallies } from "./tallies.ts";
 
 export type {
@@ -80,6 +81,7 @@ export class Metrics implements AsyncDisposable {
     this.#addSources();
     this.#addSnapshots();
     addGauges(this.#meters, sources);
+    addRolloutGauges(this.#meters, sources);
   }
 
   /** A response was written. */

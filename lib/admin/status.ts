@@ -7,7 +7,8 @@ import type { Finding } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
 import { wallTimeOf } from "../model/steady_time.ts";
 import type { SubscriptionStatus } from "../protocol/stream.ts";
-import type { PublisherStatus } from "../rollout/publishing.ts";
+import type { Alert, PublisherStatus } from "../rollout/publishing.ts";
+import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 import type { Status } from "./status_schema.ts";
@@ -123,6 +124,9 @@ export interface StatusSources {
   readonly listen: readonly StatusListen[];
   readonly snapshot: Snapshot | undefined;
   readonly publisher: PublisherStatus;
+  readonly rollout: RolloutStatus;
+  /** All that are firing. */
+  readonly alerts: readonly Alert[];
   readonly reload:
     | { readonly at: number; readonly ok: boolean; readonly durationMs: number }
     | undefined;
@@ -138,7 +142,7 @@ export interface StatusSources {
 /** Puts the status together. */
 export function buildStatus(sources: StatusSources): Status {
   const { instance, version, startedAt, now, listen, publisher, findings, events } = sources;
-  const { alerts, store } = publisher;
+  const { store } = publisher;
   return {
     instance,
     version,
@@ -146,7 +150,8 @@ export function buildStatus(sources: StatusSources): Status {
     listen: listen.map(({ problem, ...port }) => ({ ...port, ...given({ problem }) })),
     ...describePublished(sources),
     ...describeHeld(publisher),
-    alerts: alerts.map(({ kind, since, message }) => ({ kind, since: iso(since), message })),
+    rollout: describeRollout(sources.rollout),
+    alerts: sources.alerts.map(dated),
     ...describeReload(sources),
     findings: findings.map(describeFinding),
     peers: sources.peers.map((one) => describePeer(one, now)),
@@ -178,6 +183,20 @@ function describeHeld({ held }: PublisherStatus): Pick<Status, "held"> {
   if (held === undefined) return {};
   const { id, since, verdict: { removed: removes, of }, message } = held;
   return { held: { id, since: iso(since), removes, of, message } };
+}
+
+function describeRollout({ pin, waves }: RolloutStatus): Status["rollout"] {
+  return {
+    ...(pin && { pin: dated(pin) }),
+    waves: waves.map(({ parked, ...wave }) => ({
+      ...wave,
+      ...(parked && { parked: dated(parked) }),
+    })),
+  };
+}
+
+function dated<T extends { readonly since: number }>(one: T): Omit<T, "since"> & { since: string } {
+  return { ...one, since: iso(one.since) };
 }
 
 function describeReload({ reload, findings }: StatusSources): Pick<Status, "reload"> {

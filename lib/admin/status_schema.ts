@@ -5,6 +5,7 @@
  */
 import { z } from "zod";
 import { eventSchema } from "./event_schema.ts";
+import { rolloutSchema } from "./rollout_schema.ts";
 
 const time = z.iso.datetime().describe("RFC 3339, UTC");
 
@@ -122,7 +123,15 @@ export const statusSchema = z.object({
     of: z.int(),
     message: z.string(),
   }).optional().describe("waits for pinnace snapshots confirm"),
-  alerts: z.array(z.object({ kind: z.string(), since: time, message: z.string() })),
+  rollout: rolloutSchema,
+  alerts: z.array(
+    z.object({
+      kind: z.string(),
+      subject: z.string().optional(),
+      since: time,
+      message: z.string(),
+    }),
+  ),
   reload: z.object({
     at: time,
     ok: z.boolean(),

@@ -12,6 +12,7 @@ import type { Resolver } from "../protocol/resolve.ts";
 import type { SourceStore } from "../receive/received.ts";
 import { systemClock } from "../rollout/clock.ts";
 import { Publisher, type PublisherEvent } from "../rollout/publisher.ts";
+import type { RolloutStore } from "../rollout/rollout_store.ts";
 import { Hub, type Publication } from "../snapshot/hub.ts";
 import type { SnapshotStore } from "../snapshot/store.ts";
 import { ConnectionRoom } from "../transport/connection_room.ts";
@@ -22,18 +23,21 @@ import { ServingState } from "../transport/serving_state.ts";
 import type { SinkStatus } from "../transport/sink_dialer.ts";
 import type { Dial } from "../transport/sink_link.ts";
 import { steadyClock } from "../transport/steady_clock.ts";
+import { Alerting } from "./alerting.ts";
 import { ClientCertificates, clientUses } from "./client_certificates.ts";
 import { collectionsFor } from "./collections.ts";
 import { ConfigFollower } from "./config_follower.ts";
 import { dialWith, resolveHost } from "./dialling.ts";
 import { Front } from "./front.ts";
 import { Intake } from "./intake.ts";
+import { observers } from "./observers.ts";
 import { observe, type Observing } from "./observing.ts";
 import { Office } from "./office.ts";
 import { Outlet } from "./outlet.ts";
 import { logPorts } from "./port_log.ts";
 import { RestartNeeds } from "./restart_needs.ts";
 import { logTokenProblems, logUndialable } from "./source_log.ts";
+import { Staging } from "./staging.ts";
 import { folderOf } from "./store_place.ts";
 import { Uniting } from "./uniting.ts";
 import { openOnes, refuseIdle } from "./waiting_port.ts";
@@ -45,6 +49,8 @@ export interface AppOptions {
   readonly store: SnapshotStore;
   /** Where the sets of other sources are kept. */
   readonly sources: SourceStore;
+  /** Where it is kept which wave has what. */
+  readonly rollouts: RolloutStore;
   readonly workerUrl: string;
   readonly log: Log;
 }
@@ -64,6 +70,9 @@ export class App implements AsyncDisposable {
   readonly #folder: string;
   readonly #hub = new Hub();
   readonly #publisher: Publisher;
+  readonly #staging: Staging;
+  readonly #alerting: Alerting;
+  readonly #alerts = () => [...this.#publisher.status().alerts, ...this.#staging.alerts()];
   readonly #files: ConfigFollower;
   /** Of all ports that peers and sources dial. */
   readonly #room = new ConnectionRoom();
@@ -94,6 +103,8 @@ export class App implements AsyncDisposable {
     this.#observing = observe(log, this.#office.metrics, this.#hub);
     this.#hub.subscribe(() => this.#serving.set(true));
     this.#publisher = this.#makePublisher();
+    this.#staging = this.#makeStaging();
+    this.#alerting = new Alerting({ log, folder: this.#folder, alerts: this.#alerts });
     this.#files = new ConfigFollower({
       ...options,
       publisher: this.#publisher,
@@ -108,9 +119,9 @@ export class App implements AsyncDisposable {
     this.#front = new Front({
       ...this.#portOptions("listen"),
       log,
-      hub: this.#hub,
+      targets: this.#staging.rollout,
       sender: this.#sender,
-      observer: this.#observing.sessions,
+      observer: observers(this.#observing.sessions, this.#staging.observer),
       collections: () => this.#collections(),
       state: this.#serving,
     });
@@ -151,6 +162,8 @@ export class App implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#serving.set(false);
     await Promise.all([
+      this.#staging[Symbol.asyncDispose](),
+      this.#alerting[Symbol.asyncDispose](),
       this.#files[Symbol.asyncDispose](),
       this.#outlet[Symbol.asyncDispose](),
       this.#front.drain(DRAIN),
@@ -185,6 +198,7 @@ export class App implements AsyncDisposable {
 
   /** Serves what the store has, and takes into effect what it has of other sources. */
   async #restore(): Promise<void> {
+    await this.#staging.rollout.restore();
     const stored = await this.#publisher.restore();
     {
       using _ = this.#publisher.pause(); // all sources go out as one
@@ -228,6 +242,8 @@ export class App implements AsyncDisposable {
   #applyLive(settings: Settings): void {
     this.#settings = settings;
     this.#log.configure(settings.log);
+    this.#staging.configure(settings);
+    this.#alerting.configure(settings);
     this.#outlet.configure(settings);
     this.#clientCertificates.configure(clientUses(settings, this.#folder));
     this.#intake.configure(settings);
@@ -243,6 +259,9 @@ export class App implements AsyncDisposable {
       hub: this.#hub,
       store: this.#options.store,
       publisher: () => this.#publisher,
+      rollout: () => this.#staging.rollout,
+      alerts: this.#alerts,
+      notices: () => this.#alerting.webhook.counts,
       reload: () => this.#files.state,
       sessions: () => this.#front.sessions.list(),
       sinks: () => this.sinks,
@@ -253,12 +272,19 @@ export class App implements AsyncDisposable {
       findings: () => [
         ...this.#uniting.findings(),
         ...this.#options.sources.findings(),
+        ...this.#options.rollouts.findings(),
         ...this.#front.findings(),
       ],
       connections: () => this.#front.connections,
       pushLoop: () => this.#sender.state,
       warn: (message) => this.#log.logger("admin").warn(message),
     });
+  }
+
+  #makeStaging(): Staging {
+    const { log, rollouts: store, store: history } = this.#options;
+    const sessions = () => this.#front.sessions.list();
+    return new Staging({ log, store, history, sessions, hub: this.#hub, folder: this.#folder });
   }
 
   #makePublisher(): Publisher {

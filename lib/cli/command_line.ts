@@ -12,6 +12,7 @@ import { EXIT } from "./exit.ts";
 import { optionName } from "./option_name.ts";
 import { addProbeOptions, type ProbeFlags } from "./probe_flags.ts";
 import { addRenderOptions, type RenderFlags, renderWith } from "./render_flags.ts";
+import { addSnapshotCommands } from "./snapshot_commands.ts";
 import { VERSION } from "./version.ts";
 
 /** What every command gets from the entry. */
@@ -94,7 +95,7 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
   addExplainCommand(program, exit);
   addStatusCommand(program, exit);
   addProbeCommand(program, exit);
-  addSnapshotCommands(program, exit);
+  addSnapshotCommands(program, (command, action) => ask(command, action, exit));
   return program;
 }
 
@@ -166,22 +167,6 @@ function addStatusCommand(program: Command, exit: (code: number) => void): void 
     .option("-w, --watch", "show it again as it changes, until Ctrl-C")
     .option("-V, --verbose", "a line for each subscription of a peer")
     .description("show the peers, sinks and sources of a running Pinnace");
-}
-
-function addSnapshotCommands(program: Command, exit: (code: number) => void): void {
-  const snapshots = program.command("snapshots").helpCommand(false)
-    .description("look at the stored snapshots; confirm one that the guard holds back");
-  ask(
-    snapshots.command("list"),
-    async (options) => await (await import("./snapshots.ts")).listSnapshots(options),
-    exit,
-  ).description("list the snapshots that a running Pinnace has stored, newest first");
-  ask(
-    snapshots.command("confirm").argument("<id>", "its id, as logged and as shown in the status"),
-    async (options, [id]) =>
-      await (await import("./snapshots.ts")).confirmSnapshot({ ...options, id: id! }),
-    exit,
-  ).description("publish the snapshot that the guard holds back");
 }
 
 function addProbeCommand(program: Command, exit: (code: number) => void): void {

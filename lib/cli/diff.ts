@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { AdminOptions } from "./admin_client.ts";
+import { AdminError, type AdminOptions } from "./admin_client.ts";
 import { diffReport } from "./diff_report.ts";
-import { readSide, SideError } from "./diff_side.ts";
+import { type DiffSide, readSide, SideError } from "./diff_side.ts";
 import { diffLines } from "./diff_text.ts";
 import { safeJson } from "./safe_json.ts";
 import { type Screen, visible } from "./terminal.ts";
@@ -21,22 +21,31 @@ export interface DiffOptions extends Pick<AdminOptions, "store" | "tokenFile"> {
   readonly format: "text" | "json";
 }
 
+interface Screens {
+  readonly out: Screen;
+  readonly err: Screen;
+}
+
 /** Prints what differs. Gives one of {@link DIFF_EXIT}. */
-export async function diff(
-  options: DiffOptions,
-  { out, err }: { readonly out: Screen; readonly err: Screen },
+export function diff(options: DiffOptions, screens: Screens): Promise<number> {
+  return compare((side) => readSide(options[side], options), options.format, screens);
+}
+
+/** As {@link diff}, of sides that `read` gives; it rejects with a SideError or an AdminError. */
+export async function compare(
+  read: (side: "old" | "new") => Promise<DiffSide>,
+  format: DiffOptions["format"],
+  { out, err }: Screens,
 ): Promise<number> {
   let report;
   try {
-    report = diffReport(await readSide(options.old, options), await readSide(options.new, options));
+    report = diffReport(await read("old"), await read("new"));
   } catch (error) {
-    if (!(error instanceof SideError)) throw error;
+    if (!(error instanceof SideError || error instanceof AdminError)) throw error;
     await err.write(`error: ${error.message.split("\n").map(visible).join("\n")}\n`);
     return DIFF_EXIT.failure;
   }
-  const text = options.format === "json"
-    ? safeJson(report, 2)
-    : diffLines(report, out.colours).join("\n");
+  const text = format === "json" ? safeJson(report, 2) : diffLines(report, out.colours).join("\n");
   await out.write(`${text}\n`);
   return report.equal ? DIFF_EXIT.equal : DIFF_EXIT.different;
 }

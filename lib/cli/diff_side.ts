@@ -92,12 +92,14 @@ function* objectsIn({ collections, origins }: Snapshot): Generator<SideObject, v
   }
 }
 
-async function runningSide(options: AdminOptions): Promise<DiffSide> {
-  const label = `http://${options.admin}`;
+/** What a running Pinnace has published, or has in the snapshot whose id begins so. Rejects with a {@link SideError} or an AdminError. */
+export async function runningSide(options: AdminOptions, id?: string): Promise<DiffSide> {
+  const label = options.admin === undefined ? "the running Pinnace" : `http://${options.admin}`;
+  const query = id === undefined ? "" : `?snapshot=${encodeURIComponent(id)}`;
   const objects: SideObject[] = [];
   let snapshot: string | undefined;
   let isWhole = false;
-  for await (const line of askAdminForLines(options, "/api/v1/resources")) {
+  for await (const line of askAdminForLines(options, `/api/v1/resources${query}`)) {
     const read = resourceLineSchema.safeParse(parsed(line));
     if (!read.success) {
       throw new SideError(`what answers on ${label} is no Pinnace of this version`);

@@ -24,15 +24,18 @@ export function recordAnswers(events: EventLog): SessionObserver {
   };
   return {
     opened: () => {},
-    sent: ({ key }, { type }, { change }) => {
+    sent: ({ key, goal }, { type }, { change }) => {
       const types = sessions.get(key) ?? new Map<string, Told>();
       sessions.set(key, types);
       const told = types.get(type);
-      const carried = change && told !== undefined ? events.since(told.seq, kindOf(type)) : [];
+      const seq = events.seqOf(goal?.id); // a later wave is not at the newest
+      const carried = change && told !== undefined
+        ? events.since(told.seq, kindOf(type)).filter((one) => one <= seq)
+        : [];
       events.sent(carried);
       // A push that another replaced before its answer came is answered along with that.
       const waiting = [...told?.waiting ?? [], ...carried].slice(-EVENTS_KEPT);
-      types.set(type, { seq: events.newest, waiting });
+      types.set(type, { seq, waiting });
     },
     event: ({ key }, event) => {
       if (event.kind !== "ack" && event.kind !== "nack") return;

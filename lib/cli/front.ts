@@ -9,13 +9,13 @@ import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Resolver } from "../protocol/resolve.ts";
 import { systemClock } from "../rollout/clock.ts";
-import type { Hub } from "../snapshot/hub.ts";
 import { ClientWatch } from "../transport/client_watch.ts";
 import type { Sender } from "../transport/sender.ts";
 import type { ServingState } from "../transport/serving_state.ts";
 import type { SessionObserver } from "../transport/session.ts";
 import { Sessions } from "../transport/sessions.ts";
 import { steadyClock } from "../transport/steady_clock.ts";
+import type { Targets } from "../transport/wave_assignments.ts";
 import { Doors } from "./doors.ts";
 import type { ListenersOptions, OpenPort } from "./listeners.ts";
 import { observers } from "./observers.ts";
@@ -24,7 +24,7 @@ import { Viewing } from "./viewing.ts";
 /** What the front is made with. */
 export interface FrontOptions extends Omit<ListenersOptions, "server"> {
   readonly log: Log;
-  readonly hub: Hub;
+  readonly targets: Targets;
   readonly sender: Sender;
   readonly observer: SessionObserver;
   /** What MCP collections stand for now. */
@@ -40,11 +40,11 @@ export class Front implements AsyncDisposable {
   readonly #doors: Doors;
 
   constructor(options: FrontOptions) {
-    const { log, hub, sender, observer } = options;
+    const { log, targets, sender, observer } = options;
     this.#viewing = new Viewing({ log, onChange: () => this.sessions.refresh() });
     const watch = new ClientWatch(systemClock);
     this.sessions = new Sessions({
-      targets: hub,
+      targets,
       sender,
       observer: observers(watch, observer),
       clock: steadyClock,

@@ -24,7 +24,8 @@ import {
 import { type AdminToken, loadToken } from "../admin/token.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
-import type { Publisher } from "../rollout/publisher.ts";
+import type { Alert, Publisher } from "../rollout/publisher.ts";
+import type { Rollout } from "../rollout/rollout.ts";
 import type { Hub } from "../snapshot/hub.ts";
 import type { SnapshotStore } from "../snapshot/store.ts";
 import type { SessionInfo } from "../transport/session.ts";
@@ -39,6 +40,11 @@ export interface OfficeSources {
   readonly hub: Hub;
   readonly store: SnapshotStore;
   readonly publisher: () => Publisher;
+  readonly rollout: () => Rollout;
+  /** All that are firing. */
+  readonly alerts: () => readonly Alert[];
+  /** What came of notices to the webhook, counted. */
+  readonly notices: () => Readonly<Record<string, number>>;
   readonly reload: () => ReloadState | undefined;
   readonly sessions: () => readonly SessionInfo[];
   readonly sinks: () => readonly SinkStatus[];
@@ -80,6 +86,9 @@ export class Office implements AsyncDisposable {
       now: steadyClock.now,
       snapshot: () => sources.hub.current?.snapshot,
       publisher: () => sources.publisher().status(),
+      rollout: () => sources.rollout().status(),
+      alerts: sources.alerts,
+      notices: sources.notices,
       reload: sources.reload,
       streams: sources.sessions,
       sinks: sources.sinks,
@@ -131,6 +140,7 @@ export class Office implements AsyncDisposable {
           events: (query) => this.#sources.events().list(query),
           published: () => this.#published(),
           snapshots: () => this.#snapshots(),
+          rollout: this.#sources.rollout(),
           confirm: (id) => publisher().confirm(id),
         },
       });
@@ -174,6 +184,8 @@ export class Office implements AsyncDisposable {
       listen: [...listen.map(shown("peers")), ...receive.map(shown("sources"))],
       snapshot: hub.current?.snapshot,
       publisher: publishing,
+      rollout: this.#sources.rollout().status(),
+      alerts: this.#sources.alerts(),
       reload: reload(),
       findings: [
         ...reload()?.findings ?? [],

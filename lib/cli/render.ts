@@ -91,7 +91,11 @@ function describeUnknown(
   return visible(`no ${what} is named ${name}; ${hint}`) + "\n";
 }
 
-function printed({ kind, resource, file }: ConfigObject, format: ProbeFormat): string {
+/** One object in a format, with the end of its line; `file` says where it is from. */
+export function printed(
+  { kind, resource, file }: Pick<ConfigObject, "kind" | "resource" | "file">,
+  format: ProbeFormat,
+): string {
   const label = `${kind}/${resource.name}`;
   switch (format) {
     case "text":

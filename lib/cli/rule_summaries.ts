@@ -24,8 +24,6 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/manifests-gone": "A file that had manifests holds none any more",
   "config/missing": "A key is missing that has to be there",
   "config/never": "A rule is never reached, or fits nothing that could come",
-  "config/no-effect": "A setting has no effect as things are",
-  "config/not-supported-yet": "What is written is right, and not supported by this release",
   "config/port-offset": "With envoy.portOffset a listener's port would be above 65535",
   "config/read": "The file or folder is not there, or cannot be read",
   "config/security":

@@ -10,6 +10,7 @@ import { Log, StreamSink } from "../log.ts";
 import type { Finding } from "../model/finding.ts";
 import { openSourceStore } from "../receive/open_source_store.ts";
 import type { SourceStore } from "../receive/received.ts";
+import { RolloutStore } from "../rollout/rollout_store.ts";
 import { disk } from "../snapshot/file_layer.ts";
 import { resourceCount } from "../snapshot/snapshot.ts";
 import { type OpenedStore, openStore } from "../snapshot/open_store.ts";
@@ -54,8 +55,8 @@ async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
   using signals = new Signals(() => void running.app?.reload());
   const { config } = options;
   await using stores = await openStores(resolve(options.store ?? defaultStore(config)), log);
-  const { snapshots: store, sources } = stores;
-  await using app = new App({ ...options, store, sources, log });
+  const { snapshots: store, sources, rollouts } = stores;
+  await using app = new App({ ...options, store, sources, rollouts, log });
   running.app = app;
   const started = app.start();
   const signal = await Promise.race([signals.stop, started]);
@@ -68,6 +69,7 @@ async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
 interface Stores extends AsyncDisposable {
   readonly snapshots: SnapshotStore;
   readonly sources: SourceStore;
+  readonly rollouts: RolloutStore;
 }
 
 async function openStores(place: string, log: Log): Promise<Stores> {
@@ -94,11 +96,13 @@ async function openStores(place: string, log: Log): Promise<Stores> {
   const sources = opening.use(
     await openSourceStore(place, { files, durable, onFinding, mayWrite }),
   );
-  opening.use(watch(place, { snapshots, sources, log }));
+  const rollouts = new RolloutStore(place, { files, now: Date.now, onFinding, mayWrite });
+  opening.use(watch(place, { snapshots, others: [sources, rollouts], log }));
   const opened = opening.move();
   return {
     snapshots: snapshots.store,
     sources,
+    rollouts,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   };
 }
@@ -118,9 +122,9 @@ function lockInTime(files: TimedLayer): typeof lockStore {
 /** Looks after the store from now on, and says what it finds. */
 function watch(
   place: string,
-  { snapshots: { hold, store }, sources, log }: {
+  { snapshots: { hold, store }, others, log }: {
     readonly snapshots: OpenedStore;
-    readonly sources: WatchedStore;
+    readonly others: readonly WatchedStore[];
     readonly log: Log;
   },
 ): StoreWatch {
@@ -128,7 +132,7 @@ function watch(
   return new StoreWatch({
     place,
     hold,
-    parts: [store, sources, new TokenKeeper(place)],
+    parts: [store, ...others, new TokenKeeper(place)],
     ...steadyClock,
     onTrouble: (trouble) => {
       store.trouble = trouble;

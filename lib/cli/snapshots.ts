@@ -1,20 +1,21 @@
 /**
- * `pinnace snapshots`: what a running Pinnace has stored and holds back.
+ * `pinnace snapshots`: what a running Pinnace has stored and holds back, and who is served which. A
+ * function a command; each gives the exit code.
  *
  * @module
  */
-import { AdminError, type AdminOptions, askAdmin } from "./admin_client.ts";
+import type { ListedSnapshot } from "../admin/http.ts";
+import type { Status } from "../admin/status.ts";
+import { AdminError, askAdmin } from "./admin_client.ts";
+import { compare } from "./diff.ts";
+import { runningSide, SideError } from "./diff_side.ts";
 import { EXIT } from "./exit.ts";
+import type { ProbeFormat } from "./probe_flags.ts";
 import { print } from "./read_config.ts";
-import { visible } from "./terminal.ts";
-
-/** What `/api/v1/snapshots` lists. */
-interface Listed {
-  readonly id: string;
-  readonly savedAt: string;
-  readonly resources: number;
-  readonly published: boolean;
-}
+import { printed } from "./render.ts";
+import { safeJson } from "./safe_json.ts";
+import type { SnapshotFlags } from "./snapshot_commands.ts";
+import { screenOf, visible } from "./terminal.ts";
 
 /** What waits to be confirmed. */
 interface Held {
@@ -22,36 +23,93 @@ interface Held {
   readonly message: string;
 }
 
-/** Prints the stored snapshots, newest first. */
-export function listSnapshots(options: AdminOptions): Promise<number> {
+/** What `/api/v1/snapshots` answers. */
+interface Listing extends Pick<Status, "rollout"> {
+  readonly snapshots: readonly ListedSnapshot[];
+  readonly held?: Held;
+  readonly heldSources: readonly (Held & { readonly source: string })[];
+}
+
+/** Prints the stored snapshots, newest first; then others that are served, and what is held back. */
+export function list(flags: SnapshotFlags): Promise<number> {
   return asking(async () => {
-    const answer = await askAdmin(options, "/api/v1/snapshots") as {
-      snapshots: readonly Listed[];
-      held?: Held;
-      heldSources?: readonly (Held & { readonly source: string })[];
-    };
-    const { snapshots, held, heldSources = [] } = answer;
-    for (const { id, savedAt, resources, published } of snapshots) {
-      const mark = published ? "  published" : "";
-      await print(`${id}  ${savedAt}  ${resources} resources${mark}\n`, Deno.stdout);
-    }
-    if (held !== undefined) {
-      await print(`${held.id}  held back: ${visible(held.message)}\n`, Deno.stdout);
-    }
-    for (const { id, source, message } of heldSources) {
-      const line = visible(`${id}  held back, of ${source}: ${message}`);
-      await print(`${line}\n`, Deno.stdout);
+    const listing = await askAdmin(flags, "/api/v1/snapshots") as Listing;
+    const lines = flags.format === "json" ? [safeJson(listing, 2)] : linesOf(listing).map(visible);
+    for (const line of lines) await print(`${line}\n`, Deno.stdout);
+  });
+}
+
+/** Prints the resources of a snapshot. */
+export function show(flags: SnapshotFlags, [id]: string[]): Promise<number> {
+  return asking(async () => {
+    const format = (flags.format ?? "text") as ProbeFormat;
+    for (const one of (await runningSide(flags, id)).objects) {
+      await print(printed({ ...one, file: one.source ?? "own" }, format), Deno.stdout);
     }
   });
 }
 
+/** Prints how two snapshots differ; the exit code is that of `pinnace diff`. */
+export function diff(flags: SnapshotFlags, [old, newer]: string[]): Promise<number> {
+  return compare(
+    (side) => runningSide(flags, side === "old" ? old : newer),
+    flags.format === "json" ? "json" : "text",
+    { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) },
+  );
+}
+
+/** Has a snapshot served to every peer. */
+export function pin(flags: SnapshotFlags, [id]: string[]): Promise<number> {
+  return act(flags, `snapshots/${encodeURIComponent(id!)}/pin`);
+}
+
+/** Has what is published rolled out again. */
+export function unpin(flags: SnapshotFlags): Promise<number> {
+  return act(flags, "rollout/unpin");
+}
+
 /** Has the snapshot that the guard holds back published. */
-export function confirmSnapshot(options: AdminOptions & { readonly id: string }): Promise<number> {
+export function confirm(flags: SnapshotFlags, [id]: string[]): Promise<number> {
+  const done = `${id} is confirmed and will be published`;
+  return act(flags, `snapshots/${encodeURIComponent(id!)}/confirm`, done);
+}
+
+/** Has the change that a wave has passed on. */
+export function promote(flags: SnapshotFlags, [id]: string[]): Promise<number> {
+  const { wave, force = false } = flags;
+  const query = new URLSearchParams({
+    force: `${force}`,
+    ...(wave && { wave }),
+    ...(id && { id }),
+  });
+  return act(flags, `rollout/promote?${query}`);
+}
+
+function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: Listing): string[] {
+  const published = snapshots.find((one) => one.published)?.id;
+  const marksOf = (id: string) => {
+    if (pin !== undefined) return pin.snapshot === id ? "  pinned" : "";
+    if (waves.length === 1 && id === published) return "";
+    const at = waves.filter(({ snapshot }) => snapshot === id);
+    return at.map(({ wave, phase }) => `  wave ${wave} (${phase})`).join("");
+  };
+  const others = new Set(waves.map(({ snapshot }) => snapshot))
+    .difference(new Set(snapshots.map(({ id }) => id)));
+  return [
+    ...snapshots.map(({ id, savedAt, resources, published }) =>
+      `${id}  ${savedAt}  ${resources} resources${published ? "  published" : ""}${marksOf(id)}`
+    ),
+    ...others.values().map((id) => `${id}  not in the history${marksOf(id)}`),
+    ...(held === undefined ? [] : [`${held.id}  held back: ${held.message}`]),
+    ...heldSources.map(({ id, source, message }) => `${id}  held back, of ${source}: ${message}`),
+  ];
+}
+
+/** Asks for an action and prints what came of it; `done` where the answer has no words for that. */
+function act(flags: SnapshotFlags, path: string, done?: string): Promise<number> {
   return asking(async () => {
-    await askAdmin(options, `/api/v1/snapshots/${encodeURIComponent(options.id)}/confirm`, {
-      method: "POST",
-    });
-    await print(`${options.id} is confirmed and will be published\n`, Deno.stdout);
+    const answer = await askAdmin(flags, `/api/v1/${path}`, { method: "POST" });
+    await print(`${visible(done ?? (answer as { message: string }).message)}\n`, Deno.stdout);
   });
 }
 
@@ -60,7 +118,7 @@ async function asking(ask: () => Promise<void>): Promise<number> {
     await ask();
     return EXIT.ok;
   } catch (error) {
-    if (!(error instanceof AdminError)) throw error;
+    if (!(error instanceof AdminError || error instanceof SideError)) throw error;
     const lines = error.message.split("\n").map(visible);
     await print(`error: ${lines.join("\n")}\n`, Deno.stderr);
     return EXIT.failure;

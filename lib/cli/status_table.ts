@@ -7,6 +7,7 @@ import type { Status } from "../admin/status.ts";
 import { causesOf } from "./causes.ts";
 import { peerLines } from "./status_peers.ts";
 import { type Section, sectionLines } from "./status_sections.ts";
+import { WAVE_COLUMNS, waveRows } from "./status_waves.ts";
 import { duration } from "./terminal.ts";
 import {
   type Cell,
@@ -38,6 +39,7 @@ const SOON = 30 * 86_400_000;
 /** The lines of a status. None is longer than `width`; of few `rows` each section gets its share. */
 export function statusLines(status: Status, layout: StatusLayout): string[] {
   const sections: readonly Section[] = [
+    { title: "WAVES", ...section(WAVE_COLUMNS, waveRows(status.rollout), layout) },
     { title: "PEERS", ...peerLines(status.peers, layout) },
     { title: "SINKS", ...section(SINK_COLUMNS, sinkRows(status, layout), layout) },
     { title: "SOURCES", ...section(SOURCE_COLUMNS, sourceRows(status, layout), layout) },

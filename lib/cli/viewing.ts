@@ -75,7 +75,9 @@ export class Viewing implements AsyncDisposable {
 }
 
 function ofKind(kind: ViewKind, found: readonly ViewFinding[]): Finding[] {
-  const all = found.map(({ key, rule, message }): Finding => ({
+  // Views of several waves or rules mostly have the same to say.
+  const distinct = new Map(found.map((one) => [`${one.key} ${one.rule} ${one.message}`, one]));
+  const all = [...distinct.values()].map(({ key, rule, message }): Finding => ({
     severity: "warning",
     rule,
     subject: key,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { DEFAULT_WAVES } from "../model/rollout_settings.ts";
 
 /** Defaults of every setting. Durations and sizes as they are written. */
 export const DEFAULTS = {
@@ -16,6 +17,10 @@ export const DEFAULTS = {
   quiet: "100ms",
   max: "1s",
   guard: 0.5,
+  advance: DEFAULT_WAVES.advance,
+  hold: `${DEFAULT_WAVES.hold / 1000}s`,
+  verifyEvery: "1m",
+  verifyWithin: "5s",
   envoyBind: "127.0.0.1",
   portOffset: 0,
   trustedCa: "/etc/ssl/certs/ca-certificates.crt",

@@ -12,6 +12,7 @@ import { listenSchema } from "./schema_listen.ts";
 import { duration, mapping, size, text } from "./schema_parts.ts";
 import { peersSchema } from "./schema_peers.ts";
 import { receiveSchema } from "./schema_receive.ts";
+import { alertsSchema, rolloutShape, verifySchema } from "./schema_rollout.ts";
 import { namespaceName, serviceSchema } from "./schema_service.ts";
 import { address } from "./schema_shared.ts";
 
@@ -53,7 +54,10 @@ const settingsShape = {
       description: "Share of the published resources that one load may remove unconfirmed.",
       default: DEFAULTS.guard,
     }).optional(),
-  }, { later: ["waves"] }).describe("When a change is pushed.").optional(),
+    ...rolloutShape,
+  }).describe("When a change is pushed.").optional(),
+  verify: verifySchema.optional(),
+  alerts: alertsSchema.optional(),
   envoy: envoySchema.optional(),
   watch: mapping({
     poll: duration(

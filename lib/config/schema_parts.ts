@@ -17,8 +17,6 @@ export interface IssueDetail {
 
 /** Keys that a mapping does not take, and why. */
 export interface MappingOptions {
-  /** Keys that belong to a later version. */
-  readonly later?: readonly string[];
   /** Keys that belong elsewhere, each with what to do instead. */
   readonly elsewhere?: Readonly<Record<string, string>>;
   /** Mappings around or within this one, by what they are called: a key may be meant for one of them. */
@@ -31,11 +29,10 @@ export function mapping<Shape extends z.ZodRawShape>(
   options: MappingOptions = {},
 ): z.ZodObject<Shape, z.core.$strip> {
   const known = Object.keys(shape);
-  const later = new Set(options.later);
   const schema = z.looseObject(shape).superRefine((value, context) => {
     for (const key of Object.keys(value)) {
       if (Object.hasOwn(shape, key)) continue;
-      context.addIssue({ code: "custom", path: [key], ...unknownKey(key, known, later, options) });
+      context.addIssue({ code: "custom", path: [key], ...unknownKey(key, known, options) });
     }
   }, { when: ({ value }) => isMapping(value) }); // also where other keys are wrong: all mistakes at once
   // Loose only so that the check above sees every key; whoever reads the value sees the known ones.
@@ -45,15 +42,8 @@ export function mapping<Shape extends z.ZodRawShape>(
 function unknownKey(
   key: string,
   known: readonly string[],
-  later: ReadonlySet<string>,
   options: MappingOptions,
 ): { message: string; params: IssueDetail } {
-  if (later.has(key)) {
-    return {
-      message: `\`${key}\` is not supported yet by this version`,
-      params: { rule: "config/not-supported-yet", hint: "take it out" },
-    };
-  }
   const elsewhere = options.elsewhere;
   if (elsewhere !== undefined && Object.hasOwn(elsewhere, key)) {
     return {
@@ -61,7 +51,7 @@ function unknownKey(
       params: { rule: "config/unknown-key", hint: elsewhere[key]! },
     };
   }
-  const meant = nearest(key, [...known, ...later]);
+  const meant = nearest(key, known);
   return {
     message: `unknown key \`${key}\``,
     params: {

@@ -15,6 +15,7 @@ import { checkInclude, includedFiles, includedServers } from "./settings_include
 import { checkListen, normaliseListener } from "./settings_listen.ts";
 import { checkPeers, normalisePeer } from "./settings_peers.ts";
 import { checkReceive, normaliseReceive } from "./settings_receive.ts";
+import { checkCalls, normaliseCalls, normaliseRollout } from "./settings_rollout.ts";
 import { parseDuration, parseSize } from "./units.ts";
 
 /** What stands in for settings that are not written. */
@@ -43,6 +44,7 @@ export function normaliseSettings(input: SettingsInput, context: SettingsContext
     pull: input.include === undefined ? fallback?.pull ?? [] : includedServers(input.include),
     ...(receive === undefined ? {} : { receive }),
     push: normalisePush(input.push, fallback?.push),
+    ...normaliseCalls(input, fallback),
     envoy: normaliseEnvoy(input.envoy, fallback?.envoy),
     watch: input.watch === undefined && fallback !== undefined
       ? fallback.watch
@@ -64,6 +66,7 @@ function normalisePush(input: SettingsInput["push"], fallback?: PushSettings): P
     quiet: parseDuration(input?.quiet ?? DEFAULTS.quiet)!,
     max: parseDuration(input?.max ?? DEFAULTS.max)!,
     guard: input?.guard ?? DEFAULTS.guard,
+    ...normaliseRollout(input),
   };
 }
 
@@ -95,6 +98,7 @@ export function checkSettings(input: SettingsInput, environment: Environment): r
     ...checkListen(input.listen ?? [], environment),
     ...checkAdmin(input.admin, environment),
     ...checkPush(input.push),
+    ...checkCalls(input, environment),
     ...checkEnvoy(input.envoy),
     ...checkSinks(input.sinks ?? [], environment),
     ...(input.receive === undefined ? [] : checkReceive(input.receive, environment)),

@@ -18,7 +18,6 @@ import {
   checkAddress,
   checkPath,
   checkTlsFiles,
-  checkWave,
   isOffLoopback,
   normaliseTlsFiles,
   warning,
@@ -80,7 +79,6 @@ export function checkSinks(sinks: readonly SinkInput[], environment: Environment
     if (typeof input !== "string") {
       const who = { name: sink.name, address: sink.address };
       problems.push(...checkDial(input, who, path, environment));
-      problems.push(...checkWave(input.wave, [...path, "wave"]));
     }
     const namesake = names.get(sink.name);
     const neighbour = addresses.get(sink.address);

@@ -8,7 +8,7 @@ import type { PeerMatch, PeerRule, Settings } from "../model/settings.ts";
 import { nearest } from "../model/nearest.ts";
 import type { Problem } from "./problem.ts";
 import type { SettingsInput } from "./schema.ts";
-import { checkWave, warning } from "./settings_checks.ts";
+import { warning } from "./settings_checks.ts";
 
 /** An item of `peers` as written. */
 export type PeerInput = NonNullable<SettingsInput["peers"]>[number];
@@ -51,14 +51,8 @@ function keyOf(match: PeerMatch): string {
 
 const EVERYBODY = keyOf({});
 
-/** What is odd about the rules: those that can never apply, and what has no effect. */
+/** Rules that can never apply: of those that match the same only the first does. */
 export function checkPeers(items: readonly PeerInput[]): Problem[] {
-  const waves = items.flatMap(({ wave }, index) => checkWave(wave, ["peers", index, "wave"]));
-  return [...checkOrder(items), ...waves];
-}
-
-/** Of rules that match the same only the first applies. */
-function checkOrder(items: readonly PeerInput[]): Problem[] {
   const firsts = new Map<string, number>();
   return items.flatMap((item, index) => {
     const key = keyOf(normaliseMatch(item.match));

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import type { HttpSettings, VerifySettings, WaveSettings } from "./rollout_settings.ts";
 
 /**
  * Where the files of a TLS identity are: a folder with `tls.crt`, `tls.key` and `ca.crt`, or each by
@@ -147,6 +148,10 @@ export interface PushSettings {
   readonly max: number;
   /** Share (0 to 1) of the published resources that one load may remove unconfirmed; counts from 20 resources on. */
   readonly guard: number;
+  /** Absent: `DEFAULT_WAVES`. */
+  readonly waves?: WaveSettings;
+  /** `auto`: a wave of which a peer refuses a change goes back to what it ACKed last. Absent: off. */
+  readonly rollback?: "auto";
 }
 
 /** How files are watched. */
@@ -208,6 +213,10 @@ export interface Settings {
   /** Absent: nobody may dial us as a source. */
   readonly receive?: ReceiveSettings;
   readonly push: PushSettings;
+  /** Istiods that are asked what they hold; absent: none. */
+  readonly verify?: readonly VerifySettings[];
+  /** Who is told of alerts; absent: nobody. */
+  readonly webhook?: HttpSettings;
   readonly envoy: EnvoySettings;
   readonly watch: WatchSettings;
   readonly limits: LimitSettings;

@@ -6,6 +6,7 @@
  */
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type {
+  Answers,
   Push,
   Received,
   StreamMachine,
@@ -35,6 +36,10 @@ export abstract class Machine<Request> implements StreamMachine<Request> {
 
   status(): readonly SubscriptionStatus[] {
     return this.subscriptions.status();
+  }
+
+  answers(): Answers {
+    return this.subscriptions.answers();
   }
 
   renew(type: string, names: Iterable<string>): void {

@@ -85,7 +85,7 @@ export class Parking {
     if (accepted === undefined) return undefined;
     // The same content again: what was new in it then is held back now, or else everything is.
     const names = this.#refused.get(proposal.collection.version);
-    const nearer = names === undefined ? accepted : revert(proposal.collection, names, accepted);
+    const nearer = names === undefined ? accepted : proposal.collection.revert(names, accepted);
     const collection = [nearer, accepted].find((candidate) =>
       !this.#refused.has(candidate.version) && !(whole && hasUnknown(candidate))
     );
@@ -197,7 +197,7 @@ function holdBack(
   return revertKnown(target, names, accepted, whole);
 }
 
-/** As {@link revert}; undefined where `whole` is to be sent, and of a name only the peer has that form. */
+/** As {@link Collection.revert}; undefined where `whole` is to be sent, and of a name only the peer has that form. */
 function revertKnown(
   collection: Collection,
   names: readonly string[],
@@ -208,21 +208,5 @@ function revertKnown(
     const resource = accepted?.get(name);
     return resource !== undefined && isUnknown(resource);
   };
-  return whole && names.some(unknown) ? undefined : revert(collection, names, accepted);
-}
-
-/** `collection` with these names as they are in `accepted`. */
-function revert(
-  collection: Collection,
-  names: readonly string[],
-  accepted: Collection | undefined,
-): Collection {
-  const back: Resource[] = [];
-  const out: string[] = [];
-  for (const name of names) {
-    const resource = accepted?.get(name);
-    if (resource === undefined) out.push(name);
-    else back.push(resource);
-  }
-  return collection.patch(back, out);
+  return whole && names.some(unknown) ? undefined : collection.revert(names, accepted);
 }

@@ -90,6 +90,20 @@ export interface TransitionStatus {
   readonly phase: TransitionPhase;
 }
 
+/** What a peer has said to the newest target. */
+export interface Answers {
+  /** Whether all of it was sent and answered. */
+  readonly complete: boolean;
+  /** There as long as it lacks something because it refused it. */
+  readonly refusal?: {
+    /** NACKs of types of which it had accepted something before. */
+    readonly count: number;
+    /** Whether it has refused every push of some type. */
+    readonly total: boolean;
+    readonly message: string;
+  };
+}
+
 /** The state of one stream. `Request` is the decoded message the peer sends. */
 export interface StreamMachine<Request> {
   /** Takes a request. After it, {@link next} may have something. */
@@ -100,6 +114,8 @@ export interface StreamMachine<Request> {
   next(): Push | undefined;
   /** Each subscription, in order of type. */
   status(): readonly SubscriptionStatus[];
+  /** What the peer has said to the newest target. */
+  answers(): Answers;
   /** Resources of these names changed on another stream of the same client: what this type has under them is sent again. */
   renew?(type: string, names: Iterable<string>): void;
   /** What is asked for by name of a type; undefined: nothing is, or everything. Not to be kept: it changes with requests. */

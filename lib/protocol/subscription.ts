@@ -71,6 +71,7 @@ export class Subscription {
   #lastNack: string | undefined;
   #acks = 0;
   #nacks = 0;
+  #changesRefused = 0;
 
   constructor(type: string, served: ServedType, traits: PeerTraits) {
     this.type = type;
@@ -123,6 +124,16 @@ export class Subscription {
     if (this.interest.nothing) return true;
     if (this.#pending !== undefined || this.#fresh || this.#told !== undefined) return false;
     return this.accepted?.version === this.#select(all).version;
+  }
+
+  /** Whether the peer, which has answered, lacks something because it refused it. */
+  get refuses(): boolean {
+    return this.#nacks > 0 && this.#pending === undefined && !this.isAt(this.#all!);
+  }
+
+  /** NACKs since the first ACK. */
+  get changesRefused(): number {
+    return this.#changesRefused;
   }
 
   /** Number of names that {@link confirm} was asked for and that were not sent yet. */
@@ -283,6 +294,7 @@ export class Subscription {
       this.#fresh = false;
     }
     this.#nacks++;
+    if (this.#acks > 0) this.#changesRefused++;
     this.#lastNack = message;
     return { kind: "nack", type, nonce, version: sent.version, code: error.code, message, names };
   }

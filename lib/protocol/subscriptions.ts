@@ -8,7 +8,7 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
 import { quote } from "./quote.ts";
 import type { Resolver } from "./resolve.ts";
-import type { Push, Received, SubscriptionStatus, TransitionStatus } from "./stream.ts";
+import type { Answers, Push, Received, SubscriptionStatus, TransitionStatus } from "./stream.ts";
 import { type PeerTraits, Subscription } from "./subscription.ts";
 import { Transition } from "./transition.ts";
 
@@ -154,6 +154,19 @@ export class Subscriptions {
   status(): SubscriptionStatus[] {
     return [...this.#byType.values()].map((subscription) => subscription.status())
       .sort((a, b) => (a.type < b.type ? -1 : a.type > b.type ? 1 : 0));
+  }
+
+  /** What the peer has said to the newest target. */
+  answers(): Answers {
+    const all = [...this.#byType.values()];
+    // An Envoy that names nothing any more leaves a push unanswered.
+    const complete = this.#snapshot !== undefined && this.#transition === undefined &&
+      all.every((one) => one.interest.nothing || this.#isQuiet(one));
+    const refusing = all.filter((one) => one.refuses).map((one) => one.status());
+    if (refusing.length === 0) return { complete };
+    const count = all.reduce((sum, one) => sum + one.changesRefused, 0);
+    const total = refusing.some(({ acks }) => acks === 0);
+    return { complete, refusal: { count, total, message: refusing[0]!.lastNack! } };
   }
 
   /** What is asked for by name of a type; undefined: nothing is, or everything. */

@@ -64,8 +64,8 @@ function alertsOf(facts: PublishingFacts): Alert[] {
     alerts.push({ kind: "storeUnwritable", since, message: `${message}; ${hint}` });
   }
   if (facts.restoreFailed !== undefined) alerts.push(facts.restoreFailed);
-  for (const { since, message } of held === undefined ? heldParts : [held, ...heldParts]) {
-    alerts.push({ kind: "held", since, message });
+  for (const { part, since, message } of held === undefined ? heldParts : [held, ...heldParts]) {
+    alerts.push({ kind: "held", ...(part !== undefined && { subject: part }), since, message });
   }
   if (failing !== undefined) {
     const message = `${failing.message} (tried ${failing.failures} times; a restart would ` +

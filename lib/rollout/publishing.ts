@@ -90,15 +90,23 @@ export interface HeldCandidate {
   readonly message: string;
 }
 
+/** Kinds of alerts that are about what peers make of a change. */
+export const ROLLOUT_ALERTS = [
+  ...["pinned", "refused", "rolloutLost", "rolloutUnsaved", "verifyFailed"],
+  ...["waveStalled", "waveStopped", "waveWaiting"],
+] as const;
+
+/** Every kind of alert; docs/rollout.md explains each. */
+export const ALERT_KINDS = [
+  ...["held", "notDurable", "restoreFailed", "saveFailed", "saveSlow", "storeUnwritable"],
+  ...ROLLOUT_ALERTS,
+] as const;
+
 /** Something that a person should see to. */
 export interface Alert {
-  readonly kind:
-    | "held"
-    | "notDurable"
-    | "restoreFailed"
-    | "saveFailed"
-    | "saveSlow"
-    | "storeUnwritable";
+  readonly kind: typeof ALERT_KINDS[number];
+  /** Tells it from others of its kind: a wave, a source, a snapshot. */
+  readonly subject?: string;
   /** Milliseconds since the epoch. */
   readonly since: number;
   readonly message: string;

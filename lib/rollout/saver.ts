@@ -1,11 +1,11 @@
 /**
- * Saves snapshots one after the other, the newest only, and goes on trying while it fails; nobody
+ * Saves snapshots, or states of a rollout, one after the other, the newest only, and goes on trying while it fails; nobody
  * waits for it longer than they say.
  *
  * @module
  */
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import type { SaveReport, SnapshotStore } from "../snapshot/store.ts";
+import type { SaveOptions, SaveReport } from "../snapshot/store.ts";
 import type { Clock } from "./clock.ts";
 
 /** Pause after the first failure, doubled at each further one up to `max`. Milliseconds. */
@@ -39,26 +39,33 @@ export interface SaverHooks {
   saveFailed(id: string, error: unknown, failing: NonNullable<SaverStatus["failing"]>): void;
 }
 
-interface Job {
-  readonly snapshot: Snapshot;
+/** Where a {@link Saver} saves. */
+export interface SaverStore<T> {
+  save(what: T, options: SaveOptions): Promise<SaveReport>;
+}
+
+interface Job<T> {
+  readonly snapshot: T;
   readonly settle: (outcome: SaveOutcome) => void;
 }
 
 /** Saves the newest snapshot asked for. At most one save runs, at most one waits. */
-export class Saver implements AsyncDisposable {
-  readonly #store: SnapshotStore;
+export class Saver<T extends { readonly id: string } = Snapshot> implements AsyncDisposable {
+  readonly #store: SaverStore<T>;
   readonly #clock: Clock;
-  readonly #hooks: SaverHooks;
+  readonly #hooks: SaverHooks | undefined;
   readonly #end = new AbortController();
   #wake = new AbortController();
   #closing = false;
   /** Newest snapshot that is not saved; stays while its save runs. */
-  #wanted: Job | undefined;
+  #wanted: Job<T> | undefined;
   #looping = false;
   #loop = Promise.resolve();
   #status: SaverStatus = {};
+  /** What comes of the first try at what was asked for last. */
+  #last = Promise.resolve<SaveOutcome>("saved");
 
-  constructor(store: SnapshotStore, clock: Clock, hooks: SaverHooks) {
+  constructor(store: SaverStore<T>, clock: Clock, hooks?: SaverHooks) {
     this.#store = store;
     this.#clock = clock;
     this.#hooks = hooks;
@@ -75,14 +82,24 @@ export class Saver implements AsyncDisposable {
   }
 
   /** Saves the snapshot in place of any that waits; what has come of it after `budget` milliseconds at most. */
-  async save(snapshot: Snapshot, budget: number): Promise<SaveOutcome> {
+  async save(snapshot: T, budget: number): Promise<SaveOutcome> {
     const { promise, resolve } = Promise.withResolvers<SaveOutcome>();
     this.#wanted = { snapshot, settle: resolve };
     this.#wake.abort();
     if (!this.#looping) this.#loop = this.#run();
+    this.#last = promise;
+    return await this.#within(budget);
+  }
+
+  /** Whether what was asked for last is saved, after `budget` milliseconds at most. */
+  async settled(budget: number): Promise<boolean> {
+    return this.#wanted === undefined || await this.#within(budget) === "saved";
+  }
+
+  async #within(budget: number): Promise<SaveOutcome> {
     const done = new AbortController();
     const late = this.#clock.sleep(budget, done.signal).then((): SaveOutcome => "slow");
-    const outcome = await Promise.race([promise, late]);
+    const outcome = await Promise.race([this.#last, late]);
     done.abort();
     return outcome;
   }
@@ -101,7 +118,7 @@ export class Saver implements AsyncDisposable {
     this.#looping = false;
   }
 
-  async #try({ snapshot }: Job): Promise<SaveOutcome> {
+  async #try({ snapshot }: Job<T>): Promise<SaveOutcome> {
     const since = this.#clock.now();
     const { failing, saved } = this.#status;
     const before = { ...(saved && { saved }), ...(failing && { failing: noRetry(failing) }) };
@@ -110,7 +127,7 @@ export class Saver implements AsyncDisposable {
       const report = await this.#store.save(snapshot, { signal: this.#end.signal });
       const at = this.#clock.now();
       this.#status = { saved: { id: snapshot.id, at } };
-      this.#hooks.saved(snapshot.id, { ...report, ms: at - since });
+      this.#hooks?.saved(snapshot.id, { ...report, ms: at - since });
       return "saved";
     } catch (error) {
       if (!this.#end.signal.aborted) this.#fail(snapshot, error, before);
@@ -118,7 +135,7 @@ export class Saver implements AsyncDisposable {
     }
   }
 
-  #fail(snapshot: Snapshot, error: unknown, before: SaverStatus): void {
+  #fail(snapshot: T, error: unknown, before: SaverStatus): void {
     const failures = (before.failing?.failures ?? 0) + 1;
     const now = this.#clock.now();
     const failing = {
@@ -128,7 +145,7 @@ export class Saver implements AsyncDisposable {
       retryAt: now + backoff(failures),
     };
     this.#status = { ...before, failing };
-    this.#hooks.saveFailed(snapshot.id, error, failing);
+    this.#hooks?.saveFailed(snapshot.id, error, failing);
   }
 
   /** Waits for the next try; a newer snapshot, or the end, cuts it short. */

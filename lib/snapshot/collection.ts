@@ -124,6 +124,11 @@ export class Collection {
     return new Collection(this.anyType, patchLeaves(this.#leaves, real));
   }
 
+  /** The collection with these names as they are in `to`: gone where that lacks them, or is absent. */
+  revert(names: readonly string[], to: Collection | undefined): Collection {
+    return this.patch(names.flatMap((name) => to?.get(name) ?? []), names);
+  }
+
   /** What turns `from` into this; made once and kept as long as both are. */
   diff(from: Collection): Diff {
     let diff = this.#diffs.get(from);

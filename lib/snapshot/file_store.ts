@@ -11,7 +11,7 @@ import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
 import { type FileLayer, makeFolders } from "./file_layer.ts";
 import { probeFolder } from "./probe_folder.ts";
-import type { Snapshot } from "./snapshot.ts";
+import { resourceCount, type Snapshot } from "./snapshot.ts";
 import {
   decodeHead,
   decodeSnapshot,
@@ -73,8 +73,6 @@ export class FileStore implements SnapshotStore, WatchedStore {
   #unflushed: Entry | undefined;
   /** What was last to be saved, or was loaded: what has to be here. */
   #last: Snapshot | undefined;
-  /** Resolves when nobody changes the folder. */
-  #turn: Promise<unknown> = Promise.resolve();
 
   private constructor(folder: string, options: FileStoreOptions) {
     this.place = folder;
@@ -142,7 +140,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
   }
 
   save(snapshot: Snapshot, { signal }: SaveOptions): Promise<SaveReport> {
-    return this.#inTurn(async () => {
+    return this.#folder.inTurn(async () => {
       this.#last = snapshot;
       return await this.#save(snapshot, signal);
     });
@@ -150,7 +148,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
 
   /** Whether what was saved is here, and more can be. Rejects with the file system's error where nothing can be written. */
   check(): Promise<boolean> {
-    return this.#inTurn(async () => {
+    return this.#folder.inTurn(async () => {
       await probeFolder(this.#folder.path, this.#files);
       const newest = this.#entries.at(-1);
       if (newest !== undefined) await this.#files.size(this.#folder.at(newest.name));
@@ -160,7 +158,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
 
   /** Takes stock anew, in a folder that was gone or could not be written; saves again what has to be here. Throws `StoreError`. */
   reopen({ signal }: SaveOptions): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#folder.inTurn(async () => {
       this.#newest = undefined;
       await this.#open();
       // Only what seems to be there already is worth reading.
@@ -169,37 +167,18 @@ export class FileStore implements SnapshotStore, WatchedStore {
     });
   }
 
-  /** One after the other: a folder is not taken stock of while it changes. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const mine = this.#turn.then(work);
-    this.#turn = mine.catch(() => {});
-    return mine;
-  }
-
   async #save(snapshot: Snapshot, signal: AbortSignal): Promise<SaveReport> {
     signal.throwIfAborted();
     if (snapshot.id === this.#newest) return { written: false, bytes: 0 };
     const sequence = ++this.#sequence;
     const name = `${String(sequence).padStart(12, "0")}-${snapshot.id}.snapshot`;
     const savedAt = this.#options.now();
-    let head: SnapshotHead | undefined;
-    let bytes = 0;
+    const { mayWrite } = this.#options;
+    let bytes: number;
     try {
-      {
-        await using file = await this.#files.create(this.#folder.at(`${name}.tmp`));
-        for (const piece of encodeSnapshot(snapshot, { sequence, savedAt })) {
-          signal.throwIfAborted();
-          head ??= decodeHead(piece);
-          bytes += piece.length;
-          await file.write(piece);
-        }
-        await file.sync();
-      }
-      signal.throwIfAborted();
-      await this.#options.mayWrite?.();
-      await this.#files.rename(this.#folder.at(`${name}.tmp`), this.#folder.at(name));
+      const pieces = encodeSnapshot(snapshot, { sequence, savedAt });
+      bytes = await this.#folder.put(name, pieces, { signal, mayWrite });
     } catch (cause) {
-      await this.#folder.removeQuietly(`${name}.tmp`);
       if (signal.aborted) throw cause;
       if (isFull(cause) && this.#entries.length > 1) {
         await this.#prune(1); // being safe on disk goes before having a history
@@ -208,7 +187,13 @@ export class FileStore implements SnapshotStore, WatchedStore {
       throw storeError(`the snapshot ${snapshot.id} cannot be saved in ${this.place}`, cause);
     }
     this.#newest = undefined;
-    await this.#flush({ ...head!, name });
+    await this.#flush({
+      id: snapshot.id,
+      sequence,
+      savedAt,
+      resources: resourceCount(snapshot),
+      name,
+    });
     this.#newest = snapshot.id;
     await this.#prune();
     return { written: true, bytes };

@@ -14,6 +14,8 @@ export interface Publication {
   readonly changedAt: number;
   /** Why it was published, as far as that is known. */
   readonly causes?: readonly Cause[];
+  /** As a wave is served it: counts the contents that this wave was given. */
+  readonly step?: number;
 }
 
 /** Called with each publication, synchronously, in the order of subscribing. Must not throw. */
@@ -26,6 +28,11 @@ export class Hub {
 
   /** What is published, if anything was. */
   get current(): Publication | undefined {
+    return this.#current;
+  }
+
+  /** What is published: without a rollout in between, every wave gets that. */
+  of(_wave: number): Publication | undefined {
     return this.#current;
   }
 

@@ -38,6 +38,8 @@ export class StoreFolder {
   readonly path: string;
   readonly findings: StoreFindings;
   readonly #options: StoreFolderOptions;
+  /** Resolves when nobody changes the folder. */
+  #turn: Promise<unknown> = Promise.resolve();
 
   constructor(path: string, options: StoreFolderOptions) {
     this.path = path;
@@ -48,6 +50,47 @@ export class StoreFolder {
   /** The path of a file. */
   at(name: string): string {
     return join(this.path, name);
+  }
+
+  /** One after the other: a folder is not taken stock of while it changes. */
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const mine = this.#turn.then(work);
+    this.#turn = mine.catch(() => {});
+    return mine;
+  }
+
+  /**
+   * Writes a file under a temporary name, flushes it and renames it; gives its length in bytes. The folder
+   * is not flushed. Throws the file system's error, that of `mayWrite` or the signal's reason.
+   */
+  async put(
+    name: string,
+    pieces: Iterable<Uint8Array>,
+    { signal, mayWrite }: {
+      readonly signal: AbortSignal;
+      readonly mayWrite: (() => Promise<void>) | undefined;
+    },
+  ): Promise<number> {
+    const { files } = this.#options;
+    let bytes = 0;
+    try {
+      {
+        await using file = await files.create(this.at(`${name}.tmp`));
+        for (const piece of pieces) {
+          signal.throwIfAborted();
+          bytes += piece.length;
+          await file.write(piece);
+        }
+        await file.sync();
+      }
+      signal.throwIfAborted();
+      await mayWrite?.();
+      await files.rename(this.at(`${name}.tmp`), this.at(name));
+      return bytes;
+    } catch (error) {
+      await this.removeQuietly(`${name}.tmp`);
+      throw error;
+    }
   }
 
   /** Adds a warning about a file. */

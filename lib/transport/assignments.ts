@@ -40,7 +40,7 @@ type Asked = readonly [kind: ViewKind, select: Select, reach?: Reach];
 
 /** Knows the newest publication and its rules, and makes each view once for all peers that share it. */
 export class Assignments {
-  readonly #views = new Views();
+  readonly #views: Views;
   readonly #clientViews: ClientViews | undefined;
   readonly #current = new Map<Select, ByKind>();
   /** Client views that were asked for since the newest publication. */
@@ -53,7 +53,8 @@ export class Assignments {
   #rules: readonly PeerRule[] = [];
 
   /** Without client views every peer gets Istio's kinds alone. */
-  constructor(clientViews?: ClientViews) {
+  constructor(clientViews?: ClientViews, views: Views = new Views()) {
+    this.#views = views;
     this.#clientViews = clientViews;
   }
 
@@ -71,7 +72,7 @@ export class Assignments {
   take(publication: Publication): void {
     this.#publication = publication;
     // Every peer there is asks at every publication: what none asked for at the last one is not needed.
-    this.#views.retain(this.#current.keys());
+    this.#views.retain(this.#current.keys(), this);
     this.#clientViews?.retain(this.#used());
     this.#asked.clear();
     this.#current.clear();
@@ -119,7 +120,7 @@ export class Assignments {
     const key = reach === undefined ? kind : `${kind} ${reach.key}`;
     const known = views.get(key);
     if (known !== undefined) return known;
-    const selected = this.#views.of(select, this.#publication.snapshot);
+    const selected = this.#views.of(select, this.#publication.snapshot, this);
     if (kind === "istio" || this.#clientViews === undefined) {
       views.set(key, selected);
       return selected;
@@ -132,6 +133,11 @@ export class Assignments {
     const { view, current } = this.#clientViews.of(kind, select, selected, reach);
     if (current) views.set(key, view!);
     return view;
+  }
+
+  /** Whether a view that {@link snapshotOf} gave is of the newest publication, and no earlier one that stands in. */
+  isCurrent({ select }: Assignment, view: Snapshot): boolean {
+    return this.#current.get(select)?.values().some((one) => one === view) ?? false;
   }
 
   /** Client views are to be made again of the same publication: addresses of names changed. */

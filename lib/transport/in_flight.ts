@@ -33,6 +33,11 @@ export class InFlight {
     return oldest;
   }
 
+  /** Out of which publication the last push of a type was made. */
+  sourceOf(type: string): Publication | undefined {
+    return this.#answered.get(type);
+  }
+
   /** Notes that a push out of this publication is written; true where it carries a change. */
   sent({ type, nonce }: Push, publication: Publication): boolean {
     const before = this.#answered.get(type);

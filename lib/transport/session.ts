@@ -8,11 +8,13 @@ import { formatHostPort } from "../model/host_port.ts";
 import type { ClientKind, PeerRule } from "../model/settings.ts";
 import type { Event, StreamMachine, SubscriptionStatus } from "../protocol/stream.ts";
 import type { Clock } from "../rollout/clock.ts";
+import type { Member } from "../rollout/member.ts";
 import type { Publication } from "../snapshot/hub.ts";
 import type { Message } from "../wire/compose.ts";
-import { type Assignment, type Assignments, UNASSIGNED } from "./assignments.ts";
+import { type Assignment, UNASSIGNED } from "./assignments.ts";
 import { DubboStart, type DubboStarts } from "./dubbo_start.ts";
 import { InFlight } from "./in_flight.ts";
+import { type Goal, Membership } from "./membership.ts";
 import { Pacing } from "./pacing.ts";
 import { factsOf, identitiesOf } from "./peer_facts.ts";
 import type { PushStream } from "./push_stream.ts";
@@ -26,6 +28,7 @@ import type {
   SessionTransition,
 } from "./session_info.ts";
 import { TransitionTimer } from "./transition_timer.ts";
+import type { WaveAssignments } from "./wave_assignments.ts";
 
 export type * from "./session_info.ts";
 
@@ -39,7 +42,7 @@ export interface SessionParts<Request> {
   readonly sender: Sender;
   readonly observer: SessionObserver;
   readonly clock: Clock;
-  readonly assignments: Assignments;
+  readonly assignments: WaveAssignments;
   readonly starts: DubboStarts;
   readonly sink?: string;
   /** In which wave the peer is where no rule says it. Default 1. */
@@ -60,6 +63,7 @@ export class Session<Request> implements SessionInfo {
   readonly #pacing: Pacing;
   readonly #transitions: TransitionTimer;
   readonly #start: DubboStart;
+  readonly #membership = new Membership(() => this.#machine.answers());
   /** Types asked for so far. As many as the machine allows. */
   readonly #opened = new Set<string>();
   #assignment: Assignment = UNASSIGNED;
@@ -151,6 +155,17 @@ export class Session<Request> implements SessionInfo {
     return transition && since !== undefined ? { phase: transition.phase, since } : undefined;
   }
 
+  get goal(): Goal | undefined {
+    return this.#membership.goal;
+  }
+
+  member(): Member | undefined {
+    if (this.#rules === undefined) return undefined;
+    const { key, wave } = this;
+    const name = this.sink ?? (this.#peer?.id.slice(0, 256) || this.address);
+    return { key, name, wave, ...this.#membership.wordOn(wave) };
+  }
+
   subscriptions(): readonly SubscriptionStatus[] {
     return this.#machine.status();
   }
@@ -161,12 +176,16 @@ export class Session<Request> implements SessionInfo {
 
   /** Makes what is published now, as far as its rule goes, the state that the peer is to get. */
   retarget(): void {
-    const { assignments } = this.#parts;
     if (this.#rules === undefined) return; // who it is decides what it gets
-    if (this.#rules !== assignments.rules && !this.#reassign()) return;
+    if (this.#rules !== this.#parts.assignments.of(this.wave).rules && !this.#reassign()) return;
+    const assignments = this.#parts.assignments.of(this.wave);
     const snapshot = assignments.snapshotOf(this.#assignment);
     if (snapshot === undefined) return;
-    this.#publication = assignments.publication;
+    this.#publication = assignments.publication!;
+    if (assignments.isCurrent(this.#assignment, snapshot)) {
+      const { step = 1, snapshot: { id } } = this.#publication;
+      this.#membership.aim({ wave: this.wave, step, id, view: snapshot });
+    }
     this.#machine.retarget(snapshot);
     this.#transitions.note(this.#machine.transition);
     this.#attachment.wake();
@@ -219,6 +238,9 @@ export class Session<Request> implements SessionInfo {
     }
     this.#start.heard({ kind: this.kind, id: this.#peer?.id ?? "", type: codec.typeOf?.(request) });
     for (const event of received.events) {
+      if (event.kind === "nack") {
+        this.#membership.refused(this.#inFlight.sourceOf(event.type)?.step);
+      }
       observer.event(this, event, this.#inFlight.settle(event));
       if (event.kind === "nack" || this.#isReopening(event)) this.#pacing.count();
     }
@@ -238,10 +260,11 @@ export class Session<Request> implements SessionInfo {
 
   #assign(): void {
     const { assignments, codec: { protocol }, stream: { peer }, sink } = this.#parts;
-    this.#rules = assignments.rules;
     this.#assignment = assignments.assign(
       factsOf({ protocol, peer, introduction: this.#peer, sink, firstType: this.#firstType }),
+      this.#parts.wave,
     );
+    this.#rules = assignments.of(this.wave).rules;
   }
 
   /** Asks the rules again; false where the stream had to end, for what was asked for on it is another kind of client's. */

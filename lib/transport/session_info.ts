@@ -5,8 +5,10 @@
  */
 import type { ClientKind } from "../model/settings.ts";
 import type { Event, Push, SubscriptionStatus, TransitionPhase } from "../protocol/stream.ts";
+import type { Member } from "../rollout/member.ts";
 import type { Message } from "../wire/compose.ts";
 import type { BriefNode } from "./brief_node.ts";
+import type { Goal } from "./membership.ts";
 
 /** The wire protocols a session can speak. */
 export type ProtocolName =
@@ -100,6 +102,10 @@ export interface SessionInfo {
   readonly oldestUnacked: number | undefined;
   /** The transition under way; absent: none. */
   readonly transition?: SessionTransition | undefined;
+  /** What it is to bring its peer to; absent: there is nothing for it yet. */
+  readonly goal?: Goal | undefined;
+  /** What a rollout is to know of it; undefined before its first request. */
+  member?(): Member | undefined;
   subscriptions(): readonly SubscriptionStatus[];
   /** What the peer asks for by name of a type; undefined: nothing, or everything. Not to be kept: it changes with requests. */
   names?(type: string): ReadonlySet<string> | undefined;

@@ -6,23 +6,16 @@
 import type { ClientKind } from "../model/settings.ts";
 import type { StreamMachine } from "../protocol/stream.ts";
 import type { Clock } from "../rollout/clock.ts";
-import type { Publication, Subscriber } from "../snapshot/hub.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { PeerFacts } from "../view/peer_rules.ts";
 import type { Message } from "../wire/compose.ts";
 import type { ClientViews } from "../view/client_views.ts";
-import { Assignments } from "./assignments.ts";
 import { DubboStarts } from "./dubbo_start.ts";
 import type { PushStream } from "./push_stream.ts";
 import type { Sender } from "./sender.ts";
 import { type Sibling, Siblings } from "./siblings.ts";
 import { Session, type SessionCodec, type SessionInfo, type SessionObserver } from "./session.ts";
-
-/** Where the state that peers are to get comes from; a {@link Hub} is one. */
-export interface Targets {
-  readonly current: Publication | undefined;
-  subscribe(subscriber: Subscriber): Disposable;
-}
+import { type Targets, WaveAssignments } from "./wave_assignments.ts";
 
 /** What all sessions share. */
 export interface SessionsOptions {
@@ -51,7 +44,7 @@ export class Sessions implements Disposable {
   readonly #options: SessionsOptions;
   readonly #live = new Map<number, Live>();
   readonly #observer: SessionObserver;
-  readonly #assignments: Assignments;
+  readonly #assignments: WaveAssignments;
   readonly #starts = new DubboStarts();
   readonly #subscription: Disposable;
   /** Of this run: a nonce of an earlier one, still on its way at a peer, must not equal one of ours. */
@@ -63,11 +56,9 @@ export class Sessions implements Disposable {
     this.#options = options;
     this.#run = options.clock.now().toString(36);
     this.#observer = new Siblings(() => this.#live.values()).beside(options.observer);
-    this.#assignments = new Assignments(options.views);
-    const { current } = options.targets;
-    if (current !== undefined) this.#assignments.take(current);
-    this.#subscription = options.targets.subscribe((publication) => {
-      this.#assignments.take(publication);
+    this.#assignments = new WaveAssignments(options.targets, options.views);
+    this.#subscription = options.targets.subscribe(() => {
+      this.#assignments.follow();
       this.#retarget();
     });
   }
@@ -119,7 +110,7 @@ export class Sessions implements Disposable {
   /** What a peer of whom this is known is to get now, where it asks without a stream. */
   view(peer: PeerFacts): PeerView {
     const assignment = this.#assignments.assign(peer);
-    const snapshot = this.#assignments.snapshotOf(assignment);
+    const snapshot = this.#assignments.of(assignment.wave ?? 1).snapshotOf(assignment);
     return { kind: assignment.kind, ...(snapshot === undefined ? {} : { snapshot }) };
   }
 

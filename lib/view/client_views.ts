@@ -46,6 +46,7 @@ export interface ClientView {
 export class ClientViews {
   readonly #options: ClientViewsOptions;
   readonly #bySelect = new Map<string, SelectClientViews>();
+  readonly #others: ClientViews[] = [];
 
   constructor(options: ClientViewsOptions) {
     this.#options = options;
@@ -67,6 +68,12 @@ export class ClientViews {
     return views.of(kind, snapshot);
   }
 
+  /** Views of another row of snapshots, a later wave's; their look-ups and findings count among these. */
+  another(): ClientViews {
+    this.#others.push(new ClientViews(this.#options));
+    return this.#others.at(-1)!;
+  }
+
   /** Forgets the views of every other kind and select, since no peer has them any more. */
   retain(used: Iterable<readonly [ViewKind, Select, Reach?]>): void {
     const kinds = new Map<string, Set<ViewKind>>();
@@ -84,7 +91,7 @@ export class ClientViews {
   /** DNS names whose addresses the views need. */
   lookUps(): ReadonlySet<string> {
     const names = new Set<string>();
-    for (const views of this.#bySelect.values()) {
+    for (const views of this.#all()) {
       for (const lookUps of views.lookUps()) for (const name of lookUps) names.add(name);
     }
     return names;
@@ -93,7 +100,7 @@ export class ClientViews {
   /** What there is to say of the views that are kept, by kind. */
   findings(): ReadonlyMap<ViewKind, readonly ViewFinding[]> {
     const findings = new Map<ViewKind, ViewFinding[]>();
-    for (const views of this.#bySelect.values()) {
+    for (const views of this.#all()) {
       for (const [kind, view] of views.byKind()) {
         findings.set(kind, [...findings.get(kind) ?? [], ...view.findings]);
       }
@@ -104,8 +111,12 @@ export class ClientViews {
   /** Number of views kept. */
   get size(): number {
     let count = 0;
-    for (const views of this.#bySelect.values()) count += views.size;
+    for (const views of this.#all()) count += views.size;
     return count;
+  }
+
+  #all(): SelectClientViews[] {
+    return [this, ...this.#others].flatMap((one) => [...one.#bySelect.values()]);
   }
 }
 

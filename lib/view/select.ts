@@ -35,15 +35,17 @@ type Inside = (resource: Resource) => boolean;
 /** Makes views and keeps the newest few of each select. */
 export class Views {
   readonly #bySelect = new Map<string, SelectViews>();
+  readonly #needed = new Map<object, Set<string>>();
   readonly #labels = new Labels();
 
   /**
    * The snapshot limited to what is selected; the same object for an equal select and the same
    * snapshot, and the snapshot itself where all of it is selected. Its id is of its own content.
    */
-  of(select: Select, snapshot: Snapshot): Snapshot {
+  of(select: Select, snapshot: Snapshot, user: object = this): Snapshot {
     if (selectsAll(select)) return snapshot;
     const key = keyOf(select);
+    this.#needed.set(user, (this.#needed.get(user) ?? new Set<string>()).add(key));
     let views = this.#bySelect.get(key);
     if (views === undefined) {
       views = new SelectViews(select, this.#labels);
@@ -52,9 +54,10 @@ export class Views {
     return views.of(snapshot);
   }
 
-  /** Forgets the views of every other select, since no peer has it any more. */
-  retain(selects: Iterable<Select>): void {
-    const wanted = new Set(Array.from(selects, keyOf));
+  /** Says which selects a user of these views (a wave) needs; those that none needs any more are forgotten. */
+  retain(selects: Iterable<Select>, user: object = this): void {
+    this.#needed.set(user, new Set(Array.from(selects, keyOf)));
+    const wanted = new Set(this.#needed.values().flatMap((keys) => keys));
     for (const key of this.#bySelect.keys()) if (!wanted.has(key)) this.#bySelect.delete(key);
   }
 

@@ -3,7 +3,7 @@ import { adminApp, AdminListenError, type AdminOptions, openAdmin } from "../../
 import { type EventQuery, eventsSchema } from "../../lib/admin/events.ts";
 import type { Status } from "../../lib/admin/status.ts";
 import { largeSnapshot } from "../snapshot/snapshots.ts";
-import { status } from "./statuses.ts";
+import { NO_STEERING, status } from "./statuses.ts";
 
 const TOKEN = "t".repeat(64);
 
@@ -35,6 +35,7 @@ function bench(options: Partial<AdminOptions> = {}, shown: Status = status()) {
           },
         ]),
       published: () => undefined,
+      rollout: NO_STEERING,
       confirm: (id) => {
         confirmed.push(id);
         return id === "held" ? { ok: true } : { ok: false, message: "no snapshot waits" };

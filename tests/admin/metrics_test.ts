@@ -12,6 +12,9 @@ function sources(changed: Partial<MetricSources> = {}): MetricSources {
     now: () => now,
     snapshot: () => snapshot,
     publisher: () => publisher,
+    rollout: () => statusSources().rollout,
+    alerts: () => publisher.alerts,
+    notices: () => ({ delivered: 1 }),
     reload: () => ({ at: now, ok: false, durationMs: 12, findings: statusSources().findings }),
     streams: () => [
       { protocol: "ads", oldestUnacked: now - 2000 },

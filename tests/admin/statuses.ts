@@ -1,4 +1,5 @@
 /** Statuses to test with. */
+import type { Steering } from "../../lib/admin/rollout_routes.ts";
 import { buildStatus, type Status, type StatusSources } from "../../lib/admin/status.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { EventLog } from "../../lib/admin/events.ts";
@@ -9,6 +10,7 @@ const NOW = Date.UTC(2026, 0, 2);
 /** What a status is made of: a snapshot of one entry, a peer, a sink in each state. */
 export function statusSources(): StatusSources {
   const snapshot = snapshotOf({ "shop/a": "x" });
+  const alerts = [{ kind: "held", since: NOW - 10, message: "it would remove too much" }] as const;
   return {
     instance: "edge-1",
     version: "0.1.0",
@@ -20,6 +22,18 @@ export function statusSources(): StatusSources {
       { address: "[::]:9901", use: "sources", tls: true, alive: true },
     ],
     snapshot,
+    alerts,
+    rollout: {
+      alerts: [],
+      waves: [{
+        wave: 1,
+        phase: "settled",
+        snapshot: snapshot.id,
+        passed: snapshot.id,
+        streams: 1,
+        waitingFor: [],
+      }],
+    },
     publisher: {
       published: {
         id: snapshot.id,
@@ -36,7 +50,7 @@ export function statusSources(): StatusSources {
       },
       save: {},
       store: { place: "/var/lib/pinnace", durable: true, writable: true, findings: [] },
-      alerts: [{ kind: "held", since: NOW - 10, message: "it would remove too much" }],
+      alerts,
     },
     reload: { at: NOW - 10, ok: false, durationMs: 12 },
     findings: [{
@@ -121,3 +135,13 @@ function eventsOf(snapshot: Snapshot) {
 export function status(): Status {
   return buildStatus(statusSources());
 }
+
+const unasked = () => Promise.reject(new Error("this test has no rollout"));
+
+/** For an admin listener that is not asked to steer. */
+export const NO_STEERING: Steering = {
+  find: unasked,
+  pin: unasked,
+  unpin: unasked,
+  promote: unasked,
+};

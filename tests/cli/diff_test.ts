@@ -14,7 +14,7 @@ import {
   type Snapshot,
 } from "../../lib/snapshot/snapshot.ts";
 import { diffJsonSchema } from "../../scripts/status_schema.ts";
-import { status } from "../admin/statuses.ts";
+import { NO_STEERING, status } from "../admin/statuses.ts";
 import { resource } from "../snapshot/snapshots.ts";
 import { folder, pinnace } from "./command.ts";
 import { KeptScreen } from "./probed_server.ts";
@@ -56,6 +56,7 @@ function running(snapshot: Snapshot | undefined): AdminServer {
     port: 0,
     token: { kind: "none", reason: "nobody needs it" },
     sources: {
+      rollout: NO_STEERING,
       health: () => ({ ok: true }),
       ready: () => ({ ok: true }),
       metrics: () => Promise.resolve(""),

@@ -9,6 +9,7 @@ import { Publisher } from "../../lib/rollout/publisher.ts";
 import { Hub } from "../../lib/snapshot/hub.ts";
 import { MemoryStore } from "../../lib/snapshot/memory_store.ts";
 import type { SnapshotStore } from "../../lib/snapshot/store.ts";
+import { rolloutOn } from "../rollout/site.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 
 const OPEN = { ...SETTINGS, admin: "127.0.0.1:0" };
@@ -19,6 +20,7 @@ class Bench implements AsyncDisposable {
   readonly warnings: string[] = [];
   readonly office: Office;
   readonly #publisher: Publisher;
+  readonly #rollout = rolloutOn(this.hub);
   listen: readonly OpenPort[] = [];
 
   constructor(store: SnapshotStore = new MemoryStore({ keep: 3, now: Date.now })) {
@@ -28,6 +30,9 @@ class Bench implements AsyncDisposable {
       hub,
       store,
       publisher: () => this.#publisher,
+      rollout: () => this.#rollout,
+      alerts: () => this.#publisher.status().alerts,
+      notices: () => ({}),
       reload: () => undefined,
       sessions: () => [],
       sinks: () => [],
@@ -59,6 +64,7 @@ class Bench implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.office[Symbol.asyncDispose]();
+    await this.#rollout[Symbol.asyncDispose]();
     await this.#publisher[Symbol.asyncDispose]();
   }
 }

@@ -3,7 +3,7 @@ import { type AdminServer, openAdmin } from "../../lib/admin/http.ts";
 import { type Status, statusSchema } from "../../lib/admin/status.ts";
 import { type StatusOptions, statusUntil } from "../../lib/cli/status.ts";
 import { until } from "../interop/lib/wait.ts";
-import { status } from "../admin/statuses.ts";
+import { NO_STEERING, status } from "../admin/statuses.ts";
 import { folder, pinnace, startPinnace } from "./command.ts";
 import { KeptScreen } from "./probed_server.ts";
 
@@ -16,6 +16,7 @@ function admin(shown: () => Status, host = "127.0.0.1", port = 0): AdminServer {
     port,
     token: { kind: "token", text: TOKEN },
     sources: {
+      rollout: NO_STEERING,
       health: () => ({ ok: true }),
       ready: () => ({ ok: true }),
       metrics: () => Promise.resolve(""),

@@ -3,6 +3,7 @@ import { configJsonSchema } from "../../lib/config/json_schema.ts";
 import { loadOnce } from "../../lib/config/load_once.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
 import { istioConverter } from "../../lib/cli/converter.ts";
+import { DEFAULT_WAVES } from "../../lib/model/rollout_settings.ts";
 import { normalise } from "./testdata/settings_input.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 
@@ -43,7 +44,8 @@ Deno.test("example: what is commented out is right too, and shows the defaults",
   const all = loadOnce(config, { ...options, environment: (name) => ENVIRONMENT[name] });
   assertEquals(all.findings.map(formatFinding), []);
   const plain = loadOnce(EXAMPLE.pathname, options);
-  const { sinks, instance, listen, receive, peers, pull, ...settings } = all.settings!;
+  const { sinks, instance, listen, receive, peers, pull, verify, webhook, ...settings } = all
+    .settings!;
   assertEquals(instance, "edge-1");
   assertEquals(pull.map(({ url }) => url), ["xds://tier-b.example:15012"]);
   assertEquals([listen.slice(0, 1), listen.length], [plain.settings!.listen, 2]);
@@ -60,7 +62,10 @@ Deno.test("example: what is commented out is right too, and shows the defaults",
   }
   assertEquals(peers.map(({ wave }) => wave), [1]);
   const { sinks: _s, instance: _i, listen: _l, peers: _p, pull: _u, ...defaults } = plain.settings!;
-  assertEquals(settings, defaults);
+  assertEquals(settings, { ...defaults, push: { ...defaults.push, waves: DEFAULT_WAVES } });
+  const { url, tokenFile } = verify![0]!;
+  assertEquals(verify, normalise(`verify: { istiod: "${url}", tokenFile: ${tokenFile} }`).verify);
+  assertEquals(webhook?.url, "https://alerts.example/${SITE}");
   const directed = all.services.map(({ service }) => {
     const { subsets, split, failover, minHealthy, ...rest } = service;
     return { directing: { subsets, split, failover, minHealthy }, rest };

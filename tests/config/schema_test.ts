@@ -20,19 +20,6 @@ function wrong(schema: AnySchema, yaml: string): string[] {
 const service = (more: string) => wrong(serviceSchema, `{ name: a, ports: [80], ${more} }`);
 const settings = (yaml: string) => wrong(configFileSchema, yaml);
 
-const LATER: readonly (readonly [AnySchema, string, string])[] = [
-  [configFileSchema, "push: { waves: {} }", "push.waves"],
-];
-
-for (const [schema, yaml, path] of LATER) {
-  Deno.test(`schema: ${path}, of a later version, is refused and not ignored`, () => {
-    const key = path.split(".").at(-1);
-    assertEquals(wrong(schema, yaml), [
-      `${path}: \`${key}\` is not supported yet by this version; take it out`,
-    ]);
-  });
-}
-
 Deno.test("schema: an unknown key is an error with the nearest known one", () => {
   assertEquals(settings("lisen: []"), ["lisen: unknown key `lisen`; did you mean `listen`?"]);
   assertEquals(settings("push: { Quiet: 1s }"), [

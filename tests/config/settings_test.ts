@@ -91,6 +91,8 @@ const EVERY_KEY: Readonly<Record<string, string>> = {
   instance: "old",
   listen: '[{ address: "127.0.0.1:1", tls: server, allow: [a.example] }]',
   peers: "[{ match: { id: x }, as: grpc }]",
+  verify: "{ istiod: 'http://a:1' }",
+  alerts: "{ webhook: 'http://a:1' }",
   sinks: "['a:1', { address: 'b:1', tls: true, wave: 2 }]",
   receive: '{ address: "127.0.0.1:2", merge: endpoints }',
   push: "{ guard: 0.2 }",

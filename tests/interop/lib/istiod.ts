@@ -113,6 +113,11 @@ export class Istiod implements AsyncDisposable {
     }
   }
 
+  /** URL of its monitoring port. */
+  get monitoring(): string {
+    return `http://127.0.0.1:${this.#monitoring}`;
+  }
+
   /** Every object it holds, by `namespace/name`. */
   async objects(): Promise<ReadonlyMap<string, IstioObject>> {
     const objects = await this.allObjects();
@@ -128,7 +133,7 @@ export class Istiod implements AsyncDisposable {
 
   /** How often it was disturbed since it started. */
   async disturbance(): Promise<Disturbance> {
-    const metrics = await Metrics.scrape(`http://127.0.0.1:${this.#monitoring}/metrics`);
+    const metrics = await Metrics.scrape(`${this.monitoring}/metrics`);
     return {
       updates: metrics.sum("pilot_inbound_updates"),
       pushes: metrics.sum("pilot_debounce_time_count"),

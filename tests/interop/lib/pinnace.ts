@@ -156,15 +156,22 @@ export class Pinnace implements AsyncDisposable {
 
   /** All that the command `render` prints: objects of several kinds may have one name. */
   async renderAll(): Promise<readonly Rendered[]> {
-    const command = new Deno.Command(Deno.execPath(), {
-      args: [...await runArguments(), "render", "--config", this.#config],
-      stdout: "piped",
-      stderr: "piped",
-    });
-    const { code, stdout, stderr } = await command.output();
-    const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-    if (code !== 0) throw new Error(`render exits with ${code}: ${decode(stderr)}`);
-    return loadAll(decode(stdout)) as Rendered[];
+    const { code, out, err } = await this.#command(["render"]);
+    if (code !== 0) throw new Error(`render exits with ${code}: ${err}`);
+    return loadAll(out) as Rendered[];
+  }
+
+  /** Runs `pinnace snapshots …` against it. */
+  snapshots(...args: string[]): Promise<{ code: number; out: string; err: string }> {
+    return this.#command(["snapshots", ...args, "--store", `${this.folder}/store`]);
+  }
+
+  async #command(args: readonly string[]): Promise<{ code: number; out: string; err: string }> {
+    const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+      args: [...await runArguments(), ...args, "--config", this.#config],
+    }).output();
+    const decoder = new TextDecoder();
+    return { code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -36,6 +36,8 @@ export interface XdsResponse extends JsonLine {
 export interface XdsOptions {
   readonly mode: "sotw" | "delta";
   readonly types: readonly string[];
+  /** Its node id. */
+  readonly node?: string;
   /** Absent: all (the wildcard). */
   readonly names?: readonly string[];
   /** Refuses responses with a resource whose name matches. */
@@ -52,6 +54,7 @@ export class XdsClient implements AsyncDisposable {
       command: binary("xds-client"),
       args: [
         ...["-address", server, "-mode", options.mode, "-types", options.types.join(",")],
+        ...(options.node === undefined ? [] : ["-node", options.node]),
         ...(options.names === undefined ? [] : ["-names", options.names.join(",")]),
         ...(options.refuse === undefined ? [] : ["-refuse", options.refuse]),
       ],

@@ -1,0 +1,96 @@
+/**
+ * The rollout among the other parts: streams are its members, istiods are read back, the log hears of it.
+ *
+ * @module
+ */
+import type { Log } from "../log.ts";
+import { canonicalJson } from "../model/canonical_json.ts";
+import type { VerifySettings } from "../model/rollout_settings.ts";
+import type { Settings } from "../model/settings.ts";
+import type { Member } from "../rollout/member.ts";
+import type { Alert } from "../rollout/publishing.ts";
+import { Rollout, type RolloutOptions } from "../rollout/rollout.ts";
+import { getJson } from "../transport/http_call.ts";
+import { IstiodReader } from "../transport/istiod_reader.ts";
+import type { SessionInfo, SessionObserver } from "../transport/session.ts";
+import { steadyClock } from "../transport/steady_clock.ts";
+import { httpTarget } from "./http_target.ts";
+import { observers } from "./observers.ts";
+
+/** What {@link Staging} works with. */
+export interface StagingOptions extends Pick<RolloutOptions, "hub" | "store" | "history"> {
+  readonly log: Log;
+  /** Folder that relative paths start from. Absolute. */
+  readonly folder: string;
+  readonly sessions: () => readonly SessionInfo[];
+}
+
+/** Runs the rollout and what reads back for it. */
+export class Staging implements AsyncDisposable {
+  readonly rollout: Rollout;
+  /** Tells the rollout of each NACK. */
+  readonly observer: SessionObserver = {
+    ...observers(),
+    event: (session, { kind }) => {
+      const member = kind === "nack" ? session.member?.() : undefined;
+      if (member !== undefined) this.rollout.refused(member);
+    },
+  };
+  readonly #options: StagingOptions;
+  /** By their settings. */
+  readonly #readers = new Map<string, { readonly url: string; readonly reader: IstiodReader }>();
+
+  constructor(options: StagingOptions) {
+    this.#options = options;
+    const logger = options.log.logger("rollout");
+    this.rollout = new Rollout({
+      ...options,
+      clock: steadyClock,
+      members: () => options.sessions().flatMap((one) => this.#memberOf(one) ?? []),
+      onServed: (wave, id) => logger.info("a wave is served", { wave, id }),
+    });
+  }
+
+  /** Reads back from these istiods from now on, and from no others. */
+  configure({ verify = [] }: Settings): void {
+    const wanted = new Map(verify.map((one) => [canonicalJson(one), one]));
+    for (const [key, { reader }] of this.#readers) {
+      if (wanted.delete(key)) continue;
+      this.#readers.delete(key);
+      void reader[Symbol.asyncDispose]();
+    }
+    for (const [key, one] of wanted) this.#readers.set(key, { ...one, reader: this.#read(one) });
+  }
+
+  /** What a person should see to. */
+  alerts(): Alert[] {
+    const unread = [...this.#readers.values()].flatMap(({ url, reader: { problem } }): Alert[] => {
+      if (problem === undefined) return [];
+      const message = `${url} cannot be read back: ${problem.message}`;
+      return [{ kind: "verifyFailed", subject: url, since: problem.since, message }];
+    });
+    return [...this.rollout.status().alerts, ...unread];
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const all = [this.rollout, ...this.#readers.values().map(({ reader }) => reader)];
+    await Promise.all(all.map((one) => one[Symbol.asyncDispose]()));
+  }
+
+  #memberOf(session: SessionInfo): Member | undefined {
+    let member = session.member?.();
+    for (const { reader } of this.#readers.values()) member &&= reader.of(session, member);
+    return member;
+  }
+
+  #read(settings: VerifySettings): IstiodReader {
+    const { folder, sessions } = this.#options;
+    const ask = async (signal: AbortSignal) => {
+      const target = httpTarget(settings, folder);
+      const { url } = target;
+      url.pathname = url.pathname.replace(/(\/debug\/configz)?\/?$/, "/debug/configz");
+      return await getJson(target, signal);
+    };
+    return new IstiodReader({ ...settings, clock: steadyClock, sessions, ask });
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * How the content of two snapshots differs, and a snapshot with such a difference undone. Content is
+ * what peers can get: resources, the records that views are made of, and the settings that shape views.
+ *
+ * @module
+ */
+import { canonicalJson } from "../model/canonical_json.ts";
+import type { Settings } from "../model/settings.ts";
+import { Collection } from "./collection.ts";
+import { makeSnapshot, MANIFESTS_ANY_TYPE, ORIGINS_ANY_TYPE, type Snapshot } from "./snapshot.ts";
+
+const SERVICES = "services";
+const MANIFESTS = "manifests";
+const NO_MANIFESTS = Collection.empty(MANIFESTS_ANY_TYPE);
+const NO_ORIGINS = Collection.empty(ORIGINS_ANY_TYPE);
+
+/** The settings that are content: what Envoys and proxyless clients get depends on them. */
+export function viewSettings({ envoy, defaults }: Settings): Pick<Settings, "envoy" | "defaults"> {
+  return { envoy, defaults };
+}
+
+/** Whether every peer would get the same of both. */
+export function sameContent(a: Snapshot, b: Snapshot): boolean {
+  if (a.id === b.id) return true;
+  return sameViewSettings(a, b) &&
+    partsOf(a).every((part) => partOf(a, part).version === partOf(b, part).version);
+}
+
+/** What was added, changed and removed on the way from one snapshot to another. */
+export class Difference {
+  readonly #from: Snapshot;
+  readonly #to: Snapshot;
+  /** By kind, and of services and manifests. */
+  readonly #names: ReadonlyMap<string, readonly string[]>;
+  readonly #settings: boolean;
+
+  /** Costs what differs. */
+  constructor(from: Snapshot, to: Snapshot) {
+    this.#from = from;
+    this.#to = to;
+    this.#settings = !sameViewSettings(from, to);
+    this.#names = new Map(
+      partsOf(to).map((part) => {
+        const { changed, removed } = partOf(to, part).diff(partOf(from, part));
+        return [part, [...changed.map(({ name }) => name), ...removed]];
+      }),
+    );
+  }
+
+  /** For people: `Kind namespace/name` of each resource, and `settings` where those of views differ. */
+  labels(): string[] {
+    const of = (part: string, kind = part) => this.#names.get(part)!.map((one) => `${kind} ${one}`);
+    const resources = [...this.#to.collections.keys()].flatMap((kind) => of(kind));
+    // Aliases, say, are in no resource.
+    const shown = resources.length > 0 ? resources : of(SERVICES, "service");
+    return this.#settings ? [...shown, "settings"] : shown;
+  }
+
+  /** Whether a later snapshot has every one of these changes still, as it was made. */
+  standsIn(later: Snapshot): boolean {
+    if (this.#settings && !sameViewSettings(this.#to, later)) return false;
+    return this.#names.entries().every(([part, names]) => {
+      const [made, now] = [partOf(this.#to, part), partOf(later, part)];
+      return names.every((name) => made.get(name)?.version === now.get(name)?.version);
+    });
+  }
+
+  /** A later snapshot without these changes, with all its others. */
+  undoneIn(later: Snapshot): Snapshot {
+    const from = this.#from;
+    const undo = (part: string) =>
+      partOf(later, part).revert(this.#names.get(part)!, partOf(from, part));
+    const undoOrigins = (kind: string) =>
+      (later.origins?.get(kind) ?? NO_ORIGINS)
+        .revert(this.#names.get(kind)!, from.origins?.get(kind));
+    const byKind = (make: (kind: string) => Collection) =>
+      new Map(later.collections.keys().map((kind) => [kind, make(kind)]));
+    const manifests = undo(MANIFESTS);
+    return makeSnapshot({
+      collections: byKind(undo),
+      services: undo(SERVICES),
+      ...(manifests.size > 0 && { manifests }),
+      ...((later.origins ?? from.origins) && { origins: byKind(undoOrigins) }),
+      settings: { ...later.settings, ...(this.#settings && viewSettings(from.settings)) },
+    });
+  }
+}
+
+function partsOf(snapshot: Snapshot): string[] {
+  return [...snapshot.collections.keys(), SERVICES, MANIFESTS];
+}
+
+function partOf({ collections, services, manifests }: Snapshot, part: string): Collection {
+  if (part === SERVICES) return services;
+  return part === MANIFESTS ? manifests ?? NO_MANIFESTS : collections.get(part)!;
+}
+
+function sameViewSettings(a: Snapshot, b: Snapshot): boolean {
+  return canonicalJson(viewSettings(a.settings)) === canonicalJson(viewSettings(b.settings));
+}

@@ -1,0 +1,38 @@
+import { assertEquals } from "@std/assert";
+import { ReadBack } from "../../lib/rollout/read_back.ts";
+import { resource, snapshotOf } from "../snapshot/snapshots.ts";
+
+type Texts = Readonly<Record<string, string>>;
+
+/** Takes readings; gives what a rollout then sees: the step answered, and the refusal's count and words. */
+function reader() {
+  const readBack = new ReadBack(5);
+  return (step: number, sent: Texts, held: Texts, now: number) => {
+    const objects = Object.entries(held).map((one) => ({
+      kind: "ServiceEntry",
+      ...resource(...one),
+    }));
+    readBack.take({ step, collections: snapshotOf(sent).collections }, objects, now);
+    const { answered, refusal } = readBack.of({ key: 1, name: "istiod", wave: 1, answered: step });
+    return refusal === undefined ? [answered] : [answered, refusal.count, refusal.message];
+  };
+}
+
+Deno.test("read back: what other sources gave is no difference, nor is one that passes", () => {
+  const read = reader();
+  assertEquals(read(1, { a: "1" }, { a: "1", theirs: "x" }, 0), [1]);
+  assertEquals(read(2, { a: "2" }, { a: "1" }, 10), [1]);
+  assertEquals(read(2, { a: "2" }, { a: "2" }, 20), [2]);
+});
+
+Deno.test("read back: what lacks, is outdated or was not removed is one refusal while it lasts", () => {
+  const read = reader();
+  const held = { a: "1", c: "1" };
+  read(1, held, held, 0);
+  read(2, { a: "2", b: "1" }, held, 10);
+  const words = "it ACKed, but has another version of ServiceEntry a, lacks ServiceEntry b, " +
+    "still has ServiceEntry c";
+  assertEquals(read(2, { a: "2", b: "1" }, held, 15), [2, 1, words]);
+  assertEquals(read(3, { a: "2", b: "1", d: "1" }, { ...held, d: "1" }, 16), [3, 1, words]);
+  assertEquals(read(4, held, held, 17), [4]);
+});

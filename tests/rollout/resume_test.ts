@@ -1,0 +1,90 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { RETURN_WITHIN } from "../../lib/rollout/wave.ts";
+import { Crash, type SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import { HOLD, Site } from "./site.ts";
+
+const FOLDER = "/store/rollout";
+const EDITS = [{ a: "1", b: "bad" }, { a: "2", b: "bad" }, { a: "2", b: "good" }];
+
+/** Runs the edits, with the power cut at one call to the disk; false where there are not so many calls. */
+async function cutAt(call: number, rollback: boolean): Promise<boolean> {
+  await using site = await Site.start(rollback ? { rollback: "auto" } : {});
+  site.sink("2c").strict = true;
+  const first = site.disk;
+  let calls = 0;
+  let left: SimulatedDisk | undefined;
+  first.fault = () => {
+    if (++calls < call) return;
+    // Of what was not flushed, another part is left at each call.
+    let choices = call;
+    left ??= first.afterPowerLoss((count) => choices++ % count);
+    throw new Crash();
+  };
+  for (const edit of EDITS) {
+    await site.publish(edit);
+    for (let ms = 0; ms < 4 * HOLD; ms += 100) {
+      if (left !== undefined && site.disk === first) await site.restart(left);
+      await site.run(100);
+    }
+  }
+  const at = `power cut at call ${call}`;
+  assertEquals(site.sink("3a").had, ["a=1", "a=2", "a=2 b=good"], at);
+  assertEquals(site.sink("2a").had.indexOf("a=2 b=good"), site.sink("2a").had.length - 1, at);
+  assertEquals([site.alerts, site.store.findings()], [[], []], at);
+  return left !== undefined;
+}
+
+for (const rollback of [false, true]) {
+  Deno.test(`resume: with the power cut at every call to the disk, what was refused never spreads (rollback: ${rollback})`, async () => {
+    let call = 1;
+    while (await cutAt(call, rollback)) call++;
+    assert(call > 100, `only ${call} calls`);
+  });
+}
+
+Deno.test("resume: a wave waits for the peers that it had, but not for ever", async () => {
+  await using site = await Site.start();
+  await site.publish({ a: "2" });
+  const restarted = site.restart();
+  site.sinks.shift();
+  await restarted;
+  await site.run(RETURN_WITHIN - HOLD);
+  assertEquals([site.phases[0], site.served[1]], ["returning", "a=1"]);
+  await site.run(5 * HOLD);
+  assertEquals(site.served[2], "a=2");
+  assertEquals(site.disk.names(FOLDER).length, 2, "what no wave has any more is removed");
+});
+
+Deno.test("resume: a damaged copy is taken from the history; a damaged state is an alert", async () => {
+  await using site = await Site.start();
+  await site.publish({ a: "2" });
+  site.disk.corrupt(`${FOLDER}/${site.disk.names(FOLDER)[0]}`, (bytes) => bytes.subarray(1));
+  await site.restart();
+  assertEquals([site.served, site.alerts], [["a=2", "a=1", "a=1"], []]);
+  site.disk.corrupt(`${FOLDER}/state`, (bytes) => bytes.with(-5, 0x30 + (bytes.at(-5)! + 1) % 8));
+  await site.restart();
+  assertEquals([site.served, site.alerts], [["a=2", "a=2", "a=2"], ["rolloutLost"]]);
+});
+
+Deno.test("resume: on a disk that fails a pin is served, said to be unsaved, and saved later", async () => {
+  await using site = await Site.start();
+  const id = await site.publish({ a: "2" });
+  await site.publish({ a: "3" });
+  site.disk.fault = () => Promise.reject(new Error("I/O error"));
+  assertMatch((await site.rollout.pin(id)).message, /a restart would not know it yet.*I\/O error/);
+  assertEquals([site.served[2], site.alerts], ["a=2", ["rolloutUnsaved", "pinned"]]);
+  site.disk.fault = () => {};
+  await site.run(5000);
+  await site.restart();
+  assertEquals([site.served[0], site.alerts], ["a=2", ["pinned"]]);
+});
+
+Deno.test("resume: files that were removed meanwhile are missed, and saved again", async () => {
+  await using site = await Site.start();
+  const names = site.disk.names(FOLDER);
+  assert(await site.store.check());
+  await site.disk.remove(`${FOLDER}/${names[0]}`);
+  assert(!await site.store.check());
+  await site.store.reopen({ signal: new AbortController().signal });
+  assertEquals(site.disk.names(FOLDER), names);
+});

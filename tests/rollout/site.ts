@@ -1,0 +1,178 @@
+/** A rollout on a simulated disk, with peers that speak through real protocol machines. */
+import type { PushSettings, Settings } from "../../lib/model/settings.ts";
+import { collectionsFor } from "../../lib/cli/collections.ts";
+import { McpSourceMachine } from "../../lib/protocol/mcp_source.ts";
+import type { Member } from "../../lib/rollout/member.ts";
+import { Rollout, type RolloutOptions } from "../../lib/rollout/rollout.ts";
+import { RolloutStore } from "../../lib/rollout/rollout_store.ts";
+import type { Collection } from "../../lib/snapshot/collection.ts";
+import { Hub } from "../../lib/snapshot/hub.ts";
+import { MemoryStore } from "../../lib/snapshot/memory_store.ts";
+import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
+import { Membership } from "../../lib/transport/membership.ts";
+import { requestResourcesCodec } from "../../lib/wire/messages.ts";
+import { SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
+import { FakeClock } from "./fake_clock.ts";
+
+/** The hold of a {@link Site}. Milliseconds. */
+export const HOLD = 1000;
+
+/** A rollout that follows a hub; by default nobody is in its waves and its time stands still. */
+export function rolloutOn(hub: Hub, options: Partial<RolloutOptions> = {}): Rollout {
+  const { clock = new FakeClock() } = options;
+  const now = () => clock.now();
+  const store = new RolloutStore("/store", { files: new SimulatedDisk(), now });
+  const history = new MemoryStore({ keep: 3, now });
+  return new Rollout({ hub, clock, store, history, members: () => [], ...options });
+}
+
+/** Settings that name these waves. */
+export function wavesOf(waves: readonly number[], push: Partial<PushSettings> = {}): Settings {
+  return {
+    ...SETTINGS,
+    peers: waves.map((wave) => ({ match: { id: `${wave}` }, namespaces: [], labels: {}, wave })),
+    push: { ...SETTINGS.push, waves: { advance: "auto", hold: HOLD }, ...push },
+  };
+}
+
+/** `a=1 b=2`. */
+function textOf(collection: Collection): string {
+  const decoder = new TextDecoder();
+  return Array.from(collection, ({ name, bytes }) => `${name}=${decoder.decode(bytes)}`).join(" ");
+}
+
+let keys = 0;
+
+/** An MCP sink. A strict one refuses whatever says `bad`; a frozen one answers nothing. */
+export class ModelSink {
+  strict = false;
+  frozen = false;
+  /** All that it has accepted, in order. */
+  readonly had: string[] = [];
+  #key!: number;
+  #machine!: McpSourceMachine;
+  #membership!: Membership;
+
+  constructor(readonly wave: number, readonly name: string) {
+    this.reconnect();
+  }
+
+  get member(): Member {
+    const { name, wave } = this;
+    return { key: this.#key, name, wave, ...this.#membership.wordOn(wave) };
+  }
+
+  reconnect(): void {
+    this.#key = ++keys;
+    this.#machine = new McpSourceMachine({ prefix: "n", resolver: collectionsFor("empty") });
+    this.#membership = new Membership(() => this.#machine.answers());
+    this.#say("", false);
+  }
+
+  /** Takes and answers what there is for it. */
+  follow(rollout: Rollout): void {
+    const { snapshot, step } = rollout.of(this.wave)!;
+    this.#machine.retarget(snapshot);
+    this.#membership.aim({ wave: this.wave, step: step!, id: snapshot.id, view: snapshot });
+    for (let push; !this.frozen && (push = this.#machine.next());) {
+      const { content } = push;
+      const text = textOf(content.kind === "full" ? content.collection : content.diff.to);
+      const refuses = this.strict && text.includes("bad");
+      this.#say(push.nonce, refuses);
+      if (refuses) {
+        this.#membership.refused(step);
+        rollout.refused(this.member);
+      } else if (text !== this.had.at(-1)) this.had.push(text);
+    }
+  }
+
+  #say(responseNonce: string, refuses: boolean): void {
+    this.#machine.receive(requestResourcesCodec.decode(requestResourcesCodec.encode({
+      sinkNode: { id: this.name },
+      collection: "istio/networking/v1alpha3/serviceentries",
+      responseNonce,
+      ...(refuses && { errorDetail: { code: 3, message: "no" } }),
+    })));
+  }
+}
+
+/** Three waves of five sinks, all at `a=1`. */
+export class Site implements AsyncDisposable {
+  readonly clock = new FakeClock();
+  readonly history = new MemoryStore({ keep: 3, now: () => 0 });
+  disk = new SimulatedDisk();
+  sinks = [1, 2, 3].flatMap((wave) => [..."abcde"].map((one) => new ModelSink(wave, wave + one)));
+  store!: RolloutStore;
+  rollout!: Rollout;
+  #hub!: Hub;
+  #newest!: Snapshot;
+
+  private constructor(public settings: Settings) {}
+
+  static async start(push: Partial<PushSettings> = {}, waves = [1, 2, 3]): Promise<Site> {
+    const site = new Site(wavesOf(waves, push));
+    site.sinks = site.sinks.filter(({ wave }) => waves.includes(wave));
+    await site.#open();
+    await site.publish({ a: "1" });
+    await site.run(1100);
+    return site;
+  }
+
+  sink(name: string): ModelSink {
+    return this.sinks.find((one) => one.name === name)!;
+  }
+
+  /** What each wave is served. */
+  get served(): string[] {
+    return this.rollout.status().waves.map(({ wave }) =>
+      textOf(this.rollout.of(wave)!.snapshot.collections.get("ServiceEntry")!)
+    );
+  }
+
+  get phases(): string[] {
+    return this.rollout.status().waves.map(({ phase }) => phase);
+  }
+
+  get alerts(): string[] {
+    return this.rollout.status().alerts.map(({ kind }) => kind);
+  }
+
+  /** Gives the snapshot's id. */
+  async publish(entries: Readonly<Record<string, string>>): Promise<string> {
+    this.#newest = snapshotOf(entries, this.settings);
+    await this.history.save(this.#newest, { signal: new AbortController().signal });
+    this.#hub.publish({ snapshot: this.#newest, changedAt: this.clock.now() });
+    return this.#newest.id;
+  }
+
+  /** Lets time pass, in which sinks answer. */
+  async run(ms: number): Promise<void> {
+    for (let left = ms; left > 0; left -= 100) {
+      for (const sink of this.sinks) sink.follow(this.rollout);
+      await this.clock.advance(100);
+    }
+  }
+
+  /** Another process, on this disk; every sink comes back. */
+  async restart(disk = this.disk.afterKill()): Promise<void> {
+    await this[Symbol.asyncDispose]();
+    this.disk = disk;
+    await this.#open();
+    this.#hub.publish({ snapshot: this.#newest, changedAt: this.clock.now() });
+    for (const sink of this.sinks) sink.reconnect();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.rollout[Symbol.asyncDispose]();
+  }
+
+  async #open(): Promise<void> {
+    this.#hub = new Hub();
+    this.store = new RolloutStore("/store", { files: this.disk, now: () => 0 });
+    const { clock, history, store } = this;
+    const members = () => this.sinks.map(({ member }) => member);
+    this.rollout = rolloutOn(this.#hub, { clock, history, store, members });
+    await this.rollout.restore();
+  }
+}
