@@ -50,7 +50,13 @@ services:
 #   - 127.0.0.1:15010              # the default
 #   - address: "0.0.0.0:15012"
 #     tls: tls/server              # a folder with tls.crt, tls.key, ca.crt; or { cert: …, key: …, ca: … }; default: plaintext
-#     allow: ["spiffe://example.org/ns/istio-system/sa/*"] # or DNS names; default: whomever the CA vouches for
+#     tokens: { ci: tokens/ci }    # files with bearer tokens, by the holder's name; default: {}
+#     jwt: { jwks: jwks.json, issuer: "https://issuer.example", audience: pinnace } # default: none
+#     allow:                       # the first that matches counts; default: every valid certificate or token
+#       - "spiffe://example.org/ns/istio-system/sa/*" # or DNS names; short for { identity: … }
+#       - { token: ci, kinds: [ServiceEntry] } # default: all kinds
+#       - { jwt: "shop-*", namespaces: [shop] } # default: all namespaces
+#       - { anyone: true, namespaces: [public] } # without any proof
 #     insecure: false              # true: plaintext that leaves this machine is meant
 
 # ResourceSinks that Pinnace dials; every address behind a name gets a stream of its own. Default: none.
@@ -78,7 +84,8 @@ services:
 #   insecure: false                # true: it is meant that sources can prove nothing, or use plaintext
 #   from:                          # default: every source, every namespace
 #     - "spiffe://example.org/edge/*"
-#     - { source: edge-lab, namespaces: [lab, "test-*"] }
+#     - { source: edge-lab, namespaces: [lab, "test-*"], kinds: [ServiceEntry] }
+#   jwt: { jwks: jwks.json, issuer: "https://issuer.example", audience: pinnace } # names a source jwt:SUBJECT; default: none
 #   tokens: { edge-lab: tokens/edge-lab } # files with bearer tokens, by the source's name; default: {}
 #   merge: refuse                  # equal hosts from two sources; or endpoints
 #   keep: 720h                     # how long the set of a source that is away is kept; default: for ever
@@ -151,7 +158,10 @@ services:
 #   message: 16MiB                 # largest message taken from a peer
 
 # Health, metrics and status over HTTP; false: none.
-# admin: 127.0.0.1:15014
+# admin:
+#   address: 127.0.0.1:15014       # the default
+#   tls: tls/admin                 # tls, tokens, jwt as of a listener; default: plaintext
+#   allow: [{ identity: ops.example.org, act: true }] # act: actions too; default: reading is free on loopback
 
 # log:
 #   level: info                    # debug, info, warn, error

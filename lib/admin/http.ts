@@ -3,16 +3,17 @@
  *
  * @module
  */
-import { type Context, Hono, type Next } from "hono";
+import { type Context, Hono } from "hono";
 import { formatHostPort } from "../model/host_port.ts";
 import { kindByName, KINDS } from "../model/kind.ts";
 import { isLoopback } from "../model/loopback.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
+import { type AdminRules, guard, rightsOf } from "./guard.ts";
 import type { Health } from "./health.ts";
 import { type Listed, ResourceListings } from "./resource_listing.ts";
 import { addRolloutRoutes, ROLLOUT_PATHS, type Steering } from "./rollout_routes.ts";
 import type { Status } from "./status.ts";
-import { type AdminToken, bears, TOKEN_FILE } from "./token.ts";
+import type { AdminToken } from "./token.ts";
 
 /** A stored snapshot, as listed. */
 export interface ListedSnapshot {
@@ -48,6 +49,8 @@ export interface AdminOptions {
   readonly port: number;
   /** Where there is none, whatever needs it is refused, with the reason. */
   readonly token: AdminToken;
+  /** Absent: there is no `allow`. */
+  readonly rules?: AdminRules;
   readonly sources: AdminSources;
 }
 
@@ -68,17 +71,21 @@ const DRAIN = 1000;
 /** How long an answer that the runtime calls complete may take to be on the wire. Milliseconds. */
 const FLUSH = 100;
 
-/** Opens the admin listener. Throws {@link AdminListenError}. Disposing it takes little more than a second at most, whatever clients do. */
-export function openAdmin(options: AdminOptions): AdminServer {
+/** Opens the admin listener in plaintext; `heard` is told where each request comes from. Throws {@link AdminListenError}. Disposing it takes little more than a second at most, whatever clients do. */
+export function openAdmin(
+  options: AdminOptions,
+  heard?: (request: Request, address: string) => void,
+): AdminServer {
   const { host, port } = options;
   const app = adminApp(options);
   const closing = new AbortController();
   const answering = new Set<Promise<void>>();
   let stopping = false;
-  const handler: Deno.ServeHandler<Deno.NetAddr> = (request, { completed }) => {
+  const handler: Deno.ServeHandler<Deno.NetAddr> = (request, { completed, remoteAddr }) => {
     if (stopping) return Response.json({ error: "Pinnace is stopping" }, { status: 503 });
     const done = completed.catch(() => {}).finally(() => answering.delete(done));
     answering.add(done);
+    heard?.(request, remoteAddr.hostname);
     return app.fetch(request);
   };
   const server = serve({ host, port, signal: closing.signal }, handler);
@@ -135,15 +142,15 @@ const PATHS = [
   ...ROLLOUT_PATHS,
 ];
 
-/** The application alone, for tests. No request's body is ever read, so none needs a bound. */
-export function adminApp({ host, token, sources }: AdminOptions): Hono {
+/** The application alone. No request's body is ever read, so none needs a bound. */
+export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   const app = new Hono();
   const report = (context: Context, health: Health) =>
     health.ok ? context.text("ok\n") : context.text(`${health.reason}\n`, 503);
   app.get("/healthz", (context) => report(context, sources.health()));
   app.get("/readyz", (context) => report(context, sources.ready()));
   app.get("/", (context) => context.text(`${PATHS.join("\n")}\n`));
-  app.use(guard(isLoopback(host), token));
+  app.use(guard(isLoopback(host), token, rules));
   app.get(
     "/metrics",
     async (context) =>
@@ -193,7 +200,13 @@ async function listResources(
   const id = context.req.query("snapshot");
   const snapshot = id === undefined ? now.snapshot : await rollout.find(id);
   if (typeof snapshot === "string") return context.json({ error: snapshot }, 404);
-  const body = listings.tell({ ...now, snapshot, ...(kind !== undefined && { kind }) });
+  const rights = rightsOf(context);
+  const body = listings.tell({
+    ...now,
+    snapshot,
+    ...(rights && { rights }),
+    ...(kind !== undefined && { kind }),
+  });
   if (body === undefined) {
     return context.json({ error: "resources are being listed too often just now" }, 503);
   }
@@ -209,27 +222,4 @@ function readQuery(given: Readonly<Record<string, string>>): EventQuery | string
     query[key] = Number(text);
   }
   return query;
-}
-
-/** Reads on loopback are free to whoever speaks to loopback by its name; all else needs the token. */
-function guard(onLoopback: boolean, token: AdminToken) {
-  return async (context: Context, next: Next): Promise<Response | void> => {
-    const isRead = context.req.method === "GET" || context.req.method === "HEAD";
-    const named = hostOf(context.req.header("host") ?? new URL(context.req.url).host);
-    // A page in somebody's browser can reach loopback under a name of its own (DNS rebinding).
-    const isForeign = onLoopback && !isLoopback(named);
-    if (onLoopback && isRead && !isForeign) return await next();
-    if (token.kind === "none") {
-      return context.json({ error: `this needs the admin token: ${token.reason}` }, 403);
-    }
-    if (bears(context.req.header("authorization"), token.text)) return await next();
-    const way = isForeign && isRead ? ", or a loopback address or localhost as the host asked" : "";
-    const error =
-      `this needs \`authorization: Bearer\` with the token in <store>/${TOKEN_FILE}${way}`;
-    return context.json({ error }, 401);
-  };
-}
-
-function hostOf(header: string): string {
-  return header.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
 }

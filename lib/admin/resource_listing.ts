@@ -4,7 +4,10 @@
  *
  * @module
  */
+import type { Rights } from "../model/access.ts";
+import { matchesAny } from "../model/pattern.ts";
 import type { Resource } from "../model/resource.ts";
+import type { Collection } from "../snapshot/collection.ts";
 import { runs } from "../snapshot/sections.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ResourceLine } from "./resource_schema.ts";
@@ -15,6 +18,8 @@ export interface Listed {
   readonly instance: string;
   /** Only resources of this kind; absent: all. */
   readonly kind?: string;
+  /** Only what these cover; absent: all. */
+  readonly rights?: Rights;
 }
 
 /** Listings that are told at one time: each keeps a snapshot from being forgotten. */
@@ -66,10 +71,12 @@ export class ResourceListings {
   }
 }
 
-function* piecesOf({ snapshot, instance, kind }: Listed): Generator<Uint8Array, void, void> {
+function* piecesOf(
+  { snapshot, instance, kind, rights }: Listed,
+): Generator<Uint8Array, void, void> {
   const collections = [...snapshot.collections].filter(([one]) =>
-    kind === undefined || one === kind
-  );
+    (kind === undefined || one === kind) && rights?.kinds?.includes(one) !== false
+  ).map(([one, all]) => [one, within(all, rights?.namespaces)] as const);
   const resources = collections.reduce((sum, [, { size }]) => sum + size, 0);
   yield linesOf([{ snapshot: snapshot.id, instance, resources }]);
   for (const [kind, collection] of collections) {
@@ -79,6 +86,12 @@ function* piecesOf({ snapshot, instance, kind }: Listed): Generator<Uint8Array, 
     }
   }
   yield linesOf([{ end: true }]);
+}
+
+function within(all: Collection, namespaces: readonly string[] | undefined): Collection {
+  if (namespaces === undefined) return all;
+  const names = Array.from(all, ({ name }) => name);
+  return all.patch([], names.filter((name) => !matchesAny(namespaces, name.split("/")[0]!)));
 }
 
 function lineOf(

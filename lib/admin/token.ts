@@ -6,6 +6,7 @@
  */
 import { timingSafeEqual } from "node:crypto";
 import { join } from "node:path";
+import { bearerToken } from "../model/access.ts";
 import type { WatchedStore } from "../snapshot/store_watch.ts";
 
 /** Name of the file in the store. */
@@ -91,7 +92,7 @@ async function writeToken(path: string, token: string): Promise<void> {
 
 /** Whether an `Authorization` header bears this token. Takes equally long for every wrong one. */
 export function bears(header: string | undefined, token: string): boolean {
-  const given = encoder.encode(/^Bearer +(\S+)$/i.exec(header ?? "")?.[1] ?? "");
+  const given = encoder.encode(bearerToken(header) ?? "");
   const wanted = encoder.encode(token);
   return given.length === wanted.length && timingSafeEqual(given, wanted);
 }

@@ -3,20 +3,30 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { TOKEN_FILE } from "../admin/token.ts";
 import { parseHostPort } from "../config/address.ts";
 import { expand } from "../config/expand.ts";
+import { expandTlsFiles } from "../config/expand_files.ts";
 import { explain } from "../log.ts";
+import {
+  checkAuthorities,
+  checkPair,
+  readTlsFiles,
+  TlsFilesError,
+  tlsPaths,
+} from "../transport/tls_files.ts";
+import type { AdminTlsFlags } from "./admin_tls_flags.ts";
 import { describeFindings, readConfig } from "./read_config.ts";
-import { defaultStore } from "./store_place.ts";
+import { defaultStore, folderOf } from "./store_place.ts";
 
 /** Which Pinnace is meant. */
-export interface AdminOptions {
+export interface AdminOptions extends AdminTlsFlags {
   /** May be left out where `admin` is there. */
   readonly config?: string;
   readonly store?: string;
-  /** `host:port`; absent: as the configuration says. */
+  /** `host:port` or `https://host:port`; absent: as the configuration says. */
   readonly admin?: string;
   /** Where the admin token is; absent: in the store. */
   readonly tokenFile?: string;
@@ -48,7 +58,8 @@ export async function askAdmin(
 ): Promise<unknown> {
   const late = AbortSignal.timeout(DEADLINE);
   const signal = ended === undefined ? late : AbortSignal.any([late, ended]);
-  const { address, response, refusal } = await request(options, path, { method, signal });
+  using target = await targetOf(options);
+  const { address, response, refusal } = await request(target, path, { method, signal });
   const body = await said(address, response.json()) as { error?: string } | undefined;
   if (!response.ok) throw refusal(body);
   return body;
@@ -60,7 +71,8 @@ export async function* askAdminForLines(
   path: string,
 ): AsyncGenerator<string, void, void> {
   const signal = AbortSignal.timeout(LISTING_DEADLINE);
-  const { address, response, refusal } = await request(options, path, { method: "GET", signal });
+  using target = await targetOf(options);
+  const { address, response, refusal } = await request(target, path, { method: "GET", signal });
   if (!response.ok) throw refusal(await said(address, response.json()) as { error?: string });
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
@@ -82,17 +94,15 @@ interface Answered {
 }
 
 async function request(
-  options: AdminOptions,
+  { address, client, found }: Target,
   path: string,
   { method, signal }: { readonly method: string; readonly signal: AbortSignal },
 ): Promise<Answered> {
-  const address = options.admin ?? configuredAdmin(options.config);
-  if (parseHostPort(address) === undefined) throw new AdminError(`${address} is not host:port`);
-  const found = await readToken(options);
   const headers = "token" in found ? { authorization: `Bearer ${found.token}` } : {};
+  const url = `${client === undefined ? "http" : "https"}://${address}${path}`;
   const response = await said(
     address,
-    fetch(`http://${address}${path}`, { method, headers, signal }),
+    fetch(url, { method, headers, signal, redirect: "error", ...(client && { client }) }),
   );
   const refusal = (body: { readonly error?: string } | undefined) => {
     const why = response.status === 401 && "missing" in found ? ` (${found.missing})` : "";
@@ -110,20 +120,64 @@ async function said<T>(address: string, answer: Promise<T>): Promise<T> {
   }
 }
 
-function configuredAdmin(config: string | undefined): string {
+/** Whom to ask, and with what. */
+interface Target extends Disposable {
+  /** `host:port`. */
+  readonly address: string;
+  /** Undefined: plaintext. */
+  readonly client: Deno.HttpClient | undefined;
+  readonly found: Awaited<ReturnType<typeof readToken>>;
+}
+
+async function targetOf(options: AdminOptions): Promise<Target> {
+  const given = options.admin === undefined
+    ? { ...configuredAdmin(options.config), ...options }
+    : options;
+  const [, scheme, address = ""] = /^(?:(https?):\/\/)?(.*?)\/?$/is.exec(given.admin!)!;
+  if (parseHostPort(address) === undefined) throw new AdminError(`${address} is not host:port`);
+  const files = (given.ca ?? given.cert ?? given.key) !== undefined;
+  const secure = scheme === undefined ? files : scheme.toLowerCase() === "https";
+  if (files && !secure) throw new AdminError(`--ca, --cert and --key are for https://${address}`);
+  const found = await readToken(options);
+  const client = secure ? await secureClient(given) : undefined;
+  return { address, client, found, [Symbol.dispose]: () => client?.close() };
+}
+
+async function secureClient(flags: AdminTlsFlags): Promise<Deno.HttpClient> {
+  const files = { ...flags, kind: "files" } as const;
+  try {
+    const material = await readTlsFiles(files);
+    checkPair(material, files);
+    checkAuthorities(material, files);
+    const { ca, ...pair } = material;
+    return Deno.createHttpClient({ caCerts: ca === undefined ? [] : [ca], ...pair });
+  } catch (cause) {
+    if (!(cause instanceof TlsFilesError)) throw cause;
+    throw new AdminError(`${cause.message}; ${cause.hint}`, { cause });
+  }
+}
+
+/** With TLS, the authorities that the listener trusts are trusted to have issued its own certificate. */
+function configuredAdmin(config: string | undefined): Pick<AdminOptions, "admin" | "ca"> {
   if (config === undefined) throw new AdminError("say --admin host:port, or --config");
   const { result, findings } = readConfig(config);
   if (result.settings === undefined) {
     const why = describeFindings(findings).trimEnd();
     throw new AdminError(`say --admin host:port, since the configuration cannot be read:\n${why}`);
   }
-  const { admin } = result.settings;
+  const { admin, adminAccess } = result.settings;
   if (admin === undefined) {
     throw new AdminError("the configuration names no admin listener; say --admin host:port");
   }
   const expansion = expand(admin);
   if (!expansion.ok) throw new AdminError(`${expansion.message}; ${expansion.hint}`);
-  return expansion.text;
+  if (adminAccess?.tls === undefined) return { admin: expansion.text };
+  const tls = expandTlsFiles(adminAccess.tls, { folder: folderOf(resolve(config)) });
+  if (!tls.ok) throw new AdminError(`${tls.message}; ${tls.hint}`);
+  const { ca } = tlsPaths(tls.files);
+  // No certificate names the address that stands for all.
+  const address = expansion.text.replace(/^(?:0\.0\.0\.0|\[::\]):/, "localhost:");
+  return { admin: `https://${address}`, ...(ca !== undefined && existsSync(ca) && { ca }) };
 }
 
 /** The token, or why there is none: only the user that runs Pinnace may read it, and reads on loopback need none. */
@@ -133,7 +187,10 @@ async function readToken(
   const file = tokenFileOf(options);
   if (file === undefined) return { missing: "say --store or --token-file" };
   try {
-    return { token: (await Deno.readTextFile(file)).trim() };
+    const token = (await Deno.readTextFile(file)).trim();
+    // The runtime would quote a value that no header can carry.
+    if (/[^\x21-\x7e]/.test(token)) throw new Error("it must hold one token and nothing else");
+    return { token };
   } catch (error) {
     const why = error instanceof Deno.errors.NotFound
       ? "is not there"

@@ -30,6 +30,7 @@ import { ConfigFollower } from "./config_follower.ts";
 import { dialWith, resolveHost } from "./dialling.ts";
 import { Front } from "./front.ts";
 import { Intake } from "./intake.ts";
+import { type Ports, portsOf, withAccess, withPorts } from "./live_access.ts";
 import { observers } from "./observers.ts";
 import { observe, type Observing } from "./observing.ts";
 import { Office } from "./office.ts";
@@ -90,6 +91,9 @@ export class App implements AsyncDisposable {
   #settings: Settings | undefined;
   /** As configured; what is fixed at the start may differ from what is in effect. */
   #configured: Settings | undefined;
+  /** As last read. Who may come in follows the files: no guard, wave or pin may hold up or undo a withdrawal. */
+  #ports: Ports | undefined;
+  #started = false;
 
   /** Puts the parts together; nothing runs before {@link App.start}. */
   constructor(options: AppOptions) {
@@ -115,6 +119,7 @@ export class App implements AsyncDisposable {
       settings: () => this.#settings,
       serving: () => this.#hub.current !== undefined,
       loaded: (ok) => this.#office.metrics.reloaded(ok),
+      read: (settings) => this.#read(settings),
     });
     this.#front = new Front({
       ...this.#portOptions("listen"),
@@ -144,9 +149,9 @@ export class App implements AsyncDisposable {
     return openOnes(this.#intake.ports);
   }
 
-  /** Where the admin listener is. */
+  /** URL of the admin listener. */
   get admin(): string | undefined {
-    return this.#office.address;
+    return this.#office.url;
   }
 
   /** What is served. */
@@ -191,7 +196,9 @@ export class App implements AsyncDisposable {
       await this.#files.settled();
       throw new NothingToServeError("there is nothing to serve: see the findings above");
     }
-    await this.#apply(current.snapshot.settings);
+    const { settings } = current.snapshot;
+    await this.#apply(withPorts(settings, this.#ports ?? settings));
+    this.#started = true;
     this.#hub.subscribe(({ snapshot }) => this.#reconfigure(snapshot.settings));
     this.#reconfigure(this.#hub.current!.snapshot.settings); // what came while ports were opened
   }
@@ -225,6 +232,7 @@ export class App implements AsyncDisposable {
     await this.#intake.open(settings);
     refuseIdle({ listen: this.#front.ports, receive: this.#intake.ports }, settings);
     await this.#office.open(settings);
+    this.#allow(settings);
     this.#restartNeeds.applied(settings);
   }
 
@@ -232,11 +240,30 @@ export class App implements AsyncDisposable {
   #reconfigure(settings: Settings): void {
     if (this.#configured === settings) return;
     this.#configured = settings;
-    // Who we are and who may give us what change at a start only, for those who have met us.
-    const { instance, receive } = this.#settings!;
-    const { receive: _, ...live } = settings;
-    this.#applyLive({ ...live, instance, ...(receive && { receive }) });
-    this.#restartNeeds.configured(settings);
+    this.#follow(settings);
+  }
+
+  #read(settings: Settings): void {
+    const same = JSON.stringify(portsOf(settings)) === JSON.stringify(this.#ports);
+    this.#ports = portsOf(settings);
+    if (this.#started && !same) this.#follow(this.#configured!);
+  }
+
+  #follow(published: Settings): void {
+    const before = this.#settings!;
+    const wanted = this.#ports ?? before;
+    // Who we are changes at a start only, for those who have met us.
+    const settings = {
+      ...withPorts(published, withAccess(before, wanted)),
+      instance: before.instance,
+    };
+    this.#allow(settings);
+    this.#applyLive(settings);
+    this.#restartNeeds.configured(withPorts(published, wanted));
+  }
+
+  #allow(settings: Settings): void {
+    for (const part of [this.#front, this.#intake, this.#office]) part.allow(settings);
   }
 
   #applyLive(settings: Settings): void {
@@ -256,6 +283,7 @@ export class App implements AsyncDisposable {
 
   #makeOffice(): Office {
     return new Office({
+      door: () => this.#portOptions("admin"),
       hub: this.#hub,
       store: this.#options.store,
       publisher: () => this.#publisher,
@@ -306,7 +334,7 @@ export class App implements AsyncDisposable {
     });
   }
 
-  #portOptions(use: "listen" | "receive") {
+  #portOptions(use: "listen" | "receive" | "admin") {
     const ports = logPorts(this.#log, use);
     return { folder: this.#folder, hooks: this.#observing.listeners, ports, room: this.#room };
   }

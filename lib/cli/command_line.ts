@@ -7,6 +7,7 @@
 import { Command, CommanderError, Option } from "commander";
 import { nearest } from "../model/nearest.ts";
 import type { ClientKind } from "../model/settings.ts";
+import { addAdminTlsOptions, type AdminTlsFlags } from "./admin_tls_flags.ts";
 import { addDiffOptions, type DiffFlags, diffWith } from "./diff_flags.ts";
 import { EXIT } from "./exit.ts";
 import { optionName } from "./option_name.ts";
@@ -22,7 +23,7 @@ export interface CommandContext {
 }
 
 /** Every option of any command, as the library gives them. */
-interface Options {
+interface Options extends AdminTlsFlags {
   readonly config?: string;
   readonly store?: string;
   readonly admin?: string;
@@ -108,7 +109,7 @@ const STORE = new Option(
 
 const ADMIN = new Option(
   "--admin <host:port>",
-  "the running Pinnace (default: `admin` of the configuration)",
+  "the running Pinnace, with https:// for TLS (default: `admin` of the configuration)",
 );
 
 const TOKEN_FILE = new Option(
@@ -186,8 +187,9 @@ function offer(command: Command, action: Action, exit: (code: number) => void): 
 
 /** Gives a command what it takes to find a running Pinnace, and what it does. */
 function ask(command: Command, action: AskingAction, exit: (code: number) => void): Command {
-  return withAction(withConfig(command), action, { exit, needs: "config or admin" })
+  withAction(withConfig(command), action, { exit, needs: "config or admin" })
     .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE);
+  return addAdminTlsOptions(command);
 }
 
 interface ActOptions {

@@ -32,6 +32,8 @@ export interface ConfigFollowerOptions {
   readonly serving: () => boolean;
   /** Told of each load. Must not throw. */
   readonly loaded: (ok: boolean) => void;
+  /** Told the settings of each load, whether or not it gets published. Must not throw. */
+  readonly read: (settings: Settings) => void;
 }
 
 /** Until the configuration says otherwise. */
@@ -114,6 +116,7 @@ export class ConfigFollower implements AsyncDisposable {
       log.configure(result.settings.log); // the first lines are in the form asked for, too
     }
     loaded(result.ok);
+    if (result.settings !== undefined) this.#options.read(result.settings);
     logLoad(log, result, state, serving());
     const { push, watch } = result.settings ?? inEffect ?? {};
     this.#watcher.update(

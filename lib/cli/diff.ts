@@ -15,7 +15,7 @@ import { type Screen, visible } from "./terminal.ts";
 export const DIFF_EXIT = { equal: 0, different: 1, failure: 3 } as const;
 
 /** Options of {@link diff}. */
-export interface DiffOptions extends Pick<AdminOptions, "store" | "tokenFile"> {
+export interface DiffOptions extends Omit<AdminOptions, "config" | "admin"> {
   readonly old: string;
   readonly new: string;
   readonly format: "text" | "json";

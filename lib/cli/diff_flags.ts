@@ -4,9 +4,10 @@
  * @module
  */
 import { type Command, Option } from "commander";
+import { addAdminTlsOptions, type AdminTlsFlags } from "./admin_tls_flags.ts";
 
 /** Options as they are written. */
-export interface DiffFlags {
+export interface DiffFlags extends AdminTlsFlags {
   readonly admin?: string;
   readonly store?: string;
   readonly tokenFile?: string;
@@ -15,7 +16,7 @@ export interface DiffFlags {
 
 /** Gives a command the arguments and options of comparing. */
 export function addDiffOptions(command: Command): Command {
-  return command
+  return addAdminTlsOptions(command)
     .argument(
       "<old>",
       "a configuration, a snapshot, a store, or http://host:port of a running Pinnace",
@@ -39,9 +40,10 @@ export async function diffWith(
   if (admin === undefined && two === undefined) {
     return "name two to compare, or --admin host:port and one";
   }
+  const scheme = (where.ca ?? where.cert) === undefined ? "http" : "https";
   const sides = admin === undefined
     ? { old: one!, new: two! }
-    : { old: `http://${admin}`, new: one! };
+    : { old: admin.includes("://") ? admin : `${scheme}://${admin}`, new: one! };
   const [{ diff }, { screenOf }] = await Promise.all([
     import("./diff.ts"),
     import("./terminal.ts"),

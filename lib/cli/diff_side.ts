@@ -44,10 +44,10 @@ export class SideError extends Error {
  */
 export async function readSide(
   where: string,
-  options: Pick<AdminOptions, "store" | "tokenFile">,
+  options: Omit<AdminOptions, "config" | "admin">,
 ): Promise<DiffSide> {
   try {
-    const running = /^http:\/\/([^/]+)\/?$/i.exec(where);
+    const running = /^(https?:\/\/[^/]+)\/?$/i.exec(where);
     if (running !== null) return await runningSide({ ...options, admin: running[1]! });
     if (/^https?:/i.test(where)) {
       throw new SideError(`${where} is no address of a running Pinnace, as http://127.0.0.1:15014`);
@@ -94,7 +94,7 @@ function* objectsIn({ collections, origins }: Snapshot): Generator<SideObject, v
 
 /** What a running Pinnace has published, or has in the snapshot whose id begins so. Rejects with a {@link SideError} or an AdminError. */
 export async function runningSide(options: AdminOptions, id?: string): Promise<DiffSide> {
-  const label = options.admin === undefined ? "the running Pinnace" : `http://${options.admin}`;
+  const label = options.admin ?? "the running Pinnace";
   const query = id === undefined ? "" : `?snapshot=${encodeURIComponent(id)}`;
   const objects: SideObject[] = [];
   let snapshot: string | undefined;

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import type { Settings } from "../model/settings.ts";
+import { handshakePolicy } from "../model/access.ts";
+import type { ListenSettings, Settings } from "../model/settings.ts";
 import type { Resolver } from "../protocol/resolve.ts";
 import { xdsResolvers } from "../protocol/xds_resolver.ts";
 import { addCertificateService } from "../transport/certificate_service.ts";
@@ -17,7 +18,9 @@ import { addSideServices } from "../transport/side_services.ts";
 import { addXdsServices } from "../transport/xds_services.ts";
 import { emptyResource } from "../view/dubbo/empty.ts";
 import { variantOf } from "../view/dubbo/variant.ts";
-import { Listeners, type ListenersOptions, type OpenPort } from "./listeners.ts";
+import { ListenerAccess } from "./listener_access.ts";
+import { Listeners, type ListenersOptions, type OpenPort, type Port } from "./listeners.ts";
+import { fixedPart } from "./live_access.ts";
 
 /** What the doors lead to. */
 export interface DoorsOptions extends Omit<ListenersOptions, "server"> {
@@ -39,6 +42,7 @@ export class Doors {
   #identity: string | undefined;
   #server: PushServer | undefined;
   #listeners: Listeners | undefined;
+  #access: ListenerAccess | undefined;
 
   constructor(options: DoorsOptions) {
     this.#options = options;
@@ -56,21 +60,25 @@ export class Doors {
 
   /**
    * Listens on what the settings say, and nowhere else. What a server is made with (`instance`,
-   * `limits`) may differ from before only at start, between the stored settings and those read: then
+   * `limits`, its ports) may differ from before only at start, between the stored settings and those read: then
    * there is another server. Rejects with a ListenError that names the setting to change.
    */
   async open(settings: Settings): Promise<void> {
-    const identity = JSON.stringify([settings.instance, settings.limits.message]);
+    const identity = JSON.stringify([
+      settings.instance,
+      settings.limits.message,
+      settings.listen.map((port) => fixedPart(port)),
+    ]);
     if (this.#identity !== identity) {
       await this.drain(REPLACE);
       this.#identity = identity;
+      this.#access = new ListenerAccess(this.#options);
       this.#server = this.#serve(settings);
       this.#listeners = new Listeners({ ...this.#options, server: this.#server });
     }
+    this.allow(settings.listen);
     try {
-      await this.#listeners!.configure(
-        settings.listen.map((one) => ({ ...one, certificate: "require", unproven: false })),
-      );
+      await this.#listeners!.configure(settings.listen.map(portOf));
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
       throw new ListenError(`${error.message}; \`listen\` in the configuration changes it`, {
@@ -79,14 +87,22 @@ export class Doors {
     }
   }
 
+  /** Who may come in at the open ports from now on; open streams are held to it too. */
+  allow(listen: readonly ListenSettings[]): void {
+    this.#listeners?.allow(listen.map(portOf));
+    this.#access?.configure(listen);
+  }
+
   /** Lets nobody in any more and ends all streams, within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
     await this.#listeners?.[Symbol.asyncDispose]();
     await this.#server?.drain(ms);
+    await this.#access?.[Symbol.asyncDispose]();
   }
 
   #serve(settings: Settings): PushServer {
     const server = new PushServer({
+      admit: this.#access!.warden.admit,
       now: () => performance.now(),
       maxReceive: settings.limits.message,
     });
@@ -103,4 +119,8 @@ export class Doors {
     });
     return server;
   }
+}
+
+function portOf(listen: ListenSettings): Port {
+  return { ...listen, ...handshakePolicy(listen), unproven: false };
 }

@@ -7,18 +7,20 @@
 import { parseHostPort } from "../config/address.ts";
 import { expandFile, expandTlsFiles } from "../config/expand_files.ts";
 import type { WrittenSettings } from "../config/load.ts";
+import { normaliseAdminAccess } from "../config/settings_access.ts";
 import { includedServers } from "../config/settings_include.ts";
 import { normaliseListener } from "../config/settings_listen.ts";
 import { normaliseReceive } from "../config/settings_receive.ts";
 import { normaliseSink } from "../config/settings_dial.ts";
+import { type Access, type BearerSettings, longRule } from "../model/access.ts";
 import type { Finding } from "../model/finding.ts";
 import type { DialSettings, ReceiveSettings, TlsFiles } from "../model/settings.ts";
 import { readClientTls } from "../transport/client_tls.ts";
 import { TlsFilesError } from "../transport/tls_files.ts";
 import { TlsServer, type TlsServerOptions } from "../transport/tls_server.ts";
 import { readToken, TokenFileError } from "../transport/token_file.ts";
+import { Keyring } from "./keyring.ts";
 import { portOf } from "./receiver_door.ts";
-import { SourceTokens } from "./source_tokens.ts";
 
 type Path = NonNullable<Finding["path"]>;
 
@@ -50,14 +52,15 @@ export async function fileFindings(
 }
 
 async function faultsOf(
-  { listen = [], sinks = [], include = [], receive }: WrittenSettings["settings"],
+  { listen = [], sinks = [], include = [], receive, admin }: WrittenSettings["settings"],
   folder: string,
 ): Promise<Fault[]> {
   const faults: Fault[] = [];
   for (const [index, item] of listen.entries()) {
-    const { tls, allow } = normaliseListener(item);
-    faults.push(...await serverFaults(tls, { allow }, ["listen", index, "tls"], folder));
+    faults.push(...await portFaults(normaliseListener(item), ["listen", index], folder));
   }
+  const adminAccess = normaliseAdminAccess(admin);
+  if (adminAccess !== undefined) faults.push(...await portFaults(adminAccess, ["admin"], folder));
   const dialled = [
     ...sinks.map((item, index) => [["sinks", index], normaliseSink(item)] as const),
     ...include.flatMap((item, index) =>
@@ -123,13 +126,28 @@ async function dialFaults(
 async function receiveFaults(receive: ReceiveSettings, folder: string): Promise<Fault[]> {
   const { certificate } = portOf(receive);
   const faults = await serverFaults(receive.tls, { certificate }, ["receive", "tls"], folder);
-  const paths = Object.entries(receive.tokens).flatMap(([source, file]) => {
-    const expanded = expandFile(file, { folder });
-    return expanded.ok ? [[source, expanded.path] as const] : [];
+  return [...faults, ...await bearerFaults(receive, ["receive"], folder)];
+}
+
+async function portFaults(
+  port: Access & { readonly tls?: TlsFiles },
+  path: Path,
+  folder: string,
+): Promise<Fault[]> {
+  const allow = port.allow.flatMap((item) => longRule(item).identity ?? []);
+  const faults = await serverFaults(port.tls, { allow }, [...path, "tls"], folder);
+  return [...faults, ...await bearerFaults(port, path, folder)];
+}
+
+async function bearerFaults(port: BearerSettings, path: Path, folder: string): Promise<Fault[]> {
+  const faults: Fault[] = [];
+  await using keyring = new Keyring({
+    folder,
+    onProblem: (setting, message) => {
+      if (message !== undefined) faults.push({ path: [...path, ...setting], message });
+    },
   });
-  await using _ = await SourceTokens.open(new Map(paths), (source, message) => {
-    if (message !== undefined) faults.push({ path: ["receive", "tokens", source], message });
-  });
+  await keyring.configure(port);
   return faults;
 }
 

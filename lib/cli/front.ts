@@ -73,6 +73,11 @@ export class Front implements AsyncDisposable {
     return this.#doors.open(settings);
   }
 
+  /** Who may come in at the open ports from now on; open streams are held to it too. */
+  allow({ listen }: Settings): void {
+    this.#doors.allow(listen);
+  }
+
   /** Lets nobody in any more and ends all streams, within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
     await Promise.all([this.#doors.drain(ms), this.#viewing[Symbol.asyncDispose]()]);

@@ -102,6 +102,11 @@ export class Intake implements AsyncDisposable {
     this.#pullsOf(settings.instance)?.configure(targets);
   }
 
+  /** Who may come in at the open port from now on; open streams are held to it too. */
+  allow({ receive }: Settings): void {
+    this.#door.allow(receive);
+  }
+
   /** Opens the port that sources dial, if there is to be one, and no other. Rejects with a ListenError that names the setting to change. */
   async open(settings: Settings): Promise<void> {
     await this.#door.open(settings);

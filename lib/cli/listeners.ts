@@ -52,6 +52,8 @@ export interface ListenersOptions {
 export interface PortObserver {
   /** What is wrong with the TLS files has changed; undefined: nothing is. */
   tlsProblem(address: string, problem: TlsProblem | undefined): void;
+  /** What is wrong with the file of tokens or keys that a setting names has changed; undefined: nothing is. */
+  keyProblem?(address: string, setting: string, message: string | undefined): void;
   /** New TLS files are in use. */
   rotated(address: string, certificate: OwnCertificate): void;
   /** It was opened, and this is not protected, as the settings mean it to be. */
@@ -83,6 +85,8 @@ export interface OpenPort {
 /** A port as it is held here. */
 interface Held extends AsyncDisposable {
   status(): OpenPort;
+  /** Its TLS, while it is open and has any. */
+  secure(): TlsServer | undefined;
 }
 
 /** Opens and closes the ports of one server. Disposing it closes them; live streams stay. */
@@ -90,6 +94,8 @@ export class Listeners implements AsyncDisposable {
   readonly #options: ListenersOptions;
   readonly #room: ConnectionRoom;
   #open = new Map<string, Held>();
+  /** Who may come in now, by the key of the port. */
+  #allowed = new Map<string, Port>();
   /** What was last said of the files of each address. */
   readonly #problems = new Map<string, string>();
 
@@ -110,9 +116,10 @@ export class Listeners implements AsyncDisposable {
   async configure(ports: readonly Port[]): Promise<void> {
     const next = new Map<string, Held>();
     const opened: Held[] = [];
+    this.allow(ports);
     try {
       for (const port of ports) {
-        const key = JSON.stringify(port);
+        const key = keyOf(port);
         const kept = this.#open.get(key);
         const one = kept ?? await this.#openOrWait(port);
         if (kept === undefined) opened.push(one);
@@ -125,6 +132,12 @@ export class Listeners implements AsyncDisposable {
     const closing = [...this.#open].filter(([key]) => !next.has(key)).map(([, one]) => one);
     this.#open = next;
     await closeAll(closing);
+  }
+
+  /** Changes whom the handshakes of these ports let in. Opens and closes none. */
+  allow(ports: readonly Port[]): void {
+    this.#allowed = new Map(ports.map((port) => [keyOf(port), port]));
+    for (const [key, port] of this.#allowed) this.#open.get(key)?.secure()?.allow(port);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -146,7 +159,7 @@ export class Listeners implements AsyncDisposable {
     ports.waits(address, error.message);
     const waiting = new WaitingPort({
       error,
-      open: () => this.#listen(port),
+      open: () => this.#listen(this.#allowed.get(keyOf(port)) ?? port),
       onChange: (reason) => {
         if (reason === undefined) ports.opened(address);
         else ports.waits(address, reason);
@@ -157,6 +170,7 @@ export class Listeners implements AsyncDisposable {
       status: () =>
         waiting.opened?.status() ??
           { configured: address, address, alive: false, waits: waiting.reason },
+      secure: () => waiting.opened?.secure(),
       [Symbol.asyncDispose]: () => waiting[Symbol.asyncDispose](),
     };
   }
@@ -177,6 +191,7 @@ export class Listeners implements AsyncDisposable {
         ...(secure === undefined ? {} : { secure: secure.secure }),
       });
       for (const exposure of exposures) ports.exposed(address, exposure);
+      secure?.allow(this.#allowed.get(keyOf(port)) ?? port); // it may have changed meanwhile
       return held(address, listener, secure);
     } catch (error) {
       await secure?.[Symbol.asyncDispose]();
@@ -194,7 +209,7 @@ export class Listeners implements AsyncDisposable {
   }
 
   async #secure({ address, certificate, allow }: Port, tls: TlsFiles): Promise<TlsServer> {
-    const { folder, ports } = this.#options;
+    const { folder, ports, hooks } = this.#options;
     const expanded = expandTlsFiles(tls, { folder });
     const cannot = (message: string, hint: string, cause?: unknown) =>
       new NotYetError(`cannot listen on ${address} with TLS: ${message}; ${hint}`, { cause });
@@ -205,6 +220,7 @@ export class Listeners implements AsyncDisposable {
         certificate,
         allow,
         onProblem: (problem) => this.#tell(address, problem),
+        onPutOut: (peer, why) => hooks.refused?.("allow", peer, `checked again: ${why}`),
         onRotated: (certificate) => ports.rotated(address, certificate),
       });
     } catch (error) {
@@ -232,8 +248,14 @@ function exposuresOf({ address, tls, insecure, unproven }: Port, host: string): 
   ];
 }
 
+/** Equal for ports that differ in no more than who may come in. */
+function keyOf({ address, tls, insecure, unproven }: Port): string {
+  return JSON.stringify([address, tls, insecure, unproven]);
+}
+
 function held(configured: string, listener: Listener, secure: TlsServer | undefined): Held {
   return {
+    secure: () => secure,
     status: () => ({
       configured,
       address: formatHostPort(listener.address.host, listener.address.port),

@@ -7,12 +7,7 @@
 import { expandAddress } from "../config/expand_address.ts";
 import type { EventLog } from "../admin/events.ts";
 import { type Health, Heartbeat, type PushLoop } from "../admin/health.ts";
-import {
-  AdminListenError,
-  type AdminServer,
-  type ListedSnapshot,
-  openAdmin,
-} from "../admin/http.ts";
+import { AdminListenError, type ListedSnapshot } from "../admin/http.ts";
 import { Metrics } from "../admin/metrics.ts";
 import {
   buildStatus,
@@ -23,7 +18,7 @@ import {
 } from "../admin/status.ts";
 import { type AdminToken, loadToken } from "../admin/token.ts";
 import type { Finding } from "../model/finding.ts";
-import type { Settings } from "../model/settings.ts";
+import type { AdminAccess, Settings } from "../model/settings.ts";
 import type { Alert, Publisher } from "../rollout/publisher.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 import type { Hub } from "../snapshot/hub.ts";
@@ -31,12 +26,15 @@ import type { SnapshotStore } from "../snapshot/store.ts";
 import type { SessionInfo } from "../transport/session.ts";
 import type { SinkStatus } from "../transport/sink_dialer.ts";
 import { steadyClock } from "../transport/steady_clock.ts";
+import { AdminDoor, type AdminDoorOptions } from "./admin_door.ts";
 import type { OpenPort } from "./listeners.ts";
+import { fixedPart } from "./live_access.ts";
 import type { ReloadState } from "./reloader.ts";
 import { VERSION } from "./version.ts";
 
 /** What is shown. */
 export interface OfficeSources {
+  readonly door: () => AdminDoorOptions;
   readonly hub: Hub;
   readonly store: SnapshotStore;
   readonly publisher: () => Publisher;
@@ -75,7 +73,7 @@ export class Office implements AsyncDisposable {
   #instance = "";
   #hasPorts = true;
   #configured: string | undefined;
-  #server: AdminServer | undefined;
+  #server: AdminDoor | undefined;
 
   constructor(sources: OfficeSources) {
     this.#sources = sources;
@@ -101,19 +99,31 @@ export class Office implements AsyncDisposable {
 
   /** Where the admin listener is, as bound. */
   get address(): string | undefined {
-    return this.#server?.address;
+    return this.#server?.port?.address;
+  }
+
+  /** The same, as a URL. */
+  get url(): string | undefined {
+    const port = this.#server?.port;
+    return port && `${port.tls === undefined ? "http" : "https"}://${port.address}/`;
+  }
+
+  /** Who may read and act from the next request on. */
+  allow({ adminAccess }: Settings): void {
+    this.#server?.allow(adminAccess);
   }
 
   /** Opens the admin listener that the settings name, and no other. Rejects with an AdminListenError that names the setting to change. */
-  async open({ admin, instance, listen }: Settings): Promise<void> {
+  async open({ admin, adminAccess, instance, listen }: Settings): Promise<void> {
     this.#instance = instance;
     this.#hasPorts = listen.length > 0;
-    if (admin === this.#configured) return;
+    const configured = JSON.stringify([admin, fixedPart(adminAccess)]);
+    if (configured === this.#configured) return;
     await this.#server?.[Symbol.asyncDispose]();
     this.#server = undefined;
     this.#configured = undefined;
-    if (admin !== undefined) this.#server = await this.#listen(admin);
-    this.#configured = admin;
+    if (admin !== undefined) this.#server = await this.#listen(admin, adminAccess);
+    this.#configured = configured;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -122,13 +132,14 @@ export class Office implements AsyncDisposable {
     await this.metrics[Symbol.asyncDispose]();
   }
 
-  async #listen(admin: string): Promise<AdminServer> {
+  async #listen(admin: string, access: AdminAccess | undefined): Promise<AdminDoor> {
     const at = expandAddress(admin);
     if (!at.ok) throw new AdminListenError(`\`admin\`: ${at.message}; ${at.hint}`);
     const { publisher } = this.#sources;
     const token = await this.#token();
+    const door = new AdminDoor(admin, this.#sources.door());
     try {
-      return openAdmin({
+      await door.open({
         host: at.host,
         port: at.port,
         token,
@@ -143,7 +154,8 @@ export class Office implements AsyncDisposable {
           rollout: this.#sources.rollout(),
           confirm: (id) => publisher().confirm(id),
         },
-      });
+      }, access);
+      return door;
     } catch (error) {
       if (!(error instanceof AdminListenError)) throw error;
       throw new AdminListenError(`${error.message}; \`admin\` in the configuration changes it`, {
@@ -213,6 +225,7 @@ export class Office implements AsyncDisposable {
     return [
       ...listen.flatMap(of("listen")),
       ...receive.flatMap(of("receive")),
+      ...this.#server?.port === undefined ? [] : of("admin")(this.#server.port),
       ...this.#sources.clientCertificates(),
     ];
   }

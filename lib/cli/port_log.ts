@@ -14,7 +14,7 @@ const EXPOSED: Readonly<Record<Exposure, string>> = {
 };
 
 /** What the log says of ports; `use` is the setting that names them. */
-export function logPorts(log: Log, use: "listen" | "receive"): PortObserver {
+export function logPorts(log: Log, use: "listen" | "receive" | "admin"): PortObserver {
   const tls = log.logger("tls");
   const logger = log.logger("listener");
   const troubled = new Set<string>();
@@ -30,6 +30,10 @@ export function logPorts(log: Log, use: "listen" | "receive"): PortObserver {
       troubled.add(address);
       const { severity, message, hint } = problem;
       tls[severity === "error" ? "error" : "warn"](message, { use: port, hint });
+    },
+    keyProblem: (address, setting, problem) => {
+      if (problem !== undefined) logger.error(problem, { [use]: address, setting });
+      else logger.info("the file is as it should be again", { [use]: address, setting });
     },
     rotated: (address, { subject, notAfter }) => {
       const until = new Date(notAfter);

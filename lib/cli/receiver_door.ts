@@ -3,10 +3,8 @@
  *
  * @module
  */
-import { expandAddress } from "../config/expand_address.ts";
-import { expandFile } from "../config/expand_files.ts";
+import { takesBearers } from "../model/access.ts";
 import { KINDS } from "../model/kind.ts";
-import { isLoopback } from "../model/loopback.ts";
 import type { ReceiveSettings, Settings } from "../model/settings.ts";
 import type { Judge } from "../receive/received.ts";
 import type { SourceRegistry } from "../receive/registry.ts";
@@ -19,7 +17,8 @@ import type { ServingState } from "../transport/serving_state.ts";
 import { addSideServices } from "../transport/side_services.ts";
 import { steadyClock } from "../transport/steady_clock.ts";
 import { Listeners, type ListenersOptions, type OpenPort, type Port } from "./listeners.ts";
-import { SourceTokens } from "./source_tokens.ts";
+import { fixedPart } from "./live_access.ts";
+import { SourceAccess } from "./source_access.ts";
 
 /** What the door leads to. */
 export interface ReceiverDoorOptions extends Omit<ListenersOptions, "server"> {
@@ -41,6 +40,7 @@ const DRAIN = 2000;
 
 interface Open extends AsyncDisposable {
   readonly receiver: Receiver;
+  readonly access: SourceAccess;
   readonly listeners: Listeners;
 }
 
@@ -66,7 +66,7 @@ export class ReceiverDoor implements AsyncDisposable {
 
   /** Opens what the settings say and nothing else. Rejects with a ListenError that names the setting to change. */
   async open({ instance, limits, receive }: Settings): Promise<void> {
-    const configured = JSON.stringify([instance, limits.message, receive]);
+    const configured = JSON.stringify([instance, limits.message, fixedPart(receive)]);
     if (configured === this.#configured) return;
     await this[Symbol.asyncDispose]();
     if (receive === undefined) return;
@@ -81,6 +81,13 @@ export class ReceiverDoor implements AsyncDisposable {
     }
   }
 
+  /** Who may come in at the open port from now on; open streams are held to it too. */
+  allow(receive: ReceiveSettings | undefined): void {
+    if (receive === undefined) return;
+    this.#open?.listeners.allow([portOf(receive)]);
+    void this.#open?.access.configure(receive);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     const open = this.#open;
     this.#open = this.#configured = undefined;
@@ -90,17 +97,15 @@ export class ReceiverDoor implements AsyncDisposable {
   async #listen(receive: ReceiveSettings, instance: string, maxReceive: number): Promise<Open> {
     await using opened = new AsyncDisposableStack();
     const { registry, judge, sender, observer, state } = this.#options;
-    const tokens = opened.use(await this.#tokens(receive));
-    const server = new PushServer({ now: () => performance.now(), maxReceive });
+    const access = opened.use(new SourceAccess(receive, this.#options));
+    await access.configure(receive);
+    const { admit } = access.warden;
+    const server = new PushServer({ now: () => performance.now(), maxReceive, admit });
     opened.defer(() => server.drain(DRAIN));
     const receiver = opened.use(
       new Receiver({
         instance,
-        naming: {
-          tokens: () => tokens.current,
-          unproven: isPlain(receive) || receive.insecure,
-          from: receive.from,
-        },
+        naming: access,
         collections: receive.collections.length > 0 ? receive.collections : EVERY_COLLECTION,
         registry: exceptOurselves(registry, instance),
         judge,
@@ -110,24 +115,13 @@ export class ReceiverDoor implements AsyncDisposable {
         inbox: { bytes: Math.max(LEAST_WAITING, 4 * maxReceive) },
       }),
     );
-    tokens.onChange(() => receiver.tokensChanged());
+    access.onChange(() => receiver.recheck());
     receiver.serveOn(server);
     addSideServices(server, { state, sender });
     const listeners = opened.use(new Listeners({ ...this.#options, server }));
     await listeners.configure([portOf(receive)]);
     const held = opened.move();
-    return { receiver, listeners, [Symbol.asyncDispose]: () => held.disposeAsync() };
-  }
-
-  async #tokens({ address, tokens }: ReceiveSettings): Promise<SourceTokens> {
-    const { folder, tokenProblem } = this.#options;
-    const paths = Object.entries(tokens).map(([name, file]) => {
-      const expanded = expandFile(file, { folder });
-      if (expanded.ok) return [name, expanded.path] as const;
-      const why = `the token of ${name}: ${expanded.message}; ${expanded.hint}`;
-      throw new ListenError(`cannot listen on ${address}: ${why}`);
-    });
-    return await SourceTokens.open(new Map(paths), tokenProblem);
+    return { receiver, access, listeners, [Symbol.asyncDispose]: () => held.disposeAsync() };
   }
 }
 
@@ -144,9 +138,10 @@ function exceptOurselves(registry: SourceRegistry, instance: string): SourceRegi
 }
 
 /** The port that these settings want. */
-export function portOf({ address, tls, tokens, insecure }: ReceiveSettings): Port {
+export function portOf(receive: ReceiveSettings): Port {
+  const { address, tls, insecure } = receive;
   // Whoever bears a token need not have a certificate, nor anyone where nothing need be proved.
-  const without = insecure || Object.keys(tokens).length > 0;
+  const without = insecure || takesBearers(receive);
   return {
     address,
     ...(tls === undefined ? {} : { tls }),
@@ -155,10 +150,4 @@ export function portOf({ address, tls, tokens, insecure }: ReceiveSettings): Por
     insecure,
     unproven: insecure,
   };
-}
-
-/** Whether sources come in plaintext from this machine only, so that nothing is given away by believing them. */
-function isPlain({ address, tls }: ReceiveSettings): boolean {
-  const at = expandAddress(address);
-  return tls === undefined && at.ok && isLoopback(at.host);
 }

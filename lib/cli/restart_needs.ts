@@ -5,13 +5,14 @@
  */
 import type { Logger } from "../log.ts";
 import type { Settings } from "../model/settings.ts";
+import { fixedPart } from "./live_access.ts";
 
 /** What the program is built with and cannot change while it runs. */
 const FROZEN = {
   instance: ({ instance }: Settings) => instance,
-  listen: ({ listen }: Settings) => listen,
-  receive: ({ receive }: Settings) => receive,
-  admin: ({ admin }: Settings) => admin,
+  listen: ({ listen }: Settings) => listen.map((port) => fixedPart(port)),
+  receive: ({ receive }: Settings) => fixedPart(receive),
+  admin: ({ admin, adminAccess }: Settings) => [admin, fixedPart(adminAccess)],
   "limits.message": ({ limits }: Settings) => limits.message,
 } as const;
 

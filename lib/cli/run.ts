@@ -161,7 +161,7 @@ function announce(app: App, store: SnapshotStore, log: Log): void {
   if (app.receiving.length > 0) {
     logger.info("taking from sources that dial", { receive: app.receiving.join(" ") });
   }
-  if (app.admin !== undefined) logger.info("status and metrics", { url: `http://${app.admin}/` });
+  if (app.admin !== undefined) logger.info("status and metrics", { url: app.admin });
   // That it keeps none was warned of when the store was opened.
   if (store.durable) logger.info("snapshots are kept", { store: store.place, newest: snapshot.id });
   for (const { name, address } of app.sinks) logger.info("dialling out", { sink: name, address });

@@ -1,11 +1,11 @@
 /**
- * The tokens by which sources are known, out of files that may change at any time.
+ * The tokens by which sources and other callers are known, out of files that may change at any time.
  *
  * @module
  */
 import { ContentWatch } from "../transport/content_watch.ts";
 import { readSmallFile } from "../transport/small_file.ts";
-import { readToken } from "../transport/token_file.ts";
+import { readAcceptedTokens } from "../transport/token_file.ts";
 import { TokenIndex } from "../transport/token_index.ts";
 
 /** How often the files are compared. Milliseconds. */
@@ -30,7 +30,7 @@ export class SourceTokens implements AsyncDisposable {
   readonly #problems = new Map<string, string>();
   /** How often in a row a source's file was missing or empty. */
   readonly #gone = new Map<string, number>();
-  #tokens: ReadonlyMap<string, string> = new Map();
+  #tokens: ReadonlyMap<string, readonly string[]> = new Map();
   #index = new TokenIndex([]);
   #watch: ContentWatch | undefined;
   #changed: () => void = () => {};
@@ -75,21 +75,24 @@ export class SourceTokens implements AsyncDisposable {
   async #read(): Promise<void> {
     const found = await Promise.all([...this.#paths].map(([source, path]) => read(source, path)));
     const owners = new Map<string, string>();
+    const kept = new Map<string, readonly string[]>();
     for (const one of found) {
       const { source } = one;
-      const token = this.#tokenOf(one);
-      const twin = token === undefined ? undefined : owners.get(token);
-      if (token !== undefined && twin === undefined) owners.set(token, source);
+      const tokens = this.#tokensOf(one);
+      const twin = tokens.map((token) => owners.get(token)).find((owner) => owner !== undefined);
+      const own = tokens.filter((token) => !owners.has(token));
+      for (const token of own) owners.set(token, source);
+      kept.set(source, own);
       this.#say(source, twin === undefined ? this.#problemOf(one) : sameToken(twin, source));
     }
-    this.#replace(new Map(Array.from(owners, ([token, source]) => [source, token])));
+    this.#replace(kept);
   }
 
-  #tokenOf({ source, token, gone }: Read): string | undefined {
+  #tokensOf({ source, tokens, gone }: Read): readonly string[] {
     if (!gone) this.#gone.delete(source);
     else this.#gone.set(source, (this.#gone.get(source) ?? 0) + 1);
-    if (this.#isGone(source)) return undefined;
-    return token ?? this.#tokens.get(source);
+    if (this.#isGone(source)) return [];
+    return tokens ?? this.#tokens.get(source) ?? [];
   }
 
   #problemOf({ source, problem }: Read): string | undefined {
@@ -101,13 +104,12 @@ export class SourceTokens implements AsyncDisposable {
     return (this.#gone.get(source) ?? 0) >= LOOKS_GONE;
   }
 
-  #replace(tokens: ReadonlyMap<string, string>): void {
-    const before = this.#tokens;
-    const same = before.size === tokens.size &&
-      [...tokens].every(([source, token]) => before.get(source) === token);
+  #replace(tokens: ReadonlyMap<string, readonly string[]>): void {
+    const same = JSON.stringify([...tokens]) === JSON.stringify([...this.#tokens]);
     this.#tokens = tokens;
     if (same && !this.#index.isEmpty) return;
-    this.#index = new TokenIndex(tokens, this.#paths.keys());
+    const pairs = [...tokens].flatMap(([name, all]) => all.map((one) => [name, one] as const));
+    this.#index = new TokenIndex(pairs, this.#paths.keys());
     this.#changed();
   }
 
@@ -121,7 +123,7 @@ export class SourceTokens implements AsyncDisposable {
 
 interface Read {
   readonly source: string;
-  readonly token?: string;
+  readonly tokens?: readonly string[];
   readonly problem?: string;
   /** Whether the file is missing or empty, rather than wrong or out of reach. */
   readonly gone: boolean;
@@ -129,7 +131,7 @@ interface Read {
 
 async function read(source: string, path: string): Promise<Read> {
   try {
-    return { source, token: await readToken(path), gone: false };
+    return { source, tokens: await readAcceptedTokens(path), gone: false };
   } catch (error) {
     const problem = error instanceof Error ? error.message : String(error);
     return { source, problem, gone: await isGone(path) };

@@ -6,9 +6,10 @@
  */
 import { z } from "zod";
 import { DEFAULTS } from "./defaults.ts";
+import { adminAllow, bearerKeys } from "./schema_access.ts";
 import { includeSchema, sinkSchema } from "./schema_dial.ts";
 import { envoySchema } from "./schema_envoy.ts";
-import { listenSchema } from "./schema_listen.ts";
+import { listenSchema, serverTls } from "./schema_listen.ts";
 import { duration, mapping, size, text } from "./schema_parts.ts";
 import { peersSchema } from "./schema_peers.ts";
 import { receiveSchema } from "./schema_receive.ts";
@@ -77,7 +78,12 @@ const settingsShape = {
   admin: z.union([
     address("Address of the admin listener."),
     z.literal(false).describe("No admin listener."),
-    mapping({ address: address("Address of the admin listener.") }),
+    mapping({
+      address: address("Address of the admin listener."),
+      tls: serverTls.optional(),
+      ...bearerKeys,
+      allow: adminAllow.optional(),
+    }),
   ]).meta({
     description: "Health, metrics and status over HTTP; false: none.",
     default: DEFAULTS.admin,

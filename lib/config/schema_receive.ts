@@ -5,9 +5,10 @@
  */
 import { z } from "zod";
 import { DEFAULTS } from "./defaults.ts";
+import { bearerKeys, kindNames } from "./schema_access.ts";
 import { serverTls } from "./schema_listen.ts";
 import { duration, mapping } from "./schema_parts.ts";
-import { address, collections, namespacePatterns, path, rules } from "./schema_shared.ts";
+import { address, collections, namespacePatterns, rules } from "./schema_shared.ts";
 
 const sourcePattern = z.string().regex(
   /^\S{1,512}$/,
@@ -17,22 +18,16 @@ const sourcePattern = z.string().regex(
 const EMPTY_FROM =
   "must not be empty: that could mean nobody or everybody; leave it out for every source, or take out `receive` for none";
 
-const tokenName = z.string()
-  .regex(
-    /^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/,
-    "must be letters, digits, and -_. in between",
-  )
-  .max(253, "must be at most 253 characters long");
-
 const from = rules(z.union([
   sourcePattern.describe("Sources that may fill every namespace."),
   mapping({
     source: sourcePattern.describe("Names of sources."),
     namespaces: namespacePatterns("Namespaces that they may fill. Default: all."),
+    kinds: kindNames("Kinds that they may give. Default: all."),
   }),
 ])).min(1, EMPTY_FROM).describe(
   "Which sources are taken in, and what they may fill; the first that matches counts. A source is named by its " +
-    "certificate's SPIFFE URI or DNS name, its token's name, its instance or its address. Default: all.",
+    "certificate's SPIFFE URI or DNS name, its token's name, jwt:SUBJECT, its instance or its address. Default: all.",
 );
 
 /** `receive`. */
@@ -46,10 +41,7 @@ export const receiveSchema = z.union([
       default: false,
     }).optional(),
     from: from.optional(),
-    tokens: z.record(tokenName, path("File with a bearer token.")).meta({
-      description: "Files with bearer tokens, by the name of the source that holds it.",
-      default: {},
-    }).optional(),
+    ...bearerKeys,
     merge: z.enum(["endpoints", "refuse"]).meta({
       description: "What becomes of equal hosts in entries of different names.",
       default: DEFAULTS.merge,

@@ -8,6 +8,7 @@ import { DEFAULTS } from "./defaults.ts";
 import type { Environment } from "./expand.ts";
 import { type Problem, problem } from "./problem.ts";
 import type { SettingsInput } from "./schema.ts";
+import { checkAdminAccess, normaliseAdminAccess } from "./settings_access.ts";
 import { addressOf, addressPath, checkAddress, isOffLoopback, warning } from "./settings_checks.ts";
 import { checkEnvoy, normaliseEnvoy } from "./settings_envoy.ts";
 import { checkSinks, normaliseSink } from "./settings_dial.ts";
@@ -30,6 +31,9 @@ export interface SettingsContext {
 export function normaliseSettings(input: SettingsInput, context: SettingsContext): Settings {
   const { fallback } = context;
   const admin = input.admin === undefined ? keepAdmin(fallback) : adminOf(input.admin);
+  const adminAccess = input.admin === undefined
+    ? fallback?.adminAccess
+    : normaliseAdminAccess(input.admin);
   const receive = input.receive === undefined ? fallback?.receive : normaliseReceive(input.receive);
   return {
     defaults: normaliseDefaults(input.defaults, fallback?.defaults),
@@ -51,6 +55,7 @@ export function normaliseSettings(input: SettingsInput, context: SettingsContext
       : { poll: parseDuration(input.watch?.poll ?? DEFAULTS.poll)! },
     limits: normaliseLimits(input.limits, fallback?.limits),
     ...(admin === undefined ? {} : { admin }),
+    ...(adminAccess && { adminAccess }),
     log: input.log === undefined && fallback !== undefined ? fallback.log : {
       level: input.log?.level ?? DEFAULTS.logLevel,
       format: input.log?.format ?? DEFAULTS.logFormat,
@@ -110,12 +115,15 @@ function checkAdmin(admin: SettingsInput["admin"], environment: Environment): Pr
   if (admin === undefined || admin === false) return [];
   const [address, path] = [addressOf(admin), addressPath(admin, ["admin"])];
   const problems = checkAddress(address, path, environment, { anyPort: true });
+  if (typeof admin !== "string") {
+    problems.push(...checkAdminAccess(admin, environment));
+    if (admin.tls !== undefined) return problems;
+  }
   if (!isOffLoopback(address, environment)) return problems;
   const message =
     "`admin` can be reached from other machines, in plaintext: whoever is on the way " +
     "can read the status, and take the token that confirms what is held";
-  const hint = "keep it on loopback and reach it through a tunnel, or give the token on this " +
-    "machine only";
+  const hint = "give `tls`, or keep it on loopback and reach it through a tunnel";
   return [...problems, warning("config/security", path, message, hint)];
 }
 

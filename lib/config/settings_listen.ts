@@ -7,6 +7,7 @@ import type { ListenSettings } from "../model/settings.ts";
 import type { Environment } from "./expand.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { SettingsInput } from "./schema.ts";
+import { checkAccess, normaliseAccess } from "./settings_access.ts";
 import {
   addressOf,
   addressPath,
@@ -23,11 +24,11 @@ export type ListenInput = NonNullable<SettingsInput["listen"]>[number];
 /** A listener. */
 export function normaliseListener(input: ListenInput): ListenSettings {
   if (typeof input === "string") return { address: input, allow: [], insecure: false };
-  const { address, tls, allow, insecure } = input;
+  const { address, tls, insecure } = input;
   return {
     address,
     ...(tls === undefined ? {} : { tls: normaliseTlsFiles(tls) }),
-    allow: allow ?? [],
+    ...normaliseAccess(input),
     insecure: insecure ?? false,
   };
 }
@@ -36,11 +37,13 @@ export function normaliseListener(input: ListenInput): ListenSettings {
 export function checkListen(items: readonly ListenInput[], environment: Environment): Problem[] {
   const problems: Problem[] = [];
   const addresses = new Set<string>();
+  const ruled = new Set(items.filter(hasRules).map(addressOf));
   items.forEach((item, index) => {
     const path = addressPath(item, ["listen", index]);
     const address = addressOf(item);
     problems.push(...checkAddress(address, path, environment, { anyPort: true }));
-    if (addresses.has(address) && !address.endsWith(":0")) {
+    // The rules of a port are found by its address as written.
+    if (addresses.has(address) && (!address.endsWith(":0") || ruled.has(address))) {
       problems.push(problem("config/duplicate", path, `${address} is listened on twice`));
     }
     addresses.add(address);
@@ -50,11 +53,10 @@ export function checkListen(items: readonly ListenInput[], environment: Environm
 }
 
 function checkSecurity(item: ListenInput, path: Path, environment: Environment): Problem[] {
-  const { address, tls, allow, insecure }: Exclude<ListenInput, string> = typeof item === "string"
-    ? { address: item }
-    : item;
+  const long: Exclude<ListenInput, string> = typeof item === "string" ? { address: item } : item;
+  const { address, tls, insecure } = long;
   const at = addressPath(item, path);
-  const allowed = checkAllow(tls, allow, [...path, "allow"]);
+  const allowed = checkAccess(long, path, environment);
   if (tls === undefined) {
     return [...allowed, ...checkPlaintext({ address, insecure }, at, environment)];
   }
@@ -64,19 +66,8 @@ function checkSecurity(item: ListenInput, path: Path, environment: Environment):
   return [...files, ...allowed, warning("config/security", [...path, "insecure"], message)];
 }
 
-type Tls = Exclude<ListenInput, string>["tls"];
-
-/** Only certificates that a CA vouches for say who somebody is. */
-function checkAllow(tls: Tls, allow: readonly string[] | undefined, path: Path): Problem[] {
-  if (allow === undefined) return [];
-  if (tls === undefined) {
-    const message = "`allow` is about client certificates, but there is no `tls` here";
-    return [problem("config/security", path, message, "give `tls`, or take `allow` out")];
-  }
-  if (typeof tls === "string" || tls.ca !== undefined) return [];
-  const message =
-    "`allow` is about client certificates, but `tls` has no `ca` that vouches for them";
-  return [problem("config/security", path, message, "give `ca`, or take `allow` out")];
+function hasRules(item: ListenInput): boolean {
+  return typeof item !== "string" && (item.allow ?? item.tokens ?? item.jwt) !== undefined;
 }
 
 /** Plaintext that leaves this machine has to be meant. */

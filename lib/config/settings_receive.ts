@@ -8,12 +8,11 @@ import { DEFAULTS } from "./defaults.ts";
 import type { Environment } from "./expand.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { SettingsInput } from "./schema.ts";
+import { checkAccess } from "./settings_access.ts";
 import {
   addressPath,
   checkAddress,
-  checkPath,
   checkTlsFiles,
-  isOffLoopback,
   normaliseTlsFiles,
   warning,
 } from "./settings_checks.ts";
@@ -30,13 +29,14 @@ const longForm = (input: ReceiveInput): LongReceive =>
 
 /** What being a ResourceSink is set to. */
 export function normaliseReceive(input: ReceiveInput): ReceiveSettings {
-  const { address, tls, insecure, from, tokens, merge, keep, collections } = longForm(input);
+  const { address, tls, insecure, from, tokens, jwt, merge, keep, collections } = longForm(input);
   return {
     address,
     ...(tls === undefined ? {} : { tls: normaliseTlsFiles(tls) }),
     insecure: insecure ?? false,
     from: from?.map(normaliseSource) ?? [],
     tokens: tokens ?? {},
+    ...(jwt && { jwt }),
     merge: merge ?? DEFAULTS.merge,
     ...(keep === undefined ? {} : { keep: parseDuration(keep)! }),
     collections: collections ?? [],
@@ -45,7 +45,8 @@ export function normaliseReceive(input: ReceiveInput): ReceiveSettings {
 
 function normaliseSource(input: NonNullable<LongReceive["from"]>[number]): SourceRule {
   if (typeof input === "string") return { source: input, namespaces: [] };
-  return { source: input.source, namespaces: input.namespaces ?? [] };
+  const { source, namespaces = [], kinds } = input;
+  return { source, namespaces, ...(kinds && { kinds }) };
 }
 
 /** What is wrong with `receive`. */
@@ -60,7 +61,7 @@ export function checkReceive(input: ReceiveInput, environment: Environment): Pro
       : checkTlsFiles(long.tls, [...path, "tls"], environment)),
     ...checkIdentity(long, path),
     ...checkFrom(long.from ?? [], [...path, "from"]),
-    ...checkTokens(long, [...path, "tokens"], environment),
+    ...checkAccess(long, path, environment),
   ];
 }
 
@@ -79,9 +80,9 @@ export function checkReceivePlace({ receive, listen, admin }: Settings): Problem
 }
 
 /** TLS alone keeps others from listening in, but lets anybody in. */
-function checkIdentity({ tls, tokens, insecure }: LongReceive, path: Path): Problem[] {
+function checkIdentity({ tls, tokens, jwt, insecure }: LongReceive, path: Path): Problem[] {
   if (tls === undefined || typeof tls === "string" || tls.ca !== undefined) return [];
-  if (insecure === true || Object.keys(tokens ?? {}).length > 0) return [];
+  if (insecure === true || jwt !== undefined || Object.keys(tokens ?? {}).length > 0) return [];
   const message = "`tls` has no `ca` and there are no `tokens`, so no source can prove who it is";
   const hint = "give `ca` or `tokens`, or, where anybody may fill in anything, `insecure: true`";
   return [problem("config/security", [...path, "tls"], message, hint)];
@@ -103,28 +104,4 @@ function checkFrom(from: NonNullable<LongReceive["from"]>, path: Path): Problem[
       `${whom}, and the first counts`;
     return [warning("config/never", [...path, index], message, "move it up, or take it out")];
   });
-}
-
-function checkTokens(
-  { address, tls, tokens = {} }: LongReceive,
-  path: Path,
-  environment: Environment,
-): Problem[] {
-  const problems: Problem[] = [];
-  const owners = new Map<string, string>();
-  for (const [name, file] of Object.entries(tokens)) {
-    problems.push(...checkPath(file, [...path, name], environment));
-    const owner = owners.get(file);
-    if (owner !== undefined) {
-      const message = `${owner} and ${name} have the same file, so they cannot be told apart`;
-      const hint = "give each source a token of its own";
-      problems.push(problem("config/duplicate", [...path, name], message, hint));
-    }
-    owners.set(file, name);
-  }
-  if (owners.size > 0 && tls === undefined && isOffLoopback(address, environment)) {
-    const message = `tokens come to ${address} in plaintext: whoever is on their way can take them`;
-    problems.push(warning("config/security", path, message, "give `tls`"));
-  }
-  return problems;
 }

@@ -5,6 +5,7 @@
  * @module
  */
 import { matchesPattern } from "./pattern.ts";
+import type { SourceRule } from "./settings.ts";
 
 /**
  * Whether a name out of a certificate fits a pattern of names. A pattern with `:` or `/` is one of URIs,
@@ -20,11 +21,23 @@ export function fitsIdentity(pattern: string, name: string): boolean {
 
 /**
  * Whether the name of a source fits a pattern: as {@link fitsIdentity} says where a certificate named it
- * (`namedBy` is `uri` or `dns`), else to the letter.
+ * (`namedBy` is `uri` or `dns`), else to the letter. An issuer of JWTs chooses its subjects freely, so they
+ * fit only patterns that are meant for them (`jwt:…`), and `*`.
  */
 export function fitsSource(pattern: string, name: string, namedBy: string | undefined): boolean {
+  if (namedBy === "jwt" && !/^(?:jwt:|\*+$)/.test(pattern)) return false;
   const certified = namedBy === "uri" || namedBy === "dns";
   return certified ? fitsIdentity(pattern, name) : matchesPattern(pattern, name);
+}
+
+/** The first rule of `from` for a source; undefined: none admits it. Without rules every source may fill everything. */
+export function sourceRule(
+  from: readonly SourceRule[],
+  name: string,
+  namedBy: string | undefined,
+): SourceRule | undefined {
+  if (from.length === 0) return { source: "*", namespaces: [] };
+  return from.find(({ source }) => fitsSource(source, name, namedBy));
 }
 
 function isOfUris(text: string): boolean {

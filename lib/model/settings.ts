@@ -2,10 +2,11 @@
  * The settings that a configuration holds besides its services, normalised: defaults filled in,
  * durations in milliseconds, sizes in bytes. Text that may hold `${NAME}` is kept unexpanded and
  * expanded where it is used, so that a stored snapshot holds no secret that is in a variable or a file.
- * One that is written out in the configuration is stored as it is; loading warns of those.
+ * Loading refuses one that is written out in the configuration.
  *
  * @module
  */
+import type { Access, JwtSettings } from "./access.ts";
 import type { HttpSettings, VerifySettings, WaveSettings } from "./rollout_settings.ts";
 
 /**
@@ -31,15 +32,19 @@ export interface ClientTlsSettings {
 }
 
 /** A listener for sinks and clients. */
-export interface ListenSettings {
+export interface ListenSettings extends Access {
   /** `host:port`; an IPv6 host in brackets. */
   readonly address: string;
   /** Absent: plaintext. */
   readonly tls?: TlsFiles;
-  /** Patterns of SPIFFE URIs and DNS names of client certificates that may connect; empty: any that the CA vouches for. */
-  readonly allow: readonly string[];
   /** Whether plaintext off loopback is meant. */
   readonly insecure: boolean;
+}
+
+/** How the admin listener is protected besides by the token in the store. */
+export interface AdminAccess extends Access {
+  /** Absent: plaintext. */
+  readonly tls?: TlsFiles;
 }
 
 /** How someone that we dial is reached. */
@@ -80,6 +85,8 @@ export interface PullSettings extends DialSettings {
 export interface SourceRule {
   /** Pattern of a source's name: its certificate's SPIFFE URI or DNS name, its token's name, its instance or its address. */
   readonly source: string;
+  /** Names of the kinds that it may give; absent: all. */
+  readonly kinds?: readonly string[];
   /** Patterns of namespaces that it may fill; empty: all. */
   readonly namespaces: readonly string[];
 }
@@ -99,6 +106,8 @@ export interface ReceiveSettings {
   readonly from: readonly SourceRule[];
   /** Files with bearer tokens, by the name of the source that holds it; read again when they change. */
   readonly tokens: Readonly<Record<string, string>>;
+  /** Which JWTs name a source, as `jwt:SUBJECT`; absent: none. */
+  readonly jwt?: JwtSettings;
   readonly merge: MergeMode;
   /** How long the set of a source that is away is kept. Milliseconds; absent: for ever. */
   readonly keep?: number;
@@ -222,6 +231,8 @@ export interface Settings {
   readonly limits: LimitSettings;
   /** `host:port` of the admin listener; absent: none. */
   readonly admin?: string;
+  /** Absent: plaintext, and no rules. */
+  readonly adminAccess?: AdminAccess;
   readonly log: LogSettings;
   /** Answer to a request for an MCP collection that is not served. */
   readonly unknownCollection: UnknownCollection;

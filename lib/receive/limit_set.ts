@@ -13,15 +13,21 @@ export function countOf(collections: Collections): Record<string, number> {
   return Object.fromEntries(counts.filter(([, size]) => size > 0));
 }
 
-/** The set without resources outside these namespaces; itself where there are none. */
-export function limitTo(set: SourceSet, namespaces: readonly string[]): SourceSet {
-  if (namespaces.length === 0) return set;
+/** The set without resources outside these namespaces (empty: all) and kinds (absent: all); itself where there are none. */
+export function limitTo(
+  set: SourceSet,
+  namespaces: readonly string[],
+  kinds?: readonly string[],
+): SourceSet {
+  if (namespaces.length === 0 && kinds === undefined) return set;
+  const patterns = namespaces.length === 0 ? ["*"] : namespaces;
   const collections = new Map(set.collections);
   const told = new Map(set.told);
   for (const [kind, collection] of set.collections) {
     const outside: string[] = [];
+    const barred = kinds?.includes(kind) === false;
     for (const { name } of collection) {
-      if (!matchesAny(namespaces, name.slice(0, name.indexOf("/")))) outside.push(name);
+      if (barred || !matchesAny(patterns, name.slice(0, name.indexOf("/")))) outside.push(name);
     }
     if (outside.length === 0) continue;
     collections.set(kind, collection.patch([], outside));

@@ -4,9 +4,9 @@
  * @module
  */
 
-const PROOFS: ReadonlySet<string> = new Set(["uri", "dns", "token"]);
+const PROOFS: ReadonlySet<string> = new Set(["uri", "dns", "token", "jwt"]);
 
-/** Whether a name that came about like this (`uri`, `dns`, `token`, `instance`, `address`) is proved, so that nobody else can take it. */
+/** Whether a name that came about like this (`uri`, `dns`, `token`, `jwt`, `instance`, `address`) is proved, so that nobody else can take it. */
 export function isProof(namedBy: string | undefined): boolean {
   return PROOFS.has(namedBy ?? "");
 }

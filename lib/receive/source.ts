@@ -110,15 +110,15 @@ export class KnownSource {
     void this.#save();
   }
 
-  /** Makes these the namespaces that it may fill, and this the time that it is kept; what is outside goes. */
-  allow(namespaces: readonly string[], keep: number | undefined): void {
+  /** Makes these the namespaces and kinds that it may fill, and this the time that it is kept; what is outside goes. */
+  allow(namespaces: readonly string[], keep: number | undefined, kinds?: readonly string[]): void {
     this.#namespaces = namespaces;
     this.#context.allowed(this.name, namespaces);
     if (keep !== this.#keep) {
       this.#keep = keep;
       this.#await();
     }
-    const limited = limitTo(this.#set, namespaces);
+    const limited = limitTo(this.#set, namespaces, kinds);
     if (limited === this.#set) return;
     this.#set = limited;
     this.#give({ changedAt: this.#context.clock.now() });

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { fitsSource } from "../model/identity_pattern.ts";
+import { sourceRule } from "../model/identity_pattern.ts";
 import type { PullSettings, ReceiveSettings } from "../model/settings.ts";
 import type { Clock } from "../rollout/clock.ts";
 import type { Collections, Offered } from "../rollout/parts.ts";
@@ -119,7 +119,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
       const namespaces = namespacesOf(source, rules);
       if (namespaces === undefined) this.#takeOut(source);
       else {
-        source.allow(namespaces, keepOf(source.name, rules));
+        source.allow(namespaces, keepOf(source.name, rules), kindsOf(source, rules));
         if (this.#leaving.delete(source.name)) source.offer(); // it was wanted no more, and is again
       }
     }
@@ -141,7 +141,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
         refused: `${name} has proved its name by certificate or token before, and does not now`,
       };
     }
-    source.allow(namespaces, keepOf(name, this.#rules));
+    source.allow(namespaces, keepOf(name, this.#rules), kindsOf(introduction, this.#rules));
     return source.connect(introduction);
   }
 
@@ -241,15 +241,26 @@ export function isPulled(name: string): boolean {
   return name.startsWith("xds://");
 }
 
+interface Named {
+  readonly name: string;
+  readonly namedBy?: string | undefined;
+}
+
 /** Which namespaces a source may fill; undefined: no rule admits it. */
 function namespacesOf(
-  { name, namedBy }: { readonly name: string; readonly namedBy?: string | undefined },
+  { name, namedBy }: Named,
   { receive, pull }: SourceRules,
 ): readonly string[] | undefined {
   if (isPulled(name)) return pull.find(({ url }) => url === name)?.namespaces;
-  if (receive === undefined) return undefined;
-  if (receive.from.length === 0) return [];
-  return receive.from.find(({ source }) => fitsSource(source, name, namedBy))?.namespaces;
+  return receive && sourceRule(receive.from, name, namedBy)?.namespaces;
+}
+
+/** Which kinds a source may give; undefined: all. */
+function kindsOf(
+  { name, namedBy }: Named,
+  { receive }: SourceRules,
+): readonly string[] | undefined {
+  return isPulled(name) ? undefined : sourceRule(receive?.from ?? [], name, namedBy)?.kinds;
 }
 
 function keepOf(name: string, { receive }: SourceRules): number | undefined {

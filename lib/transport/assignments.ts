@@ -11,7 +11,7 @@ import { clientKind, type PeerFacts, ruleFor } from "../view/peer_rules.ts";
 import type { ClientViews, ViewKind } from "../view/client_views.ts";
 import { type ClientPlace, placeOf } from "../view/client_place.ts";
 import { NO_REVISION, revisionOf, Revisions } from "../view/revisions.ts";
-import { type Select, Views } from "../view/select.ts";
+import { LimitedSelects, type Select, Views } from "../view/select.ts";
 import { Reaches } from "../view/reaches.ts";
 import type { Reach } from "../view/sidecars.ts";
 
@@ -45,6 +45,7 @@ export class Assignments {
   readonly #current = new Map<Select, ByKind>();
   /** Client views that were asked for since the newest publication. */
   readonly #asked = new Map<Select, Map<string, Asked>>();
+  readonly #limited = new LimitedSelects();
   readonly #reaches = new Reaches();
   readonly #revisions = new Revisions();
   /** Selects of a rule (or of none), by the revision of the peer. */
@@ -88,7 +89,8 @@ export class Assignments {
   assign(peer: PeerFacts): Assignment {
     const rule = ruleFor(this.#rules, peer);
     const kind = clientKind(rule, peer);
-    const select = this.#selectOf(rule, revisionOf(rule, kind, peer));
+    const wanted = this.#selectOf(rule, revisionOf(rule, kind, peer));
+    const select = this.#limited.of(wanted, peer.rights);
     const place = kind === "istio" ? undefined : placeOf(peer);
     const placed = place === undefined ? {} : { place };
     if (rule === undefined) return { kind, select, ...placed };

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { isLimited } from "../model/access.ts";
 import { isLoopback } from "../model/loopback.ts";
 import {
   type ClientConfig,
@@ -42,11 +43,16 @@ const LARGEST_REQUEST = 256 * 1024;
 /** The largest answer. Bytes. */
 const LARGEST_ANSWER = 4 * 1024 * 1024;
 
+const LIMITED: EndStatus = {
+  code: "PERMISSION_DENIED",
+  message: "what clients hold is told only to those who may read all namespaces and kinds",
+};
+
 /** Adds ClientStatusDiscoveryService to a server. */
 export function addClientStatus(server: PushServer, options: ClientStatusOptions): void {
   const { sender } = options;
   const answer = (bytes: Uint8Array, { peer }: PushStream) =>
-    answerTo(bytes, peer.address, options);
+    isLimited(peer.grant?.rule) ? LIMITED : answerTo(bytes, peer.address, options);
   server.addHandler(`${SERVICE}/StreamClientStatus`, () => {
     return answering({ sender, answer, largest: LARGEST_REQUEST, most: 10 });
   });

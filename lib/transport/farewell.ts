@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { once } from "node:events";
 import type { Socket } from "node:net";
 import { FRAME_HEADER_LENGTH, FrameType } from "./frames.ts";
 import { presentable } from "./grpc_bytes.ts";
@@ -28,6 +29,21 @@ export async function farewell(socket: Socket, message: string): Promise<void> {
     ...header(FrameType.goaway, payload.length),
     ...payload,
   ];
+  await lastWords(socket, Uint8Array.from(frames));
+}
+
+/** As {@link farewell}, to a client that speaks HTTP/1.1. */
+export async function farewellHttp1(socket: Socket, error: string): Promise<void> {
+  const body = JSON.stringify({ error });
+  const encoder = new TextEncoder();
+  const head = "HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-type: application/json\r\n" +
+    `content-length: ${encoder.encode(body).length}\r\n\r\n`;
+  // Clients take an answer that comes before their request for an error of the connection.
+  await once(socket, "data", { signal: AbortSignal.timeout(4 * PATIENCE) }).catch(() => {});
+  await lastWords(socket, encoder.encode(head + body));
+}
+
+async function lastWords(socket: Socket, words: Uint8Array): Promise<void> {
   await new Promise<void>((resolve) => {
     const timer = setTimeout(resolve, PATIENCE);
     const left = () => {
@@ -36,7 +52,7 @@ export async function farewell(socket: Socket, message: string): Promise<void> {
     };
     socket.once("close", left).once("end", left);
     socket.resume();
-    socket.end(Uint8Array.from(frames));
+    socket.end(words);
   });
 }
 

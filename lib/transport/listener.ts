@@ -174,7 +174,8 @@ class OpenPort implements Listener {
   }
 }
 
-function listenError(host: string, port: number, cause: NodeJS.ErrnoException): ListenError {
+/** What the system says of listening, in words. */
+export function listenError(host: string, port: number, cause: NodeJS.ErrnoException): ListenError {
   const at = formatHostPort(host, port);
   const reasons: Record<string, string> = {
     EADDRINUSE: "the port is already in use",

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { bearerName, isLimited } from "../model/access.ts";
 import type { PeerFacts } from "../view/peer_rules.ts";
 import type { Peer } from "./push_stream.ts";
 import type { PeerIntroduction, ProtocolName } from "./session_info.ts";
@@ -22,12 +23,14 @@ export interface FactSources {
 export function factsOf({ protocol, peer, introduction, sink, firstType }: FactSources): PeerFacts {
   const { id = "", userAgent, annotations = {}, metadata = {}, labels } = introduction ?? {};
   const { listener } = peer;
+  const rights = peer.grant?.rule;
   return {
     protocol: protocol === "ads" || protocol === "ads-delta" ? "xds" : "mcp",
     id,
     annotations,
     metadata,
     identities: identitiesOf(peer),
+    ...(isLimited(rights) ? { rights } : {}),
     ...(userAgent === undefined ? {} : { userAgent }),
     ...(labels === undefined ? {} : { labels }),
     ...(firstType === undefined ? {} : { firstType }),
@@ -36,7 +39,8 @@ export function factsOf({ protocol, peer, introduction, sink, firstType }: FactS
   };
 }
 
-/** URIs, then DNS names of the peer's certificate; empty in plaintext. */
-export function identitiesOf({ identity }: Peer): readonly string[] {
-  return identity === undefined ? [] : [...identity.uris, ...identity.dnsNames];
+/** URIs, then DNS names of the peer's certificate, then whom its token proves; empty where it proved nothing. */
+export function identitiesOf({ identity, grant }: Peer): readonly string[] {
+  const { uris = [], dnsNames = [] } = identity ?? {};
+  return [...uris, ...dnsNames, ...grant?.bearer === undefined ? [] : [bearerName(grant.bearer)]];
 }

@@ -49,7 +49,8 @@ interface Write {
 /** A stream that writes in pieces. Whoever owns its {@link Wire} tells it when that is closed. */
 export class PieceStream implements PushStream {
   readonly path: string;
-  readonly peer: Peer;
+  /** Its owner adds the grant before any service sees the stream. */
+  peer: Peer;
   readonly metadata: Readonly<Record<string, readonly string[]>>;
   readonly #wire: Wire;
   readonly #now: () => number;

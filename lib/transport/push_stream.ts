@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Grant } from "../model/access.ts";
 import type { Message } from "../wire/compose.ts";
 import type { PeerIdentity } from "./gate.ts";
 
@@ -45,6 +46,8 @@ export interface Peer {
   readonly port: number;
   /** Who it proved to be; absent in plaintext. */
   readonly identity?: PeerIdentity;
+  /** What its token proved and what it may read; absent where no rules apply, as where we dialled. */
+  readonly grant?: Grant;
   /** `listen` address that it dialled, as configured; absent where we dialled. */
   readonly listener?: string;
 }

@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { rightsKey } from "../model/access.ts";
 import { formatHostPort } from "../model/host_port.ts";
+import { kindByCollection } from "../model/kind.ts";
 import type { Judge } from "../receive/received.ts";
 import type { Clock } from "../rollout/clock.ts";
 import { type InboxLimits, InboxRoom } from "./inbox.ts";
@@ -52,6 +54,8 @@ export class Receiver implements AsyncDisposable {
   readonly #inbox: InboxLimits;
   readonly #room: InboxRoom;
   readonly #live = new Map<PushStream, Receiving>();
+  /** What each stream was let in with. */
+  readonly #rights = new WeakMap<PushStream, string>();
   readonly #working = new Set<Promise<void>>();
   readonly #memories = new Map<string, SourceMemory>();
   #keys = 0;
@@ -87,6 +91,10 @@ export class Receiver implements AsyncDisposable {
     const naming = nameSource(stream, this.#options.naming);
     if (naming.kind === "denied") return this.#deny(stream, naming.code, naming.message);
     const { name, by } = naming;
+    if (this.#collectionsOf(naming.kinds).length === 0) {
+      const message = `none of the kinds that ${name} may give is among receive.collections`;
+      return this.#deny(stream, "PERMISSION_DENIED", message);
+    }
     const memory = this.#memories.get(name) ?? new SourceMemory();
     const wrong = this.#claims(stream, naming, memory);
     if (wrong !== undefined) return this.#deny(stream, "PERMISSION_DENIED", wrong);
@@ -97,17 +105,24 @@ export class Receiver implements AsyncDisposable {
     this.#remember(name, memory);
     memory.proven ||= isProven(by);
     memory.learn(addressOf(stream), this.#options.clock.now());
+    this.#rights.set(stream, rightsKey(naming));
     this.#start(stream, naming, { connection, memory });
   }
 
-  /** Ends the streams of sources whose token does not count any more; to be called when tokens have changed. */
-  tokensChanged(): void {
+  /** Ends the streams that would not be let in now as they were; to be called when tokens or rules have changed. */
+  recheck(): void {
     for (const [stream, receiving] of this.#live) {
-      if (receiving.namedBy !== "token") continue;
       const naming = nameSource(stream, this.#options.naming);
-      if (naming.kind === "named" && naming.name === receiving.source) continue;
-      const message = `the token of ${receiving.source} was replaced or withdrawn`;
-      receiving.end({ code: "UNAUTHENTICATED", message });
+      if (naming.kind === "denied" && naming.code === "PERMISSION_DENIED") receiving.end(naming);
+      else if (naming.kind === "denied" || naming.name !== receiving.source) {
+        const message = `the token of ${receiving.source} was replaced or withdrawn`;
+        receiving.end({ code: "UNAUTHENTICATED", message });
+      } else if (rightsKey(naming) !== this.#rights.get(stream)) {
+        receiving.end({
+          code: "UNAVAILABLE",
+          message: "what you may give has changed; dial again",
+        });
+      }
     }
   }
 
@@ -150,8 +165,16 @@ export class Receiver implements AsyncDisposable {
     });
   }
 
-  #start(stream: PushStream, { by, instance, resumes }: Named, known: Known): void {
-    const { instance: nodeId, collections, judge, sender, observer, clock } = this.#options;
+  /** What is not asked for is refused unread. */
+  #collectionsOf(kinds: readonly string[] | undefined): readonly string[] {
+    return this.#options.collections.filter((one) =>
+      kinds?.includes(kindByCollection(one)?.kind ?? "") ?? true
+    );
+  }
+
+  #start(stream: PushStream, { by, instance, resumes, kinds }: Named, known: Known): void {
+    const { instance: nodeId, judge, sender, observer, clock } = this.#options;
+    const collections = this.#collectionsOf(kinds);
     const { connection, memory } = known;
     const { skip } = memory;
     const cautious = connection.cautious || memory.cautious;

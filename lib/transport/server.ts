@@ -6,6 +6,7 @@
  */
 import { constants, type ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
+import type { Grant } from "../model/access.ts";
 import type { Gate } from "./gate.ts";
 import { presentable, rawMethod, readMetadata } from "./grpc_bytes.ts";
 import { HookedServer } from "./hooked_server.ts";
@@ -23,6 +24,11 @@ import {
 export interface PushServerOptions {
   /** Only differences count. */
   readonly now: () => number;
+  /**
+   * Asked before a service sees a stream or call, but for those of `addUnary` and `addService`. Gives
+   * undefined where it has ended the stream; must not reject. Absent: everyone is served.
+   */
+  readonly admit?: (stream: PushStream) => Promise<Grant | undefined>;
   /** Largest request. Bytes. Default 16 MiB. */
   readonly maxReceive?: number;
   /** Streams of one connection. Default 1000. */
@@ -53,10 +59,12 @@ export class PushServer implements AsyncDisposable {
   readonly #now: () => number;
   readonly #gates = new Map<Gate, Set<PieceStream>>();
   readonly #paths = new Set<string>();
+  readonly #admit: PushServerOptions["admit"];
   #draining = false;
 
   constructor(options: PushServerOptions) {
     this.#now = options.now;
+    this.#admit = options.admit;
     this.#hooked = new HookedServer({
       "grpc.enable_channelz": 0,
       "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
@@ -203,7 +211,8 @@ export class PushServer implements AsyncDisposable {
     call.once("end", () => halfClosed(stream));
     if (this.#draining && !whileDraining) {
       stream.end({ code: "UNAVAILABLE", message: "shutting down" });
-    } else opened(stream);
+    } else if (this.#admit === undefined) opened(stream);
+    else void this.#admit(stream).then((grant) => openGranted(stream, grant, opened));
   }
 }
 
@@ -264,6 +273,21 @@ class ServerWire implements Wire {
   cut(): void {
     if (this.#gate.blocked) this.#gate.destroy();
     else if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+  }
+}
+
+/** Requests were held back meanwhile. What a service throws ends one stream, not the process. */
+function openGranted(
+  stream: PieceStream,
+  grant: Grant | undefined,
+  opened: StreamHandler["opened"],
+): void {
+  if (grant === undefined || stream.signal.aborted) return;
+  stream.peer = { ...stream.peer, grant };
+  try {
+    opened(stream);
+  } catch (error) {
+    stream.end({ code: "INTERNAL", message: `the stream could not be opened: ${error}` });
   }
 }
 

@@ -7,7 +7,7 @@ import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import tls from "node:tls";
 import { fitsIdentity } from "../model/identity_pattern.ts";
-import { farewell } from "./farewell.ts";
+import { farewell, farewellHttp1 } from "./farewell.ts";
 import type { PeerIdentity } from "./gate.ts";
 import { holdBack } from "./hold_back.ts";
 import { certificateNames, isFor } from "./identity.ts";
@@ -21,6 +21,8 @@ export interface ClientPolicy {
   readonly certificate: "require" | "request";
   /** Patterns of URIs and of DNS names, as {@link fitsIdentity} tells them apart; empty: all that the `ca` vouches for. */
   readonly allow: readonly string[];
+  /** What is spoken inside. Default h2. */
+  readonly protocol?: "h2" | "http/1.1";
   /** Milliseconds since the epoch. */
   readonly now: () => number;
 }
@@ -58,17 +60,33 @@ export async function shakeHands(
   socket: Socket,
   material: TlsMaterial,
   policy: ClientPolicy,
-): Promise<Secured> {
-  const secured = await handshake(socket, material);
+): Promise<Secured & { readonly socket: tls.TLSSocket }> {
+  const { protocol = "h2" } = policy;
+  const secured = await handshake(socket, material, protocol);
   const verdict = material.ca === undefined ? {} : judge(secured, material.ca, policy);
   if (!("reason" in verdict)) return { socket: secured, ...verdict };
-  await farewell(secured, verdict.said);
+  await (protocol === "h2" ? farewell : farewellHttp1)(secured, verdict.said);
   secured.destroy();
   socket.destroy();
   throw new HandshakeError(verdict.reason, verdict.message);
 }
 
-function handshake(socket: Socket, { cert, key, ca }: TlsMaterial): Promise<tls.TLSSocket> {
+/** Why an open connection may not stay, if it may not. `sameCa`: it was judged by these authorities before. */
+export function judgeAgain(
+  secured: tls.TLSSocket,
+  { ca, sameCa }: { readonly ca: string; readonly sameCa: boolean },
+  policy: ClientPolicy,
+): string | undefined {
+  const doubted = !sameCa || staleIssuer(peerChain(secured), policy.now()) !== undefined;
+  const verdict = judge(secured, ca, policy, doubted);
+  return "reason" in verdict ? verdict.message : undefined;
+}
+
+function handshake(
+  socket: Socket,
+  { cert, key, ca }: TlsMaterial,
+  protocol: string,
+): Promise<tls.TLSSocket> {
   // A server of its own for each connection: its events are then this connection's.
   const server = tls.createServer({
     ...(cert === undefined ? {} : { cert }),
@@ -76,7 +94,7 @@ function handshake(socket: Socket, { cert, key, ca }: TlsMaterial): Promise<tls.
     ...(ca === undefined ? {} : { ca }),
     requestCert: ca !== undefined,
     rejectUnauthorized: false, // so that we can say why
-    ALPNProtocols: ["h2"],
+    ALPNProtocols: [protocol],
     minVersion: "TLSv1.2",
   });
   return new Promise((resolve, reject) => {
@@ -99,17 +117,19 @@ function handshake(socket: Socket, { cert, key, ca }: TlsMaterial): Promise<tls.
   });
 }
 
+/** `doubted`: what the runtime said of the chain may be outdated. It keeps sessions beyond a change of certificates, and then asks for none again. */
 function judge(
   secured: tls.TLSSocket,
   ca: string,
   policy: ClientPolicy,
+  doubted = secured.isSessionReused(),
 ): Verdict | { readonly identity?: PeerIdentity } {
   const { raw } = secured.getPeerCertificate() as { raw?: Uint8Array };
   if (raw === undefined || raw.length === 0) return withoutCertificate(policy);
   const certificate = new X509Certificate(raw);
   const { uris, dnsNames } = certificateNames(raw);
   const who = [...uris, ...dnsNames].join(", ") || `${certificate.subject}`.replaceAll("\n", ", ");
-  const fault = faultOf(secured, certificate, ca, policy.now());
+  const fault = faultOf(secured, certificate, { ca, doubted }, policy.now());
   if (fault !== undefined) {
     const message = `the client's certificate (${who}) ${fault}`;
     return { reason: "handshake", message, said: `your certificate ${fault}` };
@@ -137,15 +157,13 @@ function withoutCertificate({ certificate, allow }: ClientPolicy): Verdict | Rec
 function faultOf(
   secured: tls.TLSSocket,
   certificate: X509Certificate,
-  ca: string,
+  { ca, doubted }: { readonly ca: string; readonly doubted: boolean },
   now: number,
 ): string | undefined {
   const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
   if (!(to >= now)) return `expired on ${dateOf(to)}`;
   if (!(from <= now)) return `is not valid before ${dateOf(from)}`;
-  // The runtime keeps sessions beyond a change of certificates, and then asks for none again.
-  const vouched = secured.authorized &&
-    (!secured.isSessionReused() || isVouchedFor(secured, ca, now));
+  const vouched = secured.authorized && (!doubted || isVouchedFor(secured, ca, now));
   if (vouched) return undefined;
   if (!isFor(certificate.raw, "client")) {
     return "is none for clients: its extended key usage has no clientAuth";

@@ -5,7 +5,8 @@
  * @module
  */
 import { isIP } from "node:net";
-import { fitsSource } from "../model/identity_pattern.ts";
+import { bearerName, bearerToken } from "../model/access.ts";
+import { sourceRule } from "../model/identity_pattern.ts";
 import { INSTANCE_HEADER } from "../model/instance_header.ts";
 import type { SourceRule } from "../model/settings.ts";
 import type { PushStream } from "./push_stream.ts";
@@ -19,8 +20,8 @@ export { INSTANCE_HEADER };
  */
 export const RESUMES_HEADER = "x-pinnace-resumes";
 
-/** What a source is named by. The first three are proved. */
-export type NamedBy = "uri" | "dns" | "token" | "instance" | "address";
+/** What a source is named by. The first four are proved. */
+export type NamedBy = "uri" | "dns" | "token" | "jwt" | "instance" | "address";
 
 /** How sources are named. */
 export interface NamingOptions {
@@ -44,6 +45,8 @@ export type SourceNaming =
     readonly resumes: boolean;
     /** Patterns of namespaces that it may fill; empty: all. */
     readonly namespaces: readonly string[];
+    /** Kinds that it may give; absent: all. */
+    readonly kinds?: readonly string[];
   }
   | {
     readonly kind: "denied";
@@ -54,7 +57,7 @@ export type SourceNaming =
 
 /** Whether a name is proved, so that nobody else can take it. */
 export function isProven(by: NamedBy): boolean {
-  return by === "uri" || by === "dns" || by === "token";
+  return by === "uri" || by === "dns" || by === "token" || by === "jwt";
 }
 
 /** Names the source behind a stream, or says why it may not come. */
@@ -67,22 +70,14 @@ export function nameSource(
   const wrong = instance === undefined ? undefined : wrongInstance(instance, tokens);
   const found = proved(stream, tokens) ?? unproved(stream, instance, wrong, options);
   if ("kind" in found) return found;
-  const namespaces = allowedNamespaces(found, options.from);
-  if (namespaces === undefined) {
+  const rule = sourceRule(options.from, found.name, found.by);
+  if (rule === undefined) {
     return denied("PERMISSION_DENIED", `${found.name}: ${NOT_AMONG}`);
   }
   const said = instance === undefined || wrong !== undefined ? {} : { instance };
   const resumes = stream.metadata[RESUMES_HEADER]?.[0] === "1";
-  return { kind: "named", ...found, ...said, resumes, namespaces };
-}
-
-/** Namespaces that the first rule for this source gives; undefined: no rule is for it. */
-export function allowedNamespaces(
-  { name, by }: { readonly name: string; readonly by: NamedBy },
-  from: readonly SourceRule[],
-): readonly string[] | undefined {
-  if (from.length === 0) return [];
-  return from.find(({ source }) => fitsSource(source, name, by))?.namespaces;
+  const { namespaces, kinds } = rule;
+  return { kind: "named", ...found, ...said, resumes, namespaces, ...(kinds && { kinds }) };
 }
 
 interface Name {
@@ -106,7 +101,9 @@ function proved(
   const uri = uris.find((one) => one.startsWith("spiffe://"));
   if (uri !== undefined) return named(uri, "uri");
   if (dnsNames[0] !== undefined) return named(dnsNames[0], "dns");
-  const token = bearer(metadata["authorization"]?.[0]);
+  const { bearer } = peer.grant ?? {};
+  if (bearer?.by === "jwt") return { name: bearerName(bearer), by: "jwt" };
+  const token = bearerToken(metadata["authorization"]?.[0]);
   // Where no token is known, one that comes along (a proxy's, say) proves nothing and harms nothing.
   if (token === undefined || tokens.isEmpty) return undefined;
   const owner = tokens.ownerOf(token);
@@ -150,10 +147,6 @@ function wrongInstance(
   }
   if (isIP(instance) !== 0) return "must not look like an address";
   return tokens.has(instance) ? "is the name of a token, and the token did not come" : undefined;
-}
-
-function bearer(header: string | undefined): string | undefined {
-  return /^Bearer +(\S+)$/i.exec(header ?? "")?.[1];
 }
 
 function denied(code: Denied["code"], message: string): Denied {

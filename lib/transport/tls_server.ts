@@ -1,13 +1,14 @@
 /**
  * TLS for a listener: certificate, key and the authorities of clients out of files, which may be
- * replaced at any time. New handshakes use the new ones, open streams stay, and what does not fit
- * leaves the last good ones in use.
+ * replaced at any time. New handshakes use the new ones, open streams stay as long as their clients
+ * are trusted, and what does not fit leaves the last good ones in use.
  *
  * @module
  */
 import type { Socket } from "node:net";
 import type { TlsFiles } from "../model/settings.ts";
 import { systemClock } from "../rollout/clock.ts";
+import { AdmittedClients, type Terms } from "./admitted_clients.ts";
 import { ContentWatch } from "./content_watch.ts";
 import type { Secured } from "./listener.ts";
 import { type ClientPolicy, shakeHands } from "./server_handshake.ts";
@@ -40,6 +41,10 @@ export interface TlsServerOptions {
   readonly certificate?: "require" | "request";
   /** Patterns of URIs and DNS names, of which a client's certificate must have one; empty or absent: any that `ca` vouches for. */
   readonly allow?: readonly string[];
+  /** What is spoken inside. Default h2. */
+  readonly protocol?: "h2" | "http/1.1";
+  /** Told of an open connection that is closed since its client may no longer be here. Must not throw. */
+  readonly onPutOut?: (address: string, why: string) => void;
   /** How often the files are compared. Milliseconds; default 2 s. */
   readonly poll?: number;
   /** How long files may not fit each other until that is a problem: they are replaced one by one. Milliseconds; default 1 s. */
@@ -76,7 +81,9 @@ export const EXPIRES_SOON = 7 * 24 * 3_600_000;
 
 /** Secures the connections of a listener. Disposing it ends watching; open connections stay. */
 export class TlsServer implements AsyncDisposable {
-  readonly #options: TlsServerOptions;
+  #options: TlsServerOptions;
+  #policy: ClientPolicy;
+  readonly #clients: AdmittedClients;
   readonly #watch: ContentWatch;
   #inUse: InUse;
   readonly #closing = new AbortController();
@@ -86,6 +93,8 @@ export class TlsServer implements AsyncDisposable {
   private constructor(options: TlsServerOptions, inUse: InUse) {
     this.#options = options;
     this.#inUse = inUse;
+    this.#policy = this.#makePolicy();
+    this.#clients = new AdmittedClients((address, why) => options.onPutOut?.(address, why));
     this.#tell();
     this.#watch = new ContentWatch({
       poll: options.poll ?? POLL,
@@ -101,8 +110,20 @@ export class TlsServer implements AsyncDisposable {
   }
 
   /** For `ListenOptions.secure`. Rejects with a HandshakeError that says who was refused and why. */
-  readonly secure = (socket: Socket): Promise<Secured> =>
-    shakeHands(socket, this.#inUse.material, this.#policy());
+  readonly secure = async (socket: Socket): Promise<Secured> => {
+    const terms = this.#terms;
+    const secured = await shakeHands(socket, this.#inUse.material, terms.policy);
+    this.#clients.add(socket, secured.socket, terms);
+    return secured;
+  };
+
+  /** Lets these in from now on. Open connections are held to it at the next look at the files. */
+  allow({ certificate, allow }: Pick<ClientPolicy, "certificate" | "allow">): void {
+    const before = this.#policy;
+    if (certificate === before.certificate && allow.join(" ") === before.allow.join(" ")) return;
+    this.#options = { ...this.#options, certificate, allow };
+    this.#policy = this.#makePolicy();
+  }
 
   /** Looks at the files now. Resolves when they are in use, or {@link TlsServer.status} says why not. */
   reload(): Promise<void> {
@@ -126,9 +147,13 @@ export class TlsServer implements AsyncDisposable {
     return systemClock.sleep(ms, signal);
   }
 
-  #policy(): ClientPolicy {
-    const { certificate = "require", allow = [] } = this.#options;
-    return { certificate, allow, now: this.#now };
+  #makePolicy(): ClientPolicy {
+    const { certificate = "require", allow = [], protocol = "h2" } = this.#options;
+    return { certificate, allow, protocol, now: this.#now };
+  }
+
+  get #terms(): Terms {
+    return { ca: this.#inUse.material.ca, policy: this.#policy };
   }
 
   get #now(): () => number {
@@ -144,6 +169,7 @@ export class TlsServer implements AsyncDisposable {
       this.#broken = await this.#refresh();
     }
     this.#tell();
+    await this.#clients.review(this.#terms, this.#closing.signal);
   }
 
   /** Gives what is wrong, if anything is. */

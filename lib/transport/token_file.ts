@@ -15,19 +15,26 @@ const LARGEST = 8192;
 
 /** The token in a file, without white space around it. Rejects with a {@link TokenFileError}. */
 export async function readToken(path: string): Promise<string> {
+  return (await readLines(path, 1, "one line; it must hold the token alone"))[0]!;
+}
+
+/** The tokens that count as one holder's: one, or during a rotation two. Rejects with a {@link TokenFileError}. */
+export function readAcceptedTokens(path: string): Promise<string[]> {
+  return readLines(path, 2, "two lines; it must hold one token, or the old and the new one");
+}
+
+async function readLines(path: string, most: number, tooMany: string): Promise<string[]> {
   const read = await readSmallFile(path, LARGEST);
   if (!read.ok) throw new TokenFileError(`the token file ${path} ${read.reason}`);
-  const token = read.text.trim();
-  if (token === "") throw new TokenFileError(`the token file ${path} is empty`);
-  if (/[\r\n]/.test(token)) {
-    throw new TokenFileError(
-      `the token file ${path} has more than one line; it must hold the token alone`,
-    );
+  const tokens = read.text.trim().split(/[\r\n]+/);
+  if (tokens[0] === "") throw new TokenFileError(`the token file ${path} is empty`);
+  if (tokens.length > most) {
+    throw new TokenFileError(`the token file ${path} has more than ${tooMany}`);
   }
-  if (!/^[\x21-\x7e]+$/.test(token)) {
+  if (!tokens.every((token) => /^[\x21-\x7e]+$/.test(token))) {
     throw new TokenFileError(
       `the token file ${path} holds spaces or characters that a header cannot carry`,
     );
   }
-  return token;
+  return tokens;
 }

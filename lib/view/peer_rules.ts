@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Rights } from "../model/access.ts";
 import { fitsIdentity } from "../model/identity_pattern.ts";
 import { matchesPattern } from "../model/pattern.ts";
 import type { ClientKind, PeerMatch, PeerRule } from "../model/settings.ts";
@@ -23,8 +24,10 @@ export interface PeerFacts {
   readonly metadata: Readonly<Record<string, string>>;
   /** `LABELS` of an xDS node's metadata; absent: none. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** URIs and DNS names of its certificate; empty in plaintext. */
+  /** URIs and DNS names of its certificate, and `token:NAME` or `jwt:SUBJECT`. */
   readonly identities: readonly string[];
+  /** What it may read at most, whichever rule is for it; absent: everything. */
+  readonly rights?: Rights;
   /** `listen` address that it dialled, as configured. */
   readonly listener?: string;
   /** Name of the sink, where we dialled. */

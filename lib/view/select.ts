@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { type Rights, rightsKey } from "../model/access.ts";
 import { canonicalJson } from "../model/canonical_json.ts";
 import { matchesAny } from "../model/pattern.ts";
 import { type Resource, REVISION_LABEL } from "../model/resource.ts";
@@ -21,6 +22,22 @@ export interface Select {
   readonly labels: Readonly<Record<string, string>>;
   /** Of objects that name a revision only those of this one; absent: all. */
   readonly revision?: string;
+  /** Nothing beyond these, whatever else is selected; absent: no such limit. */
+  readonly rights?: Rights;
+}
+
+/** Gives one object for all peers with the same select and the same rights. */
+export class LimitedSelects {
+  readonly #known = new WeakMap<Select, WeakMap<Rights, Select>>();
+
+  /** The select within the rights. */
+  of(select: Select, rights: Rights | undefined): Select {
+    if (rights === undefined) return select;
+    const byRights = this.#known.get(select) ?? new WeakMap<Rights, Select>();
+    const limited = byRights.get(rights) ?? { ...select, rights };
+    this.#known.set(select, byRights.set(rights, limited));
+    return limited;
+  }
 }
 
 /** Views kept for one select: of the newest snapshot, and of those that some peers may still be at. */
@@ -73,10 +90,12 @@ export class Views {
 class SelectViews {
   readonly #insideResources: Inside;
   readonly #insideServices: Inside;
+  readonly #kinds: readonly string[] | undefined;
   /** By the snapshot they are of; the one used last comes last. */
   readonly #views = new Map<Snapshot, Snapshot>();
 
   constructor(select: Select, labels: Labels) {
+    this.#kinds = select.rights?.kinds;
     this.#insideResources = insideOf(select, (resource) => labels.ofResource(resource));
     this.#insideServices = insideOf(select, (resource) => labels.ofService(resource));
   }
@@ -96,16 +115,20 @@ class SelectViews {
     return view;
   }
 
+  #ofKind(kind: string, inside: Inside): Inside {
+    return this.#kinds?.includes(kind) === false ? () => false : inside;
+  }
+
   #make(snapshot: Snapshot): Snapshot {
     const [from, view] = [...this.#views].at(-1) ?? [];
     const collections = new Map<string, Collection>();
     for (const [kind, all] of snapshot.collections) {
       const before = baseOf(from?.collections.get(kind), view?.collections.get(kind));
-      collections.set(kind, limit(all, this.#insideResources, before));
+      collections.set(kind, limit(all, this.#ofKind(kind, this.#insideResources), before));
     }
     const services = limit(
       snapshot.services,
-      this.#insideServices,
+      this.#ofKind("ServiceEntry", this.#insideServices),
       baseOf(from?.services, view?.services),
     );
     const { settings, manifests, origins } = snapshot;
@@ -170,20 +193,27 @@ function sameParts(parts: SnapshotParts, snapshot: Snapshot): boolean {
   return true;
 }
 
-function selectsAll({ namespaces, labels, revision }: Select): boolean {
+function selectsAll({ namespaces, labels, revision, rights }: Select): boolean {
+  if (rights !== undefined) return false;
   return namespaces.length === 0 && Object.keys(labels).length === 0 && revision === undefined;
 }
 
 /** Equal for selects that give the same views. */
-export function keyOf({ namespaces, labels, revision }: Select): string {
-  return canonicalJson([[...new Set(namespaces)].sort(), labels, revision ?? null]);
+export function keyOf({ namespaces, labels, revision, rights }: Select): string {
+  return canonicalJson([
+    [...new Set(namespaces)].sort(),
+    labels,
+    revision ?? null,
+    rightsKey(rights),
+  ]);
 }
 
-function insideOf({ namespaces, labels, revision }: Select, labelsOf: LabelsOf): Inside {
+function insideOf({ namespaces, labels, revision, rights }: Select, labelsOf: LabelsOf): Inside {
   const wanted = Object.entries(labels);
   const here = namespaceTest(namespaces);
+  const allowed = namespaceTest(rights?.namespaces ?? []);
   return (resource) => {
-    if (!here(resource.name)) return false;
+    if (!here(resource.name) || !allowed(resource.name)) return false;
     if (wanted.length === 0 && revision === undefined) return true;
     const has = labelsOf(resource);
     if (revision !== undefined && (has[REVISION_LABEL] ?? revision) !== revision) return false;

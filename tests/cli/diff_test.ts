@@ -172,7 +172,7 @@ Deno.test("diff: what cannot be read is exit code 3, with the reason", async () 
     [`${dir.path}/bad.yaml`, /bad\.yaml:9:13: error: .*HTPT/],
     [cut, /cannot be read: its checksum does not match/],
     [`http://${empty.address}`, /there is nothing to serve yet/],
-    ["https://127.0.0.1:1", /is no address of a running Pinnace/],
+    ["https://127.0.0.1:1/status", /is no address of a running Pinnace/],
     ["http://127.0.0.1", /127\.0\.0\.1 is not host:port/],
   ];
   for (const [side, message] of cases) {

@@ -4,6 +4,7 @@ import { EventLog } from "../../lib/admin/events.ts";
 import { statusSchema } from "../../lib/admin/status.ts";
 import type { OpenPort } from "../../lib/cli/listeners.ts";
 import { Office, type OfficeSources } from "../../lib/cli/office.ts";
+import { logPorts } from "../../lib/cli/port_log.ts";
 import { systemClock } from "../../lib/rollout/clock.ts";
 import { Publisher } from "../../lib/rollout/publisher.ts";
 import { Hub } from "../../lib/snapshot/hub.ts";
@@ -11,6 +12,7 @@ import { MemoryStore } from "../../lib/snapshot/memory_store.ts";
 import type { SnapshotStore } from "../../lib/snapshot/store.ts";
 import { rolloutOn } from "../rollout/site.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
+import { bench as logBench } from "./log_bench.ts";
 
 const OPEN = { ...SETTINGS, admin: "127.0.0.1:0" };
 
@@ -27,6 +29,7 @@ class Bench implements AsyncDisposable {
     const { hub } = this;
     this.#publisher = new Publisher({ hub, store, clock: systemClock, onEvent: () => {} });
     const sources: OfficeSources = {
+      door: () => ({ folder: "/", hooks: {}, ports: logPorts(logBench().log, "admin") }),
       hub,
       store,
       publisher: () => this.#publisher,

@@ -67,7 +67,7 @@ Deno.test("restart needs: the receiver waits for a start; sinks, peers and what 
     ...SETTINGS,
     receive: { ...receive, from: [{ source: "a", namespaces: [] }] },
   });
-  assertEquals(said(), [waits]);
+  assertEquals(said(), [], "who may come in is live");
   needs.configured(SETTINGS);
   assertEquals(said(), [
     "INFO config `receive` is as it was at the start; no restart is needed for it",

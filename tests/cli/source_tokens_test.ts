@@ -41,7 +41,7 @@ Deno.test("source tokens: a file that is taken away or emptied takes its token w
   tokens.onChange(() => changes++);
   Deno.removeSync(folder.at("a"));
   folder.write("b", "\n");
-  folder.write("c", "two\nlines");
+  folder.write("c", "three\nwhole\nlines");
   await until("two are gone", () => {
     return tokens.current.ownerOf("alpha") === undefined &&
       tokens.current.ownerOf("beta") === undefined;
@@ -55,7 +55,7 @@ Deno.test("source tokens: a file that is taken away or emptied takes its token w
       "edge-a: the token file a does not exist: nobody comes in as this source",
       "edge-b: the token file b is empty",
       "edge-b: the token file b is empty: nobody comes in as this source",
-      "edge-c: the token file c has more than one line; it must hold the token alone",
+      "edge-c: the token file c has more than two lines; it must hold one token, or the old and the new one",
     ]
   ) assert(problems.includes(said), `${said} is not among ${problems.join("; ")}`);
   folder.write("a", "alpha-2");

@@ -44,8 +44,20 @@ Deno.test("example: what is commented out is right too, and shows the defaults",
   const all = loadOnce(config, { ...options, environment: (name) => ENVIRONMENT[name] });
   assertEquals(all.findings.map(formatFinding), []);
   const plain = loadOnce(EXAMPLE.pathname, options);
-  const { sinks, instance, listen, receive, peers, pull, verify, webhook, ...settings } = all
+  const {
+    sinks,
+    instance,
+    listen,
+    receive,
+    peers,
+    pull,
+    verify,
+    webhook,
+    adminAccess,
+    ...settings
+  } = all
     .settings!;
+  assertEquals(adminAccess!.allow, [{ identity: "ops.example.org", act: true }]);
   assertEquals(instance, "edge-1");
   assertEquals(pull.map(({ url }) => url), ["xds://tier-b.example:15012"]);
   assertEquals([listen.slice(0, 1), listen.length], [plain.settings!.listen, 2]);

@@ -192,10 +192,10 @@ Deno.test("sinks: a token is given once", () => {
   ]);
 });
 
-Deno.test("sinks: a secret that is written out is a warning, which does not repeat it", () => {
+Deno.test("sinks: a secret that is written out is an error, which does not repeat it", () => {
   const env = { NAME: "x", PASSWORD: "hunter2" };
   const password =
-    "warning sinks.0.proxy: `proxy` holds its password as it is written, and so do " +
+    "error sinks.0.proxy: `proxy` holds its password as it is written, and so would " +
     "the stored snapshots";
   for (
     const bad of [
@@ -216,11 +216,12 @@ Deno.test("sinks: a secret that is written out is a warning, which does not repe
   const headers = (text: string) => sink(`tls: true, headers: ${text}`);
   for (const name of ["authorization", "x-api-key", "cookie", "x-auth-token", "client-secret"]) {
     assertEquals(wrong(headers(`{ ${name}: Basic hunter2 }`)), [
-      `warning sinks.0.headers.${name}: the header ${name} holds its secret as it is written, and so ` +
-      "do the stored snapshots",
+      `error sinks.0.headers.${name}: the header ${name} holds its secret as it is written, and so ` +
+      "would the stored snapshots",
     ]);
     assertEquals(wrong(headers(`{ ${name}: "Basic \${PASSWORD}" }`), env), [], name);
   }
+  assertEquals(wrong(headers("{ x-shard-key: a }")).map((one) => one.split(" ")[0]), ["warning"]);
   assertEquals(wrong(headers('{ x-site: fra, x-author: me, cookie: "" }')), []);
   assertEquals(wrong(`include: [{ xds: "a:1", proxy: "http://u:p@127.0.0.1:1" }]`), [
     password.replace("sinks", "include"),

@@ -72,13 +72,15 @@ interopTest(
         proxy: `http://edge:${password}@127.0.0.1:${proxy.port}`,
         ...(secure ? { tls: { ca: folder.at("ca.crt") } } : {}),
       });
-      await using pinnace = await Pinnace.start({ services: ONE, sinks: [target("wrong")] });
+      await using pinnace = await Pinnace.start({ services: ONE, sinks: [target("${WRONG}")] }, {
+        env: { WRONG: "wrong", RIGHT: "secret" },
+      });
       const reason = await pinnace.process.expect("it says why", () => lastError(pinnace));
       assert(/40[17]/.test(reason), reason);
       assertEquals(sink.streams, 0);
-      await pinnace.write({ services: ONE, sinks: [target("secret")] });
+      await pinnace.write({ services: ONE, sinks: [target("${RIGHT}")] });
       await sink.holds(["edge/billing"]);
-      await pinnace.write({ services: TWO, sinks: [target("secret")] });
+      await pinnace.write({ services: TWO, sinks: [target("${RIGHT}")] });
       await sink.holds(["edge/billing", "edge/ledger"]);
       assert((await proxy.requests()).includes(`CONNECT localhost:${port}`));
     }

@@ -78,8 +78,11 @@ interopTest(
       "who was not allowed is named",
     );
 
-    // Both certificates and the authority change; streams that live go on.
-    await ours.writeTls({ ...await other.issue({ names: "DNS:localhost" }), ca: other.cert });
+    // Our certificate changes and an authority is added; streams that live go on.
+    await ours.writeTls({
+      ...await other.issue({ names: "DNS:localhost" }),
+      ca: authority.cert + other.cert,
+    });
     await pinnace.process.expectObject(
       "new files are in use",
       ({ msg }) => msg === "new TLS files are in use",
@@ -93,6 +96,11 @@ interopTest(
     );
     await using renewed = dial(await client("new", await other.issue({ names: istiod }), other));
     await renewed.holds(["edge/billing", "edge/ledger"]);
+    await ours.writeTls({ ca: other.cert });
+    await pinnace.process.expectObject(
+      "clients of the old authority are put out",
+      ({ detail }) => /^checked again: .* not signed by/.test(String(detail)),
+    );
     await using old = dial(good);
     await old.process.expect(
       "the old authority counts no more",

@@ -33,7 +33,7 @@ Deno.test("receiver: a stream ends when its token is withdrawn or replaced, and 
   );
   for (const one of [a!, b!, c!, other!]) await one.hears(`? ${ENTRIES}`);
   tokens = new TokenIndex([["edge-b", "b2"], ["edge-c", "c"]], ["edge-a"]);
-  bench.receiver.tokensChanged();
+  bench.receiver.recheck();
   for (const [source, name] of [[a!, "edge-a"], [b!, "edge-b"]] as const) {
     const details = `the token of ${name} was replaced or withdrawn`;
     assertEquals(await source.call.ended(), { code: 16, details });

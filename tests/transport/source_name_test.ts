@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import fc from "fast-check";
+import { sourceRule } from "../../lib/model/identity_pattern.ts";
 import { matchesPattern } from "../../lib/model/pattern.ts";
 import {
-  allowedNamespaces,
   isProven,
   nameSource,
   type NamingOptions,
@@ -181,13 +181,13 @@ Deno.test("source name: the first rule that matches says which namespaces; witho
   assertEquals(namespaces({ uris: [SPIFFE] }), ["shop", "edge-*"]);
   assertEquals(namespaces({ token: "bbbb-secret" }), []);
   assertEquals(namespaces({ token: "aaaa-secret" }), ["last"]);
-  assertEquals(allowedNamespaces({ name: "anyone", by: "token" }, []), []);
+  assertEquals(sourceRule([], "anyone", "token")?.namespaces, []);
 });
 
 Deno.test("source name: a rule for a DNS name counts whatever its case, one for a token does not", () => {
   const from = [{ source: "Edge-A.example", namespaces: ["a"] }, { source: "*", namespaces: [] }];
-  assertEquals(allowedNamespaces({ name: "edge-a.example", by: "dns" }, from), ["a"]);
-  assertEquals(allowedNamespaces({ name: "edge-a.example", by: "token" }, from), []);
+  assertEquals(sourceRule(from, "edge-a.example", "dns")?.namespaces, ["a"]);
+  assertEquals(sourceRule(from, "edge-a.example", "token")?.namespaces, []);
 });
 
 Deno.test("source name: a source that no rule is for hears its name and which setting decides", () => {
@@ -203,7 +203,7 @@ Deno.test("source name: rules match as patterns do", () => {
   fc.assert(fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), text, (patterns, who) => {
     const from = patterns.map((source, index) => ({ source, namespaces: [`${index}`] }));
     const first = patterns.findIndex((pattern) => matchesPattern(pattern, who));
-    const namespaces = allowedNamespaces({ name: who, by: "token" }, from);
+    const namespaces = sourceRule(from, who, "token")?.namespaces;
     assertEquals(namespaces, first < 0 ? undefined : [`${first}`]);
   }));
 });

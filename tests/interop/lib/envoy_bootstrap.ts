@@ -19,10 +19,21 @@ export interface EnvoyNode {
   readonly nodeOnce?: boolean;
 }
 
+/** How the control plane is dialled. */
+interface Credentials {
+  /** A CommonTlsContext. Absent: plaintext. */
+  readonly tls?: JsonObject;
+  /** Goes along as a bearer token. */
+  readonly token?: string;
+}
+
 /** The bootstrap of an Envoy that asks the control plane at `ads` (`host:port`) for everything. */
 export function bootstrapFor(
-  options: EnvoyNode & { readonly ads: string; readonly delta: boolean },
+  options: EnvoyNode & Credentials & { readonly ads: string; readonly delta: boolean },
 ): JsonObject {
+  const { tls, token } = options;
+  const bearer = token &&
+    { initial_metadata: [{ key: "authorization", value: `Bearer ${token}` }] };
   return {
     node: nodeOf(options),
     dynamic_resources: {
@@ -30,12 +41,12 @@ export function bootstrapFor(
         api_type: options.delta ? "DELTA_GRPC" : "GRPC",
         transport_api_version: "V3",
         set_node_on_first_message_only: options.nodeOnce ?? false,
-        grpc_services: [{ envoy_grpc: { cluster_name: "pinnace" } }],
+        grpc_services: [{ envoy_grpc: { cluster_name: "pinnace" }, ...bearer }],
       },
       cds_config: { ads: {}, resource_api_version: "V3" },
       lds_config: { ads: {}, resource_api_version: "V3" },
     },
-    static_resources: { clusters: [controlPlane(options.ads)] },
+    static_resources: { clusters: [{ ...controlPlane(options.ads), ...(tls && secured(tls)) }] },
   };
 }
 
@@ -48,6 +59,12 @@ export function nodeOf({ id, cluster, metadata, locality }: EnvoyNode): JsonObje
     ...(metadata === undefined ? {} : { metadata }),
     ...(locality === undefined ? {} : { locality: { region, zone, sub_zone } }),
   };
+}
+
+function secured(common_tls_context: JsonObject): JsonObject {
+  const type = "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext";
+  const typed_config = { "@type": type, common_tls_context };
+  return { connect_timeout: "10s", transport_socket: { name: "tls", typed_config } };
 }
 
 function controlPlane(address: string): JsonObject {

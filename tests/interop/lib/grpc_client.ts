@@ -40,6 +40,8 @@ export interface GrpcServer {
   readonly server: string;
   /** Files, where the control plane is dialled with TLS. Absent: in plaintext. */
   readonly tls?: { readonly ca: string; readonly cert?: string; readonly key?: string };
+  /** File with a JWT that goes along (gRFC A97). */
+  readonly jwtFile?: string;
 }
 
 /** Calls from which it is told who answers. */
@@ -153,7 +155,7 @@ function answered({ answers }: Calls): number {
   return Object.values(answers).reduce((sum, count) => sum + count, 0);
 }
 
-function bootstrapOf(name: GrpcClientName, { server, tls }: GrpcServer) {
+function bootstrapOf(name: GrpcClientName, { server, tls, jwtFile }: GrpcServer) {
   const credentials = tls === undefined ? { type: "insecure" } : {
     type: "tls",
     config: {
@@ -165,6 +167,8 @@ function bootstrapOf(name: GrpcClientName, { server, tls }: GrpcServer) {
     xds_servers: [{
       server_uri: server,
       channel_creds: [credentials],
+      ...(jwtFile &&
+        { call_creds: [{ type: "jwt_token_file", config: { jwt_token_file: jwtFile } }] }),
       server_features: ["xds_v3"],
     }],
     // Without a locality grpc-js-xds takes no bootstrap.

@@ -1,0 +1,21 @@
+/**
+ * The options of commands for an admin listener that speaks TLS.
+ *
+ * @module
+ */
+import type { Command } from "commander";
+
+/** Paths of PEM files. Any of them means TLS. */
+export interface AdminTlsFlags {
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+}
+
+/** Gives a command these options. */
+export function addAdminTlsOptions(command: Command): Command {
+  return command
+    .option("--ca <file>", "authorities of the admin listener's certificate")
+    .option("--cert <file>", "our certificate, for an admin listener with TLS")
+    .option("--key <file>", "its key");
+}

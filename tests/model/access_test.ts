@@ -1,0 +1,54 @@
+import { assertEquals } from "@std/assert";
+import { type Access, type Bearer, decide, handshakePolicy } from "../../lib/model/access.ts";
+import { fitsSource } from "../../lib/model/identity_pattern.ts";
+
+const tokens = { ci: "file" };
+
+function outcome(allow: Access["allow"], certified?: string[], bearer?: Bearer): string {
+  const decision = decide({ allow, tokens }, { certified, bearer });
+  return "code" in decision ? decision.code : decision.rule?.namespaces?.join() ?? "all";
+}
+
+Deno.test("access: a name of one sort never passes for one of another", () => {
+  assertEquals(
+    outcome([{ token: "ci" }, "*"], undefined, { by: "jwt", name: "ci" }),
+    "PERMISSION_DENIED",
+  );
+  assertEquals(
+    outcome([{ jwt: "*" }], undefined, { by: "token", name: "ci" }),
+    "PERMISSION_DENIED",
+  );
+  assertEquals(outcome([{ token: "ci" }], ["ci", "token:ci"]), "PERMISSION_DENIED");
+  const fits = (pattern: string) => fitsSource(pattern, "jwt:a.example", "jwt");
+  assertEquals(["*.example", "jwt:*.example", "*"].map(fits), [false, true, true]);
+});
+
+Deno.test("access: the first item counts of which all matches", () => {
+  const ci: Bearer = { by: "token", name: "ci" };
+  const allow = [{ identity: "a", token: "ci" }, { token: "ci", namespaces: ["x"] }, {
+    namespaces: ["y"],
+  }];
+  assertEquals([
+    outcome(allow, ["a"], ci),
+    outcome(allow, ["b"], ci),
+    outcome(allow, ["a"]),
+    outcome(allow),
+  ], ["all", "x", "y", "y"]);
+  assertEquals([outcome([]), outcome([], undefined, ci), outcome([], ["a"])], [
+    "UNAUTHENTICATED",
+    "all",
+    "all",
+  ]);
+});
+
+Deno.test("access: the handshake wants a certificate unless there is another way in", () => {
+  const wants = (access: Access) => handshakePolicy(access).certificate;
+  assertEquals(
+    [{ allow: [] }, { allow: ["a", { identity: "b", token: "ci" }], tokens }].map(wants),
+    ["require", "require"],
+  );
+  assertEquals([{ allow: [], tokens }, { allow: ["a", { token: "ci" }], tokens }].map(wants), [
+    "request",
+    "request",
+  ]);
+});
