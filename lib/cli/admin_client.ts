@@ -10,6 +10,8 @@ import { parseHostPort } from "../config/address.ts";
 import { expand } from "../config/expand.ts";
 import { expandTlsFiles } from "../config/expand_files.ts";
 import { explain } from "../log.ts";
+import type { Settings } from "../model/settings.ts";
+import { readSnapshotFile, storedFiles } from "../snapshot/stored_file.ts";
 import {
   checkAuthorities,
   checkPair,
@@ -131,7 +133,7 @@ interface Target extends Disposable {
 
 async function targetOf(options: AdminOptions): Promise<Target> {
   const given = options.admin === undefined
-    ? { ...configuredAdmin(options.config), ...options }
+    ? { ...configuredAdmin(options), ...options }
     : options;
   const [, scheme, address = ""] = /^(?:(https?):\/\/)?(.*?)\/?$/is.exec(given.admin!)!;
   if (parseHostPort(address) === undefined) throw new AdminError(`${address} is not host:port`);
@@ -158,14 +160,15 @@ async function secureClient(flags: AdminTlsFlags): Promise<Deno.HttpClient> {
 }
 
 /** With TLS, the authorities that the listener trusts are trusted to have issued its own certificate. */
-function configuredAdmin(config: string | undefined): Pick<AdminOptions, "admin" | "ca"> {
+function configuredAdmin({ config, store }: AdminOptions): Pick<AdminOptions, "admin" | "ca"> {
   if (config === undefined) throw new AdminError("say --admin host:port, or --config");
   const { result, findings } = readConfig(config);
-  if (result.settings === undefined) {
+  const settings = result.settings ?? storedSettings(store ?? defaultStore(resolve(config)));
+  if (settings === undefined) {
     const why = describeFindings(findings).trimEnd();
     throw new AdminError(`say --admin host:port, since the configuration cannot be read:\n${why}`);
   }
-  const { admin, adminAccess } = result.settings;
+  const { admin, adminAccess } = settings;
   if (admin === undefined) {
     throw new AdminError("the configuration names no admin listener; say --admin host:port");
   }
@@ -178,6 +181,16 @@ function configuredAdmin(config: string | undefined): Pick<AdminOptions, "admin"
   // No certificate names the address that stands for all.
   const address = expansion.text.replace(/^(?:0\.0\.0\.0|\[::\]):/, "localhost:");
   return { admin: `https://${address}`, ...(ca !== undefined && existsSync(ca) && { ca }) };
+}
+
+/** What a Pinnace whose configuration is broken runs with: just then a person may want to pin. */
+function storedSettings(store: string): Settings | undefined {
+  try {
+    const [newest] = storedFiles(store);
+    return newest === undefined ? undefined : readSnapshotFile(newest).snapshot.settings;
+  } catch {
+    return undefined; // the caller says what is wrong with the configuration, and to use --admin
+  }
 }
 
 /** The token, or why there is none: only the user that runs Pinnace may read it, and reads on loopback need none. */
