@@ -132,9 +132,7 @@ interface Target extends Disposable {
 }
 
 async function targetOf(options: AdminOptions): Promise<Target> {
-  const given = options.admin === undefined
-    ? { ...configuredAdmin(options), ...options }
-    : options;
+  const given = options.admin === undefined ? { ...configuredAdmin(options), ...options } : options;
   const [, scheme, address = ""] = /^(?:(https?):\/\/)?(.*?)\/?$/is.exec(given.admin!)!;
   if (parseHostPort(address) === undefined) throw new AdminError(`${address} is not host:port`);
   const files = (given.ca ?? given.cert ?? given.key) !== undefined;

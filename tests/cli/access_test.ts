@@ -241,8 +241,11 @@ async function spill(world: Guarded): Promise<string[]> {
     ...{ name: "out", address: "127.0.0.1:1", tokenFile: "all.token" },
     ...{ headers: { "x-api-key": secret }, proxy: `http://user:${secret}@127.0.0.1:1` },
   });
-  await world.write({ more: { sinks: [sink("${SECRET}")] } });
+  const alerts = { webhook: `http://127.0.0.1:${world.receive}/\${SECRET}` }; // no HTTP/1.1 there
+  await world.write({ more: { sinks: [sink("${SECRET}")], alerts } });
   await world.logged(/"sink":"out"/);
+  await world.write({ more: { services: [], alerts } }); // the guard raises an alert
+  await world.logged(/the webhook took no notice/);
   for (const name of ["jwks", "rules.token", "tls.key"]) {
     await world.file(name, `${CANARY} ${CANARY}`);
   }
