@@ -15,6 +15,9 @@ import { Trial } from "./trial.ts";
 /** How long members are waited for after a restart: istiod's longest pause between two attempts. Milliseconds. */
 export const RETURN_WITHIN = 60_000;
 
+/** How many steps late a NACK may be and still park at once. */
+const STEPS_KEPT = 16;
+
 /** How a wave behaves. */
 export interface WavePolicy extends WaveSettings {
   /** Whether what one member refused is taken back from all. */
@@ -59,6 +62,8 @@ export class Wave {
   #trial: Trial | undefined;
   /** Refusals that were acted on, by member. `parked`: what it is about is among what is parked. */
   #known = new Map<number, { readonly count: number; readonly parked: boolean }>();
+  /** The candidates of recent steps that some member may yet answer. */
+  readonly #unanswered = new Map<number, Snapshot>();
   #members: number;
   /** Until when those of before the restart are waited for. */
   #returnBy: number | undefined;
@@ -151,10 +156,18 @@ export class Wave {
     this.#aim(now);
   }
 
-  /** Parks what a member refuses, unless that is known or may be outdated. */
+  /** Parks what a member refuses, unless that is known or has been changed since. */
   hear({ key, name, refusal }: Member, now: number): void {
-    if (refusal?.step !== this.#step || this.#known.get(key)?.count === refusal.count) return;
-    const { count, message } = refusal;
+    if (refusal === undefined || this.#known.get(key)?.count === refusal.count) return;
+    const { step, count, message } = refusal;
+    if (!this.#stands(step)) {
+      // The ACK of a correction must not count for a trial of what was refused.
+      if (this.#trial !== undefined && this.#trial.step <= step) {
+        this.#trial = undefined;
+        this.#aim(now);
+      }
+      return;
+    }
     // Who comes while refused content is served refuses that, and no other change is to blame.
     const isExplained = count === 0 && this.#target !== this.#candidate;
     const bases = count === 0 ? [this.#passed] : [this.#acked, this.#passed];
@@ -179,7 +192,10 @@ export class Wave {
     if (members.length < this.#members && now < (this.#returnBy ?? -Infinity)) return;
     this.#returnBy = undefined;
     this.#members = members.length;
-    if (this.#behind(members, this.#step).length === 0) this.#acked = this.#candidate;
+    if (this.#behind(members, this.#step).length === 0) {
+      this.#acked = this.#candidate;
+      this.#unanswered.clear();
+    }
     const trial = this.#trial;
     const { advance, hold } = this.#policy;
     const step = advance === "auto" ? trial?.step : undefined;
@@ -217,6 +233,14 @@ export class Wave {
     for (const [key, { parked }] of this.#known) if (parked) this.#known.delete(key);
   }
 
+  /** Whether what was new at a step is in the candidate still. */
+  #stands(step: number): boolean {
+    if (step === this.#step) return true;
+    const then = this.#unanswered.get(step);
+    return then !== undefined && !sameContent(this.#acked, then) &&
+      new Difference(this.#acked, then).standsIn(this.#candidate);
+  }
+
   /** Members whose word on a step is missing. */
   #behind(members: readonly Member[], step: number): readonly Member[] {
     if (members.every(({ refusal }) => refusal?.total)) return members;
@@ -234,8 +258,10 @@ export class Wave {
     if (sameContent(candidate, this.#passed)) {
       this.#passed = this.#acked = candidate;
       this.#trial = undefined;
+      this.#unanswered.clear();
       return;
     }
+    this.#unanswered.set(this.#step, candidate).delete(this.#step - STEPS_KEPT);
     const next = { snapshot: candidate, base: this.#passed, step: this.#step };
     this.#trial = this.#trial?.after(next, this.#policy.hold, now) ??
       new Trial(next, now);

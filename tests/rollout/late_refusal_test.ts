@@ -1,0 +1,45 @@
+/** NACKs that arrive when the wave has got a newer snapshot already. */
+import { assertEquals } from "@std/assert";
+import type { Member } from "../../lib/rollout/member.ts";
+import { Wave } from "../../lib/rollout/wave.ts";
+import { snapshotOf } from "../snapshot/snapshots.ts";
+import { HOLD } from "./site.ts";
+
+const POLICY = { advance: "auto", hold: HOLD, rollback: false } as const;
+const FIRST = snapshotOf({ a: "1" });
+
+const newWave = () => new Wave({ wave: 1, members: 0, passed: FIRST, acked: FIRST }, POLICY, 0);
+const accepting = (answered: number): Member => ({ key: 1, name: "slow", wave: 1, answered });
+const refusing = (step: number): Member => ({
+  ...accepting(1),
+  refusal: { step, count: 1, total: false, message: "no" },
+});
+
+/** Id of what the wave has passed after one hold. */
+function passedWith(wave: Wave, members: readonly Member[], now: number): string {
+  for (const at of [now, now + HOLD]) wave.look(members, at);
+  return wave.passed.id;
+}
+
+Deno.test("late NACK: it parks what is still there, though the peer then leaves", () => {
+  const wave = newWave();
+  wave.take(snapshotOf({ a: "bad" }), POLICY, 0);
+  wave.take(snapshotOf({ a: "bad", b: "1" }), POLICY, 0);
+  wave.hear(refusing(wave.step - 1), 0);
+  assertEquals([passedWith(wave, [], 0), wave.phase], [FIRST.id, "stopped"]);
+});
+
+Deno.test("late NACK: of a restless resource the refused version never passes, and its correction does", () => {
+  for (let edits = 0; edits < 10; edits++) {
+    const wave = newWave();
+    let now = 0;
+    for (let edit = 0; edit < edits; edit++, now += HOLD / 2) {
+      wave.take(snapshotOf({ a: `edit ${edit}` }), POLICY, now);
+    }
+    const good = snapshotOf({ a: "good" });
+    wave.take(snapshotOf({ a: "bad" }), POLICY, now);
+    wave.take(good, POLICY, now);
+    wave.hear(refusing(wave.step - 1), now);
+    assertEquals(passedWith(wave, [accepting(wave.step)], now), good.id, `${edits} edits`);
+  }
+});
