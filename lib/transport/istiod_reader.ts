@@ -116,7 +116,8 @@ export class IstiodReader implements AsyncDisposable {
     } catch (error) {
       if (!(error instanceof HttpCallError)) throw error;
       if (error.status !== 401 && error.status !== 403) return error.message;
-      return `${error.message}; \`tokenFile\` must hold a service account token of istiod's namespace`;
+      return `${error.message}; \`tokenFile\` must hold a service account token of istiod's namespace ` +
+        "with the audience istio-ca";
     }
   }
 }

@@ -159,7 +159,8 @@ interopTest("rollout: what istiod drops and ACKs is read back, and stops its wav
   const rules = [peers[1], { match: {}, revision: "canary" }];
   const base = { peers: rules, push: { waves: { hold: "0s" } } };
   await using pinnace = await Pinnace.start({ ...base, services: servicesOf("a") });
-  await using istiod = await Istiod.start(pinnace.address);
+  // Without a revision of its own it would take them all.
+  await using istiod = await Istiod.start(pinnace.address, {}, { REVISION: "stable" });
   await using second = join(pinnace, 2, 0);
   const config = { ...base, verify: { istiod: istiod.monitoring, within: "2s" } };
   const changed = [{ ...servicesOf("a")[0], endpoints: ["192.0.2.2"] }, ...servicesOf("b")];
