@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { BOUND_NAMES, type LimitName } from "../model/bounds.ts";
 import { addGauges, type MeteredSource, type MetricSources, PROTOCOL_NAMES } from "./gauges.ts";
 import { Meters, type Read } from "./meters.ts";
 import { addRolloutGauges } from "./rollout_gauges.ts";
@@ -45,6 +46,7 @@ export class Metrics implements AsyncDisposable {
   readonly #opened = new Tally("protocol", { known: PROTOCOL_NAMES, max: FEW });
   readonly #refused = new Tally("reason", { max: FEW });
   readonly #violations = new Tally("reason", { max: FEW });
+  readonly #limits = new Tally("limit", { known: [...BOUND_NAMES, "message"], max: FEW });
   readonly #dials = new Tally("sink", { max: SINKS });
   readonly #pushes = new Tally("source", { max: SOURCES });
   readonly #refusals = new Tally("source", { max: SOURCES });
@@ -132,6 +134,11 @@ export class Metrics implements AsyncDisposable {
   /** A connection was ended since its peer broke the rules of HTTP/2. */
   violated(reason: string): void {
     this.#violations.add(reason);
+  }
+
+  /** A peer reached this key of `limits`. */
+  limited(limit: LimitName): void {
+    this.#limits.add(limit);
   }
 
   /** A dial-out failed or ended. */
@@ -258,6 +265,7 @@ export class Metrics implements AsyncDisposable {
       this.#meters.counter(name, description, () => tally.readings());
     count("pinnace_connections_refused_total", "Connections turned away.", this.#refused);
     count("pinnace_violations_total", "Connections that broke HTTP/2's rules.", this.#violations);
+    count("pinnace_limits_reached_total", "Times that a peer reached a limit.", this.#limits);
     count("pinnace_sink_failures_total", "Dial-outs that failed or ended.", this.#dials);
   }
 

@@ -7,6 +7,7 @@
 import { AdminListenError } from "../admin/http.ts";
 import { makeSeed } from "../config/seed.ts";
 import type { Log } from "../log.ts";
+import { boundsOf } from "../model/bounds.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Resolver } from "../protocol/resolve.ts";
 import type { SourceStore } from "../receive/received.ts";
@@ -228,6 +229,9 @@ export class App implements AsyncDisposable {
   async #apply(settings: Settings): Promise<void> {
     this.#configured = settings;
     this.#applyLive(settings);
+    const { connections, stalled } = boundsOf(settings.limits);
+    this.#room.resize(connections);
+    this.#sender.cutAfter(stalled);
     await this.#front.open(settings);
     await this.#intake.open(settings);
     refuseIdle({ listen: this.#front.ports, receive: this.#intake.ports }, settings);

@@ -4,7 +4,9 @@
  * @module
  */
 import { handshakePolicy } from "../model/access.ts";
+import { boundsOf } from "../model/bounds.ts";
 import type { ListenSettings, Settings } from "../model/settings.ts";
+import { streamLimitsOf } from "../protocol/limits.ts";
 import type { Resolver } from "../protocol/resolve.ts";
 import { xdsResolvers } from "../protocol/xds_resolver.ts";
 import { addCertificateService } from "../transport/certificate_service.ts";
@@ -39,6 +41,7 @@ const REPLACE = 500;
 /** Opens what the settings say; made once, opened when there is something to serve. */
 export class Doors {
   readonly #options: DoorsOptions;
+  #unacked: Disposable | undefined;
   #identity: string | undefined;
   #server: PushServer | undefined;
   #listeners: Listeners | undefined;
@@ -64,9 +67,11 @@ export class Doors {
    * there is another server. Rejects with a ListenError that names the setting to change.
    */
   async open(settings: Settings): Promise<void> {
+    const bounds = boundsOf(settings.limits);
     const identity = JSON.stringify([
       settings.instance,
       settings.limits.message,
+      bounds,
       settings.listen.map((port) => fixedPart(port)),
     ]);
     if (this.#identity !== identity) {
@@ -74,7 +79,8 @@ export class Doors {
       this.#identity = identity;
       this.#access = new ListenerAccess(this.#options);
       this.#server = this.#serve(settings);
-      this.#listeners = new Listeners({ ...this.#options, server: this.#server });
+      this.#listeners = new Listeners({ ...this.#options, server: this.#server, bounds });
+      this.#unacked = this.#limitUnacked(bounds.unacked);
     }
     this.allow(settings.listen);
     try {
@@ -95,9 +101,16 @@ export class Doors {
 
   /** Lets nobody in any more and ends all streams, within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
+    this.#unacked?.[Symbol.dispose]();
     await this.#listeners?.[Symbol.asyncDispose]();
     await this.#server?.drain(ms);
     await this.#access?.[Symbol.asyncDispose]();
+  }
+
+  #limitUnacked(limit: number): Disposable | undefined {
+    if (limit === 0) return undefined;
+    const { sessions, hooks } = this.#options;
+    return sessions.limitUnacked(limit, ({ address }) => hooks.limited?.("unacked", address));
   }
 
   #serve(settings: Settings): PushServer {
@@ -105,12 +118,15 @@ export class Doors {
       admit: this.#access!.warden.admit,
       now: () => performance.now(),
       maxReceive: settings.limits.message,
+      bounds: settings.limits,
+      limited: this.#options.hooks.limited,
     });
     const { sessions, collections, state, watch } = this.#options;
     const { instance } = settings;
     const typeUrls = xdsResolvers({ empty: emptyResource, variant: variantOf });
-    addServices(server, { sessions, instance, typeUrls, collections });
-    addXdsServices(server, { sessions, instance, typeUrls });
+    const limits = streamLimitsOf(boundsOf(settings.limits));
+    addServices(server, { limits, sessions, instance, typeUrls, collections });
+    addXdsServices(server, { limits, sessions, instance, typeUrls });
     addCertificateService(server);
     addSideServices(server, {
       state,

@@ -49,6 +49,7 @@ export function logListeners(
     refused: (reason, address, detail) => {
       if (reason !== "deadline") say("connection refused", reason, address, detail);
     },
+    limited: (limit, address) => say("a peer reached a limit", `limits.${limit}`, address),
     violation: ({ reason, detail }, address) => {
       // Whoever is not speaking HTTP/2 is a probe more often than not.
       if (reason === "preface") logger.debug("not HTTP/2", { peer: address });
@@ -57,8 +58,8 @@ export function logListeners(
   };
 }
 
-/** How much may be said of each in a period. */
-class Budget {
+/** How much may be said of each in 10 s. */
+export class Budget {
   readonly #taken = new Map<string, number>();
   readonly #now: () => number;
   #since = -Infinity;

@@ -4,13 +4,20 @@
  *
  * @module
  */
+import { type Bounds, boundsOf } from "../model/bounds.ts";
 import { expandAddress } from "../config/expand_address.ts";
 import { expandTlsFiles } from "../config/expand_files.ts";
 import { formatHostPort } from "../model/host_port.ts";
 import { isLoopback } from "../model/loopback.ts";
 import type { TlsFiles } from "../model/settings.ts";
 import { ConnectionRoom } from "../transport/connection_room.ts";
-import { listen, type Listener, type ListenerHooks, ListenError } from "../transport/listener.ts";
+import {
+  listen,
+  type Listener,
+  type ListenerHooks,
+  ListenError,
+  portLimitsOf,
+} from "../transport/listener.ts";
 import type { PushServer } from "../transport/server.ts";
 import { type OwnCertificate, TlsFilesError } from "../transport/tls_files.ts";
 import { type TlsProblem, TlsServer, type TlsServerStatus } from "../transport/tls_server.ts";
@@ -44,6 +51,8 @@ export interface ListenersOptions {
   readonly ports: PortObserver;
   /** How many connections these ports and others take together. Default: a room for these alone. */
   readonly room?: ConnectionRoom;
+  /** What connections are held to. Default: the defaults of `limits`. */
+  readonly bounds?: Partial<Bounds>;
   /** How often a port that waits for its TLS files is tried. Milliseconds; default 2 s. */
   readonly retry?: number;
 }
@@ -186,6 +195,7 @@ export class Listeners implements AsyncDisposable {
       const listener = await listen(at, server, {
         now: () => performance.now(),
         hooks: { ...hooks, dead: () => ports.dead(address), revived: () => ports.revived(address) },
+        ...portLimitsOf(boundsOf(this.#options.bounds)),
         name: address,
         room: this.#room,
         ...(secure === undefined ? {} : { secure: secure.secure }),

@@ -6,6 +6,7 @@
 import type { Metrics } from "../admin/metrics.ts";
 import type { SourceEvent } from "../receive/source_events.ts";
 import type { PublisherEvent } from "../rollout/publisher.ts";
+import { REFUSAL_LIMITS } from "../transport/doorkeeper.ts";
 import type { ListenerHooks } from "../transport/listener.ts";
 import type { SessionObserver } from "../transport/session.ts";
 import type { PullObserver } from "../transport/pull_link.ts";
@@ -36,8 +37,16 @@ export function meterLinks(metrics: Metrics): LinkObserver {
 /** Counts whom the doors turned away. */
 export function meterListeners(metrics: Metrics): ListenerHooks {
   return {
-    refused: (reason) => metrics.refused(reason),
-    violation: ({ reason }) => metrics.violated(reason),
+    refused: (reason) => {
+      metrics.refused(reason);
+      const limit = REFUSAL_LIMITS[reason];
+      if (limit !== undefined) metrics.limited(limit);
+    },
+    violation: ({ reason, limit }) => {
+      metrics.violated(reason);
+      if (limit !== undefined) metrics.limited(limit);
+    },
+    limited: (limit) => metrics.limited(limit),
   };
 }
 

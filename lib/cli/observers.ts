@@ -35,6 +35,7 @@ export function listenerHooks(...all: readonly ListenerHooks[]): ListenerHooks {
   return {
     refused: (...told) => all.forEach((one) => one.refused?.(...told)),
     violation: (...told) => all.forEach((one) => one.violation?.(...told)),
+    limited: (...told) => all.forEach((one) => one.limited?.(...told)),
     dead: (...told) => all.forEach((one) => one.dead?.(...told)),
     revived: (...told) => all.forEach((one) => one.revived?.(...told)),
   };

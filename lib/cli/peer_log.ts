@@ -8,11 +8,15 @@ import type { Event, Push } from "../protocol/stream.ts";
 import { type Fields, type Log, type Logger, Throttle } from "../log.ts";
 import type { Summary } from "./ack_summary.ts";
 import { KnownDown } from "./known_down.ts";
+import { Budget } from "./listener_log.ts";
 import type { SessionInfo, SessionObserver } from "../transport/session.ts";
 import type { LinkObserver } from "../transport/sink_link.ts";
 
 /** Warnings that a peer can cause at will are said this often per cause. Milliseconds. */
 const QUIET = 10_000;
+
+/** Lines of one sort about one address in that time: a peer chooses its node id and types freely. */
+const PER_ADDRESS = 200;
 
 const OVERDUE =
   "the client did not follow from the old clusters to the new ones in time; it gets all that is new at once";
@@ -29,16 +33,18 @@ export function logSessions(
   const refusals = new Throttle({ period: QUIET, keys: 10_000, now });
   const ends = new Throttle({ period: QUIET, keys: 10_000, now });
   const late = new Throttle({ period: QUIET, keys: 10_000, now });
+  const fits = lineBudget(logger, now);
   return {
     opened: (session) => logger.debug("stream opened", fieldsOf(session)),
     sent: (session, push, { bytes }) => {
       if (logger.enabled("debug")) logger.debug("pushed", { ...pushFields(session, push), bytes });
     },
     event: (session, event, latency) => {
+      if (event.kind === "opened" && !fits("subscriptions", session)) return;
       if (event.kind !== "nack") return logEvent(logger, session, event, latency);
       // A peer may refuse again and again, on one stream or many; what it says is much the same.
       refusals.run(`${whoIs(session)} ${event.type}`, (unsaid) => {
-        logRefusal(logger, session, event, unsaid);
+        if (fits("NACKs", session)) logRefusal(logger, session, event, unsaid);
       });
     },
     paced: (session) => logger.debug("it asks in a tight loop: answers wait", fieldsOf(session)),
@@ -53,9 +59,27 @@ export function logSessions(
       const fields = fieldsOf(session);
       if (reason === undefined) return logger.debug("stream closed", fields);
       ends.run(whoIs(session), (unsaid) => {
+        if (!fits("ended streams", session)) return;
         logger.info("stream ended", { ...fields, reason, ...(unsaid > 0 ? { unsaid } : {}) });
       });
     },
+  };
+}
+
+/** Whether one more line of a sort may be said of a session's address; says once in a while that not. */
+function lineBudget(logger: Logger, now: () => number) {
+  const budget = new Budget(now);
+  const others = new Throttle({ period: QUIET, now });
+  return (sort: string, { address }: SessionInfo): boolean => {
+    const peer = address.replace(/:\d+$/, "");
+    if (budget.take(`${sort} ${peer}`, PER_ADDRESS)) return true;
+    others.run(sort, (unsaid) => {
+      logger[sort === "NACKs" ? "warn" : "info"](`${sort}: too many to name each`, {
+        peer,
+        ...(unsaid > 0 ? { unsaid } : {}),
+      });
+    });
+    return false;
   };
 }
 

@@ -4,8 +4,9 @@
  * @module
  */
 import { takesBearers } from "../model/access.ts";
+import { boundsOf } from "../model/bounds.ts";
 import { KINDS } from "../model/kind.ts";
-import type { ReceiveSettings, Settings } from "../model/settings.ts";
+import type { LimitSettings, ReceiveSettings, Settings } from "../model/settings.ts";
 import type { Judge } from "../receive/received.ts";
 import type { SourceRegistry } from "../receive/registry.ts";
 import { ListenError } from "../transport/listener.ts";
@@ -66,12 +67,17 @@ export class ReceiverDoor implements AsyncDisposable {
 
   /** Opens what the settings say and nothing else. Rejects with a ListenError that names the setting to change. */
   async open({ instance, limits, receive }: Settings): Promise<void> {
-    const configured = JSON.stringify([instance, limits.message, fixedPart(receive)]);
+    const configured = JSON.stringify([
+      instance,
+      limits.message,
+      boundsOf(limits),
+      fixedPart(receive),
+    ]);
     if (configured === this.#configured) return;
     await this[Symbol.asyncDispose]();
     if (receive === undefined) return;
     try {
-      this.#open = await this.#listen(receive, instance, limits.message);
+      this.#open = await this.#listen(receive, instance, limits);
       this.#configured = configured;
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
@@ -94,13 +100,21 @@ export class ReceiverDoor implements AsyncDisposable {
     await open?.[Symbol.asyncDispose]();
   }
 
-  async #listen(receive: ReceiveSettings, instance: string, maxReceive: number): Promise<Open> {
+  async #listen(receive: ReceiveSettings, instance: string, bounds: LimitSettings): Promise<Open> {
+    const { message: maxReceive } = bounds;
+    const { limited } = this.#options.hooks;
     await using opened = new AsyncDisposableStack();
     const { registry, judge, sender, observer, state } = this.#options;
     const access = opened.use(new SourceAccess(receive, this.#options));
     await access.configure(receive);
     const { admit } = access.warden;
-    const server = new PushServer({ now: () => performance.now(), maxReceive, admit });
+    const server = new PushServer({
+      now: () => performance.now(),
+      maxReceive,
+      bounds,
+      limited,
+      admit,
+    });
     opened.defer(() => server.drain(DRAIN));
     const receiver = opened.use(
       new Receiver({
@@ -118,7 +132,7 @@ export class ReceiverDoor implements AsyncDisposable {
     access.onChange(() => receiver.recheck());
     receiver.serveOn(server);
     addSideServices(server, { state, sender });
-    const listeners = opened.use(new Listeners({ ...this.#options, server }));
+    const listeners = opened.use(new Listeners({ ...this.#options, server, bounds }));
     await listeners.configure([portOf(receive)]);
     const held = opened.move();
     return { receiver, access, listeners, [Symbol.asyncDispose]: () => held.disposeAsync() };

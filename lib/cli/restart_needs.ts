@@ -4,6 +4,7 @@
  * @module
  */
 import type { Logger } from "../log.ts";
+import { BOUND_NAMES, boundsOf } from "../model/bounds.ts";
 import type { Settings } from "../model/settings.ts";
 import { fixedPart } from "./live_access.ts";
 
@@ -14,6 +15,9 @@ const FROZEN = {
   receive: ({ receive }: Settings) => fixedPart(receive),
   admin: ({ admin, adminAccess }: Settings) => [admin, fixedPart(adminAccess)],
   "limits.message": ({ limits }: Settings) => limits.message,
+  ...Object.fromEntries(
+    BOUND_NAMES.map((name) => [`limits.${name}`, ({ limits }: Settings) => boundsOf(limits)[name]]),
+  ),
 } as const;
 
 type Values = ReadonlyMap<string, string>;

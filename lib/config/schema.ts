@@ -9,8 +9,9 @@ import { DEFAULTS } from "./defaults.ts";
 import { adminAllow, bearerKeys } from "./schema_access.ts";
 import { includeSchema, sinkSchema } from "./schema_dial.ts";
 import { envoySchema } from "./schema_envoy.ts";
+import { limitsSchema } from "./schema_limits.ts";
 import { listenSchema, serverTls } from "./schema_listen.ts";
-import { duration, mapping, size, text } from "./schema_parts.ts";
+import { duration, mapping, text } from "./schema_parts.ts";
 import { peersSchema } from "./schema_peers.ts";
 import { receiveSchema } from "./schema_receive.ts";
 import { alertsSchema, rolloutShape, verifySchema } from "./schema_rollout.ts";
@@ -67,14 +68,7 @@ const settingsShape = {
       { min: "100ms", max: "1h" },
     ).optional(),
   }).describe("How files are watched.").optional(),
-  limits: mapping({
-    file: size("Largest included file.", DEFAULTS.file, { min: "1KiB", max: "256MiB" }).optional(),
-    message: size(
-      "Largest message taken from a peer.",
-      DEFAULTS.message,
-      { min: "64KiB", max: "1GiB" },
-    ).optional(),
-  }).describe("Bounds on what is read and taken.").optional(),
+  limits: limitsSchema.optional(),
   admin: z.union([
     address("Address of the admin listener."),
     z.literal(false).describe("No admin listener."),

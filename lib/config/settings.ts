@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { BOUND_NAMES } from "../model/bounds.ts";
 import type { DefaultSettings, LimitSettings, PushSettings, Settings } from "../model/settings.ts";
 import { DEFAULTS } from "./defaults.ts";
 import type { Environment } from "./expand.ts";
@@ -77,7 +78,13 @@ function normalisePush(input: SettingsInput["push"], fallback?: PushSettings): P
 
 function normaliseLimits(input: SettingsInput["limits"], fallback?: LimitSettings): LimitSettings {
   if (input === undefined && fallback !== undefined) return fallback;
+  const written = BOUND_NAMES.flatMap((name) => {
+    const value = input?.[name];
+    if (value === undefined) return [];
+    return [[name, typeof value === "number" ? value : parseSize(value) ?? parseDuration(value)!]];
+  });
   return {
+    ...Object.fromEntries(written),
     file: parseSize(input?.file ?? DEFAULTS.file)!,
     message: parseSize(input?.message ?? DEFAULTS.message)!,
   };

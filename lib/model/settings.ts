@@ -7,6 +7,7 @@
  * @module
  */
 import type { Access, JwtSettings } from "./access.ts";
+import type { Bounds } from "./bounds.ts";
 import type { HttpSettings, VerifySettings, WaveSettings } from "./rollout_settings.ts";
 
 /**
@@ -169,8 +170,8 @@ export interface WatchSettings {
   readonly poll: number;
 }
 
-/** Bounds on what is read and sent. */
-export interface LimitSettings {
+/** `limits`. Of the bounds on peers only those that are written; `boundsOf` adds the defaults. */
+export interface LimitSettings extends Partial<Bounds> {
   /** Largest configuration file. Bytes. */
   readonly file: number;
   /** Largest message taken from a peer. Bytes. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { type Bounds, DEFAULT_BOUNDS } from "../model/bounds.ts";
 
 /** Bounds of one stream; beyond them it ends with RESOURCE_EXHAUSTED. */
 export interface StreamLimits {
@@ -16,10 +17,10 @@ export interface StreamLimits {
   readonly typeLength: number;
 }
 
+/** What these bounds mean for a stream: more names may also be longer together. */
+export function streamLimitsOf({ types, names }: Bounds): StreamLimits {
+  return { types, names, characters: Math.max(16 * 1024 * 1024, 160 * names), typeLength: 1000 };
+}
+
 /** Far above what any known client asks for. */
-export const STREAM_LIMITS: StreamLimits = {
-  types: 200,
-  names: 100_000,
-  characters: 16 * 1024 * 1024,
-  typeLength: 1000,
-};
+export const STREAM_LIMITS: StreamLimits = streamLimitsOf(DEFAULT_BOUNDS);

@@ -56,7 +56,13 @@ export type Event =
 /** What came of a request: events, or an error that ends the stream. */
 export type Received =
   | { readonly ok: true; readonly events: readonly Event[] }
-  | { readonly ok: false; readonly code: StreamErrorCode; readonly message: string };
+  | {
+    readonly ok: false;
+    readonly code: StreamErrorCode;
+    readonly message: string;
+    /** The key of `limits` that was reached, if that is why. */
+    readonly limit?: "types" | "names";
+  };
 
 /** gRPC status names that a machine may end its stream with. */
 export type StreamErrorCode = "INVALID_ARGUMENT" | "UNIMPLEMENTED" | "RESOURCE_EXHAUSTED";

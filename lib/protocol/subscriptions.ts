@@ -58,10 +58,14 @@ export class Subscriptions {
     const known = this.#byType.get(type);
     if (known !== undefined) return { ok: true, subscription: known, created: false };
     if (this.#byType.size >= this.limits.types) {
-      return exhausted(`more than ${this.limits.types} types on one stream; open another stream`);
+      return exhausted(
+        "types",
+        `more than ${this.limits.types} types on one stream; open another stream`,
+      );
     }
     if (type.length > this.limits.typeLength) {
       return exhausted(
+        undefined,
         `${quote(type)} is longer than the ${this.limits.typeLength} characters of any type`,
       );
     }
@@ -82,12 +86,14 @@ export class Subscriptions {
     const { limits } = this;
     if (names > limits.names) {
       return exhausted(
+        "names",
         `${names} names in one subscription to ${quote(type)}; at most ${limits.names} are ` +
           'served on one stream, or all with "*"',
       );
     }
     if (characters > limits.characters) {
       return exhausted(
+        "names",
         `names of ${characters} characters in one subscription to ${quote(type)}; at most ` +
           `${limits.characters} are remembered`,
       );
@@ -246,6 +252,9 @@ export function dynamicParameters(field: string): Failure {
   return { ok: false, code: "UNIMPLEMENTED", message };
 }
 
-function exhausted(message: string): Failure {
-  return { ok: false, code: "RESOURCE_EXHAUSTED", message };
+function exhausted(limit: Failure["limit"], message: string): Failure {
+  const failure = { ok: false, code: "RESOURCE_EXHAUSTED", message } as const;
+  return limit === undefined
+    ? failure
+    : { ...failure, limit, message: `${message} (limits.${limit})` };
 }

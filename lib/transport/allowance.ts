@@ -16,24 +16,41 @@ export class Allowance {
   #tokens: number;
   #at: number | undefined;
 
-  constructor(rate: Rate) {
+  /** `tokens`: what it holds at first. */
+  constructor(rate: Rate, tokens: number = rate.burst) {
     this.#rate = rate;
-    this.#tokens = rate.burst;
+    this.#tokens = tokens;
   }
 
   /** Takes one token; false where there is none. `now` in milliseconds. */
   spend(now: number): boolean {
-    const elapsed = Math.max(0, now - (this.#at ?? now));
-    this.#at = now;
-    const { burst, perSecond } = this.#rate;
-    this.#tokens = Math.min(burst, this.#tokens + elapsed * perSecond / 1000);
+    this.#fill(now);
     if (this.#tokens < 1) return false;
     this.#tokens--;
     return true;
   }
 
+  /** Takes tokens whether they are there or not; gives how long until none is owed. Milliseconds. */
+  borrow(tokens: number, now: number): number {
+    this.#fill(now);
+    this.#tokens -= tokens;
+    return Math.max(0, -this.#tokens * 1000 / this.#rate.perSecond);
+  }
+
+  /** Gives back a token that was taken. */
+  refund(): void {
+    this.#tokens++;
+  }
+
   /** Fills the bucket. */
   refill(): void {
     this.#tokens = this.#rate.burst;
+  }
+
+  #fill(now: number): void {
+    const elapsed = Math.max(0, now - (this.#at ?? now));
+    this.#at = now;
+    const { burst, perSecond } = this.#rate;
+    this.#tokens = Math.min(burst, this.#tokens + elapsed * perSecond / 1000);
   }
 }

@@ -4,10 +4,8 @@
  *
  * @module
  */
+import { DEFAULT_BOUNDS } from "../model/bounds.ts";
 import { connectionsThatFit } from "./open_files.ts";
-
-/** Connections in all that are taken unless it is told otherwise, or fewer where not so many fit. */
-const MOST_CONNECTIONS = 20_000;
 
 /** What is kept free for each port that has fewer, so that one that is full closes no other: so much of an equal share. */
 const KEPT = 0.25;
@@ -28,18 +26,23 @@ interface Port {
 
 /** The room of all ports. */
 export class ConnectionRoom {
-  readonly #most: number;
+  #most: number;
   readonly #open = new Set<Port>();
   #taken = 0;
 
   /** `most`: connections in all; Infinity: no cap. */
-  constructor(most: number = Math.min(MOST_CONNECTIONS, connectionsThatFit())) {
+  constructor(most: number = Math.min(DEFAULT_BOUNDS.connections, connectionsThatFit())) {
     this.#most = most;
   }
 
   /** Connections in all ports. */
   get taken(): number {
     return this.#taken;
+  }
+
+  /** Takes so many from now on, or fewer where not so many files fit. Those that are in stay. */
+  resize(most: number): void {
+    this.#most = Math.min(most, connectionsThatFit());
   }
 
   /** Room for one more port. */

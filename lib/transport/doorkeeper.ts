@@ -4,7 +4,9 @@
  * @module
  */
 import type { Socket } from "node:net";
+import { DEFAULT_BOUNDS, type LimitName } from "../model/bounds.ts";
 import { ConnectionRoom, type PortRoom } from "./connection_room.ts";
+import { ENHANCE_YOUR_CALM, farewell } from "./farewell.ts";
 import { Gate } from "./gate.ts";
 import type { ConnectionTaker, ListenOptions, RefusalReason, Secured } from "./listener.ts";
 import { ClientLeftError, HandshakeError } from "./server_handshake.ts";
@@ -22,6 +24,17 @@ interface Unfinished {
  */
 const SHARE = 1 / 20;
 
+/** The key of `limits` behind each refusal that has one. */
+export const REFUSAL_LIMITS: Readonly<Partial<Record<RefusalReason, LimitName>>> = {
+  connections: "connections",
+  address: "connectionsPerAddress",
+  unfinished: "handshakes",
+  deadline: "handshakeTime",
+};
+
+/** Refused connections that are told why at one time: each is a file beyond the room. */
+const MOST_LEAVING = 16;
+
 /** Counts connections, and lets in those that get ready in time. */
 export class Doorkeeper {
   readonly #taker: ConnectionTaker;
@@ -29,6 +42,7 @@ export class Doorkeeper {
   /** The oldest first. */
   readonly #unfinished = new Map<Socket, Unfinished>();
   readonly #perAddress = new Map<string, number>();
+  readonly #leaving = new Set<Socket>();
   readonly #room: PortRoom;
 
   constructor(taker: ConnectionTaker, options: ListenOptions) {
@@ -45,7 +59,7 @@ export class Doorkeeper {
     const full = this.#full(address);
     if (full !== undefined) return this.#refuse(socket, full, address);
     const leave = this.#count(socket, address);
-    const { prefaceDeadline = 5000, secure } = this.#options;
+    const { prefaceDeadline = DEFAULT_BOUNDS.handshakeTime, secure } = this.#options;
     const settled = () => {
       clearTimeout(timer);
       return this.#unfinished.delete(socket);
@@ -80,30 +94,35 @@ export class Doorkeeper {
   /** Nobody comes in any more; drops whoever did not get ready. */
   close(): void {
     this.#room.close();
-    for (const socket of this.#unfinished.keys()) socket.destroy();
+    for (const socket of [...this.#unfinished.keys(), ...this.#leaving]) socket.destroy();
   }
 
   #gate({ socket, identity }: Secured, address: string, settled: () => boolean): void {
-    const { now, limits, hooks, name } = this.#options;
+    const { now, limits, inbound, hooks, name } = this.#options;
     new Gate(socket, {
       side: "server",
       now,
+      inbound,
       ...(limits === undefined ? {} : { limits }),
       ...(identity === undefined ? {} : { identity }),
       ...(name === undefined ? {} : { listener: name }),
       hooks: {
         preface: (gate) => {
-          settled();
-          this.#taker.inject(gate);
+          if (settled()) this.#taker.inject(gate);
+          else gate.destroy(); // it was turned away meanwhile
         },
         violation: (violation) => hooks?.violation?.(violation, address),
+        slowed: () => hooks?.limited?.("inbound", address),
       },
     });
   }
 
   /** Takes room for a connection; gives the reason where there is none. */
   #full(address: string): RefusalReason | undefined {
-    const { maxUnfinished = 1000, maxPerAddress = 10_000 } = this.#options;
+    const {
+      maxUnfinished = DEFAULT_BOUNDS.handshakes,
+      maxPerAddress = DEFAULT_BOUNDS.connectionsPerAddress,
+    } = this.#options;
     if ((this.#perAddress.get(address) ?? 0) >= maxPerAddress) return "address";
     const share = Math.max(1, Math.ceil(maxUnfinished * SHARE));
     const full = this.#unfinished.size >= maxUnfinished;
@@ -142,7 +161,15 @@ export class Doorkeeper {
 
   #refuse(socket: Socket, reason: RefusalReason, address: string, detail?: string): void {
     this.#options.hooks?.refused?.(reason, address, detail);
-    socket.destroy();
+    const limit = REFUSAL_LIMITS[reason];
+    // With TLS, saying why would take the very handshake that there is no room or time for.
+    const mute = this.#options.secure !== undefined || this.#leaving.size >= MOST_LEAVING;
+    if (limit === undefined || mute) return void socket.destroy();
+    this.#leaving.add(socket);
+    farewell(socket, `the connection is refused (limits.${limit})`, ENHANCE_YOUR_CALM).then(() => {
+      this.#leaving.delete(socket);
+      socket.destroy();
+    });
   }
 }
 

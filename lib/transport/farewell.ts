@@ -11,8 +11,11 @@ import { presentable } from "./grpc_bytes.ts";
 /** INADEQUATE_SECURITY (RFC 9113, section 7). */
 const INADEQUATE_SECURITY = 0xc;
 
+/** The error code of HTTP/2 for a limit that is reached; gRPC reads it as RESOURCE_EXHAUSTED. */
+export const ENHANCE_YOUR_CALM = 0xb;
+
 /** How long the client may take to read it and leave. Milliseconds. */
-const PATIENCE = 500;
+export const PATIENCE = 500;
 
 /**
  * Sends a GOAWAY with the message as its debug data, ends our side and waits a moment for the client
@@ -20,16 +23,12 @@ const PATIENCE = 500;
  * before it, for with them gRPC clients take the connection for a good one and come back at once,
  * without any back-off. Does not reject; the socket is to be destroyed then.
  */
-export async function farewell(socket: Socket, message: string): Promise<void> {
-  const debug = new TextEncoder().encode(presentable(message));
-  const payload = new Uint8Array(8 + debug.length);
-  new DataView(payload.buffer).setUint32(4, INADEQUATE_SECURITY);
-  payload.set(debug, 8);
-  const frames = [
-    ...header(FrameType.goaway, payload.length),
-    ...payload,
-  ];
-  await lastWords(socket, Uint8Array.from(frames));
+export async function farewell(
+  socket: Socket,
+  message: string,
+  code: number = INADEQUATE_SECURITY,
+): Promise<void> {
+  await lastWords(socket, goaway(code, 0, message));
 }
 
 /** As {@link farewell}, to a client that speaks HTTP/1.1. */
@@ -54,6 +53,17 @@ async function lastWords(socket: Socket, words: Uint8Array): Promise<void> {
     socket.resume();
     socket.end(words);
   });
+}
+
+/** A GOAWAY frame with the message as its debug data. Streams above `lastStream` were not worked on. */
+export function goaway(code: number, lastStream: number, message: string): Uint8Array {
+  const debug = new TextEncoder().encode(presentable(message));
+  const payload = new Uint8Array(8 + debug.length);
+  const view = new DataView(payload.buffer);
+  view.setUint32(0, lastStream);
+  view.setUint32(4, code);
+  payload.set(debug, 8);
+  return Uint8Array.from([...header(FrameType.goaway, payload.length), ...payload]);
 }
 
 /** A frame of the connection, without flags. */

@@ -4,6 +4,7 @@
  * @module
  */
 import type { XdsType } from "../model/xds_type.ts";
+import type { StreamLimits } from "../protocol/limits.ts";
 import { SotwMachine } from "../protocol/sotw.ts";
 import type { XdsResolvers } from "../protocol/xds_resolver.ts";
 import type { Message } from "../wire/compose.ts";
@@ -18,6 +19,7 @@ import type { Sessions } from "./sessions.ts";
 /** What a fetch is answered with. */
 export interface FetchOptions {
   readonly sessions: Sessions;
+  readonly limits: StreamLimits;
   readonly type: XdsType;
   readonly codec: SessionCodec<DiscoveryRequest>;
   /** What a client is served, by its kind. */
@@ -59,9 +61,9 @@ function fetch(
     firstType: type.typeUrl,
   }));
   const resolver = options.resolverOf(() => view.kind);
-  const machine = new SotwMachine({ prefix: sessions.prefix(), resolver });
+  const machine = new SotwMachine({ prefix: sessions.prefix(), resolver, limits: options.limits });
   const received = machine.receive(request);
-  if (!received.ok) return refused(received.code, received.message);
+  if (!received.ok) return received;
   if (view.snapshot === undefined) return undefined;
   machine.retarget(view.snapshot);
   const push = machine.next();

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { type Bounds, DEFAULT_BOUNDS, type LimitName } from "../model/bounds.ts";
 import { Allowance, type Rate } from "./allowance.ts";
 import { DEFAULT_MAX_FRAME_SIZE, FrameFlag, type FrameHeader, FrameType } from "./frames.ts";
 
@@ -27,15 +28,21 @@ export interface FrameLimits {
   readonly headerBlock: number;
 }
 
+/** The limits on frames that these bounds mean: of each rate some seconds' worth may come at once. */
+export function frameLimitsOf(bounds: Bounds): FrameLimits {
+  const rate = (perSecond: number, seconds: number) => ({ perSecond, burst: perSecond * seconds });
+  return {
+    resets: rate(bounds.resets, 4),
+    settings: rate(bounds.settings, 6),
+    pings: rate(bounds.pings, 10),
+    idle: rate(bounds.emptyFrames, 5),
+    continuations: bounds.continuations,
+    headerBlock: bounds.headers,
+  };
+}
+
 /** Generous to every ordinary client. */
-export const FRAME_LIMITS: FrameLimits = {
-  resets: { burst: 400, perSecond: 100 },
-  settings: { burst: 60, perSecond: 10 },
-  pings: { burst: 200, perSecond: 20 },
-  idle: { burst: 1000, perSecond: 200 },
-  continuations: 16,
-  headerBlock: 65_536,
-};
+export const FRAME_LIMITS: FrameLimits = frameLimitsOf(DEFAULT_BOUNDS);
 
 /** Why a connection was ended by the gate; a label for metrics. */
 export type ViolationReason =
@@ -55,6 +62,8 @@ export interface Violation {
   readonly reason: ViolationReason;
   /** For logs. */
   readonly detail: string;
+  /** The key of `limits` that it went beyond; absent where it is wrong whatever they say. */
+  readonly limit?: LimitName;
 }
 
 /** `drop`: the frame is left out, `goaway`: left out, and its payload read. */
@@ -168,7 +177,12 @@ export class FrameRules {
     const size = (block?.size ?? 0) + length;
     const continuations = block === undefined ? 0 : block.continuations + 1;
     if (size > this.#limits.headerBlock || continuations > this.#limits.continuations) {
-      return violation("header_flood", `a header block of ${size} bytes in ${continuations} parts`);
+      const limit = size > this.#limits.headerBlock ? "headers" : "continuations";
+      return violation(
+        "header_flood",
+        `a header block of ${size} bytes in ${continuations} parts`,
+        limit,
+      );
     }
     this.#block = (flags & FrameFlag.endHeaders) !== 0
       ? undefined
@@ -188,17 +202,19 @@ export class FrameRules {
         return empty ? this.#idling(now, "pass") : "pass";
       }
       case rstStream:
-        return this.#resets.spend(now) ? "pass" : violation("reset_flood", "too many resets");
+        return this.#resets.spend(now)
+          ? "pass"
+          : violation("reset_flood", "too many resets", "resets");
       case priority:
         return this.#idling(now, "pass");
       case settings:
         if (ack) return this.#answers("settings") ? "pass" : this.#idling(now, "drop");
         return this.#settings.spend(now)
           ? "pass"
-          : violation("settings_flood", "too many SETTINGS");
+          : violation("settings_flood", "too many SETTINGS", "settings");
       case ping:
         if (ack) return this.#answers("pings") ? "pass" : this.#idling(now, "drop");
-        return this.#pings.spend(now) ? "pass" : violation("ping_flood", "too many PINGs");
+        return this.#pings.spend(now) ? "pass" : violation("ping_flood", "too many PINGs", "pings");
       case goaway:
         return this.#side === "client" ? "goaway" : this.#idling(now, "drop");
       case pushPromise:
@@ -216,11 +232,13 @@ export class FrameRules {
   }
 
   #idling(now: number, verdict: "pass" | "drop"): Verdict {
-    return this.#idle.spend(now) ? verdict : violation("idle_flood", "too many idle frames");
+    return this.#idle.spend(now)
+      ? verdict
+      : violation("idle_flood", "too many idle frames", "emptyFrames");
   }
 }
 
 /** A violation. */
-export function violation(reason: ViolationReason, detail: string): Violation {
-  return { reason, detail };
+export function violation(reason: ViolationReason, detail: string, limit?: LimitName): Violation {
+  return { reason, detail, ...(limit === undefined ? {} : { limit }) };
 }

@@ -54,6 +54,7 @@ export class FrameScanner {
   readonly #outbound: OutboundScanner;
   #preface: number;
   #payload = 0;
+  #frames = 0;
   #mode: "pass" | "drop" | "goaway" = "pass";
   #goaway: number[] = [];
   #over: Pick<Scanned, "drain" | "violation"> | undefined;
@@ -67,6 +68,16 @@ export class FrameScanner {
   /** Whether the client's preface is still incomplete. Always false on the client's side. */
   get awaitsPreface(): boolean {
     return this.#preface > 0;
+  }
+
+  /** How many frames have come so far. */
+  get frames(): number {
+    return this.#frames;
+  }
+
+  /** Whether what we sent ends with a whole frame, so that another may follow. */
+  get sentWhole(): boolean {
+    return this.#outbound.whole;
   }
 
   /** Takes note of bytes that we send. */
@@ -131,6 +142,7 @@ export class FrameScanner {
       out.passUntil(start);
       return;
     }
+    this.#frames++;
     const verdict = this.#rules.judge(header, now);
     if (typeof verdict === "object") {
       out.passUntil(start);
@@ -190,6 +202,10 @@ class OutboundScanner {
   constructor(rules: FrameRules, preface: number) {
     this.#rules = rules;
     this.#skip = preface;
+  }
+
+  get whole(): boolean {
+    return this.#skip === 0 && this.#header.held === 0;
   }
 
   scan(chunk: Uint8Array): void {

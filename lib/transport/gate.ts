@@ -7,6 +7,8 @@
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
 import type { Socket } from "node:net";
+import { Allowance } from "./allowance.ts";
+import { ENHANCE_YOUR_CALM, goaway, PATIENCE } from "./farewell.ts";
 import { type FrameLimits, type Side, type Violation, violation } from "./frame_rules.ts";
 import { type DrainNotice, FrameScanner } from "./frame_scanner.ts";
 
@@ -25,6 +27,8 @@ export interface GateHooks {
   drain?(notice: DrainNotice): void;
   /** The peer broke the rules; the gate destroys the connection. */
   violation?(violation: Violation): void;
+  /** The peer sends more than `inbound`; it is not read for a while. */
+  slowed?(): void;
 }
 
 /** How a gate is made. */
@@ -33,6 +37,8 @@ export interface GateOptions {
   /** Milliseconds; only differences count. */
   readonly now: () => number;
   readonly limits?: FrameLimits;
+  /** Bytes a second that may be charged, see {@link Gate.charge}. Default: any number. */
+  readonly inbound?: number | undefined;
   readonly identity?: PeerIdentity;
   /** `listen` address that was dialled, as configured. */
   readonly listener?: string;
@@ -51,6 +57,10 @@ export class Gate extends Duplex {
   readonly #hooks: GateHooks;
   readonly #waiting: (() => void)[] = []; // for room
   #written: ((error?: Error | null) => void) | undefined; // of a write that waits for the socket
+  readonly #side: Side;
+  readonly #inbound: Allowance | undefined;
+  #resting: ReturnType<typeof setTimeout> | undefined;
+  #dismissed = false;
   #drained = false;
   #gathering = false;
 
@@ -58,6 +68,11 @@ export class Gate extends Duplex {
     super({ allowHalfOpen: false, writableHighWaterMark: ROOM });
     this.#socket = socket;
     this.#scanner = new FrameScanner(options.side, options.limits);
+    this.#side = options.side;
+    const { inbound: perSecond } = options;
+    if (perSecond !== undefined) {
+      this.#inbound = new Allowance({ perSecond, burst: BURST * perSecond });
+    }
     this.#now = options.now;
     this.#hooks = options.hooks ?? {};
     this.identity = options.identity;
@@ -93,6 +108,40 @@ export class Gate extends Duplex {
     if (this.#waiting.length === 0 && !this.writableNeedDrain) return callback();
     if (this.destroyed) return callback();
     this.#waiting.push(callback);
+  }
+
+  /** Counts work that the peer caused, in bytes; beyond `inbound` it is not read until that is made up for. */
+  charge(bytes: number): void {
+    const owed = this.#inbound?.borrow(bytes, this.#now()) ?? 0;
+    if (owed === 0 || this.#resting !== undefined) return;
+    this.#hooks.slowed?.();
+    this.rest(Math.min(owed, LONGEST_REST));
+  }
+
+  /** Reads nothing for so many milliseconds, unless it rests already. Writing goes on. */
+  rest(ms: number): void {
+    if (this.#resting !== undefined || this.destroyed) return;
+    this.#socket.pause();
+    this.#resting = setTimeout(() => {
+      this.#resting = undefined;
+      this._read();
+    }, ms);
+  }
+
+  /**
+   * Ends the connection of a client that reached a limit, with a GOAWAY that says which. The socket
+   * stays for a moment, unread: closed with bytes unread it would be reset, and the GOAWAY lost.
+   */
+  dismiss(message: string): void {
+    const socket = this.#socket;
+    if (!this.destroyed && !this.blocked && socket.writable && this.#scanner.sentWhole) {
+      this.#dismissed = true;
+      socket.pause();
+      socket.end(goaway(ENHANCE_YOUR_CALM, ANY_STREAM, message));
+      const timer = setTimeout(() => socket.destroy(), PATIENCE);
+      socket.once("close", () => clearTimeout(timer));
+    }
+    this.destroy();
   }
 
   get remoteAddress(): string | undefined {
@@ -133,7 +182,7 @@ export class Gate extends Duplex {
   }
 
   override _read(): void {
-    if (!this.#drained) this.#socket.resume();
+    if (!this.#drained && !this.#dismissed && this.#resting === undefined) this.#socket.resume();
   }
 
   override _write(
@@ -153,7 +202,8 @@ export class Gate extends Duplex {
 
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
     this.#settleWrite();
-    this.#socket.destroy();
+    clearTimeout(this.#resting);
+    if (!this.#dismissed) this.#socket.destroy();
     callback(error);
   }
 
@@ -173,10 +223,11 @@ export class Gate extends Duplex {
     if (this.writableLength > MOST_UNREAD) {
       return this.#expel(violation("unread", `${this.writableLength} bytes of answers unread`));
     }
-    const before = this.#scanner.awaitsPreface;
+    const { awaitsPreface: before, frames } = this.#scanner;
     const { pass, drain, violation: wrong } = this.#scanner.inbound(chunk, this.#now());
     if (wrong !== undefined) return this.#expel(wrong);
     if (before && !this.#scanner.awaitsPreface) this.#hooks.preface?.(this);
+    this.charge((this.#scanner.frames - frames) * FRAME_COST);
     let room = true;
     for (const piece of pass) room = this.push(piece);
     if (drain !== undefined) this.#drain(drain);
@@ -185,7 +236,10 @@ export class Gate extends Duplex {
 
   #expel(violation: Violation): void {
     this.#hooks.violation?.(violation);
-    this.destroy();
+    const { limit, detail } = violation;
+    if (limit === undefined || this.#side === "client") return void this.destroy();
+    // At exactly these words gRPC clients ping less often (gRFC A8).
+    this.dismiss(limit === "pings" ? "too_many_pings" : `${detail} (limits.${limit})`);
   }
 
   #drain(notice: DrainNotice): void {
@@ -221,3 +275,15 @@ const MOST_UNREAD = 16_777_216;
 
 /** How long what came before a GOAWAY may take to reach its streams. Milliseconds. */
 const DRAIN_GRACE = 5;
+
+/** What each frame is charged, so that floods of tiny ones (WINDOW_UPDATE, DATA) count too. Bytes. */
+const FRAME_COST = 128;
+
+/** Seconds' worth of `inbound` that may come at once. */
+const BURST = 8;
+
+/** Well below the time in which a keepalive must be answered. Milliseconds. */
+const LONGEST_REST = 5000;
+
+/** As the last stream of a GOAWAY: any may have been worked on. */
+const ANY_STREAM = 0x7fff_ffff;

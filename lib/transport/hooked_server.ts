@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Http2Server, Http2Session, ServerHttp2Stream } from "node:http2";
+import type { Http2Server, Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
 import type { Gate } from "./gate.ts";
 import { tidyHeaders } from "./tidy_headers.ts";
@@ -14,6 +14,9 @@ export interface Below {
   readonly stream: ServerHttp2Stream;
   readonly gate: Gate;
 }
+
+/** Whether a new stream goes on to grpc-js; whoever says no answers it. */
+export type Admit = (below: Below, headers: IncomingHttpHeaders) => boolean;
 
 /** grpc-js has other insides than this version of Pinnace was made for. */
 export class GrpcInternalsError extends Error {
@@ -25,10 +28,12 @@ export class HookedServer {
   readonly server: grpc.Server;
   readonly #injector: grpc.ConnectionInjector;
   readonly #gates = new WeakMap<Http2Session, Gate>();
+  readonly #admit: Admit;
   #injecting: Gate | undefined;
   #opening: ServerHttp2Stream | undefined;
 
-  constructor(options: grpc.ServerOptions) {
+  constructor(options: grpc.ServerOptions, admit: Admit = () => true) {
+    this.#admit = admit;
     this.server = new grpc.Server(options);
     let hooked = false;
     const internals = this.server as unknown as {
@@ -79,11 +84,15 @@ export class HookedServer {
       // The runtime does not end every session whose transport is gone; its keepalive would hold it.
       gate.once("close", () => session.destroy());
     });
-    server.prependListener("stream", (stream) => {
-      this.#opening = stream as ServerHttp2Stream; // as `on` has it; the types of prependListener are older
-      tidyHeaders(this.#opening);
-    });
-    server.on("stream", () => {
+    const handlers = server.listeners("stream");
+    server.removeAllListeners("stream");
+    server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+      tidyHeaders(stream);
+      stream.on("error", () => {}); // "close" follows
+      const gate = stream.session && this.#gates.get(stream.session);
+      if (gate !== undefined && !this.#admit({ stream, gate }, headers)) return;
+      this.#opening = stream;
+      for (const handler of handlers) Reflect.apply(handler, server, [stream, headers]);
       this.#opening = undefined;
     });
     return server;

@@ -5,10 +5,11 @@
  * @module
  */
 import net from "node:net";
+import type { Bounds, LimitName } from "../model/bounds.ts";
 import { formatHostPort } from "../model/host_port.ts";
 import type { ConnectionRoom } from "./connection_room.ts";
 import { Doorkeeper } from "./doorkeeper.ts";
-import type { FrameLimits, Violation } from "./frame_rules.ts";
+import { type FrameLimits, frameLimitsOf, type Violation } from "./frame_rules.ts";
 import type { Gate, PeerIdentity } from "./gate.ts";
 import { PortWatch } from "./port_watch.ts";
 
@@ -44,6 +45,8 @@ export interface ListenerHooks {
   refused?(reason: RefusalReason, address: string, detail?: string): void;
   /** A connection was ended since its peer broke the rules of HTTP/2. */
   violation?(violation: Violation, address: string): void;
+  /** A peer reached this key of `limits`, in a way that neither `refused` nor `violation` tells of. */
+  limited?(limit: LimitName, address: string): void;
   /** The port accepts nobody any more, as it is when the process has run out of files; it is opened anew until it does. */
   dead?(): void;
   /** The port accepts again. */
@@ -72,6 +75,8 @@ export interface ListenOptions {
   /** Connections of one IP address. Default 10,000; Infinity: no cap. */
   readonly maxPerAddress?: number;
   readonly limits?: FrameLimits;
+  /** Bytes a second that are read of one connection. Default: any number. */
+  readonly inbound?: number;
   readonly hooks?: ListenerHooks;
   /** How often it is tried whether the port still accepts. Default 10 s; Infinity: never. */
   readonly watchEvery?: number;
@@ -82,6 +87,17 @@ export interface ListenOptions {
    * with a HandshakeError that knows the reason, or a ClientLeftError where nobody is to be refused.
    */
   readonly secure?: (socket: net.Socket) => Promise<Secured>;
+}
+
+/** What these bounds mean for a port. */
+export function portLimitsOf(bounds: Bounds): Partial<ListenOptions> {
+  return {
+    prefaceDeadline: bounds.handshakeTime,
+    maxUnfinished: bounds.handshakes,
+    maxPerAddress: bounds.connectionsPerAddress,
+    limits: frameLimitsOf(bounds),
+    inbound: bounds.inbound,
+  };
 }
 
 /** Listening failed. `cause` is the system's error. */

@@ -15,6 +15,8 @@ export interface StreamHandler {
   readonly halfClosed: (stream: PushStream) => void;
   /** Whether streams are opened while the server lets nobody else in. Default: false. */
   readonly whileDraining?: boolean;
+  /** Whether it is we who ask, so that the peer may have nothing to say for long. Default: false. */
+  readonly weAsk?: boolean;
 }
 
 /** How a method with one request is served. */

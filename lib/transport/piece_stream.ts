@@ -22,6 +22,10 @@ export interface Wire {
   write(bytes: Uint8Array, done: (error?: Error | null) => void): void;
   /** Starts to deliver requests. */
   receive(request: (bytes: Uint8Array) => void): void;
+  /** Counts a request of so many bytes; gives how the stream is to end, where it is one too many. */
+  count?(bytes: number): EndStatus | undefined;
+  /** Takes back the last count. */
+  refund?(): void;
   /** Ends the call in order. */
   end(status: EndStatus | undefined): void;
   /** Whether ending with this status breaks off what is being written, rather than let it finish. */
@@ -86,6 +90,8 @@ export class PieceStream implements PushStream {
   onRequest(callback: (bytes: Uint8Array) => void): void {
     this.#wire.receive((bytes) => {
       if (this.signal.aborted) return;
+      const refusal = this.#wire.count?.(bytes.length);
+      if (refusal !== undefined) return this.end(refusal);
       try {
         callback(bytes);
       } catch (error) { // ends one stream, not the process
@@ -93,6 +99,10 @@ export class PieceStream implements PushStream {
         this.end({ code: "INTERNAL", message: `the request could not be handled: ${why}` });
       }
     });
+  }
+
+  solicited(): void {
+    this.#wire.refund?.();
   }
 
   write(message: Message, taken?: (bytes: number) => void): Promise<void> {

@@ -5,6 +5,7 @@
  * @module
  */
 import type { Grant } from "../model/access.ts";
+import type { LimitName } from "../model/bounds.ts";
 import type { Message } from "../wire/compose.ts";
 import type { PeerIdentity } from "./gate.ts";
 
@@ -37,6 +38,8 @@ export interface EndStatus {
   readonly code: StatusName;
   /** For the person at the other end. */
   readonly message: string;
+  /** The key of `limits` that was reached, if that is why. */
+  readonly limit?: LimitName;
 }
 
 /** Who is at the other end. */
@@ -80,6 +83,8 @@ export interface PushStream {
    * `taken` is told of each part that the transport took.
    */
   write(message: Message, taken?: (bytes: number) => void): Promise<void>;
+  /** The last message was one that we asked for: it does not count against `limits.requests`. */
+  solicited?(): void;
   /** Ends the stream, after what is being written. Without a status: OK. */
   end(status?: EndStatus): void;
   /** Ends the stream at once, whatever is unfinished, since the peer does not take it. */

@@ -73,7 +73,7 @@ export class Receiver implements AsyncDisposable {
 
   /** Adds ResourceSink to a server. */
   serveOn(server: PushServer): void {
-    server.addStream(RESOURCE_SINK_PATH, (stream) => this.open(stream));
+    server.addStream(RESOURCE_SINK_PATH, (stream) => this.open(stream), { weAsk: true });
   }
 
   /** The live streams, oldest first. */

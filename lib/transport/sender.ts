@@ -6,6 +6,7 @@
  * @module
  */
 import { setImmediate } from "node:timers";
+import { DEFAULT_BOUNDS } from "../model/bounds.ts";
 import type { Message } from "../wire/compose.ts";
 import type { PushStream } from "./push_stream.ts";
 
@@ -53,7 +54,7 @@ const SLOW_CHARGE = 65_536;
 export class Sender implements Disposable {
   readonly #now: () => number;
   readonly #budget: number;
-  readonly #cutAfter: number;
+  #cutAfter: number;
   readonly #patience: number;
   readonly #waiting = new Set<Place>(); // in the order of their turns
   readonly #writing = new Set<Place>();
@@ -68,7 +69,7 @@ export class Sender implements Disposable {
     this.#now = options.now;
     this.#progressedAt = options.now();
     this.#budget = options.budget ?? 64 * 1024 * 1024;
-    this.#cutAfter = options.cutAfter ?? 60_000;
+    this.#cutAfter = options.cutAfter ?? DEFAULT_BOUNDS.stalled;
     this.#patience = options.patience ?? 1000;
     this.#every = options.every ?? everySystem;
   }
@@ -81,6 +82,11 @@ export class Sender implements Disposable {
   /** Bytes on their way that count against the budget. */
   get inFlight(): number {
     return this.#inFlight;
+  }
+
+  /** Changes {@link SenderOptions.cutAfter}. */
+  cutAfter(ms: number): void {
+    this.#cutAfter = ms;
   }
 
   /** Gives a stream a place. `next` is called when what it returns will be written at once. */

@@ -7,11 +7,13 @@
 import { constants, type ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
 import type { Grant } from "../model/access.ts";
+import { type Bounds, boundsOf } from "../model/bounds.ts";
+import { CallLimits, type CallLimitsOptions, RELEASE_AFTER } from "./call_limits.ts";
 import type { Gate } from "./gate.ts";
 import { presentable, rawMethod, readMetadata } from "./grpc_bytes.ts";
 import { HookedServer } from "./hooked_server.ts";
 import { type CallOptions, oneRequest, type StreamHandler } from "./one_request.ts";
-import { PieceStream, type Wire } from "./piece_stream.ts";
+import { PieceStream } from "./piece_stream.ts";
 import {
   type EndStatus,
   type Peer,
@@ -19,6 +21,8 @@ import {
   STATUS_CODES,
   type StatusName,
 } from "./push_stream.ts";
+import { type Call, ServerWire } from "./server_wire.ts";
+import { isTooLarge } from "./too_large.ts";
 
 /** How a server is made. Times in milliseconds. */
 export interface PushServerOptions {
@@ -31,8 +35,10 @@ export interface PushServerOptions {
   readonly admit?: (stream: PushStream) => Promise<Grant | undefined>;
   /** Largest request. Bytes. Default 16 MiB. */
   readonly maxReceive?: number;
-  /** Streams of one connection. Default 1000. */
-  readonly maxStreams?: number;
+  /** Those on streams, requests and headers are kept here. Default: the defaults of `limits`. */
+  readonly bounds?: Partial<Bounds>;
+  /** Told of each limit that a peer reaches. Must not throw. */
+  readonly limited?: CallLimitsOptions["limited"] | undefined;
   /** How often an idle connection is asked for a sign of life. Default 30 s. */
   readonly keepaliveTime?: number;
   /** How long it has for that. Default 20 s. */
@@ -58,6 +64,8 @@ export class PushServer implements AsyncDisposable {
   readonly #hooked: HookedServer;
   readonly #now: () => number;
   readonly #gates = new Map<Gate, Set<PieceStream>>();
+  readonly #limits = new WeakMap<Gate, CallLimits>();
+  readonly #limiting: CallLimitsOptions;
   readonly #paths = new Set<string>();
   readonly #admit: PushServerOptions["admit"];
   #draining = false;
@@ -65,13 +73,20 @@ export class PushServer implements AsyncDisposable {
   constructor(options: PushServerOptions) {
     this.#now = options.now;
     this.#admit = options.admit;
-    this.#hooked = new HookedServer({
-      "grpc.enable_channelz": 0,
-      "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
-      "grpc.max_concurrent_streams": options.maxStreams ?? 1000,
-      "grpc.keepalive_time_ms": options.keepaliveTime ?? 30_000,
-      "grpc.keepalive_timeout_ms": options.keepaliveTimeout ?? 20_000,
-    });
+    const { now, limited = () => {} } = options;
+    const bounds = boundsOf(options.bounds);
+    this.#limiting = { bounds, now, limited, hasty: new Map() };
+    this.#hooked = new HookedServer(
+      {
+        "grpc.enable_channelz": 0,
+        "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
+        "grpc.max_concurrent_streams": bounds.streams + SPARE_STREAMS,
+        "grpc.keepalive_time_ms": options.keepaliveTime ?? 30_000,
+        "grpc.keepalive_timeout_ms": options.keepaliveTimeout ?? 20_000,
+      },
+      ({ gate, stream }, headers) =>
+        !gate.destroyed && this.#limits.get(gate)!.admit(stream, headers),
+    );
   }
 
   /** Number of connections. */
@@ -92,8 +107,8 @@ export class PushServer implements AsyncDisposable {
   }
 
   /** Serves a method (`/package.Service/Method`) whose both sides are streams of raw messages; they end when the peer closes its side. */
-  addStream(path: string, opened: (stream: PushStream) => void): void {
-    this.addHandler(path, () => ({ opened, halfClosed: (stream) => stream.end() }));
+  addStream(path: string, opened: (stream: PushStream) => void, { weAsk = false } = {}): void {
+    this.addHandler(path, () => ({ opened, weAsk, halfClosed: (stream) => stream.end() }));
   }
 
   /** Serves a method by handlers, one made for each stream. */
@@ -145,6 +160,7 @@ export class PushServer implements AsyncDisposable {
       return;
     }
     this.#gates.set(gate, new Set());
+    this.#limits.set(gate, new CallLimits(gate, this.#limiting));
     gate.once("close", () => this.#lost(gate));
     this.#hooked.inject(gate);
   }
@@ -185,12 +201,13 @@ export class PushServer implements AsyncDisposable {
   #open(
     path: string,
     call: Call,
-    { opened, halfClosed, whileDraining = false }: StreamHandler,
+    { opened, halfClosed, whileDraining = false, weAsk = false }: StreamHandler,
   ): void {
     const { stream: http2, gate } = this.#hooked.below();
     const siblings = this.#gates.get(gate);
     if (siblings === undefined) return void http2.close(constants.NGHTTP2_CANCEL); // it is lost
-    const wire = new ServerWire(call, http2, gate);
+    const limits = this.#limits.get(gate)!;
+    const wire = new ServerWire(call, http2, gate, limits);
     const stream = new PieceStream(wire, {
       path,
       peer: peerOf(gate),
@@ -198,6 +215,8 @@ export class PushServer implements AsyncDisposable {
       now: this.#now,
     });
     siblings.add(stream);
+    if (weAsk) limits.excuse(http2);
+    else limits.expect(http2, stream);
     let release: ReturnType<typeof setTimeout> | undefined;
     http2.once("close", () => {
       clearTimeout(release);
@@ -206,6 +225,7 @@ export class PushServer implements AsyncDisposable {
     });
     call.once("cancelled", () => { // also when its trailers are sent
       stream.closed(refusalOf(http2));
+      if (isTooLarge(stream.failure)) limits.reached("message");
       if (!http2.closed) release = setTimeout(() => wire.release(), RELEASE_AFTER);
     });
     call.once("end", () => halfClosed(stream));
@@ -216,65 +236,11 @@ export class PushServer implements AsyncDisposable {
   }
 }
 
-/** How long a peer may take to close its side of a stream that we ended. Milliseconds. */
-const RELEASE_AFTER = 1000;
-
-type Call = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
-
-/** Writes straight to the HTTP/2 stream; grpc-js keeps headers, trailers and everything inbound. */
-class ServerWire implements Wire {
-  readonly #call: Call;
-  readonly #http2: ServerHttp2Stream;
-  readonly #gate: Gate;
-
-  constructor(call: Call, http2: ServerHttp2Stream, gate: Gate) {
-    this.#call = call;
-    this.#http2 = http2;
-    this.#gate = gate;
-  }
-
-  get writable(): boolean {
-    const { destroyed, closed, writableEnded } = this.#http2;
-    return !destroyed && !closed && !writableEnded;
-  }
-
-  write(bytes: Uint8Array, done: (error?: Error | null) => void): void {
-    this.#gate.whenRoom(() => {
-      if (!this.writable) return; // the stream is closed, as its owner hears
-      if (!this.#http2.headersSent) this.#call.sendMetadata(new grpc.Metadata());
-      this.#http2.write(bytes, done);
-    });
-  }
-
-  receive(request: (bytes: Uint8Array) => void): void {
-    this.#call.on("data", request);
-  }
-
-  end(status: EndStatus | undefined): void {
-    if (status === undefined) this.#call.end();
-    else {
-      this.#call.emit("error", {
-        code: STATUS_CODES[status.code],
-        details: presentable(status.message),
-      });
-    }
-  }
-
-  breaksOff(): boolean {
-    return false; // the status comes after the message
-  }
-
-  /** Closes what is left of a stream that is over: some peers never close their side. */
-  release(): void {
-    if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_NO_ERROR);
-  }
-
-  /** Where not even the connection takes anything, resetting the stream would wait in vain. */
-  cut(): void {
-    if (this.#gate.blocked) this.#gate.destroy();
-    else if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
-  }
-}
+/**
+ * Streams that HTTP/2 allows beyond the limit. At HTTP/2's own limit a client waits without a word,
+ * and for streams that never end it waits for ever; these are refused with a status instead.
+ */
+const SPARE_STREAMS = 16;
 
 /** Requests were held back meanwhile. What a service throws ends one stream, not the process. */
 function openGranted(

@@ -5,6 +5,7 @@
  */
 import type { ClientKind } from "../model/settings.ts";
 import { DeltaMachine } from "../protocol/delta.ts";
+import { STREAM_LIMITS, type StreamLimits } from "../protocol/limits.ts";
 import { McpSourceMachine } from "../protocol/mcp_source.ts";
 import {
   IncrementalMeshConfigMachine,
@@ -34,46 +35,51 @@ export interface ServiceOptions {
   readonly instance: string;
   /** What type URLs stand for: to everyone alike, or by what kind of client asks. */
   readonly typeUrls: Resolver | XdsResolvers;
+  /** What one stream may subscribe to. Default: {@link STREAM_LIMITS}. */
+  readonly limits?: StreamLimits;
   /** Asked at each new stream, since the answer to unknown collections is a live setting. */
   readonly collections: () => Resolver;
 }
 
 /** Adds MCP ResourceSource, its older form AggregatedMeshConfigService, and ADS to a server; of the latter two both variants. */
 export function addServices(server: PushServer, options: ServiceOptions): void {
-  const { sessions, typeUrls, collections } = options;
+  const { sessions, typeUrls, collections, limits = STREAM_LIMITS } = options;
   const resolvers = typeof typeUrls === "function" ? typeUrls : () => typeUrls;
   const sotw = sotwCodec(options.instance);
   const delta = deltaCodec(options.instance);
   const mcp = mcpCodec("mcp-source");
   server.addStream(ADS_PATHS.sotw, (stream) => {
     const machine = (prefix: string, kind: () => ClientKind) =>
-      new SotwMachine({ prefix, resolver: resolvers(kind) });
+      new SotwMachine({ prefix, limits, resolver: resolvers(kind) });
     sessions.open(stream, machine, sotw);
   });
   server.addStream(ADS_PATHS.delta, (stream) => {
     const machine = (prefix: string, kind: () => ClientKind) =>
-      new DeltaMachine({ prefix, resolver: resolvers(kind) });
+      new DeltaMachine({ prefix, limits, resolver: resolvers(kind) });
     sessions.open(stream, machine, delta);
   });
   server.addStream(RESOURCE_SOURCE_PATH, (stream) => {
-    const machine = (prefix: string) => new McpSourceMachine({ prefix, resolver: collections() });
+    const machine = (prefix: string) =>
+      new McpSourceMachine({ prefix, limits, resolver: collections() });
     sessions.open(stream, machine, mcp);
   });
   addMeshConfig(server, options);
 }
 
 /** AggregatedMeshConfigService, which the sinks of Istio 1.0 and 1.1 speak. */
-function addMeshConfig(server: PushServer, { sessions, collections }: ServiceOptions): void {
+function addMeshConfig(server: PushServer, options: ServiceOptions): void {
+  const { sessions, collections, limits = STREAM_LIMITS } = options;
   const whole = meshConfigCodec();
   const incremental = incrementalMeshConfigCodec();
   const resolver = () => messageTypeResolver(collections());
   server.addStream(`${MESH_CONFIG}/StreamAggregatedResources`, (stream) => {
-    const machine = (prefix: string) => new MeshConfigMachine({ prefix, resolver: resolver() });
+    const machine = (prefix: string) =>
+      new MeshConfigMachine({ prefix, limits, resolver: resolver() });
     sessions.open(stream, machine, whole);
   });
   server.addStream(`${MESH_CONFIG}/IncrementalAggregatedResources`, (stream) => {
     const machine = (prefix: string) =>
-      new IncrementalMeshConfigMachine({ prefix, resolver: resolver() });
+      new IncrementalMeshConfigMachine({ prefix, limits, resolver: resolver() });
     sessions.open(stream, machine, incremental);
   });
 }

@@ -234,14 +234,17 @@ export class Session<Request> implements SessionInfo {
     this.#transitions.note(this.#machine.transition);
     if (!received.ok) {
       this.#reason = received.message;
-      return stream.end({ code: received.code, message: received.message });
+      const { ok: _, ...status } = received;
+      return stream.end(status);
     }
     this.#start.heard({ kind: this.kind, id: this.#peer?.id ?? "", type: codec.typeOf?.(request) });
     for (const event of received.events) {
       if (event.kind === "nack") {
         this.#membership.refused(this.#inFlight.sourceOf(event.type)?.step);
       }
-      observer.event(this, event, this.#inFlight.settle(event));
+      const latency = this.#inFlight.settle(event);
+      if (latency !== undefined) stream.solicited?.(); // how often things change is not its doing
+      observer.event(this, event, latency);
       if (event.kind === "nack" || this.#isReopening(event)) this.#pacing.count();
     }
     this.#attachment.wake();

@@ -15,6 +15,7 @@ import type { PushStream } from "./push_stream.ts";
 import type { Sender } from "./sender.ts";
 import { type Sibling, Siblings } from "./siblings.ts";
 import { Session, type SessionCodec, type SessionInfo, type SessionObserver } from "./session.ts";
+import { UnackedWatch } from "./unacked_watch.ts";
 import { type Targets, WaveAssignments } from "./wave_assignments.ts";
 
 /** What all sessions share. */
@@ -37,6 +38,7 @@ export interface PeerView {
 /** A live session, and what may be asked of it. */
 interface Live extends Sibling {
   readonly retarget: () => void;
+  readonly expire: (reason: string) => void;
 }
 
 /** The live sessions. Disposing it stops new publications from reaching them; it ends no stream. */
@@ -97,6 +99,7 @@ export class Sessions implements Disposable {
     if (stream.signal.aborted) return session;
     this.#live.set(key, {
       info: session,
+      expire: (reason) => session.end("DEADLINE_EXCEEDED", reason),
       retarget: () => session.retarget(),
       renew: (type, names) => {
         made?.renew?.(type, names);
@@ -119,6 +122,20 @@ export class Sessions implements Disposable {
     const listener = () => changed(); // one's own, whoever else gave the same function
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => this.#listeners.delete(listener) };
+  }
+
+  /** Until disposed, ends sessions that leave a push unanswered for `limit` milliseconds, and tells of each. */
+  limitUnacked(limit: number, ended: (session: SessionInfo) => void): Disposable {
+    const watch = new UnackedWatch(limit);
+    const timer = setInterval(() => {
+      const now = performance.now();
+      for (const { info, expire } of this.#live.values()) {
+        if (!watch.overdue(info, now)) continue;
+        ended(info);
+        expire(`a push got neither ACK nor NACK within ${limit / 1000} s (limits.unacked)`);
+      }
+    }, watch.every);
+    return { [Symbol.dispose]: () => clearInterval(timer) };
   }
 
   /** A prefix for nonces that no session has. */

@@ -7,6 +7,7 @@
 import type { ClientKind } from "../model/settings.ts";
 import { XDS_TYPES, type XdsType } from "../model/xds_type.ts";
 import { DeltaMachine } from "../protocol/delta.ts";
+import { STREAM_LIMITS, type StreamLimits } from "../protocol/limits.ts";
 import { oneTypeResolver } from "../protocol/one_type_resolver.ts";
 import type { Resolver } from "../protocol/resolve.ts";
 import { SotwMachine } from "../protocol/sotw.ts";
@@ -25,6 +26,8 @@ export interface XdsServicesOptions {
   readonly instance: string;
   /** What type URLs stand for: to everyone alike, or by what kind of client asks. */
   readonly typeUrls: Resolver | XdsResolvers;
+  /** What one stream may subscribe to. Default: {@link STREAM_LIMITS}. */
+  readonly limits?: StreamLimits;
 }
 
 /** Adds CDS, EDS, LDS and RDS to a server; of each the stream, the delta stream and the fetch. */
@@ -33,7 +36,7 @@ export function addXdsServices(server: PushServer, options: XdsServicesOptions):
 }
 
 function addXdsService(server: PushServer, type: XdsType, options: XdsServicesOptions): void {
-  const { sessions, typeUrls, instance } = options;
+  const { sessions, typeUrls, instance, limits = STREAM_LIMITS } = options;
   const paths = xdsPaths(type);
   const sotw = typed(sotwCodec(instance), type);
   const delta = typed(deltaCodec(instance), type);
@@ -41,16 +44,16 @@ function addXdsService(server: PushServer, type: XdsType, options: XdsServicesOp
     oneTypeResolver(typeof typeUrls === "function" ? typeUrls(kind) : typeUrls, type);
   server.addStream(paths.stream, (stream) => {
     const machine = (prefix: string, kind: () => ClientKind) =>
-      new SotwMachine({ prefix, resolver: resolverOf(kind) });
+      new SotwMachine({ prefix, limits, resolver: resolverOf(kind) });
     sessions.open(stream, machine, sotw);
   });
   server.addStream(paths.delta, (stream) => {
     const machine = (prefix: string, kind: () => ClientKind) =>
-      new DeltaMachine({ prefix, resolver: resolverOf(kind) });
+      new DeltaMachine({ prefix, limits, resolver: resolverOf(kind) });
     sessions.open(stream, machine, delta);
   });
   server.addCall(paths.fetch, (stream, request) => {
-    fetchOnce(stream, request, { sessions, type, codec: sotw, resolverOf });
+    fetchOnce(stream, request, { sessions, type, codec: sotw, resolverOf, limits });
   });
 }
 

@@ -232,10 +232,10 @@ Deno.test("server: a stream that was ended delivers no further requests, even wh
 });
 
 Deno.test("server: streams of one connection have a cap", async () => {
-  await using serving = await Serving.start(() => {}, { maxStreams: 2 });
+  await using serving = await Serving.start(() => {}, { bounds: { streams: 2 } });
   const session = http2.connect(`http://127.0.0.1:${serving.port}`);
   session.on("error", () => {});
-  await until(() => session.remoteSettings?.maxConcurrentStreams === 2, "the cap is announced");
+  await until(() => session.remoteSettings?.maxConcurrentStreams === 18, "it is announced, with some to spare");
   session.destroy();
 });
 

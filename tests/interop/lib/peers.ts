@@ -41,6 +41,12 @@ export const PEERS: readonly BuiltPeer[] = [
     what: "gRPC server that says its name",
   },
   {
+    binary: "abuser",
+    module: "peers/grpc-go",
+    package: "./cmd/abuser",
+    what: "grpc-go and x/net/http2, going beyond limits",
+  },
+  {
     binary: "ads-spoiler",
     module: "peers/grpc-go",
     package: "./cmd/ads-spoiler",

@@ -1,0 +1,140 @@
+/**
+ * Every limit of docs/limits.md is reached, by grpc-go or the framer of x/net/http2, at a listener and
+ * at the receiver. Meanwhile changes go from Istio's source through both ports to an xDS client, and
+ * neither of these notices anything.
+ */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { BOUND_NAMES, type LimitName } from "../../lib/model/bounds.ts";
+import { binary, interopTest } from "./lib/binaries.ts";
+import { receiving } from "./lib/edges.ts";
+import { Pinnace } from "./lib/pinnace.ts";
+import { Process } from "./lib/process.ts";
+import { Source } from "./lib/source.ts";
+import { XdsClient } from "./lib/xds_client.ts";
+
+const PEERS = ["abuser", "xds-client", "mcp-source"];
+const ENTRY = "networking.istio.io/v1/ServiceEntry";
+const METRIC = "pinnace_limits_reached_total";
+
+/** The longest that a change may take beside an abuser; generous, for machines that are busy. Milliseconds. */
+const SLOWEST = 5000;
+
+const GOAWAY = "GOAWAY ENHANCE_YOUR_CALM";
+const EXHAUSTED = "ResourceExhausted";
+const LATE = "DeadlineExceeded";
+
+interface Case {
+  readonly limit: LimitName;
+  readonly abuse: string;
+  /** How many, or how large: beyond the limit as it is set here, and within its default. */
+  readonly n?: number;
+  /** What the abuser is told: a status, whose message is to name the limit, or all of it. */
+  readonly told: string | RegExp;
+  /** The one port that has this limit. Absent: the listener and the receiver. */
+  readonly only?: "listener";
+  /** How long it is held up at least. Milliseconds. */
+  readonly takes?: number;
+}
+
+/** Limits that do not get in each other's way share a server. */
+const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: true }> = {
+  "frames and sizes": {
+    limits: {
+      ...{ connectionsPerAddress: 5, streams: 5, message: "64KiB", headers: "8KiB" },
+      ...{ resets: 5, settings: 1, pings: 2, emptyFrames: 5, continuations: 2, types: 5, names: 5 },
+    },
+    cases: [
+      { limit: "connectionsPerAddress", abuse: "connections", n: 6, told: GOAWAY },
+      { limit: "streams", abuse: "streams", n: 6, told: EXHAUSTED },
+      { limit: "message", abuse: "message", n: 65_537, told: /^ResourceExhausted: .*65536/ },
+      { limit: "headers", abuse: "header-block", told: GOAWAY },
+      { limit: "headers", abuse: "header-bomb", n: 20, told: EXHAUSTED },
+      { limit: "resets", abuse: "resets", n: 100, told: GOAWAY },
+      { limit: "settings", abuse: "settings", n: 50, told: GOAWAY },
+      { limit: "pings", abuse: "pings", n: 100, told: /ENHANCE_YOUR_CALM: too_many_pings$/ },
+      { limit: "emptyFrames", abuse: "priorities", n: 200, told: GOAWAY },
+      { limit: "continuations", abuse: "continuations", n: 3, told: GOAWAY },
+      { limit: "types", abuse: "types", n: 6, told: EXHAUSTED, only: "listener" },
+      { limit: "names", abuse: "names", n: 6, told: EXHAUSTED, only: "listener" },
+    ],
+  },
+  "room and requests": {
+    limits: { connections: 40, handshakes: 5, requests: 20 },
+    cases: [
+      { limit: "handshakes", abuse: "no-preface", n: 6, told: GOAWAY },
+      { limit: "requests", abuse: "calls", n: 4000, told: EXHAUSTED },
+      { limit: "requests", abuse: "subscriptions", n: 4000, told: EXHAUSTED, only: "listener" },
+      { limit: "connections", abuse: "connections", n: 40, told: GOAWAY },
+    ],
+  },
+  "times": {
+    limits: { handshakeTime: "2s", firstRequest: "2s", unacked: "4s", stalled: "1s", inbound: "1MiB" },
+    atOnce: true,
+    cases: [
+      { limit: "handshakeTime", abuse: "no-preface", told: GOAWAY, takes: 1900 },
+      { limit: "firstRequest", abuse: "no-stream", told: GOAWAY, takes: 1900 },
+      { limit: "firstRequest", abuse: "no-message", told: LATE, takes: 1900 },
+      { limit: "inbound", abuse: "window-updates", n: 100_000, told: /^OK$/, takes: 2000 },
+      { limit: "unacked", abuse: "subscriptions", told: LATE, only: "listener", takes: 3900 },
+      { limit: "stalled", abuse: "no-window", told: /^RST_STREAM ENHANCE/, only: "listener" },
+    ],
+  },
+};
+
+Deno.test("limits: each has a case", () => {
+  const tried = Object.values(GROUPS).flatMap(({ cases }) => cases.map(({ limit }) => limit));
+  assertEquals(new Set(tried), new Set([...BOUND_NAMES, "message"]));
+});
+
+/** Goes beyond a limit, and sees that it is said and counted. */
+async function reach(pinnace: Pinnace, one: Case, address: string, from: string): Promise<void> {
+  const { limit, abuse, n = 1, told, takes = 0 } = one;
+  const count = async () => (await pinnace.metrics()).sum(METRIC, { limit });
+  const before = await count();
+  await using abuser = Process.start({
+    name: `abuser (${abuse})`,
+    command: binary("abuser"),
+    args: ["-address", address, "-from", from, "-abuse", abuse, "-n", String(n)],
+  });
+  const done = await abuser.expectObject("it is stopped", ({ event }) => event === "done");
+  const wanted = told instanceof RegExp ? told : new RegExp(`^${told}: .*\\(limits.${limit}\\)$`);
+  assertMatch(String(done.told), wanted);
+  assert(Number(done.ms) >= takes, `${abuse} was over after ${done.ms} ms`);
+  await pinnace.process.expect(`${limit} is counted`, async () => await count() > before);
+}
+
+for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
+  interopTest(`limits: ${name} are reached beside peers that notice nothing`, PEERS, async () => {
+    const { config, dialled } = receiving("127.0.0.1", {}, { limits });
+    await using pinnace = await Pinnace.start(config);
+    await using source = Source.dialling(dialled);
+    await using client = new XdsClient(pinnace.address, { mode: "sotw", types: [ENTRY] });
+    let changes = 0;
+    const change = async () => {
+      const [name, began] = [`shop/change-${++changes}`, performance.now()];
+      await source.publish({ [name]: "10.0.0.1" });
+      await client.holds(ENTRY, [name]);
+      return performance.now() - began;
+    };
+    await change();
+
+    const ports = Object.entries({ listener: pinnace.address, receiver: dialled });
+    const abuses = cases.flatMap((one, i) =>
+      ports.filter(([port]) => (one.only ?? port) === port)
+        .map(([, address]) => () => reach(pinnace, one, address, `127.0.1.${i + 1}`))
+    );
+    for (const abuse of atOnce ? [() => Promise.all(abuses.map((one) => one()))] : abuses) {
+      let over = false;
+      const changing = async () => {
+        do assert(await change() < SLOWEST, "a change was held up"); while (!over);
+      };
+      await Promise.all([abuse().finally(() => over = true), changing()]);
+    }
+
+    await change();
+    assertEquals([client.streams, client.ends, source.answers().nacks], [1, [], 0]);
+    const ofHonest = pinnace.process.text.filter((line) => /"peer":"127\.0\.0\.1[:"]/.test(line));
+    assertEquals(ofHonest.filter((line) => line.includes("stream opened")).length, 2);
+    assertEquals(ofHonest.filter((line) => /limit|stream (closed|ended)/.test(line)), []);
+  });
+}
