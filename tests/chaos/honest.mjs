@@ -6,6 +6,7 @@
  * A stream that ends is opened again, and counted.
  */
 import http2 from "node:http2";
+import net from "node:net";
 import readline from "node:readline";
 import { grpcFrame, options } from "./random.mjs";
 
@@ -79,7 +80,11 @@ class Honest {
   }
 
   #open() {
-    const session = http2.connect(`http://127.0.0.1:${port}`);
+    const socket = net.connect(port, "127.0.0.1");
+    const session = http2.connect(`http://127.0.0.1:${port}`, { createConnection: () => socket });
+    // Node does not always close a stream whose connection ends right behind a push.
+    socket.on("close", () => this.#ended(session, "the connection ended"));
+    session.on("goaway", () => this.#ended(session, "GOAWAY"));
     session.on("error", (error) => this.#ended(session, error.code ?? error.message));
     const stream = session.request({
       ":method": "POST",
