@@ -68,7 +68,13 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
     ],
   },
   "times": {
-    limits: { handshakeTime: "2s", firstRequest: "2s", unacked: "4s", stalled: "1s", inbound: "1MiB" },
+    limits: {
+      handshakeTime: "2s",
+      firstRequest: "2s",
+      unacked: "4s",
+      stalled: "1s",
+      inbound: "1MiB",
+    },
     atOnce: true,
     cases: [
       { limit: "handshakeTime", abuse: "no-preface", told: GOAWAY, takes: 1900 },

@@ -235,7 +235,10 @@ Deno.test("server: streams of one connection have a cap", async () => {
   await using serving = await Serving.start(() => {}, { bounds: { streams: 2 } });
   const session = http2.connect(`http://127.0.0.1:${serving.port}`);
   session.on("error", () => {});
-  await until(() => session.remoteSettings?.maxConcurrentStreams === 18, "it is announced, with some to spare");
+  await until(
+    () => session.remoteSettings?.maxConcurrentStreams === 18,
+    "it is announced, with some to spare",
+  );
   session.destroy();
 });
 
