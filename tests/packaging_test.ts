@@ -75,6 +75,7 @@ Deno.test("packaging: the container runs as a number, writes to its volume alone
   }
   const [health] = instruction("HEALTHCHECK");
   assertMatch(health!, /CMD \["\/usr\/local\/bin\/pinnace", "status"/);
+  assertMatch(health!, /"--store", "\/var\/lib\/pinnace"/, "the admin token is there");
   for (const copied of instruction("COPY")) {
     const from = copied.split(" ").at(-2)!;
     if (!from.startsWith("dist/")) Deno.statSync(`${ROOT}/${from}`);
