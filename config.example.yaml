@@ -156,6 +156,24 @@ services:
 # limits:
 #   file: 32MiB                    # largest included file
 #   message: 16MiB                 # largest message taken from a peer
+#   connections: 20000             # of all listeners and the receiver; docs/limits.md explains each
+#   connectionsPerAddress: 10000   # of one address to one port
+#   handshakes: 1000               # connections of one port that are not ready yet
+#   handshakeTime: 5s              # for TLS and the HTTP/2 preface
+#   firstRequest: 30s              # to the first stream, and to its first message
+#   streams: 1000                  # of one connection
+#   requests: 1000                 # a second, of one connection
+#   inbound: 8MiB                  # a second, of one connection
+#   resets: 100                    # frames a second
+#   settings: 10                   # frames a second
+#   pings: 20                      # frames a second
+#   emptyFrames: 200               # frames a second
+#   continuations: 16              # frames of one header block
+#   headers: 64KiB                 # of one request
+#   types: 200                     # of one stream
+#   names: 100000                  # of one subscription
+#   unacked: 600s                  # for the answer to a push; 0s: no limit
+#   stalled: 60s                   # that a peer may take nothing of a response
 
 # Health, metrics and status over HTTP; false: none.
 # admin:

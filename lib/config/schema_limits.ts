@@ -51,7 +51,7 @@ export const limitsSchema = mapping({
   continuations: count("continuations", "CONTINUATION frames of one header block.", 16),
   headers: bytes("headers", "Headers of one request.", "1KiB", "64KiB"),
   types: count("types", "Types or collections that one stream subscribes to.", 10_000),
-  names: count("names", "Names of one subscription.", 10_000_000),
+  names: count("names", "Names of one subscription.", 300_000), // more would not be decoded
   unacked: time("unacked", "Time for the ACK or NACK of a push; 0s: no limit.", "0"),
   stalled: time("stalled", "Time that a peer may take nothing of a response.", "1s"),
 }).describe("Bounds on what is read and taken.");

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { BOUND_NAMES } from "../model/bounds.ts";
+import { BOUND_NAMES, DEFAULT_BOUNDS } from "../model/bounds.ts";
 import type { DefaultSettings, LimitSettings, PushSettings, Settings } from "../model/settings.ts";
 import { DEFAULTS } from "./defaults.ts";
 import type { Environment } from "./expand.ts";
@@ -81,7 +81,8 @@ function normaliseLimits(input: SettingsInput["limits"], fallback?: LimitSetting
   const written = BOUND_NAMES.flatMap((name) => {
     const value = input?.[name];
     if (value === undefined) return [];
-    return [[name, typeof value === "number" ? value : parseSize(value) ?? parseDuration(value)!]];
+    const read = typeof value === "number" ? value : parseSize(value) ?? parseDuration(value)!;
+    return read === DEFAULT_BOUNDS[name] ? [] : [[name, read]];
   });
   return {
     ...Object.fromEntries(written),

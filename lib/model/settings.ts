@@ -170,7 +170,7 @@ export interface WatchSettings {
   readonly poll: number;
 }
 
-/** `limits`. Of the bounds on peers only those that are written; `boundsOf` adds the defaults. */
+/** `limits`. Of the bounds on peers only those that differ from their defaults: see `boundsOf`. */
 export interface LimitSettings extends Partial<Bounds> {
   /** Largest configuration file. Bytes. */
   readonly file: number;

@@ -7,7 +7,7 @@
 import type { SessionInfo } from "./session_info.ts";
 
 /** What is needed of a session. */
-export type Watched = Pick<SessionInfo, "oldestUnacked" | "subscriptions" | "kind">;
+export type Watched = Pick<SessionInfo, "oldestUnacked" | "subscriptions">;
 
 /** Finds such sessions by looking now and then, so that pushes and ACKs cost no timer. */
 export class UnackedWatch {
@@ -28,8 +28,7 @@ export class UnackedWatch {
   /** Whether the session is to be ended. `now`: milliseconds of a clock that is never set. */
   overdue(session: Watched, now: number): boolean {
     const push = session.oldestUnacked;
-    // Dubbo does not come back from every end of a stream.
-    if (push === undefined || session.kind === "dubbo") return false;
+    if (push === undefined) return false;
     const seen = this.#seen.get(session);
     if (seen?.push !== push) {
       this.#seen.set(session, { push, at: now });

@@ -96,3 +96,12 @@ Deno.test("log: replicas of a sink that went away while they were down are forgo
   assertEquals(down.size < 100, true, `${down.size} are remembered`);
   assertEquals(down.failed("mesh-a 192.0.2.1:1", 30_000), true); // it is dialled all the time
 });
+
+Deno.test("log: a peer that makes up types fills no log, and hides nobody else", () => {
+  const { log, lines } = bench();
+  const sessions = logSessions(log, { now: () => 0 });
+  for (let i = 0; i < 1000; i++) sessions.event(peer(1), nack(`type-${i}`));
+  sessions.event({ ...peer(2), address: "192.0.2.2:1" }, nack("a"));
+  assertEquals(lines.length, 202);
+  assertMatch(lines[200]!, /NACKs: too many to name each/);
+});

@@ -74,11 +74,14 @@ Deno.test("restart needs: the receiver waits for a start; sinks, peers and what 
   ]);
 });
 
-Deno.test("restart needs: of the limits only that of messages waits for a start", () => {
+Deno.test("restart needs: of the limits those on peers wait for a start", () => {
   const { needs, said } = bench();
   const { limits } = SETTINGS;
-  needs.configured({ ...SETTINGS, limits: { ...limits, file: 1 } });
+  needs.configured({ ...SETTINGS, limits: { ...limits, file: 1, streams: 1000 } });
   assertEquals(said(), []);
-  needs.configured({ ...SETTINGS, limits: { ...limits, message: 1 } });
-  assertEquals(said(), ["WARN config a change of `limits.message` takes effect at the next start"]);
+  needs.configured({ ...SETTINGS, limits: { ...limits, message: 1, names: 1 } });
+  assertEquals(said(), [
+    "WARN config a change of `limits.message` takes effect at the next start",
+    "WARN config a change of `limits.names` takes effect at the next start",
+  ]);
 });
