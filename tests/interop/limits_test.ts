@@ -111,7 +111,9 @@ async function reach(pinnace: Pinnace, one: Case, address: string, from: string)
 
 for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
   interopTest(`limits: ${name} are reached beside peers that notice nothing`, PEERS, async () => {
-    const { config, dialled } = receiving("127.0.0.1", {}, { limits });
+    // Asked for a collection that it lacks, Istio's source would end its stream by itself.
+    const collections = ["istio/networking/v1alpha3/serviceentries"];
+    const { config, dialled } = receiving("127.0.0.1", { collections }, { limits });
     await using pinnace = await Pinnace.start(config);
     await using source = Source.dialling(dialled);
     await using client = new XdsClient(pinnace.address, { mode: "sotw", types: [ENTRY] });

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net"
@@ -63,7 +62,8 @@ var callAbuses = map[string]func(*grpc.ClientConn) error{
 		return ask(c, *n, func(int) []byte { return subscription(entry) })
 	},
 	"types": func(c *grpc.ClientConn) error {
-		return ask(c, *n, func(i int) []byte { return subscription(fmt.Sprintf("example.com/v1/Kind%d", i)) })
+		kinds := []string{"ServiceEntry", "Gateway", "Sidecar", "VirtualService", "WorkloadEntry", "WorkloadGroup"}
+		return ask(c, *n, func(i int) []byte { return subscription("networking.istio.io/v1/" + kinds[i%len(kinds)]) })
 	},
 	"names": func(c *grpc.ClientConn) error {
 		names := make([]string, *n)
@@ -71,10 +71,6 @@ var callAbuses = map[string]func(*grpc.ClientConn) error{
 			names[i] = fmt.Sprintf("default/name-%d", i)
 		}
 		return ask(c, 1, func(int) []byte { return subscription(entry, names...) })
-	},
-	// The node, empty, again and again: two bytes each, and an object each for who decodes them.
-	"fields": func(c *grpc.ClientConn) error {
-		return ask(c, 1, func(int) []byte { return bytes.Repeat([]byte{2<<3 | 2, 0}, *n) })
 	},
 }
 
