@@ -227,6 +227,12 @@ async function checkGate(log: Log, cuts: readonly number[], uncut: Result): Prom
   const expected = violation === undefined ? uncut.passed : uncut.passed.subarray(0, all.length);
   assertEquals(all, expected, "the gate hands on what may pass");
   assertEquals(said, [drain && { drain }, violation && { violation }].filter((one) => one));
-  if (violation !== undefined) assert(gate.destroyed && socket.destroyed, "the gate is closed");
+  if (violation !== undefined) {
+    // A client that reached a limit is told which: its socket stays for a moment, ended and unread.
+    const told = log.side === "server" && violation.limit !== undefined && socket.writableEnded &&
+      socket.isPaused();
+    assert(gate.destroyed && (socket.destroyed || told), "the gate is closed");
+  }
   gate.destroy();
+  socket.destroy();
 }
