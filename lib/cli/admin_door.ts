@@ -12,8 +12,9 @@ import {
   openAdmin,
 } from "../admin/http.ts";
 import { expandTlsFiles } from "../config/expand_files.ts";
+import { isLoopback } from "../model/loopback.ts";
 import type { AdminAccess, TlsFiles } from "../model/settings.ts";
-import { type Caller, HttpsPort } from "../transport/https_port.ts";
+import { type Caller, HttpsPort, type HttpsPortOptions } from "../transport/https_port.ts";
 import { ListenError } from "../transport/listener.ts";
 import { TlsFilesError } from "../transport/tls_files.ts";
 import { TlsServer } from "../transport/tls_server.ts";
@@ -58,7 +59,7 @@ export class AdminDoor implements AsyncDisposable {
     const options = { ...admin, rules: this.#rules() };
     try {
       this.#server = access.tls === undefined
-        ? openAdmin(options, (request, address) => this.#callers.set(request, { address }))
+        ? await this.#openPlain(options)
         : await this.#openSecure(options, access.tls);
     } catch (cause) {
       await this[Symbol.asyncDispose]();
@@ -99,8 +100,16 @@ export class AdminDoor implements AsyncDisposable {
     };
   }
 
+  async #openPlain(options: AdminOptions): Promise<AdminServer> {
+    if (isLoopback(options.host)) {
+      return openAdmin(options, (request, address) => this.#callers.set(request, { address }));
+    }
+    // The runtime's server takes any number of connections, which other machines must not have.
+    return await this.#openBounded(options, (socket) => Promise.resolve({ socket }));
+  }
+
   async #openSecure(options: AdminOptions, tls: TlsFiles): Promise<AdminServer> {
-    const { folder, ports, hooks } = this.#options;
+    const { folder, ports } = this.#options;
     const expanded = expandTlsFiles(tls, { folder });
     if (!expanded.ok) throw new TlsFilesError(expanded.message, expanded.hint);
     this.#tls = await TlsServer.open({
@@ -110,11 +119,19 @@ export class AdminDoor implements AsyncDisposable {
       onProblem: (problem) => ports.tlsProblem(this.#configured, problem),
       onRotated: (certificate) => ports.rotated(this.#configured, certificate),
     });
+    return await this.#openBounded(options, this.#tls.secure);
+  }
+
+  async #openBounded(
+    options: AdminOptions,
+    secure: HttpsPortOptions["secure"],
+  ): Promise<AdminServer> {
+    const { hooks } = this.#options;
     const app = adminApp(options);
     const answer = (request: Request, caller: Caller) => {
       this.#callers.set(request, caller);
       return app.fetch(request);
     };
-    return await HttpsPort.open(options, { secure: this.#tls.secure, answer, hooks });
+    return await HttpsPort.open(options, { secure, answer, hooks });
   }
 }

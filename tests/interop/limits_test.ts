@@ -8,6 +8,7 @@ import { BOUND_NAMES, type LimitName } from "../../lib/model/bounds.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { receiving } from "./lib/edges.ts";
 import { Pinnace } from "./lib/pinnace.ts";
+import { freePorts } from "./lib/ports.ts";
 import { Process } from "./lib/process.ts";
 import { Source } from "./lib/source.ts";
 import { XdsClient } from "./lib/xds_client.ts";
@@ -146,3 +147,19 @@ for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
     assertEquals(ofHonest.filter((line) => /limit|stream (closed|ended)/.test(line)), []);
   });
 }
+
+interopTest("limits: one address cannot fill an admin listener off loopback", PEERS, async () => {
+  const [port] = freePorts(1);
+  await using pinnace = await Pinnace.prepare({ services: [], admin: `0.0.0.0:${port}` });
+  await pinnace.run({ ready: false });
+  const ready = async () =>
+    await (await fetch(`http://127.0.0.1:${port}/readyz`)).text() === "ok\n";
+  await pinnace.process.expect("it is ready", ready);
+  await using _abuser = Process.start({
+    name: "abuser",
+    command: binary("abuser"),
+    args: ["-address", `127.0.0.1:${port}`, "-abuse", "no-preface", "-n", "300"],
+  });
+  await pinnace.process.expectObject("it refuses", ({ reason }) => reason === "address");
+  assert(await ready());
+});
