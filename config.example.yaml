@@ -174,6 +174,7 @@ services:
 #   names: 100000                  # of one subscription
 #   unacked: 600s                  # for the answer to a push; 0s: no limit
 #   stalled: 60s                   # that a peer may take nothing of a response
+#   adminConnections: 256          # of the admin listener; a quarter for one address
 
 # Health, metrics and status over HTTP; false: none.
 # admin:

@@ -4,7 +4,6 @@
  * @module
  */
 import { type Context, Hono } from "hono";
-import { formatHostPort } from "../model/host_port.ts";
 import { kindByName, KINDS } from "../model/kind.ts";
 import { isLoopback } from "../model/loopback.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
@@ -63,69 +62,6 @@ export interface AdminServer extends AsyncDisposable {
 /** The admin listener cannot be opened. `cause` is the system's error. */
 export class AdminListenError extends Error {
   override readonly name = "AdminListenError";
-}
-
-/** How long answers under way may take when the listener closes. Milliseconds. */
-const DRAIN = 1000;
-
-/** How long an answer that the runtime calls complete may take to be on the wire. Milliseconds. */
-const FLUSH = 100;
-
-/** Opens the admin listener in plaintext; `heard` is told where each request comes from. Throws {@link AdminListenError}. Disposing it takes little more than a second at most, whatever clients do. */
-export function openAdmin(
-  options: AdminOptions,
-  heard?: (request: Request, address: string) => void,
-): AdminServer {
-  const { host, port } = options;
-  const app = adminApp(options);
-  const closing = new AbortController();
-  const answering = new Set<Promise<void>>();
-  let stopping = false;
-  const handler: Deno.ServeHandler<Deno.NetAddr> = (request, { completed, remoteAddr }) => {
-    if (stopping) return Response.json({ error: "Pinnace is stopping" }, { status: 503 });
-    const done = completed.catch(() => {}).finally(() => answering.delete(done));
-    answering.add(done);
-    heard?.(request, remoteAddr.hostname);
-    return app.fetch(request);
-  };
-  const server = serve({ host, port, signal: closing.signal }, handler);
-  const { addr } = server;
-  return {
-    address: formatHostPort(addr.hostname, addr.port),
-    async [Symbol.asyncDispose]() {
-      stopping = true;
-      // A client may leave an answer unread or a request unfinished for as long as it likes, and
-      // `shutdown` would wait for it; what is under way gets a moment, then all is closed.
-      await within(DRAIN, Promise.all(answering));
-      await within(FLUSH);
-      closing.abort();
-      await server.finished;
-    },
-  };
-}
-
-function serve(
-  { host, port, signal }: { host: string; port: number; signal: AbortSignal },
-  handler: Deno.ServeHandler<Deno.NetAddr>,
-): Deno.HttpServer<Deno.NetAddr> {
-  try {
-    return Deno.serve({ hostname: host, port, signal, onListen: () => {} }, handler);
-  } catch (cause) {
-    const why = cause instanceof Deno.errors.AddrInUse
-      ? "the port is already in use"
-      : cause instanceof Error
-      ? cause.message
-      : String(cause);
-    throw new AdminListenError(`cannot listen on ${formatHostPort(host, port)}: ${why}`, { cause });
-  }
-}
-
-/** Waits so many milliseconds, or less where a promise settles before. */
-async function within(ms: number, promise?: Promise<unknown>): Promise<void> {
-  const { promise: over, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, ms);
-  await Promise.race([over, ...(promise === undefined ? [] : [promise])]);
-  clearTimeout(timer);
 }
 
 const PATHS = [

@@ -4,17 +4,11 @@
  * @module
  */
 import type { AdminRules } from "../admin/guard.ts";
-import {
-  adminApp,
-  AdminListenError,
-  type AdminOptions,
-  type AdminServer,
-  openAdmin,
-} from "../admin/http.ts";
+import { adminApp, AdminListenError, type AdminOptions, type AdminServer } from "../admin/http.ts";
 import { expandTlsFiles } from "../config/expand_files.ts";
-import { isLoopback } from "../model/loopback.ts";
+import { DEFAULT_BOUNDS } from "../model/bounds.ts";
 import type { AdminAccess, TlsFiles } from "../model/settings.ts";
-import { type Caller, HttpsPort, type HttpsPortOptions } from "../transport/https_port.ts";
+import { type Caller, HttpPort } from "../transport/http_port.ts";
 import { ListenError } from "../transport/listener.ts";
 import { TlsFilesError } from "../transport/tls_files.ts";
 import { TlsServer } from "../transport/tls_server.ts";
@@ -22,7 +16,10 @@ import { Keyring } from "./keyring.ts";
 import type { ListenersOptions, OpenPort } from "./listeners.ts";
 
 /** Where the door finds its files, and whom it tells what happens. */
-export type AdminDoorOptions = Pick<ListenersOptions, "folder" | "hooks" | "ports">;
+export interface AdminDoorOptions extends Pick<ListenersOptions, "folder" | "hooks" | "ports"> {
+  /** `limits.adminConnections`, as in effect. Absent: its default. */
+  readonly connections?: () => number;
+}
 
 const NO_RULES: AdminAccess = { allow: [] };
 
@@ -58,9 +55,8 @@ export class AdminDoor implements AsyncDisposable {
     this.allow(access);
     const options = { ...admin, rules: this.#rules() };
     try {
-      this.#server = access.tls === undefined
-        ? await this.#openPlain(options)
-        : await this.#openSecure(options, access.tls);
+      this.#tls = access.tls && await this.#openTls(access.tls);
+      this.#server = await this.#listen(options);
     } catch (cause) {
       await this[Symbol.asyncDispose]();
       if (cause instanceof ListenError) throw new AdminListenError(cause.message, { cause });
@@ -100,38 +96,26 @@ export class AdminDoor implements AsyncDisposable {
     };
   }
 
-  async #openPlain(options: AdminOptions): Promise<AdminServer> {
-    if (isLoopback(options.host)) {
-      return openAdmin(options, (request, address) => this.#callers.set(request, { address }));
-    }
-    // The runtime's server takes any number of connections, which other machines must not have.
-    return await this.#openBounded(options, (socket) => Promise.resolve({ socket }));
-  }
-
-  async #openSecure(options: AdminOptions, tls: TlsFiles): Promise<AdminServer> {
+  async #openTls(tls: TlsFiles): Promise<TlsServer> {
     const { folder, ports } = this.#options;
     const expanded = expandTlsFiles(tls, { folder });
     if (!expanded.ok) throw new TlsFilesError(expanded.message, expanded.hint);
-    this.#tls = await TlsServer.open({
+    return await TlsServer.open({
       files: expanded.files,
       certificate: "request", // health probes and the token in the store need none
       protocol: "http/1.1",
       onProblem: (problem) => ports.tlsProblem(this.#configured, problem),
       onRotated: (certificate) => ports.rotated(this.#configured, certificate),
     });
-    return await this.#openBounded(options, this.#tls.secure);
   }
 
-  async #openBounded(
-    options: AdminOptions,
-    secure: HttpsPortOptions["secure"],
-  ): Promise<AdminServer> {
-    const { hooks } = this.#options;
+  async #listen(options: AdminOptions): Promise<AdminServer> {
+    const { hooks, connections = () => DEFAULT_BOUNDS.adminConnections } = this.#options;
     const app = adminApp(options);
     const answer = (request: Request, caller: Caller) => {
       this.#callers.set(request, caller);
       return app.fetch(request);
     };
-    return await HttpsPort.open(options, { secure, answer, hooks });
+    return await HttpPort.open(options, { secure: this.#tls?.secure, answer, hooks, connections });
   }
 }

@@ -92,8 +92,9 @@ export class App implements AsyncDisposable {
   #settings: Settings | undefined;
   /** As configured; what is fixed at the start may differ from what is in effect. */
   #configured: Settings | undefined;
-  /** As last read. Who may come in follows the files: no guard, wave or pin may hold up or undo a withdrawal. */
+  /** As last read. Who may come in, and within which limits, follows the files: no guard, wave or pin may hold up or undo a withdrawal. */
   #ports: Ports | undefined;
+  #bounds = boundsOf();
   #started = false;
 
   /** Puts the parts together; nothing runs before {@link App.start}. */
@@ -229,7 +230,7 @@ export class App implements AsyncDisposable {
   async #apply(settings: Settings): Promise<void> {
     this.#configured = settings;
     this.#applyLive(settings);
-    const { connections, stalled } = boundsOf(settings.limits);
+    const { connections, stalled } = this.#bounds = boundsOf(settings.limits);
     this.#room.resize(connections);
     this.#sender.cutAfter(stalled);
     await this.#front.open(settings);
@@ -287,7 +288,10 @@ export class App implements AsyncDisposable {
 
   #makeOffice(): Office {
     return new Office({
-      door: () => this.#portOptions("admin"),
+      door: () => ({
+        ...this.#portOptions("admin"),
+        connections: () => this.#bounds.adminConnections,
+      }),
       hub: this.#hub,
       store: this.#options.store,
       publisher: () => this.#publisher,

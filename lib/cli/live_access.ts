@@ -6,8 +6,8 @@
 import { canonicalJson } from "../model/canonical_json.ts";
 import type { ReceiveSettings, Settings } from "../model/settings.ts";
 
-/** The settings of all ports. */
-export type Ports = Pick<Settings, "listen" | "receive" | "admin" | "adminAccess">;
+/** The settings of all ports, and the limits that they hold peers to. */
+export type Ports = Pick<Settings, "listen" | "receive" | "admin" | "adminAccess" | "limits">;
 
 const LIVE: ReadonlySet<string> = new Set(["allow", "from", "tokens", "jwt"]);
 
@@ -18,9 +18,12 @@ export function fixedPart(port: object = {}): string {
 
 /** Of settings, those of the ports. */
 export function portsOf(
-  { listen, receive, admin, adminAccess }: { [K in keyof Required<Ports>]?: Ports[K] | undefined },
+  { listen, receive, admin, adminAccess, limits }:
+    & Pick<Ports, "limits">
+    & { [K in keyof Required<Ports>]?: Ports[K] | undefined },
 ): Ports {
   return {
+    limits,
     listen: listen ?? [],
     ...(receive && { receive }),
     ...(admin !== undefined && { admin }),
@@ -43,7 +46,7 @@ export function withAccess(open: Ports, wanted: Ports): Ports {
   const receive = open.receive && receiveUnder(open.receive, wanted.receive);
   const sameAdmin = open.admin === wanted.admin && isSame(open.adminAccess, wanted.adminAccess);
   const { admin, adminAccess } = sameAdmin ? wanted : open;
-  return portsOf({ listen, receive, admin, adminAccess });
+  return portsOf({ listen, receive, admin, adminAccess, limits: wanted.limits });
 }
 
 /** How sources are merged, kept and asked waits for a start, and does not hold up their rules. */

@@ -54,4 +54,5 @@ export const limitsSchema = mapping({
   names: count("names", "Names of one subscription.", 300_000), // more would not be decoded
   unacked: time("unacked", "Time for the ACK or NACK of a push; 0s: no limit.", "0"),
   stalled: time("stalled", "Time that a peer may take nothing of a response.", "1s"),
+  adminConnections: count("adminConnections", "Connections of the admin listener.", 4096),
 }).describe("Bounds on what is read and taken.");

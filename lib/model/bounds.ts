@@ -42,6 +42,8 @@ export interface Bounds {
   readonly unacked: number;
   /** How long a peer may take nothing of what is being written to it. */
   readonly stalled: number;
+  /** Connections of the admin listener. */
+  readonly adminConnections: number;
 }
 
 /** Where the configuration says nothing. */
@@ -64,6 +66,7 @@ export const DEFAULT_BOUNDS: Bounds = {
   names: 100_000,
   unacked: 600_000,
   stalled: 60_000,
+  adminConnections: 256,
 };
 
 /** The keys of {@link Bounds}. */

@@ -1,5 +1,13 @@
-import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
-import { adminApp, AdminListenError, type AdminOptions, openAdmin } from "../../lib/admin/http.ts";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { adminApp, type AdminOptions } from "../../lib/admin/http.ts";
+import { ListenError } from "../../lib/transport/listener.ts";
+import { openAdmin } from "./listening.ts";
 import { type EventQuery, eventsSchema } from "../../lib/admin/events.ts";
 import type { Status } from "../../lib/admin/status.ts";
 import { largeSnapshot } from "../snapshot/snapshots.ts";
@@ -156,9 +164,9 @@ Deno.test("admin: what is not there is answered with what is", async () => {
 Deno.test("admin: a port in use is an error that names the address", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = taken.addr;
-  const error = assertThrows(() => openAdmin({ ...bench().options, port }), AdminListenError);
+  const error = await assertRejects(() => openAdmin({ ...bench().options, port }), ListenError);
   assertMatch(error.message, new RegExp(`127\\.0\\.0\\.1:${port}: the port is already in use`));
-  await using open = openAdmin(bench().options);
+  await using open = await openAdmin(bench().options);
   const answer = await fetch(`http://${open.address}/healthz`);
   assertEquals([answer.status, await answer.text()], [200, "ok\n"]);
 });
@@ -198,7 +206,7 @@ Deno.test("admin: no client can keep the listener from closing", async (t) => {
     await t.step(name, async () => {
       const { options } = bench({}, large);
       const sources = { ...options.sources, metrics: () => new Promise<string>(() => {}) };
-      const admin = openAdmin({ ...options, sources });
+      const admin = await openAdmin({ ...options, sources });
       using _ = await connect(admin.address, text, answered);
       const began = performance.now();
       await admin[Symbol.asyncDispose]();
@@ -216,15 +224,32 @@ Deno.test("admin: an answer under way when the listener closes is still given", 
     asked.resolve();
     return answer.promise;
   };
-  const admin = openAdmin({ ...options, sources: { ...options.sources, metrics } });
+  const admin = await openAdmin({ ...options, sources: { ...options.sources, metrics } });
   const response = fetch(`http://${admin.address}/metrics`);
   await asked.promise;
   const closed = admin[Symbol.asyncDispose]();
-  const late = await fetch(`http://${admin.address}/healthz`);
-  assertEquals([late.status, await late.json()], [503, { error: "Pinnace is stopping" }]);
+  await assertRejects(() => fetch(`http://${admin.address}/healthz`), TypeError);
   answer.resolve("pinnace_build_info 1\n");
   assertEquals(await (await response).text(), "pinnace_build_info 1\n");
   await closed;
+});
+
+Deno.test("admin: at the limit a silent connection gives way, and one that has asked does not", async () => {
+  const { options } = bench();
+  const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+  const metrics = () => (asked.resolve(), answer.promise);
+  await using admin = await openAdmin({ ...options, sources: { ...options.sources, metrics } }, 4);
+  const told = (connection: Deno.Conn) => new Response(connection.readable).text();
+  const full = /^HTTP.1.1 503 .*limits.adminConnections/s;
+  const silent = await connect(admin.address, "", false);
+  const honest = await connect(admin.address, "GET /metrics HTTP/1.0\r\n\r\n", false);
+  assertMatch(await told(silent), full);
+  await asked.promise;
+  const late = await fetch(`http://${admin.address}/healthz`);
+  assertEquals(late.status, 503);
+  assertMatch((await late.json()).error, /limits.adminConnections/);
+  answer.resolve("all of it");
+  assertMatch(await told(honest), /^HTTP.1.1 200 .*all of it$/s);
 });
 
 Deno.test("admin: resources are lines of what is published, for those who may read", async () => {

@@ -17,9 +17,10 @@ const BROKEN: Readonly<Record<string, readonly [text: string, ...said: string[]]
     "apiVersion: networking.istio.io/v1\nkind: ServiceEntry\nmetadata: { name: x }\n",
     ":1:1: error: default/x: a service needs a host",
   ],
-  "later.yaml": [
-    "sinks: []\npush: { waves: { hold: 30s } }\n",
-    ":2:9: error: `waves` is not supported yet",
+  "waves.yaml": [
+    "sinks: []\npush: { waves: { hodl: 30s } }\n",
+    ":2:18: error: ",
+    "`hold`",
   ],
   "open.yaml": [
     'listen: ["127.0.0.1:0", "0.0.0.0:15010"]\n',

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { type AdminServer, openAdmin } from "../../lib/admin/http.ts";
+import type { AdminServer } from "../../lib/admin/http.ts";
+import { openAdmin } from "../admin/listening.ts";
 import { diff, type DiffOptions } from "../../lib/cli/diff.ts";
 import { type DiffReport, diffSchema } from "../../lib/cli/diff_report.ts";
 import { readConfig } from "../../lib/cli/read_config.ts";
@@ -50,7 +51,7 @@ function published(config: string): Snapshot {
 }
 
 /** An admin listener of a Pinnace that has published this. */
-function running(snapshot: Snapshot | undefined): AdminServer {
+function running(snapshot: Snapshot | undefined): Promise<AdminServer> {
   return openAdmin({
     host: "127.0.0.1",
     port: 0,
@@ -108,7 +109,7 @@ Deno.test("diff: a file, a folder, a snapshot, a store and a running Pinnace wit
   await using other = await folder({ "b.yaml": NEW });
   await store(`${dir.path}/data`, published(`${other.path}/b.yaml`), 1);
   const newest = await store(`${dir.path}/data`, snapshot, 2);
-  await using server = running(snapshot);
+  await using server = await running(snapshot);
   const sides = [
     `${dir.path}/a.yaml`,
     dir.path,
@@ -133,12 +134,12 @@ Deno.test("diff: what other sources give is left out where a configuration says 
     "ServiceEntry",
     Collection.of(ORIGINS_ANY_TYPE, [{ ...foreign, version: "edge-1" }]),
   ]]);
-  await using server = running(makeSnapshot({ ...own, collections, origins }));
+  await using server = await running(makeSnapshot({ ...own, collections, origins }));
   const at = `http://${server.address}/`;
   const { code, out } = await run(at, `${dir.path}/a.yaml`);
   assertEquals(code, 0);
   assertMatch(out, /^1 of other sources left out/m);
-  await using before = running(own);
+  await using before = await running(own);
   const both = await run(`http://${before.address}`, at);
   assertEquals(both.code, 1);
   assertMatch(both.out, /^\+ ServiceEntry far\/away {2}10 bytes$/m);
@@ -153,8 +154,8 @@ Deno.test("diff: objects that cannot be read are said to differ, with the reason
       makeSnapshot({ ...own, collections: new Map(own.collections).set("Gateway", gateways) }),
     );
   };
-  await using one = with_("\x1b[31m");
-  await using two = with_("2");
+  await using one = await with_("\x1b[31m");
+  await using two = await with_("2");
   const { code, out } = await run(`http://${one.address}`, `http://${two.address}`);
   assertEquals(code, 1);
   assertMatch(out, /^~ Gateway a\/b .*\n {4}its fields cannot be compared: /m);
@@ -166,7 +167,7 @@ Deno.test("diff: what cannot be read is exit code 3, with the reason", async () 
   const good = `${dir.path}/a.yaml`;
   const cut = await store(`${dir.path}/data`, published(good), 1);
   await Deno.truncate(cut, 200);
-  await using empty = running(undefined);
+  await using empty = await running(undefined);
   const cases: [string, RegExp][] = [
     [`${dir.path}/nope.yaml`, /nope\.yaml is not there/],
     [`${dir.path}/bad.yaml`, /bad\.yaml:9:13: error: .*HTPT/],
@@ -200,7 +201,7 @@ Deno.test("diff: on the command line", async () => {
   await using dir = await folder({ "a.yaml": OLD, "b.yaml": NEW });
   const [a, b] = [`${dir.path}/a.yaml`, `${dir.path}/b.yaml`];
   assertEquals((await pinnace("diff", a, b)).code, 1);
-  await using server = running(published(a));
+  await using server = await running(published(a));
   const asked = await pinnace("diff", "--admin", server.address, a);
   assertEquals([asked.code, asked.stderr], [0, ""]);
   for (const args of [[a], ["--admin", server.address, a, b], [], [a, b, "--format", "yaml"]]) {

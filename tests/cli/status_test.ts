@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { type AdminServer, openAdmin } from "../../lib/admin/http.ts";
+import type { AdminServer } from "../../lib/admin/http.ts";
+import { openAdmin } from "../admin/listening.ts";
 import { type Status, statusSchema } from "../../lib/admin/status.ts";
 import { type StatusOptions, statusUntil } from "../../lib/cli/status.ts";
 import { until } from "../interop/lib/wait.ts";
@@ -10,7 +11,7 @@ import { KeptScreen } from "./probed_server.ts";
 const TOKEN = "t".repeat(64);
 
 /** An admin listener that shows what `shown` gives. */
-function admin(shown: () => Status, host = "127.0.0.1", port = 0): AdminServer {
+function admin(shown: () => Status, host = "127.0.0.1", port = 0): Promise<AdminServer> {
   return openAdmin({
     host,
     port,
@@ -39,7 +40,7 @@ function start(options: Partial<StatusOptions>, out = new KeptScreen()) {
 }
 
 Deno.test("status: a table, or JSON as the schema says", async () => {
-  await using server = admin(status);
+  await using server = await admin(status);
   const table = start({ admin: server.address });
   assertEquals([await table.code, table.err.text], [0, ""]);
   assertMatch(table.out.text, /^edge-1 .*\nsnapshot [^]*\nPEERS\nADDRESS /);
@@ -55,7 +56,7 @@ Deno.test("status: where nobody answers, or somebody else, it says so and gives 
   const nobody = start({ admin: address });
   assertEquals([await nobody.code, nobody.out.text], [1, ""]);
   assertStringIncludes(nobody.err.text, `error: no Pinnace answers on ${address}: `);
-  await using other = admin(() => ({ version: "9" }) as Status);
+  await using other = await admin(() => ({ version: "9" }) as Status);
   const another = start({ admin: other.address });
   assertEquals(await another.code, 1);
   assertStringIncludes(another.err.text, "is no Pinnace of this version");
@@ -65,7 +66,7 @@ Deno.test("status: where nobody answers, or somebody else, it says so and gives 
 
 Deno.test("status: off loopback the token comes from --token-file, or from the store", async () => {
   await using dir = await folder({ "admin.token": `${TOKEN}\n`, "other": "no" });
-  await using server = admin(status, "0.0.0.0");
+  await using server = await admin(status, "0.0.0.0");
   const at = `127.0.0.1:${server.address.split(":").at(-1)}`;
   for (const where of [{ tokenFile: `${dir.path}/admin.token` }, { store: dir.path }]) {
     assertEquals(await start({ admin: at, ...where }).code, 0);
@@ -80,7 +81,7 @@ Deno.test("status: off loopback the token comes from --token-file, or from the s
 
 Deno.test("status: on a terminal a watch draws in place, cut to its size, and leaves it as it was", async () => {
   let shown = status();
-  await using server = admin(() => shown);
+  await using server = await admin(() => shown);
   const screen = new KeptScreen({ isTerminal: true, columns: 60, rows: 8 });
   const { out, told, code } = start({ admin: server.address, watch: true }, screen);
   await until("the first frame", () => out.text.includes("more lines"));
@@ -102,7 +103,7 @@ Deno.test("status: on a terminal a watch draws in place, cut to its size, and le
 Deno.test("status: on a small terminal a watch shows each section, however many peers there are", async () => {
   const [peer] = status().peers;
   const peers = Array.from({ length: 200 }, (_, key) => ({ ...peer!, key }));
-  await using server = admin(() => ({ ...status(), peers }));
+  await using server = await admin(() => ({ ...status(), peers }));
   const screen = new KeptScreen({ isTerminal: true, columns: 80, rows: 24 });
   const { out, told, code } = start({ admin: server.address, watch: true }, screen);
   await until("the first frame", () => out.text.includes("CHANGES"));
@@ -116,7 +117,7 @@ Deno.test("status: on a small terminal a watch shows each section, however many 
 Deno.test("status: elsewhere a watch says what changed, and nothing when only time passes", async () => {
   let shown = status();
   let asked = 0;
-  await using server = admin(() => {
+  await using server = await admin(() => {
     asked++;
     const [peer] = shown.peers;
     const [sink] = shown.sinks;
@@ -141,13 +142,13 @@ Deno.test("status: elsewhere a watch says what changed, and nothing when only ti
 });
 
 Deno.test("status: a watch outlives the process it watches, and says that it is away", async () => {
-  const server = admin(status);
+  const server = await admin(status);
   const { address } = server;
   const { out, told, code } = start({ admin: address, watch: true, format: "json" });
   await until("the first", () => out.text.includes("\n"));
   await server[Symbol.asyncDispose]();
   await until("it is away", () => out.text.includes('{"error":"no Pinnace answers on'));
-  await using _ = admin(status, "127.0.0.1", Number(address.split(":")[1]));
+  await using _ = await admin(status, "127.0.0.1", Number(address.split(":")[1]));
   await until("it is back", () => out.text.trim().split("\n").length >= 3);
   told.abort();
   assertEquals(await code, 0);
@@ -156,7 +157,7 @@ Deno.test("status: a watch outlives the process it watches, and says that it is 
 
 Deno.test("status: a watch ends when nobody reads it any more", async () => {
   let shown = status();
-  await using server = admin(() => shown);
+  await using server = await admin(() => shown);
   for (const format of ["text", "json"] as const) {
     const { out, err, code } = start({ admin: server.address, watch: true, format });
     await until("the first", () => out.text.includes("\n"));
@@ -168,7 +169,7 @@ Deno.test("status: a watch ends when nobody reads it any more", async () => {
 
 Deno.test("status: a watch whose pipe is closed at the other end ends", async () => {
   let shown = status();
-  await using server = admin(() => shown);
+  await using server = await admin(() => shown);
   const process = await startPinnace("status", "--watch", "--admin", server.address);
   const reader = process.stdout.getReader();
   await reader.read();
@@ -194,9 +195,13 @@ Deno.test("status: told to stop, it waits for no answer", async () => {
 Deno.test("snapshots: what the guard holds back of ourselves and of sources is listed, fit for a terminal", async () => {
   const shown = status();
   const [edge] = shown.sources;
-  await using server = admin(() => ({ ...shown, sources: [{ ...edge!, name: "edge\x1b[2J" }] }));
+  await using server = await admin(() => ({
+    ...shown,
+    sources: [{ ...edge!, name: "edge\x1b[2J" }],
+  }));
   const { code, stdout } = await pinnace("snapshots", "list", "--admin", server.address);
   assertEquals([code, stdout.split("\n")], [0, [
+    `${shown.rollout.waves[0]!.snapshot}  not in the history  wave 1 (settled)`,
     "held  held back: it would remove too much",
     "h1  held back, of edge\\u{1b}[2J: it would remove too much",
     "",

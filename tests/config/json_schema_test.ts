@@ -107,8 +107,10 @@ function keysOf(schema: unknown): string[] {
   );
 }
 
-Deno.test("docs: every key of the schema is in docs/config.md", () => {
-  const text = Deno.readTextFileSync(new URL("docs/config.md", ROOT));
+Deno.test("docs: every key of the schema is in docs/config.md or docs/limits.md", () => {
+  const text = ["config", "limits"].map((name) =>
+    Deno.readTextFileSync(new URL(`docs/${name}.md`, ROOT))
+  ).join();
   const isThere = (key: string) => new RegExp(`[\`.\\]]${key}[\`.[]`).test(text);
   assertEquals([...new Set(keysOf(configJsonSchema()))].filter((key) => !isThere(key)), []);
 });

@@ -8,7 +8,6 @@ import { BOUND_NAMES, type LimitName } from "../../lib/model/bounds.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { receiving } from "./lib/edges.ts";
 import { Pinnace } from "./lib/pinnace.ts";
-import { freePorts } from "./lib/ports.ts";
 import { Process } from "./lib/process.ts";
 import { Source } from "./lib/source.ts";
 import { XdsClient } from "./lib/xds_client.ts";
@@ -88,9 +87,16 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
   },
 };
 
+const AT_ADMIN: Case = {
+  limit: "adminConnections",
+  abuse: "no-http-request",
+  n: 3,
+  told: /^503 .*limits.adminConnections/,
+};
+
 Deno.test("limits: each has a case", () => {
   const tried = Object.values(GROUPS).flatMap(({ cases }) => cases.map(({ limit }) => limit));
-  assertEquals(new Set(tried), new Set([...BOUND_NAMES, "message"]));
+  assertEquals(new Set([...tried, AT_ADMIN.limit]), new Set([...BOUND_NAMES, "message"]));
 });
 
 /** Goes beyond a limit, and sees that it is said and counted. */
@@ -148,18 +154,21 @@ for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
   });
 }
 
-interopTest("limits: one address cannot fill an admin listener off loopback", PEERS, async () => {
-  const [port] = freePorts(1);
-  await using pinnace = await Pinnace.prepare({ services: [], admin: `0.0.0.0:${port}` });
-  await pinnace.run({ ready: false });
-  const ready = async () =>
-    await (await fetch(`http://127.0.0.1:${port}/readyz`)).text() === "ok\n";
-  await pinnace.process.expect("it is ready", ready);
-  await using _abuser = Process.start({
-    name: "abuser",
-    command: binary("abuser"),
-    args: ["-address", `127.0.0.1:${port}`, "-abuse", "no-preface", "-n", "300"],
-  });
-  await pinnace.process.expectObject("it refuses", ({ reason }) => reason === "address");
-  assert(await ready());
+interopTest("limits: those of the files hold after a restart, under a pin too", PEERS, async () => {
+  const { config, dialled } = receiving("127.0.0.1", {}, { limits: { streams: 50 } });
+  await using pinnace = await Pinnace.start(config);
+  const { id } = (await pinnace.status()).snapshot as { id: string };
+  assertEquals((await pinnace.snapshots("pin", id)).code, 0);
+  await pinnace.stop();
+  await pinnace.write({ ...config, limits: { streams: 5, adminConnections: 8 } });
+  await pinnace.run();
+  // It is ready before that, with what the store has.
+  await pinnace.process.expectObject(
+    "the files are read",
+    (line) => Object.values(line).includes("serving MCP and ADS"),
+  );
+  const streams: Case = { limit: "streams", abuse: "streams", n: 6, told: EXHAUSTED };
+  for (const port of [pinnace.address, dialled]) await reach(pinnace, streams, port, "127.0.1.1");
+  // From the address of the scrapes, which are the honest peer here.
+  await reach(pinnace, AT_ADMIN, pinnace.admin, "127.0.0.1");
 });

@@ -83,6 +83,11 @@ export class Pinnace implements AsyncDisposable {
     return `127.0.0.1:${this.#port}`;
   }
 
+  /** `host:port` of the admin listener. */
+  get admin(): string {
+    return `127.0.0.1:${this.#admin}`;
+  }
+
   /** The running process. */
   get process(): Process {
     if (this.#process === undefined) throw new Error("Pinnace is not running");

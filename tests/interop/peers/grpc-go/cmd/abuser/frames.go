@@ -1,10 +1,13 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"io"
 	"net"
+	"net/http"
 	"strings"
 
 	discovery "github.com/envoyproxy/go-control-plane/envoy/service/discovery/v3"
@@ -34,6 +37,15 @@ var frameAbuses = map[string]func() string{
 			defer last.Close()
 		}
 		return last.until(http2.FrameGoAway)
+	},
+	"no-http-request": func() string {
+		first := dial()
+		defer first.Close()
+		for range *n - 1 {
+			defer dial().Close()
+		}
+		answer := must(http.ReadResponse(bufio.NewReader(first), nil))
+		return fmt.Sprintf("%s: %s", answer.Status, must(io.ReadAll(answer.Body)))
 	},
 	"no-stream": flood(func(connection, uint32) error { return nil }),
 	"resets": flood(func(c connection, i uint32) error {

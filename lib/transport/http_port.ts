@@ -1,6 +1,6 @@
 /**
- * HTTP/1.1 over the same TLS as the gRPC ports. The runtime's own server can neither ask for client
- * certificates nor take new files while it runs.
+ * HTTP/1.1, in plaintext or over the same TLS as the gRPC ports. The runtime's own server can neither
+ * bound its connections, nor ask for client certificates, nor take new files while it runs.
  *
  * @module
  */
@@ -17,14 +17,21 @@ import { HandshakeError } from "./server_handshake.ts";
 export type Caller = Pick<Peer, "address" | "identity">;
 
 /** What a port works with. */
-export interface HttpsPortOptions {
-  readonly secure: (socket: net.Socket) => Promise<Secured>;
+export interface HttpPortOptions {
+  /** Absent: plaintext. */
+  readonly secure?: ((socket: net.Socket) => Promise<Secured>) | undefined;
+  /** `limits.adminConnections`, as in effect. */
+  readonly connections: () => number;
   readonly answer: (request: Request, caller: Caller) => Response | Promise<Response>;
-  readonly hooks: Pick<ListenerHooks, "refused">;
+  readonly hooks: Pick<ListenerHooks, "refused" | "limited">;
 }
 
-/** Connections in all, and of one address. */
-const MOST = { connections: 256, address: 64 };
+/** How much of all connections one address may have. */
+const SHARE = 0.25;
+
+const FULL = JSON.stringify({ error: "too many connections (limits.adminConnections)" });
+const REFUSAL = "HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\nretry-after: 1\r\n" +
+  `content-type: application/json\r\ncontent-length: ${FULL.length}\r\n\r\n${FULL}`;
 
 /** How long it may take until the request is there, and until it is answered. Milliseconds. */
 const DEADLINE = { request: 10_000, answer: 70_000 };
@@ -36,22 +43,23 @@ interface Connection {
   readonly address: string;
   timer: ReturnType<typeof setTimeout>;
   secured?: net.Socket;
+  asked?: true;
 }
 
 /** An open port; each connection carries one request. Disposing it takes a second at most. */
-export class HttpsPort implements AsyncDisposable {
-  readonly #options: HttpsPortOptions;
+export class HttpPort implements AsyncDisposable {
+  readonly #options: HttpPortOptions;
   readonly #server = net.createServer({ noDelay: true }, (raw) => void this.#accept(raw));
   readonly #open = new Map<net.Socket, Connection>();
   #address = "";
 
-  private constructor(options: HttpsPortOptions) {
+  private constructor(options: HttpPortOptions) {
     this.#options = options;
   }
 
   /** Listens. Rejects with a ListenError that says what is in the way. */
-  static async open({ host, port }: ListenAddress, options: HttpsPortOptions): Promise<HttpsPort> {
-    const opened = new HttpsPort(options);
+  static async open({ host, port }: ListenAddress, options: HttpPortOptions): Promise<HttpPort> {
+    const opened = new HttpPort(options);
     await new Promise<void>((resolve, reject) => {
       opened.#server.on("error", (cause) => reject(listenError(host, port, cause)));
       opened.#server.listen({ host, port }, resolve);
@@ -77,19 +85,37 @@ export class HttpsPort implements AsyncDisposable {
     const { secure, hooks } = this.#options;
     raw.on("error", () => {}); // "close" follows
     const address = raw.remoteAddress ?? "";
-    const same = [...this.#open.values()].filter((one) => one.address === address).length;
-    if (same >= MOST.address || this.#open.size >= MOST.connections) {
-      hooks.refused?.(same >= MOST.address ? "address" : "connections", address);
-      return void raw.destroy();
-    }
+    if (!this.#makeRoom(address)) return this.#refuse(raw, address);
     this.#open.set(raw, { address, timer: setTimeout(() => this.#close(raw), DEADLINE.request) });
     raw.once("close", () => this.#close(raw));
     try {
-      this.#serve(raw, await secure(raw));
+      this.#serve(raw, secure === undefined ? { socket: raw } : await secure(raw));
     } catch (error) {
       if (error instanceof HandshakeError) hooks.refused?.(error.reason, address, error.message);
       this.#close(raw);
     }
+  }
+
+  /** Who has not asked yet gives way: else silent connections would lock health probes out. */
+  #makeRoom(address: string): boolean {
+    const most = this.#options.connections();
+    const byAddress = Map.groupBy(this.#open, ([, one]) => one.address);
+    const own = byAddress.get(address) ?? [];
+    const hasShare = own.length >= most * SHARE;
+    if (!hasShare && this.#open.size < most) return true;
+    const others = hasShare ? [] : [...byAddress.values()].filter((all) => all.length > own.length);
+    const silent = [...others.sort((a, b) => b.length - a.length), own].flat()
+      .find(([, one]) => !one.asked);
+    if (silent !== undefined) this.#refuse(silent[0], silent[1].address);
+    return silent !== undefined;
+  }
+
+  #refuse(raw: net.Socket, address: string): void {
+    this.#options.hooks.limited?.("adminConnections", address);
+    if (this.#options.secure !== undefined) return this.#close(raw); // saying why takes a handshake
+    clearTimeout(this.#open.get(raw)?.timer);
+    this.#open.delete(raw);
+    raw.write(REFUSAL, () => raw.destroy()); // the first bytes of a socket never wait for its peer
   }
 
   #serve(raw: net.Socket, { socket, identity }: Secured): void {
@@ -99,12 +125,13 @@ export class HttpsPort implements AsyncDisposable {
     socket.once("close", () => this.#close(raw));
     const caller = { address: connection.address, ...(identity && { identity }) };
     const listener = getRequestListener((request) => this.#options.answer(request, caller), {
+      hostname: this.#address, // probes in HTTP/1.0 name no host
       overrideGlobalObjects: false,
     });
-    let asked = false;
     http.createServer((request, response) => {
-      if (asked) return this.#close(raw); // pipelined requests would queue without bound
-      asked = true;
+      if (!this.#open.has(raw)) return; // refused meanwhile
+      if (connection.asked) return this.#close(raw); // pipelined requests would queue without bound
+      connection.asked = true;
       clearTimeout(connection.timer);
       connection.timer = setTimeout(() => this.#close(raw), DEADLINE.answer);
       response.setHeader("connection", "close");
