@@ -12,6 +12,8 @@ export interface Refusal {
   readonly count: number;
   /** Whether it has accepted nothing of a type, so that its answers say nothing of later changes. */
   readonly total: boolean;
+  /** Whether it is served nothing that is parked, so that this is about something else. */
+  readonly spared?: boolean;
   /** What the peer said, or what reading back found. */
   readonly message: string;
 }

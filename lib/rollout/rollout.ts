@@ -39,6 +39,7 @@ export interface RolloutOptions {
 interface Aim {
   readonly number: number;
   readonly target: Snapshot;
+  readonly candidate: Snapshot;
   readonly step: number;
 }
 
@@ -234,9 +235,10 @@ export class Rollout implements AsyncDisposable {
     const newest = hub.current!;
     const before = this.#served;
     this.#served = aims.map((aim) => {
-      const { number, target, step } = aim;
+      const { number, target, candidate, step } = aim;
       const had = before.find((one) => one.number === number);
-      if (had?.target === target && had.step === step && this.#newest === newest) return had;
+      const isSame = had?.target === target && had.candidate === candidate && had.step === step;
+      if (isSame && this.#newest === newest) return had;
       const isNews = had?.step !== step;
       if (isNews && this.#plan!.isStaged) onServed?.(number, target.id);
       // Time in earlier waves, or under a pin, is no latency of ours.
@@ -246,7 +248,13 @@ export class Rollout implements AsyncDisposable {
         : isNews
         ? clock.now()
         : had.publication.changedAt;
-      return { ...aim, publication: { snapshot: under(newest.snapshot, target), changedAt, step } };
+      const of = (content: Snapshot) => ({
+        snapshot: under(newest.snapshot, content),
+        changedAt,
+        step,
+      });
+      const sound = candidate.id === target.id ? {} : { sound: of(candidate) };
+      return { ...aim, publication: { ...of(target), ...sound } };
     });
     this.#newest = newest;
     const isSame = before.length === aims.length && before.every((a, i) => a === this.#served[i]);
@@ -255,7 +263,7 @@ export class Rollout implements AsyncDisposable {
 }
 
 function aimsOf({ waves }: Plan): Aim[] {
-  return waves.map(({ number, target, step }) => ({ number, target, step }));
+  return waves.map(({ number, target, candidate, step }) => ({ number, target, candidate, step }));
 }
 
 /** Content under the rules and rights that are in force, which no wave or pin holds back. */

@@ -9,7 +9,7 @@
 import type { WaveSettings } from "../model/rollout_settings.ts";
 import { Difference, sameContent } from "../snapshot/difference.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import type { Member } from "./member.ts";
+import type { Member, Refusal } from "./member.ts";
 import { Trial } from "./trial.ts";
 
 /** How long members are waited for after a restart: istiod's longest pause between two attempts. Milliseconds. */
@@ -61,7 +61,7 @@ export class Wave {
   #step = 1;
   #trial: Trial | undefined;
   /** Refusals that were acted on, by member. `parked`: what it is about is among what is parked. */
-  #known = new Map<number, { readonly count: number; readonly parked: boolean }>();
+  #known = new Map<number, Refusal & { readonly parked: boolean }>();
   /** The candidates of recent steps that some member may yet answer. */
   readonly #unanswered = new Map<number, Snapshot>();
   #members: number;
@@ -158,7 +158,7 @@ export class Wave {
 
   /** Parks what a member refuses, unless that is known or has been changed since. */
   hear({ key, name, refusal }: Member, now: number): void {
-    if (refusal === undefined || this.#known.get(key)?.count === refusal.count) return;
+    if (refusal === undefined || this.#knows(key, refusal)) return;
     const { step, count, message } = refusal;
     if (!this.#stands(step)) {
       // The ACK of a correction must not count for a trial of what was refused.
@@ -169,7 +169,7 @@ export class Wave {
       return;
     }
     // Who comes while refused content is served refuses that, and no other change is to blame.
-    const isExplained = count === 0 && this.#target !== this.#candidate;
+    const isExplained = count === 0 && !refusal.spared && this.#target !== this.#candidate;
     const bases = count === 0 ? [this.#passed] : [this.#acked, this.#passed];
     const base = bases.find((one) => !sameContent(one, this.#candidate));
     // Others refuse the same push a moment later.
@@ -181,7 +181,7 @@ export class Wave {
       this.#trial = undefined;
       this.#aim(now);
     }
-    this.#known.set(key, { count, parked: this.#stop !== undefined });
+    this.#known.set(key, { ...refusal, parked: this.#stop !== undefined });
   }
 
   /** Looks at all its members, and passes on what is due. */
@@ -216,7 +216,7 @@ export class Wave {
   settle(now: number, snapshot: Snapshot = this.#input): void {
     this.#input = this.#candidate = this.#acked = snapshot;
     this.#stop = undefined;
-    for (const [key, { count }] of this.#known) this.#known.set(key, { count, parked: false });
+    for (const [key, one] of this.#known) this.#known.set(key, { ...one, parked: false });
     this.#pass(snapshot, now);
   }
 
@@ -233,6 +233,11 @@ export class Wave {
     for (const [key, { parked }] of this.#known) if (parked) this.#known.delete(key);
   }
 
+  #knows(key: number, { count, spared }: Refusal): boolean {
+    const known = this.#known.get(key);
+    return known?.count === count && (known.spared === true || !spared);
+  }
+
   /** Whether what was new at a step is in the candidate still. */
   #stands(step: number): boolean {
     if (step === this.#step) return true;
@@ -245,7 +250,7 @@ export class Wave {
   #behind(members: readonly Member[], step: number): readonly Member[] {
     if (members.every(({ refusal }) => refusal?.total)) return members;
     return members.filter(({ key, answered, refusal }) =>
-      answered < step || (refusal !== undefined && this.#known.get(key)?.count !== refusal.count)
+      answered < step || (refusal !== undefined && !this.#knows(key, refusal))
     );
   }
 

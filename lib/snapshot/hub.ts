@@ -16,6 +16,8 @@ export interface Publication {
   readonly causes?: readonly Cause[];
   /** As a wave is served it: counts the contents that this wave was given. */
   readonly step?: number;
+  /** Where this holds what the wave has parked: the same without that. */
+  readonly sound?: Publication;
 }
 
 /** Called with each publication, synchronously, in the order of subscribing. Must not throw. */

@@ -5,6 +5,7 @@
  */
 import type { Answers } from "../protocol/stream.ts";
 import type { Member } from "../rollout/member.ts";
+import type { Publication } from "../snapshot/hub.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
 /** What a stream is to bring its peer to. */
@@ -27,6 +28,7 @@ export class Membership {
   readonly #answers: () => Answers;
   #goal: Goal | undefined;
   #word = NO_WORD;
+  #spared = false;
 
   constructor(answers: () => Answers) {
     this.#answers = answers;
@@ -35,6 +37,16 @@ export class Membership {
   /** Absent until there is a view for the peer. */
   get goal(): Goal | undefined {
     return this.#goal;
+  }
+
+  /**
+   * Whether the peer is to get the `sound` form of its wave's publication. One that came while something is
+   * parked, and refuses all for it, would else have nothing, and could judge no further change.
+   */
+  spares({ sound }: Pick<Publication, "sound"> = {}): boolean {
+    const spared = sound !== undefined && (this.#spared || this.#answers().refusal?.total === true);
+    if (spared !== this.#spared) this.#goal = undefined; // its word was on something else
+    return this.#spared = spared;
   }
 
   /** The stream's machine has been given this. */
@@ -47,7 +59,7 @@ export class Membership {
   refused(step: number | undefined): void {
     const { refusal } = this.#answers();
     if (step === undefined || refusal === undefined) return;
-    this.#word = { ...this.#word, refusal: { ...refusal, step } };
+    this.#word = { ...this.#word, refusal: { ...refusal, step, spared: this.#spared } };
   }
 
   /** The last word on the steps of a wave. */
@@ -55,7 +67,12 @@ export class Membership {
     if (this.#goal?.wave !== wave) return NO_WORD;
     const { step } = this.#goal;
     const { complete, refusal } = this.#answers();
-    if (complete) this.#word = { answered: step, refusal: refusal && { ...refusal, step } };
+    if (complete) {
+      this.#word = {
+        answered: step,
+        refusal: refusal && { ...refusal, step, spared: this.#spared },
+      };
+    }
     return this.#word;
   }
 }

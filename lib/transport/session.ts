@@ -178,7 +178,11 @@ export class Session<Request> implements SessionInfo {
   retarget(): void {
     if (this.#rules === undefined) return; // who it is decides what it gets
     if (this.#rules !== this.#parts.assignments.of(this.wave).rules && !this.#reassign()) return;
-    const assignments = this.#parts.assignments.of(this.wave);
+    const waves = this.#parts.assignments;
+    const assignments = waves.of(
+      this.wave,
+      this.#membership.spares(waves.of(this.wave).publication),
+    );
     const snapshot = assignments.snapshotOf(this.#assignment);
     if (snapshot === undefined) return;
     this.#publication = assignments.publication!;
@@ -246,6 +250,7 @@ export class Session<Request> implements SessionInfo {
       if (latency !== undefined) stream.solicited?.(); // how often things change is not its doing
       observer.event(this, event, latency);
       if (event.kind === "nack" || this.#isReopening(event)) this.#pacing.count();
+      if (event.kind === "nack" && this.#publication?.sound !== undefined) this.retarget();
     }
     this.#attachment.wake();
   }

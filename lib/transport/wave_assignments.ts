@@ -23,6 +23,7 @@ export class WaveAssignments {
   readonly #targets: Targets;
   readonly #views: ClientViews | undefined;
   readonly #selected = new Views();
+  /** Those of the spared under the negative number. */
   readonly #byWave = new Map<number, Assignments>();
 
   constructor(targets: Targets, views: ClientViews | undefined) {
@@ -30,15 +31,13 @@ export class WaveAssignments {
     this.#views = views;
   }
 
-  /** Those of one wave. */
-  of(wave: number): Assignments {
-    let assignments = this.#byWave.get(wave);
+  /** Those of one wave; `spared`: of its peers that get nothing that is parked. */
+  of(wave: number, spared = false): Assignments {
+    const key = spared ? -wave : wave;
+    let assignments = this.#byWave.get(key);
     if (assignments === undefined) {
-      assignments = new Assignments(
-        wave === 1 ? this.#views : this.#views?.another(),
-        this.#selected,
-      );
-      this.#byWave.set(wave, assignments);
+      const views = key === 1 ? this.#views : this.#views?.another();
+      this.#byWave.set(key, assignments = new Assignments(views, this.#selected));
       this.follow();
     }
     return assignments;
@@ -53,8 +52,9 @@ export class WaveAssignments {
 
   /** Takes what the targets give now. */
   follow(): void {
-    for (const [wave, assignments] of this.#byWave) {
-      const publication = this.#targets.of(wave);
+    for (const [key, assignments] of this.#byWave) {
+      const whole = this.#targets.of(Math.abs(key));
+      const publication = key < 0 ? whole?.sound ?? whole : whole;
       if (publication && publication !== assignments.publication) assignments.take(publication);
     }
   }

@@ -71,7 +71,7 @@ interopTest(
     await pinnace.write({ ...config, services: servicesOf("a", "b", "bad") });
     await hold(second, "a", "b", "bad");
     await crash(pinnace);
-    await hold(third, "a", "b");
+    await hold([...third, strict], "a", "b");
     await crash(pinnace);
 
     await pinnace.write({ ...config, services: servicesOf("a", "b", "good") });

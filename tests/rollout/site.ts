@@ -72,7 +72,8 @@ export class ModelSink {
 
   /** Takes and answers what there is for it. */
   follow(rollout: Rollout): void {
-    const { snapshot, step } = rollout.of(this.wave)!;
+    const whole = rollout.of(this.wave)!;
+    const { snapshot, step } = this.#membership.spares(whole) ? whole.sound! : whole;
     this.#machine.retarget(snapshot);
     this.#membership.aim({ wave: this.wave, step: step!, id: snapshot.id, view: snapshot });
     for (let push; !this.frozen && (push = this.#machine.next());) {

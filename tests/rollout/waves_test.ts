@@ -73,6 +73,22 @@ Deno.test("waves: what is parked stays so when who refused it leaves, or comes b
   assertEquals(site.sink("3a").had, ["a=1", "a=2"]);
 });
 
+Deno.test("waves: who comes back and refuses what is parked is served without it, and judges what follows", async () => {
+  for (const wait of [0, 1.5 * HOLD]) { // before the second bad change reaches its wave, and in its hold
+    await using site = await stopped();
+    const strict = site.sink("2c");
+    site.sinks = site.sinks.filter((one) => one !== strict);
+    await site.publish({ a: "1", b: "bad", c: "bad" });
+    await site.run(wait);
+    strict.reconnect();
+    site.sinks.push(strict);
+    await site.run(THROUGH);
+    await site.publish({ a: "2", b: "bad", c: "bad" });
+    await site.run(THROUGH);
+    for (const { had } of [strict, site.sink("3a")]) assertEquals(had, ["a=1", "a=2"]);
+  }
+});
+
 Deno.test("waves: an edit that mends only part of what is parked stops the wave again", async () => {
   await using site = await Site.start();
   site.sink("1a").strict = true;
