@@ -48,6 +48,14 @@ export const PHASES = ["settled", "returning", "pushing", "holding", "manual", "
 /** One of {@link PHASES}. */
 export type Phase = typeof PHASES[number];
 
+/** A refusal that was acted on. */
+interface Known extends Refusal {
+  /** Whether what it is about may be among what is parked. */
+  readonly parked: boolean;
+  /** Whether it is of what the wave had passed already: then no change is to blame. */
+  readonly hopeless: boolean;
+}
+
 /** One wave. */
 export class Wave {
   readonly number: number;
@@ -60,8 +68,8 @@ export class Wave {
   #target: Snapshot;
   #step = 1;
   #trial: Trial | undefined;
-  /** Refusals that were acted on, by member. `parked`: what it is about is among what is parked. */
-  #known = new Map<number, Refusal & { readonly parked: boolean }>();
+  /** By member. */
+  readonly #known = new Map<number, Known>();
   /** The candidates of recent steps that some member may yet answer. */
   readonly #unanswered = new Map<number, Snapshot>();
   #members: number;
@@ -179,9 +187,11 @@ export class Wave {
       this.#stop = { peer: name, message, since: this.#stop?.since ?? now };
       if (sameContent(base, this.#input)) this.#stop = undefined;
       this.#trial = undefined;
+      if (refusal.spared) this.#step++; // it is served something else, though the others are not
       this.#aim(now);
     }
-    this.#known.set(key, { ...refusal, parked: this.#stop !== undefined });
+    const hopeless = base === undefined && !isExplained;
+    this.#known.set(key, { ...refusal, hopeless, parked: this.#stop !== undefined });
   }
 
   /** Looks at all its members, and passes on what is due. */
@@ -233,9 +243,12 @@ export class Wave {
     for (const [key, { parked }] of this.#known) if (parked) this.#known.delete(key);
   }
 
-  #knows(key: number, { count, spared }: Refusal): boolean {
+  #knows(key: number, { count, total, spared, step }: Refusal): boolean {
     const known = this.#known.get(key);
-    return known?.count === count && (known.spared === true || !spared);
+    if (known?.count !== count) return false;
+    // Who has accepted nothing counts no refusals; that it refuses without what is parked is news.
+    const isWithout = total && known.parked && (spared || this.#target === this.#candidate);
+    return !isWithout || known.hopeless || (known.step === step && known.spared === spared);
   }
 
   /** Whether what was new at a step is in the candidate still. */

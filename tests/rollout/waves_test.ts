@@ -89,6 +89,18 @@ Deno.test("waves: who comes back and refuses what is parked is served without it
   }
 });
 
+Deno.test("rollback: a newcomer that refuses one change and, before it has anything, the next stops both", async () => {
+  await using site = await Site.start({ rollback: "auto" });
+  const strict = Object.assign(site.sink("1a"), { strict: true });
+  strict.reconnect();
+  await site.publish({ a: "bad" });
+  strict.follow(site.rollout);
+  await site.publish({ a: "bad", b: "bad" });
+  await site.clock.advance(0);
+  await site.run(THROUGH);
+  assertEquals(site.served, ["a=1", "a=1", "a=1"]);
+});
+
 Deno.test("waves: an edit that mends only part of what is parked stops the wave again", async () => {
   await using site = await Site.start();
   site.sink("1a").strict = true;
