@@ -4,31 +4,58 @@
  * @module
  */
 import type { CollectionChange } from "../model/change.ts";
+import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
+import type { LoadedManifest } from "./manifests.ts";
+import type { LoadedService } from "./services.ts";
+import type { Content } from "./source_file.ts";
 
-/** Remembers the names and versions that were sent of each kind. */
+const ORDER = [...KINDS.map(({ kind }) => kind), "Service", "Manifest"];
+
+type Loaded = LoadedService | LoadedManifest;
+
+/** Remembers what was sent. What did not change is the same object from load to load, file by file and service by service. */
 export class SentState {
-  readonly #sent = new Map<string, ReadonlyMap<string, string>>();
+  #sent = new Set<Content>();
 
-  /** Forgets everything: the next change holds all. */
+  /** Forgets everything: the next changes hold all. */
   clear(): void {
-    this.#sent.clear();
+    this.#sent = new Set();
   }
 
-  /** What turns the resources of `kind` as last sent into these; they count as sent from now on. Absent where nothing changed. */
-  change(kind: string, resources: Iterable<Resource>): CollectionChange | undefined {
-    const before = this.#sent.get(kind) ?? new Map<string, string>();
-    const now = new Map<string, string>();
-    const changed: Resource[] = [];
-    for (const resource of resources) {
-      now.set(resource.name, resource.version);
-      if (before.get(resource.name) !== resource.version) changed.push(resource);
-    }
-    const removed = [...before.keys()].filter((name) => !now.has(name));
-    this.#sent.set(kind, now);
-    if (changed.length === 0 && removed.length === 0) return undefined;
-    return pack(kind, changed, removed);
+  /** What turns that into these contents, of each kind in which anything changed; they count as sent from now on. */
+  changes(contents: readonly Content[]): CollectionChange[] {
+    const now = new Set(contents);
+    const [had, has] = [loadedIn(this.#sent.difference(now)), loadedIn(now.difference(this.#sent))];
+    this.#sent = now;
+    const [gone, come] = [byKind(had.difference(has)), byKind(has.difference(had))];
+    return ORDER.flatMap((kind) => {
+      const [before, after] = [gone.get(kind)!, come.get(kind)!];
+      const changed = [...after.values()].filter((one) =>
+        before.get(one.name)?.version !== one.version
+      );
+      const removed = [...before.keys()].filter((name) => !after.has(name));
+      return changed.length + removed.length === 0 ? [] : [pack(kind, changed, removed)];
+    });
   }
+}
+
+function loadedIn(contents: ReadonlySet<Content>): Set<Loaded> {
+  const all = new Set<Loaded>();
+  for (const { services } of contents) for (const one of services) all.add(one);
+  for (const { manifests } of contents) for (const { value } of manifests) all.add(value);
+  return all;
+}
+
+/** By kind and name. */
+function byKind(loaded: Iterable<Loaded>): Map<string, Map<string, Resource>> {
+  const kinds = new Map(ORDER.map((kind) => [kind, new Map<string, Resource>()]));
+  const add = (kind: string, resource: Resource) => kinds.get(kind)!.set(resource.name, resource);
+  for (const one of loaded) {
+    add("service" in one ? "Service" : "Manifest", one.record);
+    for (const { kind, resource } of "service" in one ? one.resources : [one]) add(kind, resource);
+  }
+  return kinds;
 }
 
 /** The bodies of resources end to end, and the length of each. */

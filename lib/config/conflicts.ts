@@ -39,8 +39,13 @@ export function findFileConflicts(
   choices: readonly Choice[],
   converter: Converter,
 ): FileConflicts {
-  const places = choices.flatMap(placesOf);
-  const found = converter.conflicts(places.map(({ claimant }) => claimant));
+  const claimants: Claimant[] = [];
+  for (const { content: { services, manifests } } of choices) {
+    for (const { service } of services) claimants.push(service);
+    for (const { value } of manifests) claimants.push(value);
+  }
+  const found = converter.conflicts(claimants);
+  const places = found.length === 0 ? [] : choices.flatMap(placesOf);
   const files = new Set<SourceFile>();
   const findings: Finding[] = [];
   for (const conflict of withoutEchoes(found)) {

@@ -241,7 +241,11 @@ function reachable(path: string): string {
 }
 
 function nameIn(folder: string, path: string): string {
-  const name = relative(folder, path).replaceAll("\\", "/");
+  const isInside = path.startsWith(folder) && path[folder.length] === "/";
+  const name = (isInside ? path.slice(folder.length + 1) : relative(folder, path)).replaceAll(
+    "\\",
+    "/",
+  );
   return isAbsolute(name) ? path : name;
 }
 

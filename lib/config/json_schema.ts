@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { wholeFileSchema } from "./schema.ts";
 
 /** JSON Schema (draft 7, which every editor knows) of the configuration file. */

@@ -5,11 +5,10 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import { KINDS } from "../model/kind.ts";
-import type { Resource } from "../model/resource.ts";
 import type { Settings } from "../model/settings.ts";
 import { CauseFinder } from "./causes.ts";
 import { SentState } from "./changes.ts";
+import type { Choice } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
 import { decide, type Decision } from "./decide.ts";
 import { DEFAULTS } from "./defaults.ts";
@@ -17,7 +16,7 @@ import { type Environment, processEnvironment } from "./expand.ts";
 import { FileSet } from "./file_set.ts";
 import { findIncluded, findRoot, type Included, type Root, RootError } from "./files.ts";
 import { boundFindings, locateFindings } from "./findings.ts";
-import type { CollectionChange, LoadResult, Seed } from "./messages.ts";
+import type { LoadResult, Seed } from "./messages.ts";
 import { lookTogether, pathsOf } from "./look_together.ts";
 import type { LoadedManifest } from "./manifests.ts";
 import { decode } from "./parse.ts";
@@ -71,9 +70,9 @@ export class ConfigReader {
   /** Whether the next result that is usable has to hold everything. */
   #owesAll = true;
   #findings: readonly Finding[] = [];
-  #services: readonly LoadedService[] = [];
-  #manifests: readonly LoadedManifest[] = [];
-  #paths: ReadonlyMap<LoadedService | LoadedManifest, Path> = new Map();
+  #choices: readonly Choice[] = [];
+  /** Made when first asked for. */
+  #paths: ReadonlyMap<LoadedService | LoadedManifest, Path> | undefined;
   #written: readonly WrittenSettings[] = [];
 
   /** `config` is a file or folder, absolute. */
@@ -96,16 +95,17 @@ export class ConfigReader {
 
   /** The services in effect. */
   get services(): readonly LoadedService[] {
-    return this.#services;
+    return this.#choices.flatMap(({ content }) => content.services);
   }
 
   /** The objects of manifests in effect. */
   get manifests(): readonly LoadedManifest[] {
-    return this.#manifests;
+    return this.#choices.flatMap(({ content }) => content.manifests.map(({ value }) => value));
   }
 
   /** Path of a service or object in its file; undefined where the file does not hold it any more. */
   pathOf(loaded: LoadedService | LoadedManifest): Path | undefined {
+    this.#paths ??= new Map(this.#choices.flatMap(pathsOf));
     return this.#paths.get(loaded);
   }
 
@@ -145,6 +145,7 @@ export class ConfigReader {
       return this.#unusable(findings, watch, { id, start });
     }
     const kept = this.#commit(decision);
+    const contents = decision.choices.map(({ content }) => content);
     const everything = this.#owesAll;
     if (everything) this.#sent.clear();
     this.#owesAll = false;
@@ -158,14 +159,14 @@ export class ConfigReader {
       findings: this.#findings,
       kept,
       settings: decision.settings,
-      changes: this.#changes(),
+      changes: this.#sent.changes(contents),
       causes: this.#causes.next(decision.choices, decision.settings),
       watch,
       stats: {
         files: this.#files.size,
         filesParsed: this.#takeParses(),
-        services: this.#services.length,
-        manifests: this.#manifests.length,
+        services: contents.reduce((sum, { services }) => sum + services.length, 0),
+        manifests: contents.reduce((sum, { manifests }) => sum + manifests.length, 0),
         parseMs: parsed - start,
         totalMs: performance.now() - start,
       },
@@ -222,27 +223,12 @@ export class ConfigReader {
     this.#files.end(present);
     this.#loaded = true;
     if (!usesSeed) this.#seed = undefined;
-    this.#services = choices.flatMap(({ content }) => content.services);
-    this.#manifests = choices.flatMap(({ content }) => content.manifests.map(({ value }) => value));
-    this.#paths = new Map(choices.flatMap(pathsOf));
+    this.#choices = choices;
+    this.#paths = undefined;
     this.#written = choices.flatMap(({ file, content: { settings } }) =>
       settings === undefined ? [] : [{ file: file.path, settings }]
     );
     return choices.filter(({ current }) => !current).map(({ file }) => file.name);
-  }
-
-  #changes(): CollectionChange[] {
-    const all = [...this.#services.flatMap(({ resources }) => resources), ...this.#manifests];
-    const byKind = Map.groupBy(all, ({ kind }): string => kind);
-    const recordsOf = (loaded: readonly { readonly record: Resource }[]) =>
-      loaded.map(({ record }) => record);
-    return [
-      ...KINDS.map(({ kind }) =>
-        this.#sent.change(kind, (byKind.get(kind) ?? []).map(({ resource }) => resource))
-      ),
-      this.#sent.change("Service", recordsOf(this.#services)),
-      this.#sent.change("Manifest", recordsOf(this.#manifests)),
-    ].filter((change) => change !== undefined);
   }
 
   #unusable(

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
+import type { Service } from "../model/service.ts";
 import type { Choice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
@@ -19,12 +20,6 @@ export function lookTogether(decision: Decision, converter: Converter): Finding[
 }
 
 function aboutServices({ choices, settings }: Decision, converter: Converter): Finding[] {
-  const ours = choices.flatMap(({ file, content, current }) =>
-    content.services.map(({ name, service }, index) => {
-      const path = [...content.servicesPath, index];
-      return { file, current, name, service, path };
-    })
-  );
   const entries = choices.flatMap(({ file, content, current }) =>
     content.manifests.flatMap(({ path, value: { name, neighbour } }) =>
       neighbour === undefined
@@ -32,11 +27,21 @@ function aboutServices({ choices, settings }: Decision, converter: Converter): F
         : [{ file, current, name, service: neighbour, path: [...path, "spec"] }]
     )
   );
-  const services = ours.map(({ service }) => service);
-  const places = [...ours, ...entries];
-  const found = converter.checkTogether(places.map(({ service }) => service));
+  const services: Service[] = [];
+  for (const { content } of choices) {
+    for (const { service } of content.services) services.push(service);
+  }
+  const found = converter.checkTogether([...services, ...entries.map(({ service }) => service)]);
   const ports = settings === undefined ? [] : checkListenerPorts(settings.envoy, services);
   const all = [...found, ...ports.map(({ service, problem }) => ({ service, finding: problem }))];
+  if (all.length === 0) return [];
+  const ours = choices.flatMap(({ file, content, current }) =>
+    content.services.map(({ name, service }, index) => {
+      const path = [...content.servicesPath, index];
+      return { file, current, name, service, path };
+    })
+  );
+  const places = [...ours, ...entries];
   return all.map(({ service, finding: { path, ...finding } }) => {
     const { file, current, name, path: place } = places[service]!;
     return {

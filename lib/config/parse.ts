@@ -98,17 +98,18 @@ export function decode(
   }
 }
 
-/** Reads the documents of a text; one at least. */
-export function parse(text: string): Parsed {
+/** Reads the documents of a text; one at least. `aliases`: whether it may have any. */
+export function parse(text: string, { aliases = true } = {}): Parsed {
   try {
     const events = parseEvents(text, PARSER_OPTIONS);
+    const hasAliases = events.some(({ type }) => type === EVENT_ID.ALIAS);
+    if (hasAliases && !aliases) throw new AliasError("there may be no alias here");
     let numbersAsKeys = false;
     const documents = constructFromEvents(events, {
       source: text,
       schema: schemaFor(() => numbersAsKeys = true),
       maxTotalMergeKeys: 1_000_000,
     });
-    const hasAliases = events.some(({ type }) => type === EVENT_ID.ALIAS);
     if (hasAliases) checkAliases(documents);
     const parsed = checkDocuments(documents);
     if (!parsed.ok) return parsed;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
 import { adminAllow, bearerKeys } from "./schema_access.ts";
 import { includeSchema, sinkSchema } from "./schema_dial.ts";

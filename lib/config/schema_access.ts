@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { KINDS } from "../model/kind.ts";
 import { mapping, text } from "./schema_parts.ts";
 import { namespacePatterns, path, rules } from "./schema_shared.ts";

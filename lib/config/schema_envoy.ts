@@ -4,7 +4,7 @@
  * @module
  */
 import ipaddr from "ipaddr.js";
-import { z } from "zod";
+import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
 import { mapping, text } from "./schema_parts.ts";
 

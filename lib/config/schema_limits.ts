@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { type Bounds, DEFAULT_BOUNDS } from "../model/bounds.ts";
 import { DEFAULTS } from "./defaults.ts";
 import { duration, mapping, size } from "./schema_parts.ts";

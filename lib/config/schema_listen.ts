@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
 import { bearerKeys, listenAllow } from "./schema_access.ts";
 import { mapping } from "./schema_parts.ts";

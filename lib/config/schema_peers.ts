@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { mapping, text, texts } from "./schema_parts.ts";
 import { namespacePatterns, rules, wave } from "./schema_shared.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
 import { bearerKeys, kindNames } from "./schema_access.ts";
 import { serverTls } from "./schema_listen.ts";

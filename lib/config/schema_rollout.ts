@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
 import { duration, mapping, text } from "./schema_parts.ts";
 import { path, rules } from "./schema_shared.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { mapping, portNumber, text, texts } from "./schema_parts.ts";
 import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./schema_traffic.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { KINDS } from "../model/kind.ts";
 import { DEFAULTS } from "./defaults.ts";
 import { nearest } from "../model/nearest.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { rules } from "./schema_shared.ts";
 
 /** A DNS label, the form of a subset's name. */

@@ -14,6 +14,7 @@ import type { Converter, OwnResource } from "./converter.ts";
 import { normaliseService } from "./normalise.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import { serviceSchema } from "./schema_service.ts";
+import { ListItem } from "./service_list.ts";
 import { sourceKey } from "./source_key.ts";
 
 /** A service without errors, ready to be published. */
@@ -69,7 +70,7 @@ export function readServices(list: readonly unknown[], context: ServicesContext)
       break;
     }
     const prefix = ["services", index];
-    const source = sourceKey(raw);
+    const source = raw instanceof ListItem ? raw.text : sourceKey(raw);
     const read = context.known.get(source) ?? readService(raw, context);
     if ("problems" in read) {
       refused++;
@@ -103,7 +104,7 @@ interface Refused {
 }
 
 function readService(raw: unknown, context: ServicesContext): LoadedService | Refused {
-  const checked = check(serviceSchema, raw);
+  const checked = check(serviceSchema, raw instanceof ListItem ? raw.value : raw);
   if (!checked.ok) return { problems: checked.problems, about: {} };
   const { service, problems } = normaliseService(checked.value, context.defaults);
   return loadService(service, context, problems);
@@ -122,12 +123,12 @@ export function loadService(
     return { problems: all, about: { subject: name } };
   }
   const record: ServiceRecord = { file: context.file, service };
-  const json = JSON.stringify(record);
+  const bytes = encoder.encode(JSON.stringify(record));
   return {
     name,
     file: context.file,
     service,
-    record: { name, version: contentHash([json]), bytes: encoder.encode(json) },
+    record: { name, version: contentHash([bytes]), bytes },
     resources,
     warnings: all,
   };

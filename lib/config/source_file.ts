@@ -13,7 +13,14 @@ import type { Environment } from "./expand.ts";
 import type { ConfigFile } from "./files.ts";
 import { type Documents, sortOut } from "./documents.ts";
 import { type LoadedManifest, loadManifest, type Placed, readManifests } from "./manifests.ts";
-import { decode, type Document, KEEP_NONE, parse, type SyntaxProblem } from "./parse.ts";
+import {
+  decode,
+  type Document,
+  KEEP_NONE,
+  parse,
+  type Parsed,
+  type SyntaxProblem,
+} from "./parse.ts";
 import { type Path, type Problem, problem, toFinding } from "./problem.ts";
 import {
   type Allowance,
@@ -24,6 +31,7 @@ import {
   readBounded,
 } from "./read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./schema.ts";
+import { parseByItems } from "./service_list.ts";
 import { type LoadedService, loadService, readServices } from "./services.ts";
 import { checkSettings } from "./settings.ts";
 
@@ -241,7 +249,10 @@ export class SourceFile implements ConfigFile {
     if (isBeginning(this.#bytes, before)) return { problem: cutOff("within what it held before") };
     const decoded = decode(this.#bytes);
     if ("problem" in decoded) return decoded;
-    const parsed = parse(decoded.text);
+    const ours = parseByItems(decoded.text, (item) => this.#known.has(item));
+    const parsed: Parsed = ours
+      ? { ok: true, documents: new Map([[0, ours]]) }
+      : parse(decoded.text);
     if (!parsed.ok) return parsed;
     const sorted = sortOut(parsed.documents);
     if ("problem" in sorted) return sorted;
