@@ -16,6 +16,8 @@ const NO_BYTES = new Uint8Array(0);
 /** What is followed; a `Union` is one. */
 export interface Ownership {
   readonly collections: Collections;
+  /** Whether there is no part but our own. */
+  readonly isOwn?: boolean;
   /** The part that a served resource comes from. */
   owner(kind: string, name: string): string | undefined;
   /** Names that several parts offer: these can change hands though nothing else changes. */
@@ -50,6 +52,7 @@ export class Origins {
   }
 
   #follow(kind: string, collection: Collection, origins: Collection): Collection {
+    if (this.#union.isOwn && origins.size === 0) return origins;
     const { changed, removed } = collection.diff(this.#served.get(kind) ?? NOTHING);
     const contested = [...this.#union.contested(kind)];
     const earlier = this.#contested.get(kind) ?? [];

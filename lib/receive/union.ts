@@ -80,6 +80,11 @@ export class Union {
     return this.#collections;
   }
 
+  /** Whether there is no part but our own. */
+  get isOwn(): boolean {
+    return this.#parts.keys().every((part) => part === OWN_PART);
+  }
+
   /**
    * Makes these a part's collections; a kind that is missing has nothing. The part named "" is our own
    * configuration; others go in the order in which they came. Undefined: the part is gone, and with it

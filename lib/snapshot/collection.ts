@@ -18,6 +18,8 @@ const LEAF = 128;
 /** A run of consecutive resources with its hash and, once asked for, its bytes in each format. */
 class Leaf {
   readonly resources: readonly Resource[];
+  /** Of its last resource. */
+  readonly name: string;
   readonly hash: string;
   /** Bytes of the resources themselves. */
   readonly byteLength: number;
@@ -25,12 +27,11 @@ class Leaf {
 
   constructor(resources: readonly Resource[]) {
     this.resources = resources;
-    this.hash = contentHash(resources.flatMap((r) => [r.name, r.version]));
+    this.name = resources.at(-1)!.name;
+    const parts: string[] = [];
+    for (const { name, version } of resources) parts.push(name, version);
+    this.hash = contentHash(parts);
     this.byteLength = resources.reduce((sum, { bytes }) => sum + bytes.length, 0);
-  }
-
-  get last(): string {
-    return this.resources[this.resources.length - 1]!.name;
   }
 
   encoded(format: Format, anyType: string): Uint8Array {
@@ -95,15 +96,20 @@ export class Collection {
 
   /** The resource of this name. */
   get(name: string): Resource | undefined {
-    const leaf = this.#leaves[lowerBound(this.#leaves, name, (l) => l.last)];
+    const leaf = this.#leaves[lowerBound(this.#leaves, name)];
     if (leaf === undefined) return undefined;
-    const resource = leaf.resources[lowerBound(leaf.resources, name, (r) => r.name)];
+    const resource = leaf.resources[lowerBound(leaf.resources, name)];
     return resource?.name === name ? resource : undefined;
   }
 
   /** The resources, by name. */
   *[Symbol.iterator](): IterableIterator<Resource> {
     for (const leaf of this.#leaves) yield* leaf.resources;
+  }
+
+  /** The resources leaf by leaf. Collections that share a leaf give the same array, so what is made of it can be kept. */
+  leaves(): readonly (readonly Resource[])[] {
+    return this.#leaves.map((leaf) => leaf.resources);
   }
 
   /** Every resource as the repeated field of a response, in shared pieces. */
@@ -113,14 +119,21 @@ export class Collection {
 
   /** The collection with these resources put in and these names taken out; itself where that changes nothing. */
   patch(changed: Iterable<Resource>, removed: Iterable<string>): Collection {
+    if (this.#leaves.length === 0 && Array.isArray(changed) && isAscending(changed)) {
+      // As they come out of a store.
+      return changed.length === 0
+        ? this
+        : new Collection(this.anyType, patchLeaves([], changed.map((one) => [one.name, one])));
+    }
     const edits = new Map<string, Resource | undefined>();
     for (const name of removed) edits.set(name, undefined);
     for (const resource of changed) edits.set(resource.name, resource);
-    const real = [...edits].filter(([name, resource]) =>
-      this.get(name)?.version !== resource?.version
-    );
+    const real: Edit[] = [];
+    edits.forEach((resource, name) => {
+      if (this.get(name)?.version !== resource?.version) real.push([name, resource]);
+    });
     if (real.length === 0) return this;
-    real.sort(([a], [b]) => (a < b ? -1 : 1));
+    real.sort((a, b) => (a[0] < b[0] ? -1 : 1));
     return new Collection(this.anyType, patchLeaves(this.#leaves, real));
   }
 
@@ -232,7 +245,7 @@ function patchLeaves(leaves: readonly Leaf[], edits: readonly Edit[]): Leaf[] {
     }
   };
   leaves.forEach((leaf, index) => {
-    const until = index === leaves.length - 1 ? edits.length : upTo(edits, at, leaf.last);
+    const until = index === leaves.length - 1 ? edits.length : upTo(edits, at, leaf.name);
     if (until === at && open.length === 0) out.push(leaf);
     else add(merge(leaf.resources, edits.slice(at, until)));
     at = until;
@@ -240,6 +253,10 @@ function patchLeaves(leaves: readonly Leaf[], edits: readonly Edit[]): Leaf[] {
   if (leaves.length === 0) add(merge([], edits));
   if (open.length > 0) out.push(new Leaf(open));
   return out;
+}
+
+function isAscending(resources: readonly Resource[]): boolean {
+  return resources.every(({ name }, at) => at === 0 || resources[at - 1]!.name < name);
 }
 
 /** Index of the first edit past `last`. */
@@ -268,13 +285,13 @@ function endsLeaf(name: string): boolean {
   return ((hash ^ (hash >>> 13)) & (LEAF - 1)) === 0;
 }
 
-/** Index of the first item whose key is not below `key`. */
-function lowerBound<T>(items: readonly T[], key: string, keyOf: (item: T) => string): number {
+/** Index of the first item whose name is not below `name`. */
+function lowerBound(items: readonly { readonly name: string }[], name: string): number {
   let low = 0;
   let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (keyOf(items[middle]!) < key) low = middle + 1;
+    if (items[middle]!.name < name) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -81,6 +81,7 @@ export function ownCollections(
 ): Map<string, Collection> {
   const written = new Set(Array.from(manifests ?? [], ({ name }) => name));
   return new Map([...collections].map(([kind, collection]) => {
+    if (origins !== undefined && !origins.get(kind)?.size) return [kind, collection];
     const named = origins === undefined && collection.size > 0
       ? namesOfServices(kind, services)
       : undefined;

@@ -119,8 +119,19 @@ function* encodePieces(
     ...origins.map(([kind, collection]) => [originOf(kind), collection] as const),
   ];
   for (const [kind, collection] of content) {
-    for (const run of runs(collection)) yield encodeSection(indexOf(kind, run), run);
+    for (const leaf of collection.leaves()) yield* sectionsOf(kind, leaf);
   }
+}
+
+/** Kept as long as their leaves: the next snapshot has nearly all of them too. */
+const laidOut = new WeakMap<readonly Resource[], { kind: string; sections: Uint8Array[] }>();
+
+function sectionsOf(kind: string, leaf: readonly Resource[]): readonly Uint8Array[] {
+  const known = laidOut.get(leaf);
+  if (known?.kind === kind) return known.sections;
+  const sections = Array.from(runs(leaf), (run) => encodeSection(indexOf(kind, run), run));
+  laidOut.set(leaf, { kind, sections });
+  return sections;
 }
 
 /** What sections of the origins of a kind are named by. */

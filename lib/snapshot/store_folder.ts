@@ -17,6 +17,9 @@ const KEEP_DAMAGED = 5;
 /** Largest file that is read. Bytes. */
 const MAX_FILE = 1024 ** 3;
 
+/** What is written in one call at most: each is a trip to another thread. Bytes. */
+const WRITE = 512 * 1024;
+
 /** What a {@link StoreFolder} is made of. */
 export interface StoreFolderOptions {
   readonly files: FileLayer;
@@ -76,7 +79,7 @@ export class StoreFolder {
     try {
       {
         await using file = await files.create(this.at(`${name}.tmp`));
-        for (const piece of pieces) {
+        for (const piece of gathered(pieces)) {
           signal.throwIfAborted();
           bytes += piece.length;
           await file.write(piece);
@@ -152,4 +155,21 @@ export class StoreFolder {
       this.warn("store/leftover", name, `the file cannot be removed: ${reasonOf(error)}`);
     }
   }
+}
+
+/** The same bytes in few pieces, each valid until the next is asked for. */
+function* gathered(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {
+  const buffer = new Uint8Array(WRITE);
+  let length = 0;
+  for (let piece of pieces) {
+    while (length + piece.length > WRITE) {
+      buffer.set(piece.subarray(0, WRITE - length), length);
+      piece = piece.subarray(WRITE - length);
+      yield buffer;
+      length = 0;
+    }
+    buffer.set(piece, length);
+    length += piece.length;
+  }
+  yield buffer.subarray(0, length);
 }

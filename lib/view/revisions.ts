@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
 import { type Resource, REVISION_LABEL } from "../model/resource.ts";
 import type { ClientKind, PeerRule } from "../model/settings.ts";
 import type { Collection } from "../snapshot/collection.ts";
@@ -79,8 +78,17 @@ export class Revisions {
 /** The revision that an object names; undefined for none. */
 function revisionNamed({ bytes }: Resource): string | undefined {
   // Nearly none does: their labels need not be read.
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (!text.includes(REVISION_LABEL)) return undefined;
+  if (!mentions(bytes, REVISION_LABEL)) return undefined;
   const labels = mcpResourceCodec.decode(bytes).metadata?.labels ?? {};
   return Object.hasOwn(labels, REVISION_LABEL) ? labels[REVISION_LABEL] : undefined;
+}
+
+/** Whether bytes hold a short ASCII text as protobuf writes it, behind its length. */
+function mentions(bytes: Uint8Array, text: string): boolean {
+  for (let at = bytes.indexOf(text.length); at >= 0; at = bytes.indexOf(text.length, at + 1)) {
+    let same = 0;
+    while (same < text.length && bytes[at + 1 + same] === text.charCodeAt(same)) same++;
+    if (same === text.length) return true;
+  }
+  return false;
 }

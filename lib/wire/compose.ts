@@ -5,7 +5,9 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import type { Resource } from "../model/resource.ts";
+import { utf8Length, writeUtf8 } from "./utf8.ts";
 
 /**
  * How a response lists its resources:
@@ -47,46 +49,55 @@ export function encodeResources(
   resources: readonly Resource[],
 ): Uint8Array {
   const any = encoder.encode(anyType);
-  const plans = resources.map((resource) => plan(format, any, resource));
-  const out = new Writer(plans.reduce((sum, p) => sum + sizeOfField(p.size), 0));
-  for (const p of plans) {
-    out.tag(format === "mcp" ? 3 : 2, p.size);
-    p.write(out);
-  }
-  return out.bytes;
+  const anySize = ({ bytes }: Resource) => sizeOfField(any.length) + sizeOfField(bytes.length);
+  const sizes = resources.map((one) => {
+    if (format === "sotw") return anySize(one);
+    if (format !== "delta") return one.bytes.length;
+    return sizeOfText(one.version) + sizeOfField(anySize(one)) + sizeOfText(one.name);
+  });
+  const out = new Writer(new Uint8Array(sizes.reduce((sum, size) => sum + sizeOfField(size), 0)));
+  resources.forEach((one, at) => {
+    out.tag(format === "mcp" ? 3 : 2, sizes[at]!);
+    if (format === "delta") out.item(1, one.version).tag(2, anySize(one));
+    if (format === "sotw" || format === "delta") {
+      out.tag(1, any.length).raw(any).tag(2, one.bytes.length);
+    }
+    out.raw(one.bytes);
+    if (format === "delta") out.item(3, one.name);
+  });
+  return out.cut();
 }
 
 /** A `DiscoveryResponse` (xDS state of the world). */
 export function composeSotw(envelope: Envelope, resources: readonly Uint8Array[]): Message {
-  const tail = [text(4, envelope.type), text(5, envelope.nonce), controlPlane(6, envelope)];
-  return message([text(1, envelope.version)], resources, tail);
+  const out = begin(envelope);
+  const head = out.cut();
+  out.text(4, envelope.type).text(5, envelope.nonce).controlPlane(6, envelope.controlPlane);
+  return message(head, resources, out.cut());
 }
 
 /** A `DeltaDiscoveryResponse`. */
 export function composeDelta(envelope: Envelope, resources: readonly Uint8Array[]): Message {
-  const tail = [
-    text(4, envelope.type),
-    text(5, envelope.nonce),
-    texts(6, envelope.removed ?? []),
-    controlPlane(7, envelope),
-  ];
-  return message([text(1, envelope.version)], resources, tail);
+  const out = begin(envelope);
+  const head = out.cut();
+  out.text(4, envelope.type).text(5, envelope.nonce).items(6, envelope.removed);
+  return message(head, resources, out.controlPlane(7, envelope.controlPlane).cut());
 }
 
 /** An `istio.mcp.v1alpha1.Resources`. */
 export function composeMcp(envelope: Envelope, resources: readonly Uint8Array[]): Message {
-  const tail = [
-    texts(4, envelope.removed ?? []),
-    text(5, envelope.nonce),
-    envelope.incremental === true ? Uint8Array.of(6 << 3, 1) : NOTHING,
-  ];
-  return message([text(1, envelope.version), text(2, envelope.type)], resources, tail);
+  const out = begin(envelope);
+  const head = out.text(2, envelope.type).cut();
+  out.items(4, envelope.removed).text(5, envelope.nonce);
+  if (envelope.incremental === true) out.raw(INCREMENTAL);
+  return message(head, resources, out.cut());
 }
 
 /** An `istio.mcp.v1alpha1.MeshConfigResponse`. */
 export function composeMeshConfig(envelope: Envelope, resources: readonly Uint8Array[]): Message {
-  const tail = [text(3, envelope.type), text(4, envelope.nonce)];
-  return message([text(1, envelope.version)], resources, tail);
+  const out = begin(envelope);
+  const head = out.cut();
+  return message(head, resources, out.text(3, envelope.type).text(4, envelope.nonce).cut());
 }
 
 /** An `istio.mcp.v1alpha1.IncrementalMeshConfigResponse`, which names no type. */
@@ -94,8 +105,9 @@ export function composeIncrementalMeshConfig(
   envelope: Envelope,
   resources: readonly Uint8Array[],
 ): Message {
-  const tail = [texts(3, envelope.removed ?? []), text(4, envelope.nonce)];
-  return message([text(1, envelope.version)], resources, tail);
+  const out = begin(envelope);
+  const head = out.cut();
+  return message(head, resources, out.items(3, envelope.removed).text(4, envelope.nonce).cut());
 }
 
 /** The message as one run of bytes, for a transport that cannot write pieces. */
@@ -109,77 +121,25 @@ export function flatten(message: Message): Uint8Array {
   return out;
 }
 
-const NOTHING = new Uint8Array(0);
+const INCREMENTAL = Uint8Array.of(6 << 3, 1);
 
-function message(
-  head: readonly Uint8Array[],
-  resources: readonly Uint8Array[],
-  tail: readonly Uint8Array[],
-): Message {
-  const pieces = [concat(head), ...resources, concat(tail)].filter((piece) => piece.length > 0);
+/** A writer with room for all that is private to a response, and with the version, which all have first. */
+function begin({ type, version, nonce, removed = [], controlPlane = "" }: Envelope): Writer {
+  let size = sizeOfText(type) + sizeOfText(version) + sizeOfText(nonce) + INCREMENTAL.length +
+    sizeOfField(sizeOfText(controlPlane));
+  for (const name of removed) size += sizeOfText(name);
+  // Out of the runtime's pool: a buffer of its own would cost more than all the rest of a small push.
+  const { buffer, byteOffset } = Buffer.allocUnsafe(size);
+  return new Writer(new Uint8Array(buffer, byteOffset, size)).text(1, version);
+}
+
+function message(head: Uint8Array, resources: readonly Uint8Array[], tail: Uint8Array): Message {
+  const pieces = [head, ...resources, tail].filter((piece) => piece.length > 0);
   return { pieces, length: pieces.reduce((sum, piece) => sum + piece.length, 0) };
 }
 
-function concat(parts: readonly Uint8Array[]): Uint8Array {
-  return flatten({ pieces: parts, length: parts.reduce((sum, part) => sum + part.length, 0) });
-}
-
-/** A string field; empty strings are left out, as proto3 does. */
-function text(field: number, value: string): Uint8Array {
-  return value === "" ? NOTHING : texts(field, [value]);
-}
-
-/** A repeated string field; here an empty string is an item like others. */
-function texts(field: number, values: readonly string[]): Uint8Array {
-  const items = values.map((value) => encoder.encode(value));
-  const out = new Writer(items.reduce((sum, item) => sum + sizeOfField(item.length), 0));
-  for (const item of items) {
-    out.tag(field, item.length);
-    out.raw(item);
-  }
-  return out.bytes;
-}
-
-function controlPlane(field: number, envelope: Envelope): Uint8Array {
-  if (envelope.controlPlane === undefined) return NOTHING;
-  const identifier = text(1, envelope.controlPlane);
-  const out = new Writer(sizeOfField(identifier.length));
-  out.tag(field, identifier.length);
-  out.raw(identifier);
-  return out.bytes;
-}
-
-interface Plan {
-  readonly size: number;
-  readonly write: (out: Writer) => void;
-}
-
-function plan(format: Format, anyType: Uint8Array, resource: Resource): Plan {
-  const { bytes } = resource;
-  if (format === "mcp" || format === "mesh-config") {
-    return { size: bytes.length, write: (out) => out.raw(bytes) };
-  }
-  const anySize = sizeOfField(anyType.length) + sizeOfField(bytes.length);
-  const writeAny = (out: Writer) => {
-    out.tag(1, anyType.length);
-    out.raw(anyType);
-    out.tag(2, bytes.length);
-    out.raw(bytes);
-  };
-  if (format === "sotw") return { size: anySize, write: writeAny };
-  const version = encoder.encode(resource.version);
-  const name = encoder.encode(resource.name);
-  return {
-    size: sizeOfField(version.length) + sizeOfField(anySize) + sizeOfField(name.length),
-    write: (out) => {
-      out.tag(1, version.length);
-      out.raw(version);
-      out.tag(2, anySize);
-      writeAny(out);
-      out.tag(3, name.length);
-      out.raw(name);
-    },
-  };
+function sizeOfText(text: string): number {
+  return sizeOfField(utf8Length(text));
 }
 
 /** Bytes of a length-delimited field with a number below 16. */
@@ -196,26 +156,58 @@ function sizeOfVarint(value: number): number {
   return size;
 }
 
-/** Fills a buffer of known size; protobuf's wire format, length-delimited fields 1 to 15 only. */
+/** Fills a buffer that is large enough; protobuf's wire format, length-delimited fields 1 to 15 only. */
 class Writer {
-  readonly bytes: Uint8Array;
+  readonly #bytes: Uint8Array;
+  #from = 0;
   #offset = 0;
 
-  constructor(size: number) {
-    this.bytes = new Uint8Array(size);
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
   }
 
-  tag(field: number, length: number): void {
-    this.bytes[this.#offset++] = (field << 3) | 2;
+  /** What was written since the last cut. */
+  cut(): Uint8Array {
+    return this.#bytes.subarray(this.#from, this.#from = this.#offset);
+  }
+
+  tag(field: number, length: number): this {
+    this.#bytes[this.#offset++] = (field << 3) | 2;
     while (length > 127) {
-      this.bytes[this.#offset++] = (length & 127) | 128;
+      this.#bytes[this.#offset++] = (length & 127) | 128;
       length = Math.floor(length / 128);
     }
-    this.bytes[this.#offset++] = length;
+    this.#bytes[this.#offset++] = length;
+    return this;
   }
 
-  raw(bytes: Uint8Array): void {
-    this.bytes.set(bytes, this.#offset);
+  raw(bytes: Uint8Array): this {
+    this.#bytes.set(bytes, this.#offset);
     this.#offset += bytes.length;
+    return this;
+  }
+
+  /** A string field, even an empty one. */
+  item(field: number, value: string): this {
+    this.tag(field, utf8Length(value));
+    this.#offset += writeUtf8(value, this.#bytes, this.#offset);
+    return this;
+  }
+
+  /** A repeated string field. */
+  items(field: number, values: readonly string[] = []): this {
+    for (const value of values) this.item(field, value);
+    return this;
+  }
+
+  /** A string field; empty strings are left out, as proto3 does. */
+  text(field: number, value: string): this {
+    return value === "" ? this : this.item(field, value);
+  }
+
+  controlPlane(field: number, name: string | undefined): this {
+    return name === undefined
+      ? this
+      : this.tag(field, name === "" ? 0 : sizeOfText(name)).text(1, name);
   }
 }

@@ -4,22 +4,27 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { writeUtf8 } from "./utf8.ts";
 
 /** Characters of a version: 64 bits of SHA-256, in hex. */
 export const VERSION_LENGTH = 16;
 
 /** 16 hex characters of SHA-256 over the parts; each is preceded by its length, so that no two lists of parts collide. */
-export function contentHash(parts: Iterable<string | Uint8Array>): string {
-  const hash = createHash("sha256");
-  const length = new Uint8Array(4);
-  const view = new DataView(length.buffer);
+export function contentHash(parts: readonly (string | Uint8Array)[]): string {
+  // Laid end to end first: each call into the runtime costs more than hashing a name does.
+  let most = 0;
+  for (const part of parts) most += 4 + (typeof part === "string" ? 3 : 1) * part.length;
+  const bytes = most <= scratch.length ? scratch : Buffer.allocUnsafe(most);
+  let at = 0;
   for (const part of parts) {
-    const bytes = typeof part === "string" ? encoder.encode(part) : part;
-    view.setUint32(0, bytes.length);
-    hash.update(length).update(bytes);
+    let { length } = part;
+    if (typeof part === "string") length = writeUtf8(part, bytes, at + 4);
+    else bytes.set(part, at + 4);
+    at = bytes.writeUInt32BE(length, at) + length;
   }
-  return hash.digest("hex").slice(0, VERSION_LENGTH);
+  return createHash("sha256").update(bytes.subarray(0, at)).digest("hex").slice(0, VERSION_LENGTH);
 }
 
-const encoder = new TextEncoder();
+const scratch = Buffer.alloc(65_536);

@@ -80,7 +80,7 @@ async function explore(
 
 Deno.test("file store: a loss of power at any operation leaves the snapshot before or the new one", async () => {
   const { crashes, states } = await explore(4);
-  assert(crashes > 40 && states > 300, `${crashes} crash points, ${states} states`);
+  assert(crashes > 30 && states > 150, `${crashes} crash points, ${states} states`);
 });
 
 Deno.test("file store: the test above notices a disk that does not flush files or folders", async () => {

@@ -197,7 +197,7 @@ Deno.test("file store: a full disk at any operation of a save leaves what was th
     await store.save(numbered(1), { signal }).catch((error) => failed = error);
     files.fault = () => {};
     if (failed === undefined) {
-      assert(at > 6);
+      assertEquals(at, 6, "create, write, sync, rename and the folder's sync have failed");
       return;
     }
     assert(failed instanceof StoreError, String(failed));
