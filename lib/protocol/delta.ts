@@ -35,6 +35,9 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
     if (tooMany !== undefined) return tooMany;
     const events = created ? open(request, subscription) : answer(request, subscription);
     subscribe(request, subscription);
+    if (created && request.resourceNamesUnsubscribe.length === 0) {
+      subscription.interest.listedAs(request.resourceNamesSubscribe);
+    }
     this.subscriptions.wake(subscription);
     return { ok: true, events };
   }

@@ -18,6 +18,9 @@ export interface InterestChange {
   readonly shrunk: boolean;
 }
 
+/** By list of names and by collection: streams that were given the very same list share what it selects. */
+const selections = new WeakMap<readonly string[], WeakMap<Collection, Collection>>();
+
 /** What a peer asks for, and the selection of the newest collection that this gives. */
 export class Interest implements NameFilter {
   readonly #nothing: Collection;
@@ -89,6 +92,11 @@ export class Interest implements NameFilter {
     return { grown: grown && !(before && this.#wildcard), shrunk: shrunk && !this.#wildcard };
   }
 
+  /** Notes that just these names were added and no others, so that the selection can be shared. */
+  listedAs(list: readonly string[]): void {
+    this.#listed = list;
+  }
+
   /** Asks for one more name, or for all; true if that is new. */
   add(name: string): boolean {
     this.#explicit = true;
@@ -115,13 +123,16 @@ export class Interest implements NameFilter {
 
   /**
    * The resources of `all` that are asked for. Where that is everything, by the wildcard or by every
-   * name, it is `all` itself, shared by every stream; else a collection of this stream's own, patched
-   * from the one before.
+   * name, it is `all` itself, shared by every stream; else a collection that is patched from
+   * the one before.
    */
   select(all: Collection): Collection {
     if (this.#wildcard) return all;
     if (this.#from === all && this.#unselected.size === 0) return this.#selected!;
-    const selected = this.#isSurelyWhole(all) ? all : this.#patch(all);
+    const shared = this.#listed && (selections.get(this.#listed) ?? new WeakMap());
+    const selected: Collection = shared?.get(all) ??
+      (this.#isSurelyWhole(all) ? all : this.#patch(all));
+    if (shared !== undefined) selections.set(this.#listed!, shared.set(all, selected));
     this.#unselected = new Set();
     this.#from = all;
     return this.#selected = selected;
@@ -186,5 +197,6 @@ export class Interest implements NameFilter {
 }
 
 function sameList(a: readonly string[], b: readonly string[] | undefined): boolean {
+  if (a === b) return true;
   return b !== undefined && a.length === b.length && a.every((name, i) => name === b[i]);
 }

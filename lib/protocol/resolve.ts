@@ -37,6 +37,8 @@ export interface ServedType {
    * Istio's kinds). Then a name newly asked for is answered even if it does not exist.
    */
   readonly complete: boolean;
+  /** Whether this kind of client keeps what a state-of-the-world response leaves out, so that what changed will do. */
+  readonly sparse?: boolean;
   /** Of subscriptions that wait, the lowest goes first; among equals, whichever waited longest. */
   readonly priority: number;
   /** Type URL of which resources are sent again when resources of the same name change here: EDS after CDS, else a changed cluster stays warming. */

@@ -42,6 +42,7 @@ export class SotwMachine extends Machine<DiscoveryRequest> {
       subscription.reopen();
       if (created || nonce === "") events.push({ kind: "opened", type });
     } else if (nonce !== subscription.lastNonce) {
+      subscription.missed();
       return [{ kind: "stale", type, nonce }];
     } else if (subscription.pendingNonce === nonce) {
       events.push(subscription.settle(request.errorDetail));

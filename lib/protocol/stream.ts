@@ -21,7 +21,8 @@ export interface Push {
 
 /** The resources of a push: all there are, or what turned one collection into the next. */
 export type Content =
-  | { readonly kind: "full"; readonly collection: Collection }
+  /** `only`: the peer holds the rest and keeps it, so no more than what this changes is written. */
+  | { readonly kind: "full"; readonly collection: Collection; readonly only?: Diff }
   /**
    * `diff.from` is what the peer is believed to hold. A resource that must be sent although it did
    * not change (asked for by name again) has a version there that is no real one; so has one of

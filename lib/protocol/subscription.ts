@@ -22,6 +22,9 @@ const NAMES_SHOWN = 20;
 /** Longest part of a peer's message that is kept. Characters. */
 const MESSAGE_KEPT = 2000;
 
+/** From so many resources on a sparse type leaves out what did not change; fewer cost no more than a frame or two. */
+export const SPARSE_FROM = 64;
+
 /** What a protocol's peers are like. */
 export interface PeerTraits {
   /** Whether a peer may have applied part of what it refused, as Envoy does: then a retry leaves nothing out. */
@@ -62,6 +65,8 @@ export class Subscription {
   #fresh = false;
   /** Whether an answer is due though nothing may have changed. */
   #due = false;
+  /** Whether the peer may lack something that it accepted, since the last push that held everything. */
+  #unsure = false;
   /** How often the type was asked for anew. */
   #openings = 0;
   #pending: Pending | undefined;
@@ -152,6 +157,11 @@ export class Subscription {
   /** The peer starts with nothing: it gets what it asks for as a difference from that. */
   startEmpty(): void {
     this.#parking.told(this.served.nothing);
+  }
+
+  /** A request was ignored, in which the peer may have given up a name that it asks for again by now. */
+  missed(): void {
+    this.#unsure = true;
   }
 
   /** An answer is due, even an empty one. */
@@ -249,7 +259,7 @@ export class Subscription {
     const content = base === undefined ? this.#full(proposal) : this.#delta(proposal, base);
     for (const names of [this.#again, this.#confirm, this.#givenUp]) names.clear();
     if (content === undefined) return undefined;
-    this.#due = false;
+    this.#due = this.#unsure = false;
     const { collection: sent, collection: { version } } = proposal;
     this.#renewals.sent(nonce, sent);
     const accepted = this.#parking.accepted ?? this.served.nothing;
@@ -293,6 +303,7 @@ export class Subscription {
       this.#parking.believe(proposal.collection, bad);
       this.#fresh = false;
     }
+    this.#unsure = true;
     this.#nacks++;
     if (this.#acks > 0) this.#changesRefused++;
     this.#lastNack = message;
@@ -317,7 +328,11 @@ export class Subscription {
     const { accepted } = this.#parking;
     if (this.#fresh || this.#due || uncertain || accepted === undefined) return content;
     if (collection.version === accepted.version) return undefined;
-    if (this.served.complete || collection.diff(accepted).changed.length > 0) return content;
+    if (this.served.complete) return content;
+    const only = collection.diff(accepted);
+    const isSparse = this.served.sparse && collection.size >= SPARSE_FROM && !this.#unsure &&
+      !this.#renewals.any && this.#givenUp.size === 0;
+    if (only.changed.length > 0) return isSparse ? { ...content, only } : content;
     // Silence says nothing here, so this would not either; nor is it sure to be answered.
     this.#parking.accept(proposal);
     return undefined;

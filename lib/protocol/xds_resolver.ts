@@ -104,6 +104,7 @@ function served(
     nothing,
     wildcard: wildcard && kind !== "grpc", // a gRPC client names what it wants (cases P8)
     complete: wildcard,
+    sparse: name === "ClusterLoadAssignment" && kind !== "dubbo",
     priority: XDS_TYPES.findIndex((type) => type.typeUrl === typeUrl),
     ...(name === "Cluster" ? { renews: xdsType("ClusterLoadAssignment").typeUrl } : {}),
     ...(kind === "dubbo" && !wildcard

@@ -30,14 +30,18 @@ import {
   type SinkNode,
   type Struct,
 } from "../wire/messages.ts";
+import { sharingNames } from "../wire/name_lists.ts";
 import { briefNode } from "./brief_node.ts";
 import type { PeerIntroduction, SessionCodec } from "./session.ts";
+
+const decodeSotw = sharingNames(discoveryRequestCodec.decode, "resourceNames");
+const decodeDelta = sharingNames(deltaDiscoveryRequestCodec.decode, "resourceNamesSubscribe");
 
 /** xDS v3, state of the world. `controlPlane` is our name in each response. */
 export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> {
   return {
     protocol: "ads",
-    decode: discoveryRequestCodec.decode,
+    decode: decodeSotw,
     identify: (request) => identifyNode(request.node),
     typeOf: (request) => request.typeUrl,
     compose: (push) => composeSotw({ ...envelope(push), controlPlane }, full(push, "sotw")),
@@ -48,7 +52,7 @@ export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> 
 export function deltaCodec(controlPlane: string): SessionCodec<DeltaDiscoveryRequest> {
   return {
     protocol: "ads-delta",
-    decode: deltaDiscoveryRequestCodec.decode,
+    decode: decodeDelta,
     identify: (request) => identifyNode(request.node),
     typeOf: (request) => request.typeUrl,
     compose: (push) => {
@@ -129,7 +133,7 @@ function envelope(push: Push): Envelope {
 
 function full(push: Push, format: Format): readonly Uint8Array[] {
   if (push.content.kind !== "full") throw new TypeError("state of the world has no delta pushes");
-  return push.content.collection.pieces(format);
+  return (push.content.only ?? push.content.collection).pieces(format);
 }
 
 function identifyNode(node: Node | undefined): PeerIntroduction | undefined {

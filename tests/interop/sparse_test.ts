@@ -1,0 +1,67 @@
+/** Of many endpoints a state-of-the-world client is sent what changed, and keeps the rest. */
+import { assert, assertEquals } from "@std/assert";
+import { SPARSE_FROM } from "../../lib/protocol/subscription.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { ENVOY } from "./lib/envoy.ts";
+import { Fleet } from "./lib/fleet.ts";
+import { eachClient, orders, TARGET } from "./lib/grpc_world.ts";
+import type { Pinnace } from "./lib/pinnace.ts";
+import { freePort } from "./lib/ports.ts";
+import { ServedEnvoy, through } from "./lib/served_envoy.ts";
+
+const NAMES = Array.from({ length: SPARSE_FROM }, (_, i) => `v${i}`);
+
+function assertSparse({ process }: Pinnace): void {
+  const pushes = process.text.filter((line) => /"pushed".*ClusterLoadAssignment/.test(line));
+  const sizes = pushes.map((line) => Number(/"bytes":(\d+)/.exec(line)![1]));
+  assert(sizes.at(-1)! < Math.max(...sizes) / 10, `endpoints were pushed as ${sizes} bytes`);
+}
+
+interopTest("envoy sotw: endpoints that a push leaves out stay", [ENVOY], async () => {
+  await using fleet = new Fleet(["a", "b", "c"]);
+  const port = freePort();
+  const config = (first: string) => ({
+    services: NAMES.map((name, at) => ({
+      name,
+      ports: [`${port}:${fleet.port}/HTTP`],
+      endpoints: [fleet.address(at === 0 ? first : "a")],
+    })),
+  });
+  await using served = await ServedEnvoy.start("sotw", config("a"));
+  for (const who of ["b", "c"]) {
+    await served.write(config(who));
+    await served.answers(through(port, "v0"), who);
+  }
+  assertSparse(served.pinnace);
+  await served.answers(through(port, "v1"), "a");
+});
+
+/** A subset for each name: half of all calls go to `moved`, half to the others, which are all at `a`. */
+function split(servers: Parameters<Parameters<typeof eachClient>[1]>[0], moved: "a" | "b") {
+  const labelsOf = (name: string) => ({
+    labels: { name, ...(name === moved && { moved: "here" }) },
+  });
+  return orders([servers.at("a", labelsOf("a")), servers.at("b", labelsOf("b"))], {
+    subsets: {
+      moved: { moved: "here" },
+      ...Object.fromEntries(NAMES.map((one) => [one, { name: "a" }])),
+    },
+    split: { moved: NAMES.length, ...Object.fromEntries(NAMES.map((one) => [one, 1])) },
+  });
+}
+
+eachClient(
+  "endpoints that a push leaves out stay",
+  (servers) => split(servers, "b"),
+  async ({ servers, pinnace, client }) => {
+    await client.start(TARGET);
+    await client.settlesOn(["a", "b"]);
+    await pinnace.write({ services: [split(servers, "a")] });
+    await client.settlesOn(["a"]);
+    await pinnace.write({ services: [split(servers, "b")] });
+    await client.settlesOn(["a", "b"]);
+    await client.stop();
+    assertSparse(pinnace);
+    assertEquals((await client.call(TARGET, 200)).failures, []);
+  },
+);

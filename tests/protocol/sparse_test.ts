@@ -1,0 +1,57 @@
+import { assertEquals, assertStrictEquals } from "@std/assert";
+import type { ClientKind } from "../../lib/model/settings.ts";
+import { SotwMachine } from "../../lib/protocol/sotw.ts";
+import { SPARSE_FROM } from "../../lib/protocol/subscription.ts";
+import { sotwCodec } from "../../lib/transport/codecs.ts";
+import { flatten } from "../../lib/wire/compose.ts";
+import { discoveryRequestCodec, discoveryResponseCodec } from "../../lib/wire/messages.ts";
+import { ENVOY_TYPES, snapshotOf, xdsResolverOf } from "./fixtures.ts";
+
+const EDS = ENVOY_TYPES.get("EDS")!;
+const NAMES = Array.from({ length: SPARSE_FROM }, (_, i) => `outbound|80||service-${i}`);
+const ALL = Object.fromEntries([...NAMES, "unasked"].map((name) => [name, "1"]));
+const FIRST = snapshotOf({ EDS: ALL });
+
+/** A client that has ACKed the endpoints of {@link NAMES}. */
+function client(kind: ClientKind) {
+  const machine = new SotwMachine({ prefix: "n", resolver: xdsResolverOf(kind) });
+  const codec = sotwCodec("test");
+  const say = (responseNonce: string, refuse = false) =>
+    machine.receive(codec.decode(discoveryRequestCodec.encode({
+      ...{ node: { id: "a" }, typeUrl: EDS, resourceNames: NAMES, responseNonce },
+      ...(refuse && { errorDetail: { message: "no" } }),
+    })));
+  machine.retarget(FIRST);
+  say("");
+  const first = machine.next()!;
+  say(first.nonce);
+  let version = 1;
+  /** Changes one resource; gives how many are sent. */
+  const change = (refuse = false) => {
+    machine.retarget(snapshotOf({ EDS: { ...ALL, [NAMES[0]!]: `${++version}` } }));
+    const push = machine.next()!;
+    say(push.nonce, refuse);
+    return discoveryResponseCodec.decode(flatten(codec.compose(push))).resources.length;
+  };
+  return { machine, first: first.content, say, change };
+}
+
+Deno.test("sparse: of many endpoints Envoys and gRPC programs get what changed, Dubbo all", () => {
+  const kinds = ["envoy", "grpc", "dubbo"] as const;
+  assertEquals(kinds.map((kind) => client(kind).change()), [1, 1, SPARSE_FROM]);
+});
+
+Deno.test("sparse: after a stale request, a NACK or a changed cluster, all are sent once", () => {
+  const { machine, say, change } = client("envoy");
+  for (
+    const doubt of [() => say("old"), () => change(true), () => machine.renew(EDS, [NAMES[1]!])]
+  ) {
+    doubt();
+    assertEquals([change(), change()], [SPARSE_FROM, 1]);
+  }
+});
+
+Deno.test("sparse: clients that name the same share what is laid out for them", () => {
+  const [a, b] = [client("grpc").first, client("grpc").first];
+  assertStrictEquals(a.kind === "full" && a.collection, b.kind === "full" ? b.collection : null);
+});
