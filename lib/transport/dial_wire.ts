@@ -4,7 +4,9 @@
  * @module
  */
 import type * as grpc from "@grpc/grpc-js";
+import type { Message } from "../wire/compose.ts";
 import type { Wire } from "./piece_stream.ts";
+import { grpcWrites } from "./pieces.ts";
 import type { EndStatus } from "./push_stream.ts";
 
 /** How long a channel may take to close in order. Milliseconds. */
@@ -33,10 +35,22 @@ export class ClientWire implements Wire {
     return !this.#ends.over();
   }
 
-  write(bytes: Uint8Array, done: (error?: Error | null) => void): void {
-    this.#ends.whenRoom(() => {
-      if (this.writable) this.#call.write(bytes, done);
-    });
+  write(message: Message, taken: (bytes: number) => void, lost: () => void): void {
+    const pieces = grpcWrites(message);
+    const step = () => {
+      const { value: piece } = pieces.next();
+      if (piece === undefined) return;
+      if (!this.writable) return lost();
+      this.#ends.whenRoom(() => {
+        if (!this.writable) return;
+        this.#call.write(piece, (error?: Error | null) => {
+          if (error) return lost(); // it says no more than that the stream is closed
+          taken(piece.length);
+          step();
+        });
+      });
+    };
+    step();
   }
 
   receive(request: (bytes: Uint8Array) => void): void {

@@ -101,6 +101,7 @@ export class Doorkeeper {
     const { now, limits, inbound, hooks, name } = this.#options;
     new Gate(socket, {
       side: "server",
+      sendsData: true,
       now,
       inbound,
       ...(limits === undefined ? {} : { limits }),

@@ -5,7 +5,7 @@
  */
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import { FRAME_HEADER_LENGTH, FrameType } from "./frames.ts";
+import { FRAME_HEADER_LENGTH, FrameType, writeHeader, writeUint32 } from "./frames.ts";
 import { presentable } from "./grpc_bytes.ts";
 
 /** INADEQUATE_SECURITY (RFC 9113, section 7). */
@@ -58,17 +58,11 @@ async function lastWords(socket: Socket, words: Uint8Array): Promise<void> {
 /** A GOAWAY frame with the message as its debug data. Streams above `lastStream` were not worked on. */
 export function goaway(code: number, lastStream: number, message: string): Uint8Array {
   const debug = new TextEncoder().encode(presentable(message));
-  const payload = new Uint8Array(8 + debug.length);
-  const view = new DataView(payload.buffer);
-  view.setUint32(0, lastStream);
-  view.setUint32(4, code);
-  payload.set(debug, 8);
-  return Uint8Array.from([...header(FrameType.goaway, payload.length), ...payload]);
-}
-
-/** A frame of the connection, without flags. */
-function header(type: number, length: number): Uint8Array {
-  const bytes = new Uint8Array(FRAME_HEADER_LENGTH);
-  bytes.set([length >> 16, (length >> 8) & 0xff, length & 0xff, type]);
-  return bytes;
+  const length = 8 + debug.length;
+  const frame = new Uint8Array(FRAME_HEADER_LENGTH + length);
+  writeHeader({ length, type: FrameType.goaway, flags: 0, stream: 0 }, frame, 0);
+  writeUint32(lastStream, frame, FRAME_HEADER_LENGTH);
+  writeUint32(code, frame, FRAME_HEADER_LENGTH + 4);
+  frame.set(debug, FRAME_HEADER_LENGTH + 8);
+  return frame;
 }

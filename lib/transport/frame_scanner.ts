@@ -4,14 +4,19 @@
  *
  * @module
  */
+import type { DataFrames } from "./data_frames.ts";
 import {
-  DEFAULT_MAX_FRAME_SIZE,
   FRAME_HEADER_LENGTH,
-  FrameFlag,
+  type FrameHeader,
   FrameType,
   HeaderReader,
+  INITIAL_WINDOW_SETTING,
   MAX_FRAME_SIZE_SETTING,
   PREFACE,
+  settingReader,
+  uint32,
+  writeHeader,
+  writeUint32,
 } from "./frames.ts";
 import {
   FRAME_LIMITS,
@@ -52,6 +57,11 @@ export class FrameScanner {
   readonly #rules: FrameRules;
   readonly #header = new HeaderReader();
   readonly #outbound: OutboundScanner;
+  readonly #data: DataFrames | undefined;
+  /** Reads the SETTINGS frame that is coming. */
+  #settings: ((bytes: Uint8Array) => void) | undefined;
+  /** The WINDOW_UPDATE that is coming, held back until it is whole. */
+  #update: { readonly header: FrameHeader; readonly bytes: number[] } | undefined;
   #preface: number;
   #payload = 0;
   #frames = 0;
@@ -59,9 +69,11 @@ export class FrameScanner {
   #goaway: number[] = [];
   #over: Pick<Scanned, "drain" | "violation"> | undefined;
 
-  constructor(side: Side, limits: FrameLimits = FRAME_LIMITS) {
+  /** `data`: who sends the DATA of this connection, where the runtime does not. */
+  constructor(side: Side, limits: FrameLimits = FRAME_LIMITS, data?: DataFrames) {
+    this.#data = data;
     this.#rules = new FrameRules(side, limits);
-    this.#outbound = new OutboundScanner(this.#rules, side === "client" ? PREFACE.length : 0);
+    this.#outbound = new OutboundScanner(this.#rules, side === "client" ? PREFACE.length : 0, data);
     this.#preface = side === "server" ? PREFACE.length : 0;
   }
 
@@ -104,6 +116,7 @@ export class FrameScanner {
       if (this.#payload > 0) {
         at += this.#readPayload(chunk, at);
         if (this.#mode !== "pass") out.skipTo(at);
+        if (this.#update !== undefined && this.#payload === 0) this.#passUpdate(at, out);
       } else {
         at += this.#header.take(chunk, at);
         this.#readHeader(now, start, at, out);
@@ -127,6 +140,10 @@ export class FrameScanner {
   #readPayload(chunk: Uint8Array, at: number): number {
     const count = Math.min(this.#payload, chunk.length - at);
     this.#payload -= count;
+    this.#settings?.(chunk.subarray(at, at + count));
+    for (let i = 0; this.#update !== undefined && i < count; i++) {
+      this.#update.bytes.push(chunk[at + i]!);
+    }
     if (this.#mode === "goaway") {
       const missing = 8 + DEBUG_BYTES - this.#goaway.length;
       this.#goaway.push(...chunk.subarray(at, at + Math.min(count, missing)));
@@ -149,14 +166,36 @@ export class FrameScanner {
       this.#over = { violation: verdict };
       return;
     }
-    this.#mode = verdict;
+    if (this.#data !== undefined) this.#follow(header, this.#data);
+    this.#mode = this.#update === undefined ? verdict : "drop";
     this.#payload = header.length;
-    if (verdict !== "pass") {
+    if (this.#mode !== "pass") {
       out.passUntil(start);
       out.drop(end);
     } else if (end - start < FRAME_HEADER_LENGTH) {
       out.insert(this.#header.bytes, end); // its first part came with an earlier chunk
     }
+  }
+
+  #follow(header: FrameHeader, data: DataFrames): void {
+    data.received(header);
+    if (header.type === FrameType.windowUpdate) this.#update = { header, bytes: [] };
+    this.#settings = header.type === FrameType.settings
+      ? settingReader(INITIAL_WINDOW_SETTING, (bytes) => data.initialWindow(bytes))
+      : undefined;
+  }
+
+  /** Passes on what of a grant is news to the runtime, and one of nothing, which is an error for it to answer. */
+  #passUpdate(end: number, out: Passing): void {
+    const { header, bytes } = this.#update!;
+    this.#update = undefined;
+    const granted = uint32(bytes, 0) & 0x7fff_ffff;
+    const news = this.#data!.granted(header.stream, granted);
+    if (news === 0 && granted > 0) return;
+    const frame = new Uint8Array(FRAME_HEADER_LENGTH + 4);
+    writeHeader(header, frame, 0);
+    writeUint32(news, frame, FRAME_HEADER_LENGTH);
+    out.insert(frame, end);
   }
 }
 
@@ -197,9 +236,11 @@ class OutboundScanner {
   readonly #rules: FrameRules;
   readonly #header = new HeaderReader();
   #skip: number;
-  #setting: number[] | undefined; // bytes of one entry of a SETTINGS frame
+  readonly #data: DataFrames | undefined;
+  #settings: ((bytes: Uint8Array) => void) | undefined;
 
-  constructor(rules: FrameRules, preface: number) {
+  constructor(rules: FrameRules, preface: number, data: DataFrames | undefined) {
+    this.#data = data;
     this.#rules = rules;
     this.#skip = preface;
   }
@@ -213,7 +254,7 @@ class OutboundScanner {
     while (at < chunk.length) {
       if (this.#skip > 0) {
         const count = Math.min(this.#skip, chunk.length - at);
-        if (this.#setting !== undefined) this.#readSettings(chunk.subarray(at, at + count));
+        this.#settings?.(chunk.subarray(at, at + count));
         this.#skip -= count;
         at += count;
         continue;
@@ -223,20 +264,10 @@ class OutboundScanner {
       if (header === undefined) return;
       this.#rules.sent(header);
       this.#skip = header.length;
-      const settings = header.type === FrameType.settings && (header.flags & FrameFlag.ack) === 0;
-      this.#setting = settings ? [] : undefined;
-    }
-  }
-
-  #readSettings(bytes: Uint8Array): void {
-    const entry = this.#setting!;
-    for (const byte of bytes) {
-      if (entry.push(byte) < 6) continue;
-      const [id, value] = [(entry[0]! << 8) | entry[1]!, uint32(entry, 2)];
-      if (id === MAX_FRAME_SIZE_SETTING && value > DEFAULT_MAX_FRAME_SIZE) {
-        this.#rules.allowFrameSize(value);
-      }
-      entry.length = 0;
+      this.#data?.sent(header);
+      this.#settings = header.type === FrameType.settings
+        ? settingReader(MAX_FRAME_SIZE_SETTING, (bytes) => this.#rules.allowFrameSize(bytes))
+        : undefined;
     }
   }
 }
@@ -247,9 +278,4 @@ function readGoaway(bytes: readonly number[]): DrainNotice {
     code: uint32(bytes, 4),
     debug: new TextDecoder().decode(Uint8Array.from(bytes.slice(8))),
   };
-}
-
-function uint32(bytes: readonly number[], at: number): number {
-  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>>
-    0;
 }

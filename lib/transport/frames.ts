@@ -27,6 +27,9 @@ export const FrameType = {
 /** Flags; `ack` and `endStream` share a bit and never a frame type. */
 export const FrameFlag = { ack: 1, endStream: 1, endHeaders: 4 } as const;
 
+/** Identifier of `SETTINGS_INITIAL_WINDOW_SIZE`. */
+export const INITIAL_WINDOW_SETTING = 4;
+
 /** Identifier of `SETTINGS_MAX_FRAME_SIZE`. */
 export const MAX_FRAME_SIZE_SETTING = 5;
 
@@ -41,6 +44,39 @@ export interface FrameHeader {
   readonly flags: number;
   /** 0: the connection. */
   readonly stream: number;
+}
+
+/** Writes a frame header at `at`. */
+export function writeHeader(header: FrameHeader, to: Uint8Array, at: number): void {
+  writeUint32(header.length * 256 + header.type, to, at);
+  to[at + 4] = header.flags;
+  writeUint32(header.stream, to, at + 5);
+}
+
+/** Writes four bytes at `at`, the highest first. */
+export function writeUint32(value: number, to: Uint8Array, at: number): void {
+  for (let i = 0; i < 4; i++) to[at + i] = value >>> (24 - 8 * i);
+}
+
+/** Reads four bytes at `at`, the highest first. */
+export function uint32(bytes: readonly number[], at: number): number {
+  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>>
+    0;
+}
+
+/** Takes the payload of a SETTINGS frame, however it is cut, and tells each value of one setting. */
+export function settingReader(
+  id: number,
+  tell: (value: number) => void,
+): (bytes: Uint8Array) => void {
+  const entry: number[] = [];
+  return (bytes) => {
+    for (const byte of bytes) {
+      if (entry.push(byte) < 6) continue;
+      if (((entry[0]! << 8) | entry[1]!) === id) tell(uint32(entry, 2));
+      entry.length = 0;
+    }
+  };
 }
 
 /** Collects the nine bytes of a frame header, however they come. */

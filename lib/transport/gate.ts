@@ -8,6 +8,7 @@ import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
 import type { Socket } from "node:net";
 import { Allowance } from "./allowance.ts";
+import { DataWriter } from "./data_writer.ts";
 import { ENHANCE_YOUR_CALM, goaway, PATIENCE } from "./farewell.ts";
 import { type FrameLimits, type Side, type Violation, violation } from "./frame_rules.ts";
 import { type DrainNotice, FrameScanner } from "./frame_scanner.ts";
@@ -42,6 +43,8 @@ export interface GateOptions {
   readonly identity?: PeerIdentity;
   /** `listen` address that was dialled, as configured. */
   readonly listener?: string;
+  /** Whether DATA is sent by {@link Gate.data}; then the runtime must send none. Servers only. */
+  readonly sendsData?: boolean;
   readonly hooks?: GateHooks;
 }
 
@@ -51,6 +54,8 @@ export class Gate extends Duplex {
   readonly identity: PeerIdentity | undefined;
   /** `listen` address that was dialled, as configured; undefined where we dialled. */
   readonly listener: string | undefined;
+  /** Writes messages past the runtime; there where `sendsData` is set. */
+  readonly data: DataWriter | undefined;
   readonly #socket: Socket;
   readonly #scanner: FrameScanner;
   readonly #now: () => number;
@@ -67,7 +72,11 @@ export class Gate extends Duplex {
   constructor(socket: Socket, options: GateOptions) {
     super({ allowHalfOpen: false, writableHighWaterMark: ROOM });
     this.#socket = socket;
-    this.#scanner = new FrameScanner(options.side, options.limits);
+    this.data = options.sendsData !== true ? undefined : new DataWriter(socket, {
+      mayWrite: () => !this.#gathering && this.#scanner.sentWhole,
+      writing: (frames) => this.#scanner.outbound(frames),
+    });
+    this.#scanner = new FrameScanner(options.side, options.limits, this.data?.frames);
     this.#side = options.side;
     const { inbound: perSecond } = options;
     if (perSecond !== undefined) {
@@ -96,7 +105,7 @@ export class Gate extends Duplex {
 
   /** Whether bytes wait for a peer that takes none. */
   get blocked(): boolean {
-    return this.#written !== undefined;
+    return this.#written !== undefined || this.data?.blocked === true;
   }
 
   /**
@@ -215,6 +224,7 @@ export class Gate extends Duplex {
     queueMicrotask(() => {
       this.#gathering = false;
       this.#socket.uncork();
+      this.data?.flush();
     });
   }
 
@@ -230,6 +240,7 @@ export class Gate extends Duplex {
     this.charge((this.#scanner.frames - frames) * FRAME_COST);
     let room = true;
     for (const piece of pass) room = this.push(piece);
+    this.data?.flush();
     if (drain !== undefined) this.#drain(drain);
     else if (!room) this.#socket.pause();
   }

@@ -6,6 +6,7 @@
  */
 import type { Http2Server, Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
+import type { DataWriter } from "./data_writer.ts";
 import type { Gate } from "./gate.ts";
 import { tidyHeaders } from "./tidy_headers.ts";
 
@@ -90,6 +91,7 @@ export class HookedServer {
       tidyHeaders(stream);
       stream.on("error", () => {}); // "close" follows
       const gate = stream.session && this.#gates.get(stream.session);
+      if (gate?.data !== undefined) divert(stream, gate.data);
       if (gate !== undefined && !this.#admit({ stream, gate }, headers)) return;
       this.#opening = stream;
       for (const handler of handlers) Reflect.apply(handler, server, [stream, headers]);
@@ -97,4 +99,17 @@ export class HookedServer {
     });
     return server;
   }
+}
+
+/** What grpc-js itself writes goes by the gate's writer too: two writers cannot share one window. */
+function divert(stream: ServerHttp2Stream, data: DataWriter): void {
+  const id = stream.id!;
+  stream.once("close", () => data.frames.close(id));
+  stream._writev = (chunks: readonly { chunk: Uint8Array }[], done) => {
+    const pieces = chunks.map(({ chunk }) => chunk);
+    let left = pieces.reduce((sum, { length }) => sum + length, 0);
+    if (left === 0) return done();
+    data.send(id, { pieces, length: left, taken: (bytes) => (left -= bytes) === 0 && done() });
+  };
+  stream._write = (chunk, encoding, done) => stream._writev!([{ chunk, encoding }], done);
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Message } from "../wire/compose.ts";
-import { grpcWrites } from "./pieces.ts";
+import { GRPC_HEAD } from "./pieces.ts";
 import {
   type EndStatus,
   type Peer,
@@ -18,8 +18,8 @@ import {
 export interface Wire {
   /** Whether bytes can still be written. */
   readonly writable: boolean;
-  /** Writes bytes of gRPC frames; `done` is called when the transport took them, or never once it is closed. */
-  write(bytes: Uint8Array, done: (error?: Error | null) => void): void;
+  /** Writes a message. `taken` is told as the transport takes its bytes, gRPC's head among them; `lost`, if at all, that it is closed. */
+  write(message: Message, taken: (bytes: number) => void, lost: () => void): void;
   /** Starts to deliver requests. */
   receive(request: (bytes: Uint8Array) => void): void;
   /** Counts a request of so many bytes; gives how the stream is to end, where it is one too many. */
@@ -44,7 +44,8 @@ export interface StreamFacts {
 }
 
 interface Write {
-  readonly pieces: Iterator<Uint8Array>;
+  /** Bytes that are not taken yet. */
+  left: number;
   readonly taken: ((bytes: number) => void) | undefined;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -111,9 +112,10 @@ export class PieceStream implements PushStream {
       return Promise.reject(new TypeError("the write before this one is unfinished"));
     }
     return new Promise((resolve, reject) => {
-      this.#write = { pieces: grpcWrites(message), taken, resolve, reject };
+      const write = this.#write = { left: GRPC_HEAD + message.length, taken, resolve, reject };
       this.#at = this.#now();
-      this.#step(this.#write);
+      if (!this.#wire.writable) return this.closed();
+      this.#wire.write(message, (bytes) => this.#advance(write, bytes), () => this.closed());
     });
   }
 
@@ -150,18 +152,13 @@ export class PieceStream implements PushStream {
     return new StreamOverError(`the stream is over: ${this.#failure ?? "the peer left"}`);
   }
 
-  #step(write: Write): void {
-    const next = write.pieces.next();
-    if (next.done === true) return this.#finish(write);
-    if (!this.#wire.writable) return this.closed();
-    this.#wire.write(next.value, (error) => {
-      if (this.#write !== write) return;
-      if (error) return this.closed(); // it says no more than that the stream is closed
-      this.#taken += next.value.length;
-      this.#at = this.#now();
-      write.taken?.(next.value.length);
-      if (this.#write === write) this.#step(write);
-    });
+  #advance(write: Write, bytes: number): void {
+    if (this.#write !== write) return;
+    this.#taken += bytes;
+    this.#at = this.#now();
+    write.taken?.(bytes);
+    write.left -= bytes;
+    if (this.#write === write && write.left === 0) this.#finish(write);
   }
 
   #finish(write: Write): void {

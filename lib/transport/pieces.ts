@@ -1,10 +1,11 @@
 /**
- * Messages as gRPC frames in pieces of bounded size. The runtime keeps, for the life of a stream, the
+ * Messages as gRPC frames in pieces of bounded size, for streams that we dial. The runtime keeps, for the life of a stream, the
  * capacity of the largest write it ever made; so no write is large. Many tiny pieces become few writes.
  *
  * @module
  */
 import type { Message } from "../wire/compose.ts";
+import { writeUint32 } from "./frames.ts";
 
 /** The largest single write. Bytes. */
 export const LARGEST_WRITE = 65_536;
@@ -15,11 +16,16 @@ const WORTH_ITS_OWN_WRITE = 16_384;
 /** The compression flag and length in front of a gRPC message. Bytes. */
 export const GRPC_HEAD = 5;
 
+/** What gRPC puts in front of a message. */
+export function grpcHead({ length }: Message): Uint8Array {
+  const head = new Uint8Array(GRPC_HEAD);
+  writeUint32(length, head, 1);
+  return head;
+}
+
 /** A message as gRPC puts it on the wire: its head, then its bytes, in writes of at most {@link LARGEST_WRITE} bytes. */
 export function* grpcWrites(message: Message): Generator<Uint8Array, void> {
-  const head = new Uint8Array(GRPC_HEAD);
-  new DataView(head.buffer).setUint32(1, message.length);
-  let small: Uint8Array[] = [head];
+  let small: Uint8Array[] = [grpcHead(message)];
   let size = GRPC_HEAD;
   for (const piece of message.pieces) {
     for (let at = 0; at < piece.length; at += LARGEST_WRITE) {

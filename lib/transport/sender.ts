@@ -44,8 +44,11 @@ export interface Attachment extends Disposable {
 /** How often writes under way are looked at. Milliseconds. */
 const LOOK_EVERY = 1000;
 
-/** Writes begun in one turn of the event loop, so that a push to thousands does not hold up everything else. */
-const WRITES_A_TURN = 64;
+/**
+ * How long writes are begun in one turn of the event loop. Milliseconds. Longer, and a push to thousands holds
+ * up everything else; shorter, and the last peers wait while the ACKs of the first are read.
+ */
+export const TURN = 40;
 
 /** What a slow peer's write is charged, since it will not be taken soon. Bytes. */
 const SLOW_CHARGE = 65_536;
@@ -125,16 +128,14 @@ export class Sender implements Disposable {
   }
 
   #pump(): void {
-    let begun = 0;
+    const until = this.#now() + TURN;
     for (const place of this.#waiting) {
       if (this.#inFlight >= this.#budget) return; // goes on when bytes are taken
-      if (begun === WRITES_A_TURN) return this.#schedule();
+      if (this.#now() >= until) return this.#schedule();
       this.#waiting.delete(place);
       if (place.gone || place.stream.signal.aborted) continue;
       const message = this.#ask(place);
-      if (message === undefined) continue;
-      begun++;
-      this.#begin(place, message);
+      if (message !== undefined) this.#begin(place, message);
     }
   }
 

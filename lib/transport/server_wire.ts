@@ -5,16 +5,18 @@
  */
 import { constants, type ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
+import type { Message } from "../wire/compose.ts";
 import type { CallLimits } from "./call_limits.ts";
 import type { Gate } from "./gate.ts";
 import { presentable } from "./grpc_bytes.ts";
 import type { Wire } from "./piece_stream.ts";
+import { GRPC_HEAD, grpcHead } from "./pieces.ts";
 import { type EndStatus, STATUS_CODES } from "./push_stream.ts";
 
 /** A call of grpc-js with raw messages. */
 export type Call = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
 
-/** Writes straight to the HTTP/2 stream; grpc-js keeps headers, trailers and everything inbound. */
+/** Writes by the gate, which has to send DATA; grpc-js keeps headers, trailers and everything inbound. */
 export class ServerWire implements Wire {
   readonly #call: Call;
   readonly #http2: ServerHttp2Stream;
@@ -33,12 +35,10 @@ export class ServerWire implements Wire {
     return !destroyed && !closed && !writableEnded;
   }
 
-  write(bytes: Uint8Array, done: (error?: Error | null) => void): void {
-    this.#gate.whenRoom(() => {
-      if (!this.writable) return; // the stream is closed, as its owner hears
-      if (!this.#http2.headersSent) this.#call.sendMetadata(new grpc.Metadata());
-      this.#http2.write(bytes, done);
-    });
+  write(message: Message, taken: (bytes: number) => void): void {
+    if (!this.#http2.headersSent) this.#call.sendMetadata(new grpc.Metadata());
+    const pieces = [grpcHead(message), ...message.pieces];
+    this.#gate.data!.send(this.#http2.id!, { pieces, length: GRPC_HEAD + message.length, taken });
   }
 
   receive(request: (bytes: Uint8Array) => void): void {

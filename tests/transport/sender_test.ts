@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers";
 import { assert, assertEquals } from "@std/assert";
-import { Sender, type SenderOptions, type SendHooks } from "../../lib/transport/sender.ts";
+import { Sender, type SenderOptions, type SendHooks, TURN } from "../../lib/transport/sender.ts";
 import { StreamOverError } from "../../lib/transport/push_stream.ts";
 import type { Message } from "../../lib/wire/compose.ts";
 import { FakeStream, settle } from "./fakes.ts";
@@ -307,7 +307,8 @@ Deno.test("sender: its timer runs only while something is written, and disposal 
 });
 
 Deno.test("sender: 5,000 streams woken together are all served, a few in each turn of the event loop", async () => {
-  const sender = new Sender({ now: () => performance.now() });
+  let now = 0;
+  const sender = new Sender({ now: () => now });
   const asked = new Map<number, number>(); // by turn of the event loop
   let turn = 0;
   const places = Array.from({ length: 5000 }, () => {
@@ -315,6 +316,7 @@ Deno.test("sender: 5,000 streams woken together are all served, a few in each tu
     return sender.attach(new FakeStream(), () => {
       if (!due) return undefined;
       due = false;
+      now += TURN / 64;
       asked.set(turn, (asked.get(turn) ?? 0) + 1);
       return { pieces: [], length: 0 };
     });
