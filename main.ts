@@ -1,6 +1,6 @@
 /**
  * Pinnace's entry: the command line, or, in a worker, what that is to do. One module serves both, so
- * that one file (bundled or compiled) is the whole program.
+ * that one compiled file is the whole program.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Makes the binary: bundles the program into one module, so that only what is used goes in, and
+ * Makes the binary: bundles the program, so that only what is used goes in, and
  * compiles that with the least permissions. Usage: deno task compile [--target TRIPLE]
  *
  * Compiling needs `denort`, the runtime without the tools, which Deno fetches; where it cannot, the
@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { rm } from "node:fs/promises";
 import { VERSION } from "../lib/cli/version.ts";
 
 /** What the program may do: nothing is run, no native library is loaded, no code is fetched. */
@@ -18,6 +19,12 @@ export const PERMISSIONS = [
   "--allow-sys=hostname",
   "--deny-import",
 ] as const;
+
+/** Left to itself V8 lets each thread's young objects take tens of megabytes, by the memory of the machine. */
+export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4";
+
+/** The module of a bundle that is started. */
+export const ENTRY = "main.js";
 
 /** How a step went. */
 export interface Outcome {
@@ -36,20 +43,28 @@ export interface CompileOptions {
 
 const ROOT = new URL("../", import.meta.url);
 
-/** Bundles the program into the file `to` (absolute). */
-export async function bundle(to: string): Promise<Outcome> {
-  const outcome = await deno(["bundle", "--output", to, "main.ts"]);
-  if (outcome.ok) await Deno.writeTextFile(to, namePackages(await Deno.readTextFile(to)));
+/**
+ * Bundles the program into `folder` (absolute, made anew): {@link ENTRY}, and beside it the parts that each
+ * command and worker loads for itself.
+ */
+export async function bundle(folder: string): Promise<Outcome> {
+  await rm(folder, { recursive: true, force: true });
+  const outcome = await deno(["bundle", "--code-splitting", "--outdir", folder, "main.ts"]);
+  if (!outcome.ok) return outcome;
+  for await (const { name } of Deno.readDir(folder)) {
+    const path = `${folder}/${name}`;
+    await Deno.writeTextFile(path, namePackages(await Deno.readTextFile(path)));
+  }
   return outcome;
 }
 
-/** Compiles a bundle into the binary `to` (both absolute). */
+/** Compiles a bundle, by its entry, into the binary `to` (both absolute). */
 export async function compile(
   bundled: string,
   to: string,
   { options = [], env = Deno.env.toObject() }: CompileOptions = {},
 ): Promise<Outcome> {
-  const fixed = ["compile", "--no-config", "--no-check", "--no-prompt", ...PERMISSIONS];
+  const fixed = ["compile", "--no-config", "--no-check", "--no-prompt", V8_FLAGS, ...PERMISSIONS];
   const outcome = await deno([...fixed, ...options, "--output", to, bundled], env);
   if (outcome.ok) return outcome;
   return { ok: false, output: explain(outcome.output, env["DENORT_BIN"]) };
@@ -118,9 +133,9 @@ async function main(options: readonly string[]): Promise<number> {
   }
   const folder = new URL("dist/", ROOT).pathname;
   await Deno.mkdir(folder, { recursive: true });
-  const [bundled, binary] = [`${folder}pinnace.js`, `${folder}pinnace`];
+  const [bundled, binary] = [`${folder}bundle`, `${folder}pinnace`];
   for (
-    const step of [() => bundle(bundled), () => compile(bundled, binary, { options })]
+    const step of [() => bundle(bundled), () => compile(`${bundled}/${ENTRY}`, binary, { options })]
   ) {
     const { ok, output } = await step();
     if (ok) continue;

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { PERMISSIONS } from "../scripts/compile.ts";
+import { PERMISSIONS, V8_FLAGS } from "../scripts/compile.ts";
 import { ROOT } from "./source_files.ts";
 
 const unit = Deno.readTextFileSync(`${ROOT}/packaging/pinnace.service`);
@@ -89,6 +89,7 @@ Deno.test("packaging: tasks, binary and docs/install.md have the same permission
   const flags = (words: string) =>
     words.split(/\s+/).filter((w) => /^--(allow|deny)-/.test(w)).sort();
   assertEquals(flags(tasks.pinnace), [...PERMISSIONS].sort());
+  for (const task of [tasks.pinnace, tasks.start]) assertEquals(task.split(" ")[2], V8_FLAGS);
   const kinds = (all: readonly string[]) => all.map((flag) => flag.split("=")[0]).sort();
   assertEquals(kinds(flags(tasks.start)), kinds(PERMISSIONS));
   const told = /```sh\n(deno run [^`]*)```/.exec(install)![1]!;

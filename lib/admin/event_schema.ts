@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import type { Cause } from "../model/cause.ts";
 
 const time = z.iso.datetime().describe("RFC 3339, UTC");

@@ -11,7 +11,7 @@ import type { Publication } from "../snapshot/hub.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 
-export { type ChangeEvent, eventSchema, eventsSchema } from "./event_schema.ts";
+export type { ChangeEvent } from "./event_schema.ts";
 
 /** Events that are remembered unless another number is said. */
 export const EVENTS_KEPT = 200;

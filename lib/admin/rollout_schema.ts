@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { PHASES } from "../rollout/wave.ts";
 
 const time = z.iso.datetime().describe("RFC 3339, UTC");

@@ -13,7 +13,7 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 import type { Status } from "./status_schema.ts";
 
-export { type Status, statusSchema } from "./status_schema.ts";
+export type { Status } from "./status_schema.ts";
 
 /** Longest text of a peer that is shown whole. UTF-16 code units. */
 const BRIEF = 256;

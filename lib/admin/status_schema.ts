@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { eventSchema } from "./event_schema.ts";
 import { rolloutSchema } from "./rollout_schema.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { type FieldChange, fieldChanges } from "../convert/field_changes.ts";
 import { renderResource } from "../convert/render.ts";
 import { KINDS } from "../model/kind.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { z } from "zod";
+import * as z from "zod";
 import { findingSchema } from "../admin/status_schema.ts";
 
 const port = z.object({

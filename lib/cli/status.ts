@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Status, statusSchema } from "../admin/status.ts";
+import { type Status, statusSchema } from "../admin/status_schema.ts";
 import { AdminError, type AdminOptions, askAdmin } from "./admin_client.ts";
 import { EXIT } from "./exit.ts";
 import { safeJson } from "./safe_json.ts";

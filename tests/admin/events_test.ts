@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
-import { EventLog, eventSchema } from "../../lib/admin/events.ts";
+import { EventLog } from "../../lib/admin/events.ts";
+import { eventSchema } from "../../lib/admin/event_schema.ts";
 import { type Cause, MAX_CAUSES, mergeCauses } from "../../lib/model/cause.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
 

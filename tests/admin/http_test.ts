@@ -8,7 +8,8 @@ import {
 import { adminApp, type AdminOptions } from "../../lib/admin/http.ts";
 import { ListenError } from "../../lib/transport/listener.ts";
 import { openAdmin } from "./listening.ts";
-import { type EventQuery, eventsSchema } from "../../lib/admin/events.ts";
+import type { EventQuery } from "../../lib/admin/events.ts";
+import { eventsSchema } from "../../lib/admin/event_schema.ts";
 import type { Status } from "../../lib/admin/status.ts";
 import { largeSnapshot } from "../snapshot/snapshots.ts";
 import { NO_STEERING, status } from "./statuses.ts";

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { eventsJsonSchema, statusJsonSchema } from "../../scripts/status_schema.ts";
-import { buildStatus, statusSchema } from "../../lib/admin/status.ts";
+import { buildStatus } from "../../lib/admin/status.ts";
+import { statusSchema } from "../../lib/admin/status_schema.ts";
 import { status, statusSources } from "./statuses.ts";
 
 Deno.test("status: what is built is what the schema says, no more and no less", () => {

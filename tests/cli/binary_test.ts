@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { bundle, compile, PERMISSIONS } from "../../scripts/compile.ts";
+import { bundle, compile, ENTRY, PERMISSIONS, V8_FLAGS } from "../../scripts/compile.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { folder } from "./command.ts";
 import { readEmbedded } from "./embedded.ts";
@@ -10,12 +10,19 @@ const ROOT = new URL("../../", import.meta.url);
 /** Finds nothing but what it is given. */
 const ALONE = ["--no-config", "--no-lock", "--no-remote", "--no-npm", "--cached-only"];
 
-Deno.test("binary: one module is the whole program, and all that is compiled", async (t) => {
+Deno.test("binary: the bundle is the whole program, and all that is compiled", async (t) => {
   await using dir = await folder({});
-  const bundled = `${dir.path}/pinnace.js`;
-  const built = await bundle(bundled);
+  const place = `${dir.path}/bundle`;
+  const bundled = `${place}/${ENTRY}`;
+  const built = await bundle(place);
   assert(built.ok, built.output);
-  const program = await Deno.readTextFile(bundled);
+  const parts = new Map(
+    Array.from(
+      Deno.readDirSync(place),
+      ({ name }) => [name, Deno.readTextFileSync(`${place}/${name}`)],
+    ),
+  );
+  const program = [...parts.values()].join("\n");
 
   await t.step("it holds program, worker and descriptor, no tests, nothing of tests", () => {
     const modules = [...program.matchAll(/^\/\/ (\S+\.[cm]?[jt]s)$/gm)].map(([, name]) => name!);
@@ -34,7 +41,7 @@ Deno.test("binary: one module is the whole program, and all that is compiled", a
   await t.step("it does all that the source does, from an empty folder, offline", async () => {
     await smoke({
       command: Deno.execPath(),
-      args: ["run", "--no-prompt", ...ALONE, ...PERMISSIONS, bundled],
+      args: ["run", "--no-prompt", ...ALONE, V8_FLAGS, ...PERMISSIONS, bundled],
       cwd: dir.path,
       env: { DENO_DIR: `${dir.path}/cache` },
     });
@@ -49,8 +56,12 @@ Deno.test("binary: one module is the whole program, and all that is compiled", a
     assert(made.ok, made.output);
     const runtime = (await Deno.stat(Deno.execPath())).size;
     const { files, permissions } = await readEmbedded(binary, runtime);
-    assertEquals([...files.keys()], ["pinnace.js"]);
-    assert(files.get("pinnace.js") === program, "the bundle is embedded as it is");
+    assert(files.has(ENTRY));
+    for (const [name, text] of files) {
+      assert(parts.get(name) === text, `${name} is embedded as it is`);
+      const needed = parts.keys().filter((part) => text.includes(`"./${part}"`));
+      assertEquals([...needed.filter((part) => !files.has(part))], [], `what ${name} imports`);
+    }
     const allowed = Object.entries(permissions)
       .filter(([name, value]) => name.startsWith("allow_") && value !== null);
     assertEquals(Object.fromEntries(allowed.filter(([name]) => name !== "allow_import")), {

@@ -1,6 +1,6 @@
 /** Looking at a running Pinnace, as a person does: with the commands, and permissions, of the program. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { eventsSchema } from "../../lib/admin/events.ts";
+import { eventsSchema } from "../../lib/admin/event_schema.ts";
 import { probeUntil } from "../../lib/cli/probe.ts";
 import { readProbeOptions } from "../../lib/cli/probe_options.ts";
 import { Process } from "../interop/lib/process.ts";

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { AdminListenError } from "../../lib/admin/http.ts";
 import { EventLog } from "../../lib/admin/events.ts";
-import { statusSchema } from "../../lib/admin/status.ts";
+import { statusSchema } from "../../lib/admin/status_schema.ts";
 import type { OpenPort } from "../../lib/cli/listeners.ts";
 import { Office, type OfficeSources } from "../../lib/cli/office.ts";
 import { logPorts } from "../../lib/cli/port_log.ts";

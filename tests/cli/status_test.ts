@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { AdminServer } from "../../lib/admin/http.ts";
 import { openAdmin } from "../admin/listening.ts";
-import { type Status, statusSchema } from "../../lib/admin/status.ts";
+import { type Status, statusSchema } from "../../lib/admin/status_schema.ts";
 import { type StatusOptions, statusUntil } from "../../lib/cli/status.ts";
 import { until } from "../interop/lib/wait.ts";
 import { NO_STEERING, status } from "../admin/statuses.ts";

@@ -1,6 +1,6 @@
 /** A real Envoy as the canary of a sink that we dial, and that sink as the canary of a third wave. */
 import { assert, assertEquals } from "@std/assert";
-import { statusSchema } from "../../lib/admin/status.ts";
+import { statusSchema } from "../../lib/admin/status_schema.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { freePorts } from "./lib/ports.ts";

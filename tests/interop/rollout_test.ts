@@ -1,6 +1,6 @@
 /** Waves, pins, rollbacks and reading back, with grpc-go clients and a whole istiod. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { statusSchema } from "../../lib/admin/status.ts";
+import { statusSchema } from "../../lib/admin/status_schema.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";
