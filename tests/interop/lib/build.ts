@@ -14,14 +14,24 @@ export type BuildResult =
   | { readonly kind: "built" | "current"; readonly peer: Peer }
   | { readonly kind: "failed"; readonly peer: Peer; readonly reason: string };
 
-/** Makes every peer ready; one that fails does not keep the others from it. */
-export async function buildPeers(say: (line: string) => void): Promise<readonly BuildResult[]> {
+/** Programs to be made ready, by where they come from. */
+export interface Wanted {
+  readonly wheels: readonly WheelPeer[];
+  readonly installs: readonly InstalledPeer[];
+  readonly built: readonly BuiltPeer[];
+}
+
+/** Makes peers ready, by default all of the interop tests; one that fails does not keep the others from it. */
+export async function buildPeers(
+  say: (line: string) => void,
+  { wheels, installs, built }: Wanted = { wheels: WHEELS, installs: INSTALLS, built: PEERS },
+): Promise<readonly BuildResult[]> {
   await Deno.mkdir(BIN, { recursive: true });
   const results: BuildResult[] = [];
-  for (const peer of WHEELS) results.push(await fetchPeer(peer, say));
-  for (const peer of INSTALLS) results.push(await installPeer(peer, say));
+  for (const peer of wheels) results.push(await fetchPeer(peer, say));
+  for (const peer of installs) results.push(await installPeer(peer, say));
   const version = await toolVersion(["go", "version"]);
-  for (const peer of PEERS) {
+  for (const peer of built) {
     results.push(
       version === undefined
         ? { kind: "failed", peer, reason: "Go is not installed (https://go.dev/dl)" }

@@ -22,6 +22,16 @@ export interface InstalledPeer extends Peer {
   readonly run: readonly string[];
 }
 
+/** How a program in Java is made ready. */
+export const MAVEN: Pick<InstalledPeer, "tool" | "missing" | "steps"> = {
+  tool: ["mvn", "--version"],
+  missing: "Maven, with a JDK of 17 or later, is not installed",
+  steps: [[
+    ...["mvn", "--batch-mode", "--quiet", "compile", "dependency:copy-dependencies"],
+    ...["-DincludeScope=runtime", "-DoutputDirectory=lib"],
+  ]],
+};
+
 /** Every peer that is installed. */
 export const INSTALLS: readonly InstalledPeer[] = [
   {
@@ -52,24 +62,14 @@ export const INSTALLS: readonly InstalledPeer[] = [
     binary: "grpc-java",
     what: "gRPC client of Java (grpc-java)",
     folder: "peers/grpc-java",
-    tool: ["mvn", "--version"],
-    missing: "Maven, with a JDK of 17 or later, is not installed",
-    steps: [[
-      ...["mvn", "--batch-mode", "--quiet", "compile", "dependency:copy-dependencies"],
-      ...["-DincludeScope=runtime", "-DoutputDirectory=lib"],
-    ]],
+    ...MAVEN,
     run: ["java", "-XX:TieredStopAtLevel=1", "-cp", "@/target/classes:@/lib/*", "interop.Client"],
   },
   {
     binary: "dubbo",
     what: "Dubbo 3.2.8, provider and consumer (75 MB of libraries)",
     folder: "peers/dubbo",
-    tool: ["mvn", "--version"],
-    missing: "Maven, with a JDK of 17 or later, is not installed",
-    steps: [[
-      ...["mvn", "--batch-mode", "--quiet", "compile", "dependency:copy-dependencies"],
-      ...["-DincludeScope=runtime", "-DoutputDirectory=lib"],
-    ]],
+    ...MAVEN,
     run: ["java", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp", "@/target/classes:@/lib/*"],
   },
 ];

@@ -1,0 +1,133 @@
+/**
+ * `deno task bench`: Pinnace and its rivals in turn, under the same load. docs/performance.md says how.
+ *
+ * @module
+ */
+import { cpus } from "node:os";
+import { resolve } from "node:path";
+import { Argument, Command, InvalidArgumentError, Option } from "commander";
+import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
+import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
+import { Ours, type Stage } from "./ours.ts";
+import { buildPrograms } from "./programs.ts";
+import { growthTables, type Results, targetTable, withTables } from "./report.ts";
+import { compare, judge, type Result } from "./verdicts.ts";
+import { QUICK, US, type Work, WORKS } from "./works.ts";
+
+const RESULTS = new URL("results.json", import.meta.url).pathname;
+const PAGE = new URL("../docs/performance.md", import.meta.url).pathname;
+const MACHINE = `${navigator.hardwareConcurrency} cores of ${cpus()[0]?.model.trim()}, ` +
+  `Deno ${Deno.version.deno}`;
+
+interface Flags {
+  readonly quick?: boolean;
+  readonly runs?: number;
+  readonly alone?: boolean;
+  readonly profile?: string;
+  readonly bundle?: string;
+}
+
+const say = (line: string) => void Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
+
+/** Runs the contenders in turn, A B A B: what the machine does meanwhile falls on all alike. */
+async function measure(name: string, work: Work, stage: Stage, runs: number): Promise<Result> {
+  const all = Object.entries(work.contenders).map(([who, run]) => ({
+    who,
+    run,
+    got: [] as Figures[],
+  }));
+  for (let turn = 0; turn < runs; turn++) {
+    for (const { who, run, got } of all) {
+      got.push(await run(stage));
+      const shown = Object.entries(got[turn]!).map(([key, value]) => `${key} ${rounded(value)}`);
+      say(`${name}, ${who}: ${shown.join(", ")}`);
+    }
+  }
+  const measured = Object.fromEntries(all.map(({ who, got }) => [who, spreadsOf(got)]));
+  return { machine: MACHINE, measured, verdicts: work.targets.map((one) => judge(one, measured)) };
+}
+
+/** Whether no ratio is worse by half than the committed one, at a second try either. */
+async function gate(names: readonly string[], stage: Stage): Promise<boolean> {
+  const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
+  const counts = { passed: 0, failed: 0 };
+  for (const name of names) {
+    const { verdicts } = committed[name]!;
+    const tries = [(await measure(name, WORKS[name]!, stage, 1)).verdicts];
+    if (compare(verdicts, tries).some(({ ok }) => !ok)) {
+      say(`${name}: a ratio is worse by half; once more, with three runs`);
+      tries.push((await measure(name, WORKS[name]!, stage, 3)).verdicts);
+    }
+    for (const { figure, ratio, committed, ok } of compare(verdicts, tries)) {
+      counts[ok ? "passed" : "failed"]++;
+      say(
+        `${ok ? "ok  " : "FAIL"} ${name}, ${FIGURES[figure][0]}: ${ratio}, committed ${committed}`,
+      );
+    }
+  }
+  say(`${counts.passed} passed, ${counts.failed} failed`);
+  return counts.failed === 0;
+}
+
+/** Puts a result in the place of the committed one, as JSON and in the page. */
+async function record(name: string, result: Result): Promise<void> {
+  const had: Results = { ...JSON.parse(await Deno.readTextFile(RESULTS)), [name]: result };
+  const all = Object.fromEntries(
+    Object.keys(WORKS).flatMap((one) => had[one] ? [[one, had[one]]] : []),
+  );
+  await Deno.writeTextFile(RESULTS, JSON.stringify(all));
+  await Deno.writeTextFile(PAGE, withTables(await Deno.readTextFile(PAGE), all));
+  await new Deno.Command(Deno.execPath(), { args: ["fmt", RESULTS, PAGE] }).output();
+}
+
+async function survey(names: readonly string[], stage: Stage, flags: Flags): Promise<void> {
+  const results: Record<string, Result> = {};
+  for (const name of names) {
+    const whole = WORKS[name]!;
+    const work = flags.alone
+      ? { ...whole, contenders: { [US]: whole.contenders[US]! }, targets: [] }
+      : whole;
+    results[name] = await measure(name, work, stage, flags.runs ?? work.runs ?? 5);
+    if (Object.keys(flags).length === 0) await record(name, results[name]);
+  }
+  if (!flags.alone) say(`\n${targetTable(results)}\n\n${growthTables(results)}`);
+}
+
+async function main(names: readonly string[], flags: Flags): Promise<void> {
+  await buildPrograms(!flags.quick && !flags.alone, say);
+  await using cleanUp = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
+  cleanUp.defer(() => Deno.remove(folder, { recursive: true }));
+  const bundled = resolve(flags.bundle ?? `${folder}/bundle/${ENTRY}`);
+  const made = flags.bundle === undefined ? await bundle(`${folder}/bundle`) : undefined;
+  if (made?.ok === false) throw new Error(made.output);
+  const profiling = flags.profile === undefined
+    ? []
+    : ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`];
+  const stage = { folder, program: [V8_FLAGS, ...profiling, bundled] };
+  // At its first start Deno reads the modules through, which `deno compile` does for a binary.
+  await (await Ours.start(stage, { services: 1 }))[Symbol.asyncDispose]();
+  if (!flags.quick) await survey(names.length > 0 ? names : Object.keys(WORKS), stage, flags);
+  else if (!await gate(names.length > 0 ? names : QUICK, stage)) Deno.exitCode = 1;
+}
+
+function count(text: string): number {
+  if (!/^[1-9]\d?$/.test(text)) throw new InvalidArgumentError("It is a number from 1 to 99.");
+  return Number(text);
+}
+
+await new Command("deno task bench")
+  .description("Without options, writes bench/results.json and the tables of docs/performance.md.")
+  .addArgument(new Argument("[work...]", "default: all").choices(Object.keys(WORKS)))
+  .addOption(
+    new Option("--quick", "hold a few ratios against the committed ones").conflicts([
+      "runs",
+      "alone",
+    ]),
+  )
+  .option("--runs <count>", "runs of each contender (default: 5)", count)
+  .option("--alone", "without rivals")
+  .option("--profile <dir>", "write V8 CPU profiles of Pinnace there")
+  .option("--bundle <file>", "measure the bundle with this entry: that of another commit, say")
+  .action(main)
+  .parseAsync(Deno.args, { from: "user" });

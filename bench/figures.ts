@@ -1,0 +1,70 @@
+/**
+ * What is measured, and the arithmetic on it.
+ *
+ * @module
+ */
+
+/** Every figure, as tables name it, with its unit. */
+export const FIGURES = {
+  publish: ["publish → last ACK", "ms"],
+  file: ["file → last ACK", "ms"],
+  cpu: ["CPU a change", "ms"],
+  peak: ["peak memory", "MB"],
+  sent: ["sent a change", "MB"],
+  cold: ["first snapshot, cold", "ms"],
+  warm: ["first snapshot, warm", "ms"],
+  memory: ["memory", "MB"],
+  held: ["event loop held up", "ms"],
+  start: ["start → first answer", "ms"],
+  ours: ["of that beyond an empty program", "ms"],
+  empty: ["memory of an empty program", "MB"],
+  relay: ["edge publishes → receiver publishes", "ms"],
+  istiod: ["receiver publishes → istiod's ACK", "ms"],
+} as const;
+
+/** The name of a figure. */
+export type Figure = keyof typeof FIGURES;
+
+/** What one run gave. */
+export type Figures = { readonly [F in Figure]?: number };
+
+/** One figure over several runs. */
+export interface Spread {
+  readonly median: number;
+  readonly min: number;
+  readonly max: number;
+  readonly runs: number;
+}
+
+/** What one work gave, by contender. */
+export type Measured = Readonly<Record<string, { readonly [F in Figure]?: Spread }>>;
+
+/** The middle one, or the mean of the two in the middle. */
+export function median(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b);
+  return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
+}
+
+/** Three digits: no measurement here has more. */
+export function rounded(value: number): number {
+  return Number(value.toPrecision(3));
+}
+
+/** Each figure over these runs. */
+export function spreadsOf(runs: readonly Figures[]): Measured[string] {
+  return Object.fromEntries((Object.keys(runs[0]!) as Figure[]).map((figure) => {
+    const values = runs.map((run) => run[figure]!);
+    const [middle, min, max] = [median(values), Math.min(...values), Math.max(...values)].map(
+      rounded,
+    );
+    return [figure, { median: middle, min, max, runs: runs.length }];
+  }));
+}
+
+/** The `k` for which `y = c · x^k` fits best: 1 is linear, 0 is constant. */
+export function exponent(points: readonly (readonly [x: number, y: number])[]): number {
+  const mean = (of: (x: number, y: number) => number) =>
+    points.reduce((sum, [x, y]) => sum + of(Math.log(x), Math.log(y)), 0) / points.length;
+  const [meanX, meanY] = [mean((x) => x), mean((_, y) => y)];
+  return mean((x, y) => (x - meanX) * (y - meanY)) / mean((x) => (x - meanX) ** 2);
+}

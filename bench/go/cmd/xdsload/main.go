@@ -1,0 +1,137 @@
+// xdsload is the neutral load generator and stopwatch. It opens a connection and a stream for each
+// client, subscribes to one type and ACKs every response without decoding its resources. It reports
+// `asked` when all are connected and begin to ask, and `round` whenever all have ACKed one more response.
+package main
+
+import (
+	"context"
+	"encoding/binary"
+	"flag"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"os"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/credentials/insecure"
+
+	"pinnace.example/bench/internal/report"
+	"pinnace.example/bench/internal/wire"
+)
+
+var (
+	address = flag.String("address", "", "host:port of the server; it is dialled until it listens")
+	mode    = flag.String("mode", "sotw", "sotw, delta, mcp, mcp-incremental, or tcp for the floor")
+	streams = flag.Int("streams", 1, "clients")
+	typeURL = flag.String("type", "", "type URL or collection")
+	agent   = flag.String("agent", "", "user agent; none: an istiod")
+	pattern = flag.String("name", "", "names to ask for, with %d for a number; none: all")
+	count   = flag.Int("names", 0, "how many of those names")
+	stall   = flag.Bool("stall", false, "ask, and never read")
+	dump    = flag.String("dump", "", "write the first response to this file, and end")
+)
+
+// rounds counts what has been ACKed of each stream's n-th response.
+type rounds struct {
+	sync.Mutex
+	all []round
+}
+
+type round struct{ streams, resources, bytes int }
+
+func (r *rounds) acked(n int, head *wire.Head) {
+	r.Lock()
+	defer r.Unlock()
+	if n == len(r.all) {
+		r.all = append(r.all, round{})
+	}
+	one := &r.all[n]
+	*one = round{one.streams + 1, one.resources + head.Resources, one.bytes + head.Bytes}
+	if one.streams == *streams {
+		report.Event("round", time.Now(), map[string]any{"resources": one.resources, "bytes": one.bytes})
+	}
+}
+
+func main() {
+	flag.Parse()
+	var names []byte
+	for i := range *count {
+		names = wire.Field(names, 3, fmt.Sprintf(*pattern, i))
+	}
+	report.Event("ready", time.Now(), nil)
+	var seen rounds
+	clients := make([]func(), *streams)
+	for i := range clients {
+		if *mode == "tcp" {
+			socket := report.Must(dial(context.Background(), *address))
+			clients[i] = func() { followBare(socket, &seen) }
+		} else {
+			connection := connect()
+			clients[i] = func() { follow(connection, i, names, &seen) }
+		}
+	}
+	report.Event("asked", time.Now(), nil)
+	for _, client := range clients {
+		go client()
+	}
+	report.Must(io.Copy(io.Discard, os.Stdin)) // it goes with its harness
+}
+
+func dial(ctx context.Context, address string) (net.Conn, error) {
+	for {
+		socket, err := net.Dial("tcp", address)
+		if err == nil || ctx.Err() != nil {
+			return socket, err
+		}
+		time.Sleep(2 * time.Millisecond)
+	}
+}
+
+func connect() *grpc.ClientConn {
+	connection := report.Must(grpc.NewClient("passthrough:///"+*address,
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithContextDialer(dial),
+		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32))))
+	connection.Connect()
+	for state := connection.GetState(); state != connectivity.Ready; state = connection.GetState() {
+		connection.WaitForStateChange(context.Background(), state)
+	}
+	return connection
+}
+
+func follow(connection *grpc.ClientConn, number int, names []byte, seen *rounds) {
+	p := protocols[*mode]
+	both := &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}
+	stream := report.Must(connection.NewStream(context.Background(), both, p.method))
+	report.Check(stream.SendMsg(p.request(number, names, nil)))
+	if *dump != "" {
+		var whole []byte
+		report.Check(stream.RecvMsg(&whole))
+		report.Check(os.WriteFile(*dump, whole, 0o600))
+		os.Exit(0)
+	}
+	head := &wire.Head{ResourcesField: p.answers}
+	for n := 0; !*stall; n++ {
+		report.Check(stream.RecvMsg(head))
+		report.Check(stream.SendMsg(p.request(number, names, head)))
+		seen.acked(n, head)
+	}
+}
+
+// followBare asks and ACKs by one byte; a response is its length, then its bytes.
+func followBare(socket net.Conn, seen *rounds) {
+	buffer := make([]byte, 64*1024)
+	report.Must(socket.Write(buffer[:1]))
+	for n := 0; ; n++ {
+		report.Must(io.ReadFull(socket, buffer[:4]))
+		length := int(binary.BigEndian.Uint32(buffer))
+		for left := length; left > 0; {
+			left -= report.Must(socket.Read(buffer[:min(left, len(buffer))]))
+		}
+		report.Must(socket.Write(buffer[:1]))
+		seen.acked(n, &wire.Head{Bytes: length})
+	}
+}

@@ -1,0 +1,33 @@
+/**
+ * The load generator, and what it is told to ask for.
+ *
+ * @module
+ */
+import type { Process } from "../tests/interop/lib/process.ts";
+import { start } from "./programs.ts";
+
+/** Clients, and what there is for them. */
+export interface Load {
+  readonly services: number;
+  /** Each on a connection of its own. */
+  readonly streams: number;
+  readonly mode: "sotw" | "delta" | "mcp" | "mcp-incremental" | "tcp";
+  /** Clients of this user agent ask for the endpoints of every service, by name. Absent: for ServiceEntries. */
+  readonly agent?: "envoy" | "gRPC Go";
+}
+
+/** Starts the clients; `more`: further arguments of xdsload. */
+export function startLoad(address: string, load: Load, ...more: string[]): Process {
+  const { services, streams, mode, agent } = load;
+  const entries = mode.startsWith("mcp")
+    ? "istio/networking/v1alpha3/serviceentries"
+    : "networking.istio.io/v1/ServiceEntry";
+  const what = agent === undefined ? { type: entries } : {
+    type: "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment",
+    agent,
+    name: "outbound|9090||svc-%05d.edge.example",
+    names: services,
+  };
+  const flags = Object.entries({ address, mode, streams, ...what });
+  return start("xdsload", [...flags.map(([flag, value]) => `-${flag}=${value}`), ...more]);
+}

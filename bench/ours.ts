@@ -1,0 +1,135 @@
+/**
+ * Pinnace as it is measured: the bundle that the binary is made of, with default settings, reading
+ * generated files and saving to a real disk.
+ *
+ * @module
+ */
+import type { ChangeEvent } from "../lib/admin/event_schema.ts";
+import { PERMISSIONS } from "../scripts/compile.ts";
+import { freePorts } from "../tests/interop/lib/ports.ts";
+import { Process } from "../tests/interop/lib/process.ts";
+import { PATIENTLY } from "./programs.ts";
+import type { Change, Server } from "./pushing.ts";
+
+/** What all of one benchmark share. */
+export interface Stage {
+  /** A folder that is removed at the end. */
+  readonly folder: string;
+  /** Arguments of `deno run`: options, if any, then the bundle. */
+  readonly program: readonly string[];
+}
+
+/** What is configured. */
+export interface Site {
+  readonly services: number;
+  /** Number of the first service. Default: 0. */
+  readonly first?: number;
+  /** Files that they are spread over. Default: 1. */
+  readonly files?: number;
+  readonly settings?: Readonly<Record<string, unknown>>;
+}
+
+/** A Pinnace with files and a store of its own. */
+export class Ours implements Server {
+  readonly address: string;
+  /** URL of its admin listener. */
+  readonly admin: string;
+  readonly #stage: Stage;
+  readonly #site: Site;
+  readonly #folder: string;
+  #process: Process | undefined;
+  #revision = 0;
+
+  /** Writes the files; nothing runs yet. */
+  constructor(stage: Stage, site: Site) {
+    const [address, admin] = freePorts(2).map((port) => `127.0.0.1:${port}`);
+    this.address = address!;
+    this.admin = `http://${admin}`;
+    this.#stage = stage;
+    this.#site = site;
+    this.#folder = Deno.makeTempDirSync({ dir: stage.folder });
+    const settings = { listen: [address], admin, include: ["services"], ...site.settings };
+    Deno.mkdirSync(`${this.#folder}/services`);
+    Deno.writeTextFileSync(`${this.#folder}/pinnace.yaml`, JSON.stringify(settings));
+    for (let file = 0; file < (site.files ?? 1); file++) this.#write(file, true);
+  }
+
+  /** One that runs and serves. */
+  static async start(stage: Stage, site: Site): Promise<Ours> {
+    await using starting = new AsyncDisposableStack();
+    const ours = starting.use(new Ours(stage, site));
+    const process = ours.launch();
+    const isUp = () => process.text.some((line) => line.includes("snapshots are kept"));
+    await process.expect("it serves", isUp, PATIENTLY);
+    starting.move();
+    return ours;
+  }
+
+  get process(): Process {
+    return this.#process!;
+  }
+
+  /** Starts the process. */
+  launch(): Process {
+    const config = ["--config", `${this.#folder}/pinnace.yaml`];
+    return this.#process = denoRun([...this.#stage.program, ...config]);
+  }
+
+  /** Gives one endpoint another address, or one of every service in the first file. */
+  change(every = false): Change {
+    this.#revision++;
+    const renamedAt = this.#write(0, every);
+    return { renamedAt, publishedAt: async () => Date.parse((await this.published(renamedAt)).at) };
+  }
+
+  /** Waits for a publication after this moment, of which `also` holds. */
+  published(after: number, also = (_: ChangeEvent) => true): Promise<ChangeEvent> {
+    return this.process.expect("it publishes", async () => {
+      const answer = await fetch(`${this.admin}/api/v1/events?limit=1`);
+      const [event]: ChangeEvent[] = (await answer.json()).events;
+      return Date.parse(event!.at) >= after && also(event!) && event;
+    }, PATIENTLY);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#process?.[Symbol.asyncDispose]();
+    await Deno.remove(this.#folder, { recursive: true });
+  }
+
+  /** Gives the moment of the rename. */
+  #write(file: number, every: boolean): number {
+    const { services, files = 1, first = 0 } = this.#site;
+    const length = services / files;
+    const items = Array.from({ length }, (_, at) => {
+      const isChanged = every || at === length >> 1;
+      return serviceText(first + file * length + at, isChanged ? this.#revision : 0);
+    });
+    const aside = `${this.#folder}.new`;
+    Deno.writeTextFileSync(aside, `services:${items.join("") || " []"}\n`);
+    const at = Date.now();
+    Deno.renameSync(aside, `${this.#folder}/services/${file}.yaml`);
+    return at;
+  }
+}
+
+/** Runs a module as the binary would. */
+export function denoRun(args: readonly string[]): Process {
+  const all = ["run", "--no-config", "--no-prompt", ...PERMISSIONS, ...args];
+  return Process.start({ name: "pinnace", command: Deno.execPath(), args: all });
+}
+
+/** About 300 bytes, here and on the wire. */
+function serviceText(number: number, revision: number): string {
+  const name = `svc-${String(number).padStart(5, "0")}`;
+  const net = `${number >> 16}.${(number >> 8) & 255}.${number & 255}`;
+  return `
+  - name: ${name}
+    namespace: edge
+    hosts: [${name}.edge.example]
+    addresses: [240.${net}]
+    location: MESH_INTERNAL
+    ports: [80/HTTP, 9090/GRPC]
+    endpoints:
+      - { address: 10.${net}, labels: { version: v1 } }
+      - { address: ${11 + revision}.${net}, labels: { version: v1 } }`;
+}

@@ -1,0 +1,70 @@
+/**
+ * The programs of the benchmark: what is built, and how a running one is heard and measured.
+ *
+ * @module
+ */
+import { binary } from "../tests/interop/lib/binaries.ts";
+import { buildPeers } from "../tests/interop/lib/build.ts";
+import { MAVEN } from "../tests/interop/lib/installs.ts";
+import { PEERS } from "../tests/interop/lib/peers.ts";
+import { Process } from "../tests/interop/lib/process.ts";
+
+/** How everything is waited for: long, and seldom enough to take nothing from those measured. */
+export const PATIENTLY = { deadline: 300_000, every: 20 } as const;
+
+/** Builds what is not built yet; `all`: istiod and java-control-plane too. Throws where one cannot be. */
+export async function buildPrograms(all: boolean, say: (line: string) => void): Promise<void> {
+  const what = "a program of the benchmark";
+  const built = [
+    ...["xdsload", "floor", "go-control-plane"].map((name) => (
+      { binary: `bench-${name}`, module: "../../bench/go", package: `./cmd/${name}`, what }
+    )),
+    { binary: "bench-source", module: "peers/istio15", package: "./cmd/bench-source", what },
+    ...PEERS.filter((peer) => all && peer.binary === "istiod"),
+  ];
+  const run = ["java", "-cp", "@/target/classes:@/lib/*", "bench.Rival"];
+  const java = { ...MAVEN, binary: "bench-java", folder: "../../bench/java", what, run };
+  for (const result of await buildPeers(say, { wheels: [], installs: all ? [java] : [], built })) {
+    if (result.kind === "failed") throw new Error(`${result.peer.binary}: ${result.reason}`);
+  }
+}
+
+/** Starts one of them. */
+export function start(name: string, args: readonly string[]): Process {
+  return Process.start({ name, command: binary(`bench-${name}`), args });
+}
+
+/** What a program reports. `at`: milliseconds since the epoch; the others are a round's, over all streams. */
+export type Reported = { readonly at: number; readonly resources: number; readonly bytes: number };
+
+/** Waits for the `index`-th event of this name, counted from 0. */
+export function heard(process: Process, event: string, index = 0): Promise<Reported> {
+  const find = () => process.objects.filter((one) => one.event === event)[index] as Reported;
+  return process.expect(`${event} ${index}`, find, PATIENTLY);
+}
+
+/** CPU time of a process so far, in milliseconds, and its memory now and at its peak, in MB. Linux only. */
+export function usageOf({ pid }: Process): { cpu: number; memory: number; peak: number } {
+  const stat = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ");
+  const status = Deno.readTextFileSync(`/proc/${pid}/status`);
+  const mb = (key: string) => Number(new RegExp(`${key}:\\s+(\\d+)`).exec(status)![1]) * 1024 / 1e6;
+  return {
+    cpu: (Number(stat[11]) + Number(stat[12])) * 10,
+    memory: mb("VmRSS"),
+    peak: mb("VmHWM"),
+  };
+}
+
+/** Resolves after so many milliseconds. */
+export function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+/** Waits, half a minute at most, until a process has done what the last round left it to do. */
+export async function calm(process: Process): Promise<void> {
+  for (let look = 0; look < 500; look++) {
+    const { cpu } = usageOf(process);
+    await pause(60);
+    if (usageOf(process).cpu - cpu <= 10) return;
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Results as the tables of docs/performance.md.
+ *
+ * @module
+ */
+import { exponent, type Figure, FIGURES, rounded, type Spread } from "./figures.ts";
+import type { Result, Verdict } from "./verdicts.ts";
+import { GROWTH, US, WORKS } from "./works.ts";
+
+/** By the name of the work. */
+export type Results = Readonly<Record<string, Result>>;
+
+/** The page with what stands between each `<!-- bench:NAME -->` and `<!-- /bench -->` made anew. */
+export function withTables(page: string, results: Results): string {
+  const parts = { targets: targetTable, growth: growthTables, figures: figureTables };
+  return page.replace(
+    /(<!-- bench:(\w+) -->).*?(<!-- \/bench -->)/gs,
+    (_, open, name: keyof typeof parts, close) => [open, parts[name](results), close].join("\n\n"),
+  );
+}
+
+/** Every target, and whether it is met. */
+export function targetTable(results: Results): string {
+  const rows = Object.entries(results).flatMap(([name, { verdicts }]) =>
+    verdicts.map((
+      one,
+      at,
+    ) => [at === 0 ? `\`${name}\`: ${WORKS[name]!.title}` : "", ...cellsOf(one)])
+  );
+  const machines = new Set(Object.values(results).map(({ machine }) => machine));
+  const head = ["work", "figure", US, "best rival", "ratio", "target", ""];
+  return `Measured on ${[...machines].join("; ")}.\n\n${table(head, rows)}`;
+}
+
+/** How figures grow, of the series that were measured whole. */
+export function growthTables(results: Results): string {
+  return Object.entries(GROWTH).flatMap(([of, sizes]) => {
+    if (sizes.some((size) => results[`${of}-${size}`] === undefined)) return [];
+    const rows = (["publish", "file", "cpu", "peak", "cold"] as const).map((figure) => {
+      const points = sizes.map((size) =>
+        [size, results[`${of}-${size}`]!.measured[US]![figure]!.median] as const
+      );
+      const steps = points.slice(1).map((point, at) => exponent([points[at]!, point]));
+      const fits = [exponent(points), Math.max(...steps)].map((k) => k.toFixed(2));
+      return [FIGURES[figure].join(", "), ...points.map(([, y]) => y), ...fits];
+    });
+    return table([of, ...sizes, "fitted exponent", "steepest step"], rows);
+  }).join("\n\n");
+}
+
+function figureTables(results: Results): string {
+  const judged = Object.entries(results).filter(([, { verdicts }]) => verdicts.length > 0);
+  return judged.map(([name, { measured }]) => {
+    const rows = (Object.keys(measured[US]!) as Figure[]).map((figure) => [
+      FIGURES[figure].join(", "),
+      ...Object.values(measured).map((one) => spreadText(one[figure])),
+    ]);
+    return table([`\`${name}\``, ...Object.keys(measured)], rows);
+  }).join("\n\n");
+}
+
+function spreadText(spread: Spread | undefined): string {
+  if (spread === undefined) return "";
+  const { median, min, max } = spread;
+  return min === max ? `${median}` : `${median} (${min}–${max})`;
+}
+
+function cellsOf({ figure, ours, best, most, met }: Verdict): (string | number)[] {
+  const [title, unit] = FIGURES[figure];
+  const against = best === undefined
+    ? ["", "", `≤ ${most} ${unit}`]
+    : [`${best.theirs} ${unit}, ${best.rival}`, best.ratio, `≤ ${rounded(most)}`];
+  return [title, `${ours} ${unit}`, ...against, met ? "met" : "**missed**"];
+}
+
+function table(head: readonly unknown[], rows: readonly (readonly unknown[])[]): string {
+  return [head, head.map(() => "-"), ...rows].map((row) => `| ${row.join(" | ")} |`).join("\n");
+}

@@ -1,0 +1,89 @@
+/**
+ * The rivals. Each serves the very resources that Pinnace does: a response of ours is recorded for them.
+ *
+ * @module
+ */
+import { existsSync } from "node:fs";
+import { Istiod } from "../tests/interop/lib/istiod.ts";
+import { freePorts } from "../tests/interop/lib/ports.ts";
+import { type Load, startLoad } from "./load.ts";
+import { Ours, type Stage } from "./ours.ts";
+import { heard, PATIENTLY, start } from "./programs.ts";
+import type { Server } from "./pushing.ts";
+
+/** Starts a server for this load. */
+export type Starter = (stage: Stage, load: Load) => Promise<Server>;
+
+/** Everybody but Pinnace, by name. */
+export const RIVALS = {
+  "go-control-plane snapshot": program("go-control-plane", "snapshot"),
+  "go-control-plane linear": program("go-control-plane", "linear"),
+  "java-control-plane": program("java"),
+  "Istio's MCP source": program("source"),
+  "istiod": istiod,
+  "floor": program("floor", "tcp"),
+  "floor with grpc-go": program("floor", "grpc"),
+} as const satisfies Record<string, Starter>;
+
+/** The name of a rival. */
+export type Rival = keyof typeof RIVALS;
+
+function program(name: string, ...more: string[]): Starter {
+  return async (stage, load) => {
+    const response = await recorded(stage, load);
+    const address = `127.0.0.1:${freePorts(1)[0]}`;
+    const process = start(name, [address, response, ...more]);
+    await heard(process, "ready");
+    let changes = 0;
+    return {
+      address,
+      process,
+      async change() {
+        const index = changes++;
+        await process.say("change");
+        return { publishedAt: async () => (await heard(process, "published", index)).at };
+      },
+      [Symbol.asyncDispose]: () => process[Symbol.asyncDispose](),
+    };
+  };
+}
+
+/** Path of a file with the full response that Pinnace gives to such clients. */
+async function recorded(stage: Stage, load: Load): Promise<string> {
+  const mode = load.mode.startsWith("mcp") ? "mcp" : "sotw";
+  const path = `${stage.folder}/${mode}-${load.services}-${load.agent ?? "istio"}.response`;
+  if (existsSync(path)) return path;
+  await using ours = await Ours.start(stage, load);
+  await using client = startLoad(ours.address, { ...load, mode, streams: 1 }, `-dump=${path}`);
+  if (!(await client.end(PATIENTLY.deadline)).success) throw new Error(client.describe());
+  return path;
+}
+
+/** It gets the entries from a Pinnace, and has published when it ACKs them; it neither debounces nor throttles. */
+async function istiod(stage: Stage, load: Load): Promise<Server> {
+  await using starting = new AsyncDisposableStack();
+  const feed = starting.use(await Ours.start(stage, load));
+  const { xds, process } = starting.use(
+    await Istiod.start(feed.address, {}, {
+      ENABLE_XDS_API_GENERATOR_AUTH: "false",
+      PILOT_DEBOUNCE_AFTER: "1ms",
+      PILOT_MAX_REQUESTS_PER_SECOND: "10000",
+    }),
+  );
+  const all = starting.move();
+  return {
+    address: xds,
+    process,
+    change() {
+      const { renamedAt } = feed.change();
+      return { publishedAt: () => ackedAt(feed, renamedAt!) };
+    },
+    [Symbol.asyncDispose]: () => all.disposeAsync(),
+  };
+}
+
+/** When the one peer of a Pinnace ACKed what was published after a moment. Milliseconds since the epoch. */
+export async function ackedAt(ours: Ours, after: number): Promise<number> {
+  const { changedAt, answers } = await ours.published(after, ({ answers }) => answers.acks > 0);
+  return Date.parse(changedAt) + answers.slowestMs!;
+}

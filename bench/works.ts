@@ -1,0 +1,154 @@
+/**
+ * Every work of the benchmark: who runs it, and what Pinnace is to reach.
+ *
+ * @module
+ */
+import { idling, receiving, reloading, stalling, starting } from "./alone.ts";
+import type { Figure, Figures } from "./figures.ts";
+import { Ours, type Site, type Stage } from "./ours.ts";
+import { measurePushes, type Pushing } from "./pushing.ts";
+import { type Rival, RIVALS, type Starter } from "./rivals.ts";
+
+/** Our name among the contenders. */
+export const US = "Pinnace";
+
+/** A figure of ours is to be at most so much, or, with `of`, at most that share of the best of those. */
+export interface Target {
+  readonly figure: Figure;
+  readonly most: number;
+  readonly of?: readonly Rival[];
+}
+
+/** One work. */
+export interface Work {
+  readonly title: string;
+  /** One run of each, in a process of its own. */
+  readonly contenders: Readonly<Record<string, (stage: Stage) => Promise<Figures>>>;
+  readonly targets: readonly Target[];
+  /** Runs of each contender, where not as many as of other works. */
+  readonly runs?: number;
+}
+
+const LINEAR: readonly Rival[] = ["go-control-plane linear"];
+/** Of a type that it does not know the linear cache sends only what changed: an istiod would delete the rest. */
+const SNAPSHOT: readonly Rival[] = ["go-control-plane snapshot"];
+const SOURCE: readonly Rival[] = ["Istio's MCP source"];
+
+const SOTW = { services: 10_000, streams: 100, mode: "sotw", changes: 3 } as const;
+const DELTA = { ...SOTW, mode: "delta", changes: 5 } as const;
+const MCP = { services: 1000, streams: 200, mode: "mcp", changes: 9 } as const;
+
+/** The sizes over which growth is fitted; each is a work, `services-1000` and so on. */
+export const GROWTH = {
+  services: [1000, 10_000, 100_000],
+  streams: [10, 100, 1000, 5000],
+} as const;
+
+/** By name. */
+export const WORKS: Readonly<Record<string, Work>> = {
+  "sotw": pushes("10,000 entries, 100 SotW streams", { ...SOTW, again: true }, [
+    ...atMost(
+      { publish: 1 / 5, cpu: 1 / 4, peak: 2 / 3, file: 1 / 2, warm: 1 / 3, cold: 2 / 3 },
+      SNAPSHOT,
+    ),
+    ...atMost({ publish: 2 }, ["floor"]),
+    ...atMost({ publish: 2 }, ["floor with grpc-go"]),
+  ]),
+  "delta": pushes(
+    "10,000 entries, 500 delta streams",
+    { ...DELTA, streams: 500 },
+    atMost({ publish: 1 / 40, peak: 1 / 4, file: 1 / 2, cold: 1 / 2 }, LINEAR),
+  ),
+  "mcp": pushes("1,000 entries, 200 MCP streams, full", MCP, atMost({ publish: 1 / 2 }, SOURCE)),
+  "mcp-incremental": pushes(
+    "1,000 entries, 200 MCP streams, incremental",
+    { ...MCP, mode: "mcp-incremental" },
+    atMost({ publish: 1 / 4 }, SOURCE),
+  ),
+  "connections": pushes(
+    "100 entries, 5,000 delta connections",
+    { ...DELTA, services: 100, streams: 5000 },
+    atMost({ publish: 1 / 3, peak: 1 / 2 }, LINEAR),
+  ),
+  "envoy": pushes(
+    "endpoints of 10,000 services, 100 Envoys, delta",
+    { ...DELTA, agent: "envoy" },
+    atMost({ publish: 1 / 10 }, LINEAR),
+  ),
+  "grpc": pushes(
+    "endpoints of 10,000 services, 100 gRPC clients, SotW",
+    { ...SOTW, agent: "gRPC Go" },
+    atMost({ publish: 1 / 10 }, LINEAR),
+  ),
+  "file": pushes("one file of 10,000 services, 100 delta streams", DELTA, atMost({ file: 700 })),
+  "folder": pushes(
+    "1,000 files of 10 services, 100 delta streams",
+    { ...DELTA, files: 1000 },
+    atMost({ file: 150 }),
+  ),
+  "reload": alone("all of 10,000 services change", reloading, { held: 50 }),
+  "start": alone("10,000 stored entries", starting, { start: 1000, ours: 300 }),
+  "idle": alone("1,000 services, idle", idling, { memory: 120 }),
+  "stalled": alone("10,000 services, 100 clients that never read", stalling, { peak: 350 }),
+  "receiver": once(
+    alone("two edges of 5,000 entries, a receiver, istiod", receiving, { relay: 20 }),
+  ),
+  // Far behind the best rival, and slow to measure.
+  "istiod": once(pushes(
+    "10,000 entries, 100 SotW streams",
+    { ...SOTW, changes: 1 },
+    atMost({ publish: 1 / 5 }, ["istiod"]),
+  )),
+  "snapshots": once(pushes(
+    "endpoints of 10,000 services, 100 Envoys, SotW",
+    { ...SOTW, agent: "envoy" },
+    atMost({ publish: 1 / 10 }, ["java-control-plane", "go-control-plane snapshot"]),
+  )),
+  ...Object.fromEntries([
+    ...[200, 5000].map((streams) => [
+      `floor-${streams}`,
+      once(
+        pushes(
+          `one entry, ${streams} SotW streams`,
+          { ...SOTW, services: 1, streams, changes: 5 },
+          atMost({ publish: 2 }, ["floor with grpc-go"]),
+        ),
+      ),
+    ]),
+    ...GROWTH.services.map((services) => growth("services", { services, streams: 10 })),
+    ...GROWTH.streams.map((streams) => growth("streams", { services: 100, streams })),
+  ]),
+};
+
+/** The works of `--quick`. */
+export const QUICK = ["sotw", "delta", "mcp"];
+
+function atMost(bounds: Figures, of?: readonly Rival[]): Target[] {
+  return Object.entries(bounds).map(([figure, most]) => (
+    { figure: figure as Figure, most, ...(of && { of }) }
+  ));
+}
+
+function pushes(title: string, work: Pushing & Site, targets: readonly Target[]): Work {
+  const run = (start: Starter, mode = work.mode) => async (stage: Stage) => {
+    await using server = await start(stage, work);
+    return await measurePushes(server, { ...work, mode });
+  };
+  const rivals = targets.flatMap(({ of = [] }) => of)
+    .map((name) => [name, run(RIVALS[name], name === "floor" ? "tcp" : work.mode)]);
+  return { title, targets, contenders: { [US]: run(Ours.start), ...Object.fromEntries(rivals) } };
+}
+
+function alone(title: string, run: Work["contenders"][string], bounds: Figures): Work {
+  return { title, targets: atMost(bounds), contenders: { [US]: run } };
+}
+
+function once(work: Work): Work {
+  return { ...work, runs: 1 };
+}
+
+function growth(of: keyof typeof GROWTH, size: Record<typeof of, number>): [string, Work] {
+  const title = `${size.services} services in files of 100, ${size.streams} delta streams`;
+  const work = { ...DELTA, ...size, files: size.services / 100 };
+  return [`${of}-${size[of]}`, once(pushes(title, work, []))];
+}

@@ -1,0 +1,40 @@
+import { assertAlmostEquals, assertEquals } from "@std/assert";
+import { exponent, spreadsOf } from "../bench/figures.ts";
+import { withTables } from "../bench/report.ts";
+import { compare, judge } from "../bench/verdicts.ts";
+import { US, WORKS } from "../bench/works.ts";
+
+const read = (path: string) => Deno.readTextFileSync(new URL(path, import.meta.url));
+
+const verdictOf = (file: number) =>
+  judge({ figure: "file", most: 0.5, of: ["istiod", "floor"] }, {
+    [US]: spreadsOf([{ file: 1 }, { file }, { file: 900 }]),
+    istiod: spreadsOf([{ publish: 400 }]),
+    floor: spreadsOf([{ publish: 100 }]),
+  });
+
+Deno.test("bench: our median is held against the best rival's", () => {
+  assertEquals(verdictOf(50).best, { rival: "floor", theirs: 100, ratio: 0.5 });
+  assertEquals([verdictOf(50).met, verdictOf(51).met], [true, false]);
+});
+
+Deno.test("bench: the gate fails where a ratio is worse by half in every try", () => {
+  const passes = (...tries: number[]) =>
+    compare([verdictOf(20)], tries.map((one) => [verdictOf(one)]))[0]!.ok;
+  assertEquals([passes(29), passes(31, 29), passes(31, 40), passes()], [true, true, false, false]);
+});
+
+Deno.test("bench: the fit tells linear from quadratic", () => {
+  assertAlmostEquals(exponent([[1, 3], [10, 30], [100, 300]]), 1);
+  assertAlmostEquals(exponent([[1, 3], [10, 300]]), 2);
+});
+
+Deno.test("bench: every work has a committed result, and the page shows just those", () => {
+  const [results, page] = [
+    JSON.parse(read("../bench/results.json")),
+    read("../docs/performance.md"),
+  ];
+  assertEquals(Object.keys(results), Object.keys(WORKS));
+  const bare = (text: string) => text.replace(/[\s-]+/g, " ");
+  assertEquals(bare(withTables(page, results)), bare(page));
+});
