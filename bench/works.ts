@@ -86,6 +86,11 @@ export const WORKS: Readonly<Record<string, Work>> = {
     { ...DELTA, files: 1000 },
     atMost({ file: 150 }),
   ),
+  "folder-eager": pushes(
+    "the same with `push.quiet: 10ms`",
+    { ...DELTA, files: 1000, settings: { push: { quiet: "10ms" } } },
+    atMost({ file: 150 }),
+  ),
   "reload": alone("all of 10,000 services change", reloading, { held: 50 }),
   "start": alone("10,000 stored entries", starting, { start: 1000, ours: 300 }),
   "idle": alone("1,000 services, idle", idling, { memory: 120 }),

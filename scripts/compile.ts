@@ -20,8 +20,8 @@ export const PERMISSIONS = [
   "--deny-import",
 ] as const;
 
-/** Left to itself V8 lets each thread's young objects take tens of megabytes, by the memory of the machine. */
-export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4";
+/** On a large machine V8 gives each thread tens of megabytes for young objects, and lets a heap grow fourfold between collections. */
+export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=40";
 
 /** The module of a bundle that is started. */
 export const ENTRY = "main.js";

@@ -11,7 +11,7 @@ export interface WatchScope {
   postMessage(message: WatchReply, transfer: Transferable[]): void;
 }
 
-/** Events that come within this time are told as one. Milliseconds. */
+/** Events are told at most this often; those in between as one. Milliseconds. */
 const GATHER = 5;
 
 /** Paths of one message; where there were more, it says none: somewhere. */
@@ -48,6 +48,7 @@ class Gathered {
   readonly #tell: (paths: readonly string[]) => void;
   #isWaiting = false;
   #isSomewhere = false;
+  #toldAt = -Infinity;
 
   constructor(tell: (paths: readonly string[]) => void) {
     this.#tell = tell;
@@ -59,13 +60,14 @@ class Gathered {
     if (this.#paths.size > MAX_PATHS) this.#isSomewhere = true;
     if (this.#isWaiting) return;
     this.#isWaiting = true;
-    setTimeout(() => this.#flush(), GATHER);
+    setTimeout(() => this.#flush(), Math.max(0, this.#toldAt + GATHER - performance.now()));
   }
 
   #flush(): void {
     const paths = this.#isSomewhere ? [] : [...this.#paths];
     this.#isWaiting = this.#isSomewhere = false;
     this.#paths.clear();
+    this.#toldAt = performance.now();
     this.#tell(paths);
   }
 }

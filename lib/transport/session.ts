@@ -320,7 +320,12 @@ export class Session<Request> implements SessionInfo {
     const message = codec.compose(push);
     this.#bytesSent += message.length;
     const change = this.#inFlight.sent(push, this.#publication!);
-    observer.sent(this, push, { bytes: message.length, change });
+    // Once every peer of this turn has been written to, and before any can have answered.
+    void Promise.resolve().then(() => {
+      if (!this.#parts.stream.signal.aborted) {
+        observer.sent(this, push, { bytes: message.length, change });
+      }
+    });
     return message;
   }
 
