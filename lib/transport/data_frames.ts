@@ -24,6 +24,8 @@ export interface Outgoing {
   readonly length: number;
   /** Told as the socket takes them; no more once the stream is closed. */
   taken(bytes: number): void;
+  /** Told that the stream is closed with some of them unsent. */
+  dropped?(): void;
 }
 
 /** What was put into a buffer: bytes of frames, and how many of each writer's are in them. */
@@ -154,7 +156,7 @@ export class DataFrames {
   /** Has bytes sent on a stream, unless that is closed. Those before them must all be taken. */
   send(id: number, outgoing: Outgoing): void {
     const stream = this.#streams.get(id);
-    if (stream === undefined) return;
+    if (stream === undefined) return outgoing.dropped?.();
     stream.take(outgoing);
     this.#place(stream);
   }
@@ -164,6 +166,7 @@ export class DataFrames {
     const stream = this.#streams.get(id);
     if (stream !== undefined) this.#ready.delete(stream);
     this.#streams.delete(id);
+    stream?.outgoing?.dropped?.();
   }
 
   /** Fills a buffer from its start with whole frames. */

@@ -5,6 +5,7 @@
  * @module
  */
 import type { Http2Server, Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import { setImmediate } from "node:timers";
 import * as grpc from "@grpc/grpc-js";
 import type { DataWriter } from "./data_writer.ts";
 import type { Gate } from "./gate.ts";
@@ -109,7 +110,13 @@ function divert(stream: ServerHttp2Stream, data: DataWriter): void {
     const pieces = chunks.map(({ chunk }) => chunk);
     let left = pieces.reduce((sum, { length }) => sum + length, 0);
     if (left === 0) return done();
-    data.send(id, { pieces, length: left, taken: (bytes) => (left -= bytes) === 0 && done() });
+    data.send(id, {
+      pieces,
+      length: left,
+      taken: (bytes) => (left -= bytes) === 0 && done(),
+      // After a reset with NO_ERROR the runtime keeps the stream until its writes end. It sees the reset first.
+      dropped: () => setImmediate(() => done()),
+    });
   };
   stream._write = (chunk, encoding, done) => stream._writev!([{ chunk, encoding }], done);
 }
