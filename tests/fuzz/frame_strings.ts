@@ -53,6 +53,7 @@ const SOUND: readonly Make[] = [
   (chance) => reset(stream(chance)),
   (chance) => ping(chance.below(9)),
   (chance) => settings(randomBytes(chance, 6 * chance.below(4))),
+  (chance) => settings(concat(Uint8Array.of(0, 4, 0, chance.below(2)), randomBytes(chance, 2))), // initial window
   (chance) =>
     frame(FrameType.windowUpdate, 0, chance.once(2) ? 0 : stream(chance), randomBytes(chance, 4)),
   (chance) => frame(FrameType.priority, 0, stream(chance), randomBytes(chance, 5)),

@@ -25,6 +25,7 @@ import {
   passingOf,
 } from "./frame_log.ts";
 import { type Connection, connectionOf } from "./frame_strings.ts";
+import { SendingScanner, withoutGrants } from "./gate_sending.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
 /** What became of a connection. */
@@ -61,6 +62,7 @@ export const gateFuzzer: CaseFuzzer<Connection> = {
     if (one.cuts % SINGLES === 0 && log.bytes.length <= MOST_SINGLE) {
       assertEquals(scan(log, [...log.bytes.keys()], passing), uncut, "cut everywhere");
     }
+    if (log.side === "server" && log.hasPreface) checkSending(log, cuts, uncut);
     if (one.cuts % WHOLE_GATES === 0) await checkGate(log, cuts, uncut);
     const { violation, drain } = uncut.end;
     return violation?.reason ?? (drain !== undefined ? "drained" : "open");
@@ -142,6 +144,21 @@ function scan(log: Log, cuts: readonly number[], passing: Passing): Result {
   }
   assert(length <= passing.bytes.length, "no more passes than came");
   return { passed: concat(...passed), dropped, end };
+}
+
+/** Where the gate sends DATA itself all is the same, but for the grants that the runtime sees. */
+function checkSending(log: Log, cuts: readonly number[], uncut: Result): void {
+  const [whole, cut] = [[], cuts].map((places) => {
+    const scanner = new SendingScanner(log);
+    for (const { bytes, comes, now, to } of chunksOf(log, places)) {
+      if (comes) scanner.inbound(bytes, now, to);
+      else scanner.outbound(bytes);
+    }
+    return scanner.result;
+  });
+  assertEquals(cut, whole, `sending, cut at ${cuts}`);
+  assertEquals(whole!.violation, uncut.end.violation, "sending ends as not sending does");
+  assertEquals(withoutGrants(whole!.passed), withoutGrants(uncut.passed), "only grants differ");
 }
 
 /** What passed, and how it ended, against what came. */

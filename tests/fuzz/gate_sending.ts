@@ -1,0 +1,94 @@
+/**
+ * A served connection that sends DATA past the runtime on every stream that a fuzzed peer opens.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { assert } from "@std/assert";
+import { DataFrames } from "../../lib/transport/data_frames.ts";
+import { FRAME_LIMITS, type Violation } from "../../lib/transport/frame_rules.ts";
+import { FrameScanner } from "../../lib/transport/frame_scanner.ts";
+import { concat, FrameFlag, FrameType, PREFACE } from "../transport/frames.ts";
+import type { Frame, Log } from "./frame_log.ts";
+
+/** More than a window holds at first. */
+const ANSWER = { pieces: [new Uint8Array(70_000)], length: 70_000, taken: () => {} };
+const batch = Buffer.alloc(40_000);
+
+/** Fails where DATA goes to a stream that is not open, or beyond the connection's window. */
+export class SendingScanner {
+  readonly #data = new DataFrames();
+  readonly #scanner = new FrameScanner("server", FRAME_LIMITS, this.#data);
+  readonly #passed: Uint8Array[] = [];
+  readonly #open = new Set<number>();
+  readonly #log: Log;
+  /** Sending only here makes it independent of how the bytes are cut. */
+  readonly #turns: ReadonlySet<number>;
+  #violation: Violation | undefined;
+  #window = 65_535;
+  #next = 0;
+
+  constructor(log: Log) {
+    this.#log = log;
+    this.#turns = new Set([...log.marks.map(({ at }) => at), log.bytes.length]);
+  }
+
+  /** What the runtime saw, how it ended, and what is left of the window. */
+  get result(): { passed: Uint8Array; violation: Violation | undefined; window: number } {
+    return { passed: concat(...this.#passed), violation: this.#violation, window: this.#window };
+  }
+
+  /** The runtime sends bytes. */
+  outbound(bytes: Uint8Array): void {
+    this.#scanner.outbound(bytes);
+  }
+
+  /** Bytes come, `to` in all by then. */
+  inbound(bytes: Uint8Array, now: number, to: number): void {
+    const { pass, violation } = this.#scanner.inbound(bytes, now);
+    this.#passed.push(...pass);
+    this.#violation = violation;
+    if (violation !== undefined || !this.#turns.has(to)) return;
+    for (const frame of this.#log.frames.slice(this.#next)) {
+      if (frame.judged + frame.length > to) break;
+      this.#answer(frame);
+      this.#next++;
+    }
+    while (this.#data.ready) this.#send();
+  }
+
+  #answer({ type, flags, stream, judged }: Frame): void {
+    if (type === FrameType.rstStream) this.#open.delete(stream);
+    if (type === FrameType.windowUpdate && stream === 0) {
+      this.#window += new DataView(this.#log.bytes.buffer).getUint32(judged) & 0x7fff_ffff;
+    }
+    if (type === FrameType.settings && (flags & FrameFlag.ack) === 0) {
+      this.#data.sent({ type, flags: FrameFlag.ack, stream, length: 0 });
+    }
+    if (type !== FrameType.headers || this.#open.has(stream)) return;
+    this.#open.add(stream);
+    this.#data.sent({ type, flags: FrameFlag.endHeaders, stream, length: 0 });
+    this.#data.send(stream, ANSWER);
+  }
+
+  #send(): void {
+    const { length } = this.#data.fill(batch);
+    assert(length > 0, "what is ready gives bytes");
+    for (const frame of framesIn(batch.subarray(0, length))) {
+      assert(frame.length > 9 && frame.length <= 9 + 16_384, "DATA has a size that is allowed");
+      assert(this.#open.has(frame.readUInt32BE(5)), "DATA goes to an open stream");
+      this.#window -= frame.length - 9;
+      assert(this.#window >= 0, "the connection's window is not overdrawn");
+    }
+  }
+}
+
+/** The frames behind the preface, but for WINDOW_UPDATE. */
+export function withoutGrants(passed: Uint8Array): Uint8Array {
+  const frames = framesIn(Buffer.from(passed.subarray(PREFACE.length)));
+  return concat(...frames.filter((frame) => frame[3] !== FrameType.windowUpdate));
+}
+
+function* framesIn(bytes: Buffer): Generator<Buffer> {
+  for (let at = 0; at < bytes.length;) yield bytes.subarray(at, at += 9 + bytes.readUIntBE(at, 3));
+}
