@@ -9,9 +9,9 @@ import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
 import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
 import { Ours, type Stage } from "./ours.ts";
-import { buildPrograms } from "./programs.ts";
+import { buildPrograms, tidyAtSignals } from "./programs.ts";
 import { growthTables, type Results, targetTable, withTables } from "./report.ts";
-import { compare, judge, type Result } from "./verdicts.ts";
+import { committedRatios, compare, judge, type Result } from "./verdicts.ts";
 import { QUICK, US, type Work, WORKS } from "./works.ts";
 
 const RESULTS = new URL("results.json", import.meta.url).pathname;
@@ -52,7 +52,7 @@ async function gate(names: readonly string[], stage: Stage): Promise<boolean> {
   const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
   const counts = { passed: 0, failed: 0 };
   for (const name of names) {
-    const { verdicts } = committed[name]!;
+    const verdicts = committedRatios(name, committed[name]);
     const tries = [(await measure(name, WORKS[name]!, stage, 1)).verdicts];
     if (compare(verdicts, tries).some(({ ok }) => !ok)) {
       say(`${name}: a ratio is worse by half; once more, with three runs`);
@@ -98,6 +98,7 @@ async function main(names: readonly string[], flags: Flags): Promise<void> {
   await using cleanUp = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));
+  tidyAtSignals(folder);
   const bundled = resolve(flags.bundle ?? `${folder}/bundle/${ENTRY}`);
   const made = flags.bundle === undefined ? await bundle(`${folder}/bundle`) : undefined;
   if (made?.ok === false) throw new Error(made.output);

@@ -34,6 +34,17 @@ export function start(name: string, args: readonly string[]): Process {
   return Process.start({ name, command: binary(`bench-${name}`), args });
 }
 
+/** A signal disposes nothing: from now on it ends what was started, and removes this folder. */
+export function tidyAtSignals(folder: string): void {
+  for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
+    Deno.addSignalListener(signal, () => {
+      Process.killAll();
+      Deno.removeSync(folder, { recursive: true });
+      Deno.exit(code);
+    });
+  }
+}
+
 /** What a program reports. `at`: milliseconds since the epoch; the others are a round's, over all streams. */
 export type Reported = { readonly at: number; readonly resources: number; readonly bytes: number };
 

@@ -38,6 +38,15 @@ export function judge(target: Target, measured: Measured): Verdict {
   return { ...target, ours, best: { ...best, ratio: rounded(ratio) }, met: ratio <= target.most };
 }
 
+/** The verdicts of a work that are ratios. Throws where there is none: its gate could not fail. */
+export function committedRatios(work: string, result: Result | undefined): Verdict[] {
+  const ratios = result?.verdicts.filter(({ best }) => best !== undefined) ?? [];
+  if (ratios.length > 0) return ratios;
+  throw new Error(
+    `bench/results.json has no ratio of ${work}; --quick takes recorded works that have a rival`,
+  );
+}
+
 /** A ratio of now beside the committed one. */
 export interface Comparison {
   readonly figure: Figure;

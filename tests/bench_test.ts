@@ -1,8 +1,12 @@
-import { assertAlmostEquals, assertEquals } from "@std/assert";
+import { existsSync } from "node:fs";
+import { assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
 import { exponent, spreadsOf } from "../bench/figures.ts";
 import { withTables } from "../bench/report.ts";
-import { compare, judge } from "../bench/verdicts.ts";
+import { committedRatios, compare, judge } from "../bench/verdicts.ts";
 import { US, WORKS } from "../bench/works.ts";
+import { heard } from "../bench/programs.ts";
+import { Process } from "./interop/lib/process.ts";
+import { until } from "./transport/sockets.ts";
 
 const read = (path: string) => Deno.readTextFileSync(new URL(path, import.meta.url));
 
@@ -38,3 +42,34 @@ Deno.test("bench: every work has a committed result, and the page shows just tho
   const bare = (text: string) => text.replace(/[\s-]+/g, " ");
   assertEquals(bare(withTables(page, results)), bare(page));
 });
+
+Deno.test("bench: the gate refuses a work that has no ratio", () => {
+  const verdicts = [{ figure: "file", most: 1, ours: 1, met: true }] as const;
+  for (const result of [undefined, { machine: "", measured: {}, verdicts }]) {
+    assertThrows(() => committedRatios("file", result), Error, "no ratio of file");
+  }
+});
+
+Deno.test(
+  "bench: a signal leaves no process and no folder",
+  { ignore: Deno.build.os !== "linux" },
+  async () => {
+    const folder = await Deno.makeTempDir();
+    const code = `
+    import { tidyAtSignals } from "${import.meta.resolve("../bench/programs.ts")}";
+    import { Process } from "${import.meta.resolve("./interop/lib/process.ts")}";
+    tidyAtSignals("${folder}");
+    const { pid } = Process.start({ name: "server", command: "sleep", args: ["60"] });
+    console.log(JSON.stringify({ event: "ready", pid }));`;
+    await using bench = Process.start({
+      name: "bench",
+      command: Deno.execPath(),
+      args: ["eval", code],
+    });
+    await heard(bench, "ready");
+    bench.signal("SIGTERM");
+    await bench.end();
+    await until(() => !existsSync(`/proc/${bench.objects[0]!.pid}/exe`), "the server is gone");
+    assertEquals(existsSync(folder), false);
+  },
+);

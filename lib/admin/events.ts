@@ -88,6 +88,7 @@ export class EventLog {
    * first answers count for the event before.
    */
   published({ snapshot, changedAt, causes = [] }: Publication): ChangeEvent {
+    const at = iso(this.#now()); // before comparing, which is work of the push: it reuses the differences
     const [services, resources] = [nothing(), nothing()];
     const before = this.#published;
     this.#published = snapshot;
@@ -100,7 +101,7 @@ export class EventLog {
     const event = {
       seq: ++this.#newest,
       id: snapshot.id,
-      at: iso(this.#now()),
+      at,
       changedAt: iso(changedAt),
       causes: causes.map(presentable),
       services,

@@ -88,3 +88,14 @@ Deno.test("events: a push carries the events since the last one that changed its
   assertEquals(events.since(1, "Gateway"), []);
   assertEquals(events.since(1), [2, 3, 4]);
 });
+
+Deno.test("events: the time of an event is from before anything is compared", () => {
+  const { events, pass } = bench();
+  const slow = new Proxy(snapshotOf({ "a/1": "x" }), {
+    get(snapshot, key) {
+      pass(5);
+      return Reflect.get(snapshot, key);
+    },
+  });
+  assertEquals(Date.parse(events.published({ snapshot: slow, changedAt: 0 }).at), 1000);
+});

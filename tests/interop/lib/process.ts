@@ -27,6 +27,7 @@ const HANDED_DOWN = ["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"];
 
 /** A running process. Disposing it ends it: asked first, after 10 s killed. */
 export class Process implements AsyncDisposable {
+  static readonly #running = new Set<Process>();
   readonly name: string;
   readonly #child: Deno.ChildProcess;
   readonly #stdin: WritableStreamDefaultWriter<Uint8Array>;
@@ -42,7 +43,11 @@ export class Process implements AsyncDisposable {
     this.#child = child;
     this.#stdin = child.stdin.getWriter();
     this.#stdin.closed.catch(() => {}); // it may end first
-    child.status.then((status) => this.#status = status);
+    Process.#running.add(this);
+    child.status.then((status) => {
+      this.#status = status;
+      Process.#running.delete(this);
+    });
     this.#drained = Promise.all([this.#read(child.stdout), this.#read(child.stderr)]);
     Promise.all([child.status, this.#drained]).then(() => this.#over = true, () => {});
   }
@@ -63,6 +68,11 @@ export class Process implements AsyncDisposable {
       ...(spec.cwd === undefined ? {} : { cwd: spec.cwd }),
     });
     return new Process(spec.name, command.spawn());
+  }
+
+  /** Kills every one that still runs: for a program that has to end without disposing them. */
+  static killAll(): void {
+    for (const process of Process.#running) process.signal("SIGKILL");
   }
 
   /** Process id. */
