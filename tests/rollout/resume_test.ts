@@ -42,6 +42,25 @@ for (const rollback of [false, true]) {
   });
 }
 
+Deno.test("resume: an I/O error at any call holds up no wave, and what is parked is saved all the same", async () => {
+  for (let call = 1, calls = Infinity; call <= calls; call++) {
+    await using site = await Site.start();
+    site.sink("2c").strict = true;
+    calls = 0;
+    site.disk.fault = () => {
+      if (++calls === call) throw new Error("I/O error");
+    };
+    await site.publish({ a: "bad" });
+    await site.run(4 * HOLD);
+    await site.restart(site.disk.afterPowerLoss(() => 0));
+    assertEquals(
+      [site.served, site.alerts],
+      [["a=bad", "a=bad", "a=1"], ["waveStopped"]],
+      `call ${call}`,
+    );
+  }
+});
+
 Deno.test("resume: a wave waits for the peers that it had, but not for ever", async () => {
   await using site = await Site.start();
   await site.publish({ a: "2" });
