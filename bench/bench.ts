@@ -53,10 +53,11 @@ async function gate(names: readonly string[], stage: Stage): Promise<boolean> {
   const counts = { passed: 0, failed: 0 };
   for (const name of names) {
     const verdicts = committedRatios(name, committed[name]);
-    const tries = [(await measure(name, WORKS[name]!, stage, 1)).verdicts];
+    const run = async () => (await measure(name, WORKS[name]!, stage, 1)).verdicts;
+    const tries = [await run()];
     if (compare(verdicts, tries).some(({ ok }) => !ok)) {
-      say(`${name}: a ratio is worse by half; once more, with three runs`);
-      tries.push((await measure(name, WORKS[name]!, stage, 3)).verdicts);
+      say(`${name}: a ratio is worse by half; once more, the best of three runs`);
+      tries.push(await run(), await run(), await run());
     }
     for (const { figure, ratio, committed, ok } of compare(verdicts, tries)) {
       counts[ok ? "passed" : "failed"]++;

@@ -95,9 +95,7 @@ export const WORKS: Readonly<Record<string, Work>> = {
   "start": alone("10,000 stored entries", starting, { start: 1000, ours: 300 }),
   "idle": alone("1,000 services, idle", idling, { memory: 120 }),
   "stalled": alone("10,000 services, 100 clients that never read", stalling, { peak: 350 }),
-  "receiver": once(
-    alone("two edges of 5,000 entries, a receiver, istiod", receiving, { relay: 20 }),
-  ),
+  "receiver": alone("two edges of 5,000 entries, a receiver, istiod", receiving, { relay: 20 }),
   // Far behind the best rival, and slow to measure.
   "istiod": once(pushes(
     "10,000 entries, 100 SotW streams",
@@ -125,8 +123,8 @@ export const WORKS: Readonly<Record<string, Work>> = {
   ]),
 };
 
-/** The works of `--quick`. */
-export const QUICK = ["sotw", "delta", "mcp"];
+/** The works of `--quick`: those of a few milliseconds on either side vary by more than half. */
+export const QUICK = ["sotw", "delta"];
 
 function atMost(bounds: Figures, of?: readonly Rival[]): Target[] {
   return Object.entries(bounds).map(([figure, most]) => (
