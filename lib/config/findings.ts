@@ -9,6 +9,9 @@ import { locate } from "./positions.ts";
 /** Findings of one rule in one file that are listed; the rest is counted. */
 export const FINDINGS_PER_RULE = 50;
 
+/** Of a message or hint, which may repeat a value of any length, so much is kept at either end. Characters. */
+const END = 900;
+
 /** At most {@link FINDINGS_PER_RULE} findings of each rule and file, and one that counts those left out. */
 export function boundFindings(findings: readonly Finding[]): readonly Finding[] {
   const counts = new Map<string, number>();
@@ -17,8 +20,8 @@ export function boundFindings(findings: readonly Finding[]): readonly Finding[] 
     const count = (counts.get(key) ?? 0) + 1;
     counts.set(key, count);
     return count <= FINDINGS_PER_RULE;
-  });
-  if (kept.length === findings.length) return findings;
+  }).map(brief);
+  if (kept.length === findings.length) return kept;
   const said = new Set<string>();
   const more = findings.flatMap((finding): Finding[] => {
     const key = keyOf(finding);
@@ -30,6 +33,13 @@ export function boundFindings(findings: readonly Finding[]): readonly Finding[] 
     return [{ severity, rule, message: `${left} more of the same in this file`, ...file }];
   });
   return [...kept, ...more];
+}
+
+function brief(finding: Finding): Finding {
+  const cut = (text: string) =>
+    text.length > 2 * END ? `${text.slice(0, END)}…${text.slice(-END)}` : text;
+  const { message, hint } = finding;
+  return { ...finding, message: cut(message), ...(hint !== undefined && { hint: cut(hint) }) };
 }
 
 /** The findings with line and column, where their file's text (undefined: not to be had) has them. */
