@@ -52,7 +52,10 @@ async function gate(names: readonly string[], stage: Stage): Promise<boolean> {
   const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
   const counts = { passed: 0, failed: 0 };
   for (const name of names) {
-    const verdicts = committedRatios(name, committed[name]);
+    // `file` holds the fixed `push.quiet`, so its ratio is the worse the faster the machine is.
+    const verdicts = committedRatios(name, committed[name]).filter(({ figure }) =>
+      figure !== "file"
+    );
     const run = async () => (await measure(name, WORKS[name]!, stage, 1)).verdicts;
     const tries = [await run()];
     if (compare(verdicts, tries).some(({ ok }) => !ok)) {
