@@ -69,7 +69,8 @@ Deno.test(
     await heard(bench, "ready");
     bench.signal("SIGTERM");
     await bench.end();
-    await until(() => !existsSync(`/proc/${bench.objects[0]!.pid}/exe`), "the server is gone");
+    const look = new Deno.Command("readlink", { args: [`/proc/${bench.objects[0]!.pid}/exe`] });
+    await until(() => !look.outputSync().success, "the server is gone");
     assertEquals(existsSync(folder), false);
   },
 );
