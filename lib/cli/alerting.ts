@@ -74,7 +74,7 @@ export class Alerting implements AsyncDisposable {
     this.#post(status, alert);
     const { kind, subject, message: what } = alert;
     // The others are logged where they come about.
-    if (!ROLLOUT_ALERTS.some((one) => one === kind)) return;
+    if (kind === "refused" || !ROLLOUT_ALERTS.some((one) => one === kind)) return;
     if (status === "firing") this.#logger.warn(status, { kind, subject, what });
     else this.#logger.info(status, { kind, subject });
   }

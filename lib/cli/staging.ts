@@ -84,13 +84,15 @@ export class Staging implements AsyncDisposable {
   }
 
   #read(settings: VerifySettings): IstiodReader {
-    const { folder, sessions } = this.#options;
+    const { folder, sessions, log } = this.#options;
     const ask = async (signal: AbortSignal) => {
       const target = httpTarget(settings, folder);
       const { url } = target;
       url.pathname = url.pathname.replace(/(\/debug\/configz)?\/?$/, "/debug/configz");
       return await getJson(target, signal);
     };
-    return new IstiodReader({ ...settings, clock: steadyClock, sessions, ask });
+    const onRefusal = (what: string) =>
+      log.logger("rollout").warn("refused by the peer (read back)", { istiod: settings.url, what });
+    return new IstiodReader({ ...settings, clock: steadyClock, sessions, ask, onRefusal });
   }
 }

@@ -52,20 +52,26 @@ export class ReadBack {
     return { ...member, answered, refusal: member.refusal ?? this.#refusal };
   }
 
-  /** Takes a reading. `now`: milliseconds of a clock that nobody sets. */
-  take({ step, collections }: Acked, held: readonly HeldObject[], now: number): void {
+  /** Takes a reading; gives the refusal where it is news. `now`: milliseconds of a clock that nobody sets. */
+  take(
+    { step, collections }: Acked,
+    held: readonly HeldObject[],
+    now: number,
+  ): Refusal | undefined {
     const differences = this.#compare(collections, held);
     this.#seen = new Map(differences.keys().map((key) => [key, this.#seen.get(key) ?? now]));
     this.#isOpen = this.#seen.values().some((since) => now - since < this.#within);
-    if (this.#isOpen) return;
+    if (this.#isOpen) return undefined;
     const keys = new Set(differences.keys());
-    if (this.#answered > 0 && !keys.isSubsetOf(this.#told)) this.#count++;
+    const isNews = !keys.isSubsetOf(this.#told);
+    if (this.#answered > 0 && isNews) this.#count++;
     this.#told = keys;
     this.#answered = step;
     const message = `it ACKed, but ${some([...differences.values()])}`;
     this.#refusal = keys.size === 0
       ? undefined
       : { step, count: this.#count, total: false, message };
+    return isNews ? this.#refusal : undefined;
   }
 
   /** In words, by what was sent. */

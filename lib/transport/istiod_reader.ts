@@ -24,6 +24,8 @@ export interface IstiodReaderOptions extends Pick<VerifySettings, "node" | "ever
   readonly ask: (signal: AbortSignal) => Promise<unknown>;
   readonly sessions: () => readonly SessionInfo[];
   readonly clock: Clock;
+  /** Told, once, of each difference that lasts. Must not throw. */
+  readonly onRefusal: (message: string) => void;
 }
 
 /** Reads back from when it is made until it is disposed. */
@@ -104,7 +106,9 @@ export class IstiodReader implements AsyncDisposable {
     }
     const held = await this.#read();
     if (typeof held === "string") return held;
-    readBack.take({ step: goal.step, collections: askedFor(streams[0]!, goal) }, held, clock.now());
+    const acked = { step: goal.step, collections: askedFor(streams[0]!, goal) };
+    const refusal = readBack.take(acked, held, clock.now());
+    if (refusal !== undefined) this.#options.onRefusal(refusal.message);
     this.#last = { at: clock.now(), streams: keys };
     return undefined;
   }

@@ -181,4 +181,8 @@ interopTest("rollout: what istiod drops and ACKs is read back, and stops its wav
   await pinnace.write({ ...config, services: [...servicesOf("b", "c"), dropped] });
   await hold([second], "b", "c");
   assert(!wasSent(second, "dropped"));
+  await pinnace.process.expect(
+    "it is logged",
+    () => pinnace.process.text.some((line) => /\(read back\).*default\/dropped/.test(line)),
+  );
 });
