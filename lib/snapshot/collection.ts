@@ -107,11 +107,6 @@ export class Collection {
     for (const leaf of this.#leaves) yield* leaf.resources;
   }
 
-  /** The resources leaf by leaf. Collections that share a leaf give the same array, so what is made of it can be kept. */
-  leaves(): readonly (readonly Resource[])[] {
-    return this.#leaves.map((leaf) => leaf.resources);
-  }
-
   /** Every resource as the repeated field of a response, in shared pieces. */
   pieces(format: Format): readonly Uint8Array[] {
     return this.#leaves.map((leaf) => leaf.encoded(format, this.anyType));

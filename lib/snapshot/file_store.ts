@@ -1,5 +1,6 @@
 /**
- * A store in a folder, one file a snapshot: `snapshots/<sequence>-<id>.snapshot`.
+ * A store in a folder, one file a snapshot: `snapshots/<sequence>-<id>.snapshot`. Of a large snapshot
+ * in which little changed it is a patch (`lineage.ts`).
  *
  * A save writes under a temporary name, flushes the file, renames it and flushes the folder, and only
  * then removes what is too old: at each moment a loss of power leaves the snapshot before or this one.
@@ -10,13 +11,16 @@
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
 import { type FileLayer, makeFolders } from "./file_layer.ts";
+import { lacksBases, type Lineage, nextFile } from "./lineage.ts";
 import { probeFolder } from "./probe_folder.ts";
-import { resourceCount, type Snapshot } from "./snapshot.ts";
+import type { Snapshot } from "./snapshot.ts";
 import {
   decodeHead,
   decodeSnapshot,
   encodeSnapshot,
+  headOf,
   MAX_HEAD,
+  SNAPSHOT_NAME,
   type SnapshotHead,
 } from "./snapshot_file.ts";
 import {
@@ -33,9 +37,6 @@ import type { WatchedStore } from "./store_watch.ts";
 
 /** Snapshots kept unless said otherwise. */
 export const KEEP = 20;
-
-/** Names of a store's files: the sequence number, and what is at the end of those that give nothing. */
-export const SNAPSHOT_NAME = /^(\d{12})-[0-9a-f]{16}\.snapshot(\.tmp|\.damaged)?$/;
 
 /** Options of {@link FileStore.open}. */
 export interface FileStoreOptions {
@@ -73,6 +74,8 @@ export class FileStore implements SnapshotStore, WatchedStore {
   #unflushed: Entry | undefined;
   /** What was last to be saved, or was loaded: what has to be here. */
   #last: Snapshot | undefined;
+  /** What the next save can build on: only files that this process wrote. */
+  #lineage: Lineage | undefined;
 
   private constructor(folder: string, options: FileStoreOptions) {
     this.place = folder;
@@ -128,13 +131,12 @@ export class FileStore implements SnapshotStore, WatchedStore {
   async load(): Promise<StoredSnapshot | undefined> {
     while (this.#entries.length > 0) {
       const entry = this.#entries.at(-1)!;
-      const stored = await this.#folder.readOrSetAside(entry.name, () => this.#read(entry.name));
-      if (stored !== undefined) {
-        this.#newest = stored.snapshot.id;
-        this.#last ??= stored.snapshot;
-        return stored;
-      }
-      this.#entries.pop();
+      const stored = await this.#readOrDrop(entry);
+      if (stored === undefined) continue;
+      // A patch that has lost a base is saved again, whole.
+      if (this.#hasItsBases(entry)) this.#newest = stored.snapshot.id;
+      this.#last ??= stored.snapshot;
+      return stored;
     }
     return undefined;
   }
@@ -151,15 +153,16 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return this.#folder.inTurn(async () => {
       await probeFolder(this.#folder.path, this.#files);
       const newest = this.#entries.at(-1);
-      if (newest !== undefined) await this.#files.size(this.#folder.at(newest.name));
-      return newest !== undefined || this.#last === undefined;
+      if (newest === undefined) return this.#last === undefined;
+      await this.#find([newest.name, ...newest.bases ?? []]);
+      return this.#hasItsBases(newest);
     });
   }
 
   /** Takes stock anew, in a folder that was gone or could not be written; saves again what has to be here. Throws `StoreError`. */
   reopen({ signal }: SaveOptions): Promise<void> {
     return this.#folder.inTurn(async () => {
-      this.#newest = undefined;
+      this.#newest = this.#lineage = undefined;
       await this.#open();
       // Only what seems to be there already is worth reading.
       if (this.#entries.at(-1)?.id === this.#last?.id) await this.load();
@@ -172,28 +175,23 @@ export class FileStore implements SnapshotStore, WatchedStore {
     if (snapshot.id === this.#newest) return { written: false, bytes: 0 };
     const sequence = ++this.#sequence;
     const name = `${String(sequence).padStart(12, "0")}-${snapshot.id}.snapshot`;
-    const savedAt = this.#options.now();
+    const { patch, lineage } = nextFile(await this.#soundLineage(), snapshot, name);
+    const writing = { sequence, savedAt: this.#options.now(), patch };
     const { mayWrite } = this.#options;
     let bytes: number;
     try {
-      const pieces = encodeSnapshot(snapshot, { sequence, savedAt });
-      bytes = await this.#folder.put(name, pieces, { signal, mayWrite });
+      bytes = await this.#folder.put(name, encodeSnapshot(snapshot, writing), { signal, mayWrite });
     } catch (cause) {
       if (signal.aborted) throw cause;
-      if (isFull(cause) && this.#entries.length > 1) {
-        await this.#prune(1); // being safe on disk goes before having a history
+      // Being safe on disk goes before having a history, and before having a second base.
+      if (isFull(cause) && (await this.#prune(1) || await this.#prune(1, 1))) {
         return await this.#save(snapshot, signal);
       }
       throw storeError(`the snapshot ${snapshot.id} cannot be saved in ${this.place}`, cause);
     }
     this.#newest = undefined;
-    await this.#flush({
-      id: snapshot.id,
-      sequence,
-      savedAt,
-      resources: resourceCount(snapshot),
-      name,
-    });
+    await this.#flush({ ...headOf(snapshot, writing), name });
+    this.#lineage = lineage;
     this.#newest = snapshot.id;
     await this.#prune();
     return { written: true, bytes };
@@ -231,7 +229,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     const entry = this.#entries.findLast((e) => e.id === id);
     if (entry === undefined) return undefined;
     try {
-      return await this.#read(entry.name);
+      return await this.#read(entry);
     } catch (cause) {
       throw storeError(`the snapshot ${id} cannot be read`, cause);
     }
@@ -251,15 +249,58 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return Promise.resolve();
   }
 
-  async #read(name: string): Promise<StoredSnapshot> {
-    return decodeSnapshot(await this.#folder.read(name));
+  /** `readBase` gives undefined for a base that is of no use. */
+  async #read(
+    entry: Entry,
+    readBase = (base: Entry): Promise<StoredSnapshot | undefined> =>
+      this.#read(base).catch(() => undefined),
+  ): Promise<StoredSnapshot> {
+    const bytes = await this.#folder.read(entry.name);
+    if (entry.bases === undefined) return decodeSnapshot(bytes);
+    for (const base of this.#basesOf(entry)) {
+      const stored = await readBase(base);
+      if (stored !== undefined) return decodeSnapshot(bytes, stored.snapshot);
+    }
+    throw new Error(lacksBases(entry.bases));
   }
 
-  async #prune(keep = this.#options.keep ?? KEEP): Promise<void> {
-    const excess = this.#entries.length - keep;
-    for (const { name } of this.#entries.splice(0, Math.max(0, excess))) {
-      await this.#folder.removeQuietly(name);
-    }
+  async #readOrDrop(entry: Entry): Promise<StoredSnapshot | undefined> {
+    const read = () => this.#read(entry, (base) => this.#readOrDrop(base));
+    const stored = await this.#folder.readOrSetAside(entry.name, read);
+    if (stored === undefined) this.#entries = this.#entries.filter((one) => one !== entry);
+    return stored;
+  }
+
+  /** Those that are known to be here, the newest first. */
+  #basesOf({ bases = [] }: Pick<Entry, "bases">): Entry[] {
+    return this.#entries.filter((one) => !one.bases && bases.includes(one.name)).reverse();
+  }
+
+  #hasItsBases(patch: Pick<Entry, "bases">): boolean {
+    return this.#basesOf(patch).length === (patch.bases?.length ?? 0);
+  }
+
+  /** A patch of files that were removed meanwhile would be no save. */
+  async #soundLineage(): Promise<Lineage | undefined> {
+    const lineage = this.#lineage;
+    if (lineage === undefined || !this.#hasItsBases(lineage)) return undefined;
+    return await this.#find(lineage.bases).then(() => lineage, () => undefined);
+  }
+
+  /** Rejects with the file system's error where one of these files is not there. */
+  async #find(names: readonly string[]): Promise<void> {
+    await Promise.all(names.map((name) => this.#files.size(this.#folder.at(name))));
+  }
+
+  /** Keeps the newest so many, and so many bases of each; gives whether there were others. */
+  async #prune(keep = this.#options.keep ?? KEEP, bases = Infinity): Promise<boolean> {
+    const kept = new Set(
+      this.#entries.slice(-keep).flatMap((one) => [one, ...this.#basesOf(one).slice(0, bases)]),
+    );
+    const old = this.#entries.filter((one) => !kept.has(one));
+    this.#entries = this.#entries.filter((one) => kept.has(one));
+    for (const { name } of old.reverse()) await this.#folder.removeQuietly(name);
+    return old.length > 0;
   }
 }
 

@@ -1,13 +1,16 @@
 /**
  * A snapshot as a file:
  *
- *     pinnace-snapshot 4 {"id":…,"sequence":…,"savedAt":…,"resources":…}\n     the head, one line of text
+ *     pinnace-snapshot 5 {"id":…,"sequence":…,"savedAt":…,"resources":…}\n     the head, one line of text
  *     section*        as `sections.ts` says
  *     checksum        SHA-256 of all that comes before, 32 bytes
  *
  * The first section holds the settings and, for every kind, the services and (since format 4) the
  * manifests, version and size; each further one a run of one kind's resources: names, versions and lengths in
  * the index, their bytes end to end in the body.
+ *
+ * A patch (since format 5) names `bases` in its head. Its first section lists what is `removed` from
+ * them, and the others hold only what is put in.
  *
  * What is verified: the checksum, so every byte is as it was written; each collection's version,
  * made again from names and versions; the id, made again from those and the settings. Resource
@@ -53,7 +56,10 @@ import { upgradeSettings } from "./upgrade_settings.ts";
 export { MAX_HEAD, StoredFileError as SnapshotFileError } from "./sections.ts";
 
 /** Number of the format written, and the highest that is read. */
-export const FORMAT = 4;
+export const FORMAT = 5;
+
+/** Names of a store's files: the sequence number, and what is at the end of those that give nothing. */
+export const SNAPSHOT_NAME = /^(\d{12})-[0-9a-f]{16}\.snapshot(\.tmp|\.damaged)?$/;
 
 const NAME = "pinnace-snapshot";
 const SERVICE = "Service";
@@ -67,6 +73,22 @@ export interface SnapshotHead {
   readonly savedAt: number;
   /** Number of resources over all collections. */
   readonly resources: number;
+  /** Of a patch: see {@link Patch.bases}. */
+  readonly bases?: readonly string[];
+}
+
+/** What a file that is not whole holds, and what it needs. */
+export interface Patch {
+  /** Names of whole files beside it, the newest first; any one of them will do. */
+  readonly bases: readonly string[];
+  /** All that may differ from any of them, by the keys of {@link storedParts}. */
+  readonly names: ReadonlyMap<string, ReadonlySet<string>>;
+}
+
+/** How a snapshot is written. */
+export interface Writing extends Pick<SnapshotHead, "sequence" | "savedAt"> {
+  /** Absent: whole. */
+  readonly patch?: Patch | undefined;
 }
 
 interface CollectionSummary {
@@ -83,55 +105,65 @@ interface Summary {
   readonly manifests?: CollectionSummary;
   /** By kind, of those that other sources give; absent where there are none. */
   readonly origins?: readonly (readonly [string, CollectionSummary])[];
+  /** Of a patch, by part. */
+  readonly removed?: readonly (readonly [string, readonly string[]])[];
 }
 
 const encoder = new TextEncoder();
 
+/** Every collection that a snapshot can have, empty or not, by what its sections are named. */
+export function storedParts(
+  { collections, services, manifests = NO_MANIFESTS, origins }: Snapshot,
+): ReadonlyMap<string, Collection> {
+  return new Map([
+    ...collections,
+    [SERVICE, services],
+    [MANIFEST, manifests],
+    ...KINDS.map(({ kind }) => [originOf(kind), origins?.get(kind) ?? NO_ORIGINS] as const),
+  ]);
+}
+
+/** The first line of a snapshot's file. */
+export function headOf(snapshot: Snapshot, { sequence, savedAt, patch }: Writing): SnapshotHead {
+  const resources = resourceCount(snapshot);
+  return { id: snapshot.id, sequence, savedAt, resources, ...(patch && { bases: patch.bases }) };
+}
+
 /** The file's bytes, a bounded piece at a time. */
 export function encodeSnapshot(
   snapshot: Snapshot,
-  at: { readonly sequence: number; readonly savedAt: number },
+  writing: Writing,
 ): Generator<Uint8Array, void, void> {
-  return withChecksum(encodePieces(snapshot, at));
+  return withChecksum(encodePieces(snapshot, writing));
 }
 
-function* encodePieces(
-  snapshot: Snapshot,
-  { sequence, savedAt }: { readonly sequence: number; readonly savedAt: number },
-): Generator<Uint8Array, void, void> {
-  const resources = resourceCount(snapshot);
+function* encodePieces(snapshot: Snapshot, writing: Writing): Generator<Uint8Array, void, void> {
+  const { patch } = writing;
+  const parts = storedParts(snapshot);
+  yield encoder.encode(`${NAME} ${FORMAT} ${JSON.stringify(headOf(snapshot, writing))}\n`);
+  const removed = patch && Array.from(
+    patch.names,
+    ([part, names]) => [part, [...names].filter((name) => !parts.get(part)!.get(name))],
+  );
+  yield encodeSection({ ...summaryOf(snapshot), removed }, []);
+  for (const [part, collection] of parts) {
+    const resources = patch === undefined
+      ? collection
+      : [...patch.names.get(part) ?? []].flatMap((name) => collection.get(name) ?? []);
+    for (const run of runs(resources)) yield encodeSection(indexOf(part, run), run);
+  }
+}
+
+function summaryOf(snapshot: Snapshot): Summary {
   const origins = [...snapshot.origins ?? []].filter(([, { size }]) => size > 0);
   const manifests = snapshot.manifests ?? NO_MANIFESTS;
-  const head: SnapshotHead = { id: snapshot.id, sequence, savedAt, resources };
-  yield encoder.encode(`${NAME} ${FORMAT} ${JSON.stringify(head)}\n`);
-  const summary: Summary = {
+  return {
     settings: snapshot.settings,
     collections: [...snapshot.collections].map(([kind, c]) => [kind, summarise(c)]),
     services: summarise(snapshot.services),
     ...(manifests.size === 0 ? {} : { manifests: summarise(manifests) }),
     ...(origins.length === 0 ? {} : { origins: origins.map(([kind, c]) => [kind, summarise(c)]) }),
   };
-  yield encodeSection(summary, []);
-  const content = [
-    ...snapshot.collections,
-    [SERVICE, snapshot.services] as const,
-    [MANIFEST, manifests] as const,
-    ...origins.map(([kind, collection]) => [originOf(kind), collection] as const),
-  ];
-  for (const [kind, collection] of content) {
-    for (const leaf of collection.leaves()) yield* sectionsOf(kind, leaf);
-  }
-}
-
-/** Kept as long as their leaves: the next snapshot has nearly all of them too. */
-const laidOut = new WeakMap<readonly Resource[], { kind: string; sections: Uint8Array[] }>();
-
-function sectionsOf(kind: string, leaf: readonly Resource[]): readonly Uint8Array[] {
-  const known = laidOut.get(leaf);
-  if (known?.kind === kind) return known.sections;
-  const sections = Array.from(runs(leaf), (run) => encodeSection(indexOf(kind, run), run));
-  laidOut.set(leaf, { kind, sections });
-  return sections;
 }
 
 /** What sections of the origins of a kind are named by. */
@@ -161,24 +193,31 @@ function readHead(bytes: Uint8Array): Head {
     typeof head.id !== "string" || !Number.isSafeInteger(head.sequence) ||
     !Number.isFinite(head.savedAt) || !Number.isSafeInteger(head.resources)
   ) throw damaged("its first line is incomplete");
+  if (head.bases !== undefined && !areFileNames(head.bases)) throw damaged("it names no bases");
   return { head, format, end };
+}
+
+function areFileNames(list: unknown): boolean {
+  return Array.isArray(list) && list.length > 0 &&
+    list.every((name) => typeof name === "string" && SNAPSHOT_NAME.test(name));
 }
 
 /**
  * The snapshot in a file, verified. Its resources share copies of their sections, not `bytes`: what
  * stays in memory when most resources have changed is a section each, never the file. A file of an
  * earlier format gives a snapshot with settings of today's shape, so its id is another than the file's.
- * Throws {@link SnapshotFileError}.
+ * `base`: for a patch, the snapshot in one of its bases. Throws {@link SnapshotFileError}.
  */
-export function decodeSnapshot(bytes: Uint8Array): StoredSnapshot {
+export function decodeSnapshot(bytes: Uint8Array, base?: Snapshot): StoredSnapshot {
   const { head, format, end } = readHead(bytes);
   const content = bytes.subarray(0, Math.max(end, bytes.length - CHECKSUM_LENGTH));
   if (!equalBytes(checksumOf(content), bytes.subarray(content.length))) {
     throw damaged("its checksum does not match: it was cut off or changed");
   }
   return readTrusting(() => {
-    const { summary, resources } = readSections(content, end);
-    const snapshot = assemble(head, summary, resources);
+    const sections = readSections(content, end);
+    const { summary } = sections;
+    const snapshot = assemble(head, sections, base ?? emptySnapshot(summary.settings));
     const settings = upgradeSettings(summary.settings, format);
     const isToday = settings === summary.settings;
     return { ...head, snapshot: isToday ? snapshot : makeSnapshot({ ...snapshot, settings }) };
@@ -206,28 +245,26 @@ function readSections(content: Uint8Array, start: number): Sections {
   return { summary, resources };
 }
 
-function assemble(
-  head: SnapshotHead,
-  summary: Summary,
-  resources: ReadonlyMap<string, readonly Resource[]>,
-): Snapshot {
-  const empty = emptySnapshot(summary.settings);
-  const collections = new Map(empty.collections);
+function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Snapshot): Snapshot {
+  const [had, removed] = [storedParts(base), new Map(summary.removed)];
+  const fill = (part: string, expected: CollectionSummary) => {
+    const collection = had.get(part)!.patch(resources.get(part) ?? [], removed.get(part) ?? []);
+    if (collection.version !== expected.version || collection.size !== expected.size) {
+      throw damaged(`its ${part} resources are not those it was written with`);
+    }
+    return collection;
+  };
+  const collections = new Map(base.collections);
   for (const [kind, expected] of summary.collections) {
-    const blank = empty.collections.get(kind);
-    if (blank !== undefined) {
-      collections.set(kind, fill(kind, blank, resources.get(kind), expected));
-    } else if (expected.size > 0) {
+    if (collections.has(kind)) collections.set(kind, fill(kind, expected));
+    else if (expected.size > 0) {
       throw new StoredFileError("newer", `it holds ${kind} resources, a kind unknown here`);
     }
   }
-  const services = fill(SERVICE, empty.services, resources.get(SERVICE), summary.services);
-  const manifests = summary.manifests &&
-    fill(MANIFEST, NO_MANIFESTS, resources.get(MANIFEST), summary.manifests);
-  const origins = (summary.origins ?? []).map(([kind, expected]) => {
-    const name = originOf(kind);
-    return [kind, fill(name, NO_ORIGINS, resources.get(name), expected)] as const;
-  });
+  const services = fill(SERVICE, summary.services);
+  const manifests = summary.manifests && fill(MANIFEST, summary.manifests);
+  const origins = (summary.origins ?? [])
+    .map(([kind, expected]) => [kind, fill(originOf(kind), expected)] as const);
   const snapshot = makeSnapshot({
     collections,
     services,
@@ -238,19 +275,6 @@ function assemble(
   // Another release's table of kinds gives the same content another id; the rest is verified.
   if (sameKinds(summary) && snapshot.id !== head.id) throw damaged("its id is not its content's");
   return snapshot;
-}
-
-function fill(
-  kind: string,
-  blank: Collection,
-  resources: readonly Resource[] | undefined,
-  expected: CollectionSummary,
-): Collection {
-  const collection = blank.patch(resources ?? [], []);
-  if (collection.version !== expected.version || collection.size !== expected.size) {
-    throw damaged(`its ${kind} resources are not those it was written with`);
-  }
-  return collection;
 }
 
 const NO_MANIFESTS = Collection.empty(MANIFESTS_ANY_TYPE);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
 import type { FileLayer } from "./file_layer.ts";
@@ -17,8 +18,8 @@ const KEEP_DAMAGED = 5;
 /** Largest file that is read. Bytes. */
 const MAX_FILE = 1024 ** 3;
 
-/** What is written in one call at most: each is a trip to another thread. Bytes. */
-const WRITE = 512 * 1024;
+/** What is written in one call at least: each is a trip to another thread. Bytes. */
+const WRITE = 64 * 1024;
 
 /** What a {@link StoreFolder} is made of. */
 export interface StoreFolderOptions {
@@ -157,19 +158,15 @@ export class StoreFolder {
   }
 }
 
-/** The same bytes in few pieces, each valid until the next is asked for. */
+/** The same bytes in few pieces. */
 function* gathered(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {
-  const buffer = new Uint8Array(WRITE);
+  let small: Uint8Array[] = [];
   let length = 0;
-  for (let piece of pieces) {
-    while (length + piece.length > WRITE) {
-      buffer.set(piece.subarray(0, WRITE - length), length);
-      piece = piece.subarray(WRITE - length);
-      yield buffer;
-      length = 0;
-    }
-    buffer.set(piece, length);
-    length += piece.length;
+  for (const piece of pieces) {
+    small.push(piece);
+    if ((length += piece.length) < WRITE) continue;
+    yield small.length === 1 ? piece : Buffer.concat(small);
+    [small, length] = [[], 0];
   }
-  yield buffer.subarray(0, length);
+  if (length > 0) yield Buffer.concat(small);
 }

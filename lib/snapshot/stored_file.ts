@@ -4,9 +4,15 @@
  *
  * @module
  */
-import { join } from "node:path";
-import { SNAPSHOT_NAME } from "./file_store.ts";
-import { decodeHead, decodeSnapshot, MAX_HEAD, SnapshotFileError } from "./snapshot_file.ts";
+import { dirname, join } from "node:path";
+import { lacksBases } from "./lineage.ts";
+import {
+  decodeHead,
+  decodeSnapshot,
+  MAX_HEAD,
+  SNAPSHOT_NAME,
+  SnapshotFileError,
+} from "./snapshot_file.ts";
 import type { StoredSnapshot } from "./store.ts";
 
 /** Paths of the snapshots in a store, the newest first; empty for a folder that is none. `folder` is the store's, or `snapshots` within it. */
@@ -35,7 +41,21 @@ export function isSnapshotFile(path: string): boolean {
 
 /** The snapshot in a file, verified. Throws {@link SnapshotFileError}, or the system's error. */
 export function readSnapshotFile(path: string): StoredSnapshot {
-  return decodeSnapshot(Deno.readFileSync(path));
+  const bytes = Deno.readFileSync(path);
+  const { bases } = decodeHead(bytes);
+  return decodeSnapshot(bytes, bases && readBase(dirname(path), bases).snapshot);
+}
+
+function readBase(folder: string, bases: readonly string[]): StoredSnapshot {
+  let cause: unknown;
+  for (const name of bases) {
+    try {
+      return decodeSnapshot(Deno.readFileSync(join(folder, name)));
+    } catch (error) {
+      cause = error;
+    }
+  }
+  throw new SnapshotFileError("damaged", lacksBases(bases), { cause });
 }
 
 function namesIn(folder: string): string[] {
