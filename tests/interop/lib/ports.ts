@@ -4,22 +4,44 @@
  * @module
  */
 
-/** That many different ports, free at this moment. */
+/**
+ * Below what systems give to port 0 and to outgoing connections: seconds may pass until a program binds
+ * its port, and it lets go of it at each restart.
+ */
+const RANGE = { from: 23_000, size: 9000 };
+
+/** Ports that were tried. One that was handed out looks free until it is bound. */
+const tried = new Set<number>();
+
+/** That many ports as by {@link freePort}. */
 export function freePorts(count: number): number[] {
-  const listeners = Array.from(
-    { length: count },
-    () => Deno.listen({ hostname: "127.0.0.1", port: 0 }),
-  );
-  try {
-    return listeners.map((listener) => listener.addr.port);
-  } finally {
-    for (const listener of listeners) listener.close();
-  }
+  return Array.from({ length: count }, freePort);
 }
 
-/** One free port. */
+/**
+ * A port that is free at this moment, and was not handed out before.
+ *
+ * @throws {Error} if there is none left
+ */
 export function freePort(): number {
-  return freePorts(1)[0]!;
+  while (tried.size < RANGE.size) {
+    // At random, since test files that run at once know nothing of each other.
+    const port = RANGE.from + Math.floor(Math.random() * RANGE.size);
+    if (take(port)) return port;
+  }
+  throw new Error(`none of ${RANGE.size} ports from ${RANGE.from} on is free`);
+}
+
+function take(port: number): boolean {
+  if (tried.has(port)) return false;
+  tried.add(port);
+  try {
+    Deno.listen({ hostname: "127.0.0.1", port }).close();
+    return true;
+  } catch (error) {
+    if (error instanceof Deno.errors.AddrInUse) return false;
+    throw error;
+  }
 }
 
 /**
