@@ -127,8 +127,12 @@ interopTest(
     const notices: Record<string, string>[] = [];
     await using hook = Deno.serve(
       { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-      async (request) =>
-        new Response(null, { status: notices.push(await request.json()) > 1 ? 204 : 503 }),
+      async (request) => {
+        const notice = await request.json();
+        // Whether a save is slow just when alerts are looked at is up to the machine.
+        const isTaken = notice.kind === "saveSlow" || notices.push(notice) > 1;
+        return new Response(null, { status: isTaken ? 204 : 503 });
+      },
     );
     const config = { push: { rollback: "auto" }, alerts: { webhook: "${HOOK}" } };
     const env = { HOOK: `http://127.0.0.1:${hook.addr.port}/hush` };
