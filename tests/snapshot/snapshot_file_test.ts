@@ -109,7 +109,7 @@ Deno.test("snapshot file: the file is not kept in memory by the resources read f
   const { snapshot } = decodeSnapshot(file);
   const buffers = new Set<ArrayBufferLike>();
   for (const { bytes } of snapshot.collections.get("ServiceEntry")!) buffers.add(bytes.buffer);
-  assertEquals(buffers.size, 3); // a section a leaf
+  assertEquals(buffers.size, 3);
   assert(!buffers.has(file.buffer));
   for (const buffer of buffers) assert(buffer.byteLength < file.length / 2);
 });
