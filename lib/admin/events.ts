@@ -156,7 +156,7 @@ export class EventLog {
   /** Those still remembered. */
   #of(seqs: readonly number[]): Entry[] {
     const first = this.#newest - this.#entries.length + 1;
-    return seqs.flatMap((seq) => this.#entries[seq - first] ?? []);
+    return seqs.map((seq) => this.#entries[seq - first]).filter((entry) => entry !== undefined);
   }
 }
 

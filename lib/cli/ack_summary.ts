@@ -34,14 +34,17 @@ export interface SummaryOptions {
 
 const NONE: Summary = { acks: 0, nacks: 0, lost: 0, waiting: 0, late: false, slowest: 0 };
 
+/** Stands for the pushes of one type on one stream. */
+type Slot = object;
+
 /** Pushes whose answers are summed up together. */
 class Batch {
-  /** When each was sent, by peer and type. */
-  readonly outstanding = new Map<string, number>();
+  /** When each was sent. */
+  readonly outstanding = new Map<Slot, number>();
   summary = NONE;
 
   /** Counts what became of a push; false if it is not of this batch. */
-  settle(push: string, add: Partial<Summary>): boolean {
+  settle(push: Slot, add: Partial<Summary>): boolean {
     if (!this.outstanding.delete(push)) return false;
     const { acks, nacks, lost, slowest } = this.summary;
     this.summary = {
@@ -75,8 +78,8 @@ class AckSummary implements SessionObserver, Disposable {
   #current = new Batch();
   /** What was too late to be waited for. */
   #late = new Batch();
-  /** Types of which a push is on its way, by session. */
-  readonly #types = new Map<number, Set<string>>();
+  /** By session and type. */
+  readonly #slots = new Map<number, Map<string, Slot>>();
   #watching = false;
   #settling = false;
 
@@ -97,9 +100,9 @@ class AckSummary implements SessionObserver, Disposable {
 
   sent: SessionObserver["sent"] = ({ key }, { type }, { change }) => {
     if (!change) return;
-    const types = this.#types.get(key) ?? new Set();
-    this.#types.set(key, types.add(type));
-    const push = nameOf(key, type);
+    const slots = this.#slots.get(key) ?? new Map<string, Slot>();
+    const push = slots.get(type) ?? {};
+    this.#slots.set(key, slots.set(type, push));
     if (this.#late.outstanding.has(push)) return;
     this.#current.outstanding.delete(push);
     this.#current.outstanding.set(push, this.#clock.now());
@@ -114,7 +117,8 @@ class AckSummary implements SessionObserver, Disposable {
   };
 
   closed: SessionObserver["closed"] = ({ key }) => {
-    for (const type of [...this.#types.get(key) ?? []]) this.#answered(key, type, { lost: 1 });
+    for (const type of this.#slots.get(key)?.keys() ?? []) this.#answered(key, type, { lost: 1 });
+    this.#slots.delete(key);
   };
 
   [Symbol.dispose](): void {
@@ -122,10 +126,8 @@ class AckSummary implements SessionObserver, Disposable {
   }
 
   #answered(key: number, type: string, add: Partial<Summary>): void {
-    const types = this.#types.get(key);
-    if (types?.delete(type) !== true) return;
-    if (types.size === 0) this.#types.delete(key);
-    const push = nameOf(key, type);
+    const push = this.#slots.get(key)?.get(type);
+    if (push === undefined) return;
     if (this.#current.settle(push, add)) void this.#conclude();
     else if (this.#late.settle(push, add) && this.#late.outstanding.size === 0) {
       this.#say({ ...this.#late.summary, late: true });
@@ -173,8 +175,4 @@ class AckSummary implements SessionObserver, Disposable {
     this.#current.summary = NONE;
     this.#say({ ...summary, waiting: late.length });
   }
-}
-
-function nameOf(key: number, type: string): string {
-  return `${key} ${type}`;
 }

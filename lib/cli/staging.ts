@@ -33,10 +33,14 @@ export class Staging implements AsyncDisposable {
     ...observers(),
     event: (session, { kind }) => {
       const member = kind === "nack" ? session.member?.() : undefined;
-      if (member !== undefined) this.rollout.refused(member);
+      if (member === undefined) return;
+      this.#nacked.add(session);
+      this.rollout.refused(member);
     },
+    closed: (session) => void this.#nacked.delete(session),
   };
   readonly #options: StagingOptions;
+  readonly #nacked = new Set<SessionInfo>();
   /** By their settings. */
   readonly #readers = new Map<string, { readonly url: string; readonly reader: IstiodReader }>();
 
@@ -46,7 +50,7 @@ export class Staging implements AsyncDisposable {
     this.rollout = new Rollout({
       ...options,
       clock: steadyClock,
-      members: () => options.sessions().flatMap((one) => this.#memberOf(one) ?? []),
+      members: () => this.#membersOf(options.sessions()),
       onServed: (wave, id) => logger.info("a wave is served", { wave, id }),
     });
   }
@@ -69,7 +73,9 @@ export class Staging implements AsyncDisposable {
       const message = `${url} cannot be read back: ${problem.message}`;
       return [{ kind: "verifyFailed", subject: url, since: problem.since, message }];
     });
-    return [...this.rollout.status().alerts, ...unread];
+    // Asked every second, so not of thousands who never refused anything.
+    const suspects = this.#readers.size > 0 ? this.#options.sessions() : [...this.#nacked];
+    return [...this.rollout.status(this.#membersOf(suspects)).alerts, ...unread];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -77,10 +83,12 @@ export class Staging implements AsyncDisposable {
     await Promise.all(all.map((one) => one[Symbol.asyncDispose]()));
   }
 
-  #memberOf(session: SessionInfo): Member | undefined {
-    let member = session.member?.();
-    for (const { reader } of this.#readers.values()) member &&= reader.of(session, member);
-    return member;
+  #membersOf(sessions: readonly SessionInfo[]): Member[] {
+    return sessions.flatMap((session) => {
+      let member = session.member?.();
+      for (const { reader } of this.#readers.values()) member &&= reader.of(session, member);
+      return member ?? [];
+    });
   }
 
   #read(settings: VerifySettings): IstiodReader {

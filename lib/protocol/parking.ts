@@ -78,6 +78,8 @@ export class Parking {
    * `whole`: it is to be sent in full, so the content of everything in it must be known.
    */
   propose(target: Collection, whole: boolean): Proposal | undefined {
+    const neverRefused = this.#lastRefused === undefined && this.#parked === undefined;
+    if (neverRefused) return { target, collection: target };
     const proposal = this.#withoutBad(this.#nearest(target, whole), whole);
     if (!this.#refused.has(proposal.collection.version)) return proposal;
     this.#parked = target;

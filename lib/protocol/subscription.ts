@@ -257,7 +257,8 @@ export class Subscription {
     const proposal = this.#parking.propose(target, base === undefined);
     if (proposal === undefined) return undefined;
     const content = base === undefined ? this.#full(proposal) : this.#delta(proposal, base);
-    for (const names of [this.#again, this.#confirm, this.#givenUp]) names.clear();
+    // Clearing a set allocates, even an empty one.
+    if (this.#hasDoubts) [this.#again, this.#confirm, this.#givenUp].forEach((one) => one.clear());
     if (content === undefined) return undefined;
     this.#due = this.#unsure = false;
     const { collection: sent, collection: { version } } = proposal;
@@ -346,8 +347,13 @@ export class Subscription {
     return empty && !this.#due ? undefined : { kind: "delta", diff };
   }
 
+  get #hasDoubts(): boolean {
+    return this.#again.size + this.#confirm.size + this.#givenUp.size > 0;
+  }
+
   /** The accepted collection with those resources made unlike any that must be sent although they may not have changed. */
   #doubt(accepted: Collection, collection: Collection, retried: Proposal["retried"]): Collection {
+    if (!this.#hasDoubts && retried === undefined) return accepted;
     const names = [...this.#confirm, ...this.#givenUp];
     for (const name of this.#again) if (accepted.get(name) !== undefined) names.push(name);
     if (retried !== undefined && this.#traits.partial) {

@@ -8,6 +8,7 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
 import { quote } from "./quote.ts";
 import type { Resolver } from "./resolve.ts";
+import { ShortSet } from "./short_set.ts";
 import type { Answers, Push, Received, SubscriptionStatus, TransitionStatus } from "./stream.ts";
 import { type PeerTraits, Subscription } from "./subscription.ts";
 import { Transition } from "./transition.ts";
@@ -38,7 +39,7 @@ export class Subscriptions {
   readonly #traits: PeerTraits;
   readonly #byType = new Map<string, Subscription>();
   /** Those that may have something to send, whichever waited longest first. */
-  readonly #waiting = new Set<Subscription>();
+  readonly #waiting = new ShortSet<Subscription>();
   /** Those that have a part in transitions. */
   readonly #xds = new Map<XdsTypeName, Subscription>();
   #snapshot: Snapshot | undefined;
@@ -194,6 +195,7 @@ export class Subscriptions {
 
   /** Begins the transition that this step takes, if it takes one; `before`: undefined where nothing was there before. */
   #begin(before: Snapshot | undefined, after: Snapshot): void {
+    if (this.#xds.size === 0) return;
     this.#transition = Transition.ofReturning(this.#xds, this.#isQuiet, before, after) ??
       (before && Transition.between(this.#xds, this.#isQuiet, before, after));
     if (this.#transition !== undefined) this.#transitions++;
@@ -226,7 +228,8 @@ export class Subscriptions {
   /** Of those that wait, whose turn it is; a transition may hold some back. */
   #first(): Subscription | undefined {
     let first: Subscription | undefined;
-    for (const subscription of this.#waiting) {
+    for (let place = 0; place < this.#waiting.size; place++) {
+      const subscription = this.#waiting.at(place)!;
       const { xds } = subscription.served;
       if (xds !== undefined && this.#transition?.holds(xds)) continue;
       if (first === undefined || subscription.served.priority < first.served.priority) {

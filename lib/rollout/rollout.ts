@@ -143,13 +143,12 @@ export class Rollout implements AsyncDisposable {
     return this.#act((plan) => plan.promote(promotion, this.#now));
   }
 
-  /** How the waves stand, and what a person should see to. */
-  status(): RolloutStatus {
-    const { hub, members } = this.#options;
+  /** How the waves stand, and what a person should see to. For alerts, the members that may refuse something will do. */
+  status(members: readonly Member[] = this.#options.members()): RolloutStatus {
     if (this.#plan === undefined) return { waves: [], alerts: [] };
     return this.#report.of(this.#plan, {
-      newest: hub.current!.snapshot,
-      members: members(),
+      newest: this.#options.hub.current!.snapshot,
+      members,
       save: this.#saver.status,
       lost: this.#lost,
       now: this.#now,

@@ -7,20 +7,20 @@ import type { Event, Push } from "../protocol/stream.ts";
 import type { Clock } from "../rollout/clock.ts";
 import type { Publication } from "../snapshot/hub.ts";
 
-/** A push on its way. */
+/** The last push of a type. */
 interface Flight {
-  readonly nonce: string;
+  /** Undefined once it is answered. */
+  nonce: string | undefined;
   readonly sentAt: number;
-  /** When the change that this push carries was noticed; absent for the first answer to a subscription. */
-  readonly changedAt?: number;
+  readonly publication: Publication;
+  /** Whether it carries a change, as the first answer to a subscription does not. */
+  readonly change: boolean;
 }
 
 /** The pushes of one stream that were not answered yet. */
 export class InFlight {
   readonly #clock: Clock;
   readonly #byType = new Map<string, Flight>();
-  /** Out of which publication each type was last answered. */
-  readonly #answered = new Map<string, Publication>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -29,23 +29,22 @@ export class InFlight {
   /** Milliseconds since the epoch at which the oldest of them was written; undefined: there is none. */
   get oldest(): number | undefined {
     let oldest: number | undefined;
-    for (const { sentAt } of this.#byType.values()) oldest = Math.min(oldest ?? sentAt, sentAt);
+    for (const { nonce, sentAt } of this.#byType.values()) {
+      if (nonce !== undefined) oldest = Math.min(oldest ?? sentAt, sentAt);
+    }
     return oldest;
   }
 
   /** Out of which publication the last push of a type was made. */
   sourceOf(type: string): Publication | undefined {
-    return this.#answered.get(type);
+    return this.#byType.get(type)?.publication;
   }
 
   /** Notes that a push out of this publication is written; true where it carries a change. */
   sent({ type, nonce }: Push, publication: Publication): boolean {
-    const before = this.#answered.get(type);
+    const before = this.sourceOf(type);
     const change = before !== undefined && before !== publication;
-    const { changedAt } = publication;
-    const sentAt = this.#clock.now();
-    this.#byType.set(type, { nonce, sentAt, ...(change ? { changedAt } : {}) });
-    this.#answered.set(type, publication);
+    this.#byType.set(type, { nonce, sentAt: this.#clock.now(), publication, change });
     return change;
   }
 
@@ -54,7 +53,7 @@ export class InFlight {
     if (event.kind !== "ack" && event.kind !== "nack") return undefined;
     const pending = this.#byType.get(event.type);
     if (pending?.nonce !== event.nonce) return undefined;
-    this.#byType.delete(event.type);
-    return pending.changedAt === undefined ? undefined : this.#clock.now() - pending.changedAt;
+    pending.nonce = undefined;
+    return pending.change ? this.#clock.now() - pending.publication.changedAt : undefined;
   }
 }
