@@ -33,7 +33,7 @@ export class SentState {
       const [before, after] = [gone.get(kind)!, come.get(kind)!];
       const changed = [...after.values()].filter((one) =>
         before.get(one.name)?.version !== one.version
-      );
+      ).sort((a, b) => (a.name < b.name ? -1 : 1)); // which spares the main thread the work
       const removed = [...before.keys()].filter((name) => !after.has(name));
       return changed.length + removed.length === 0 ? [] : [pack(kind, changed, removed)];
     });
@@ -62,12 +62,13 @@ function byKind(loaded: Iterable<Loaded>): Map<string, Map<string, Resource>> {
 export function concatBodies(
   resources: readonly Resource[],
 ): { readonly bytes: Uint8Array<ArrayBuffer>; readonly lengths: readonly number[] } {
-  const lengths = resources.map(({ bytes }) => bytes.length);
+  const bodies = resources.map(({ bytes }) => bytes);
+  const lengths = bodies.map(({ length }) => length);
   const bytes = new Uint8Array(lengths.reduce((sum, length) => sum + length, 0));
   let offset = 0;
-  for (const resource of resources) {
-    bytes.set(resource.bytes, offset);
-    offset += resource.bytes.length;
+  for (const body of bodies) {
+    bytes.set(body, offset);
+    offset += body.length;
   }
   return { bytes, lengths };
 }

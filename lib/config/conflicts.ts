@@ -6,6 +6,7 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type { Claimant, Conflict, Converter } from "./converter.ts";
+import { joined } from "./joined.ts";
 import type { Path } from "./problem.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 
@@ -34,17 +35,17 @@ interface Place {
   readonly claimant: Claimant;
 }
 
+const claimantsOf = joined<Claimant>(({ services, manifests }) => [
+  ...services.map(({ service }) => service),
+  ...manifests.map(({ value }) => value),
+]);
+
 /** Every conflict between what these files hold. */
 export function findFileConflicts(
   choices: readonly Choice[],
   converter: Converter,
 ): FileConflicts {
-  const claimants: Claimant[] = [];
-  for (const { content: { services, manifests } } of choices) {
-    for (const { service } of services) claimants.push(service);
-    for (const { value } of manifests) claimants.push(value);
-  }
-  const found = converter.conflicts(claimants);
+  const found = converter.conflicts(claimantsOf(choices));
   const places = found.length === 0 ? [] : choices.flatMap(placesOf);
   const files = new Set<SourceFile>();
   const findings: Finding[] = [];

@@ -4,10 +4,11 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { Service } from "../model/service.ts";
+import type { Neighbour } from "../model/service.ts";
 import type { Choice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
+import { joined } from "./joined.ts";
 import type { LoadedManifest } from "./manifests.ts";
 import type { Path } from "./problem.ts";
 import type { LoadedService } from "./services.ts";
@@ -19,6 +20,8 @@ export function lookTogether(decision: Decision, converter: Converter): Finding[
   return [...aboutServices(decision, converter), ...aboutObjects(decision, converter)];
 }
 
+const servicesOf = joined<Neighbour>(({ services }) => services.map(({ service }) => service));
+
 function aboutServices({ choices, settings }: Decision, converter: Converter): Finding[] {
   const entries = choices.flatMap(({ file, content, current }) =>
     content.manifests.flatMap(({ path, value: { name, neighbour } }) =>
@@ -27,11 +30,8 @@ function aboutServices({ choices, settings }: Decision, converter: Converter): F
         : [{ file, current, name, service: neighbour, path: [...path, "spec"] }]
     )
   );
-  const services: Service[] = [];
-  for (const { content } of choices) {
-    for (const { service } of content.services) services.push(service);
-  }
-  const found = converter.checkTogether([...services, ...entries.map(({ service }) => service)]);
+  const services = servicesOf(choices);
+  const found = converter.checkTogether(services.concat(entries.map(({ service }) => service)));
   const ports = settings === undefined ? [] : checkListenerPorts(settings.envoy, services);
   const all = [...found, ...ports.map(({ service, problem }) => ({ service, finding: problem }))];
   if (all.length === 0) return [];

@@ -23,9 +23,11 @@ export class ListItem {
 
   constructor(readonly text: string) {}
 
-  /** What the text says. */
-  get value(): unknown {
-    return (this.parsed ?? valuesOf([this])!)[0];
+  /** What the text says; that is not kept, so that a large file is never held twice. */
+  take(): unknown {
+    const [value] = this.parsed ?? valuesOf([this])!;
+    this.parsed = undefined;
+    return value;
   }
 }
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Service, ServiceRecord } from "../model/service.ts";
@@ -104,7 +105,7 @@ interface Refused {
 }
 
 function readService(raw: unknown, context: ServicesContext): LoadedService | Refused {
-  const checked = check(serviceSchema, raw instanceof ListItem ? raw.value : raw);
+  const checked = check(serviceSchema, raw instanceof ListItem ? raw.take() : raw);
   if (!checked.ok) return { problems: checked.problems, about: {} };
   const { service, problems } = normaliseService(checked.value, context.defaults);
   return loadService(service, context, problems);
@@ -122,16 +123,27 @@ export function loadService(
   if (resources.length === 0 || all.some(({ severity }) => severity === "error")) {
     return { problems: all, about: { subject: name } };
   }
-  const record: ServiceRecord = { file: context.file, service };
-  const bytes = encoder.encode(JSON.stringify(record));
-  return {
-    name,
-    file: context.file,
-    service,
-    record: { name, version: contentHash([bytes]), bytes },
-    resources,
-    warnings: all,
-  };
+  const record = new RecordResource(name, { file: context.file, service });
+  return { name, file: context.file, service: record.service, record, resources, warnings: all };
 }
 
-const encoder = new TextEncoder();
+/** Its bytes are made when asked for: they are sent once, and would be kept for ever. */
+class RecordResource implements Resource {
+  readonly version: string;
+  readonly #record: ServiceRecord;
+
+  constructor(readonly name: string, record: ServiceRecord) {
+    const json = JSON.stringify(record);
+    this.version = contentHash([json]);
+    // Half the size of what was parsed, whose texts keep all around them and whose lists have room to grow.
+    this.#record = JSON.parse(json);
+  }
+
+  get service(): Service {
+    return this.#record.service;
+  }
+
+  get bytes(): Uint8Array {
+    return Buffer.from(JSON.stringify(this.#record));
+  }
+}

@@ -13,10 +13,10 @@ export function remembering<T, R>(
   outline: (item: T) => unknown,
 ): (items: readonly T[]) => R {
   let last: { readonly items: readonly T[]; readonly result: R } | undefined;
-  const same = (a: T, b: T) => a === b || JSON.stringify(outline(a)) === JSON.stringify(outline(b));
+  const same = (a: T, b: T) => JSON.stringify(outline(a)) === JSON.stringify(outline(b));
   return (items) => {
     const stands = last?.items.length === items.length &&
-      last.items.every((item, at) => same(item, items[at]!));
+      last.items.every((item, at) => item === items[at] || same(item, items[at]!));
     last = { items, result: stands ? last!.result : check(items) };
     return last.result;
   };

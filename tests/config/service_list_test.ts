@@ -10,7 +10,7 @@ Deno.test("service list: only items that are new are parsed", () => {
   const text = (b: number) => `# ours\nservices:\n  # all\n  - a: 1\n  - b: ${b}\n\nlog: {}\n`;
   const items = itemsOf(text(3), itemsOf(text(2))!.map((item) => item.text))!;
   assertEquals(items.map(({ parsed }) => parsed), [undefined, [{ b: 3 }]]);
-  assertEquals(items[0]!.value, { a: 1 });
+  assertEquals(items[0]!.take(), { a: 1 });
 });
 
 const SOUND = ["  - a: 1", "  - b: [1, 2]", "    c: x", "", "# note", "  - d: |+", "      text"];
@@ -50,7 +50,7 @@ Deno.test("service list: whatever the lines, it reads what the parser reads of t
       read++;
       const items = document.services as ListItem[];
       for (const item of items) known.add(item.text);
-      const whole = { ...document, services: items.map(({ value }) => value) };
+      const whole = { ...document, services: items.map((item) => item.take()) };
       assertEquals(parse(text), { ok: true, documents: new Map([[0, whole]]) });
     }),
     { numRuns: 10_000, seed: 1 },
