@@ -171,10 +171,9 @@ function compare(
     for (const { name } of after) note(sum.added, prefix, name);
     return after.size > 0;
   }
-  const { changed, removed } = after.diff(before);
-  for (const { name } of changed) {
-    note(before.get(name) === undefined ? sum.added : sum.changed, prefix, name);
-  }
+  const diff = after.diff(before);
+  const { changed, removed } = diff;
+  for (const { name } of changed) note(diff.adds(name) ? sum.added : sum.changed, prefix, name);
   for (const name of removed) note(sum.removed, prefix, name);
   return changed.length + removed.length > 0;
 }

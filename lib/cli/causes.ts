@@ -30,7 +30,7 @@ export function changeOf(before: Snapshot, after: Snapshot): string {
     const diff = old && collection.diff(old);
     const nameOf = (name: string) => kind === "ServiceEntry" ? name : `${kind}/${name}`;
     for (const { name } of diff?.changed ?? collection) {
-      if (old?.get(name) === undefined) added++;
+      if (diff?.adds(name) ?? true) added++;
       else changed++;
       if (names.length < NAMED) names.push(nameOf(name));
     }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { setTimeout } from "node:timers/promises";
 import type { ConfigLoader } from "../config/loader.ts";
 import type { LoadResult } from "../config/messages.ts";
 import type { Finding } from "../model/finding.ts";
@@ -20,7 +21,7 @@ export interface ReloadState {
 /** What a reloader works with. */
 export interface ReloaderOptions {
   readonly loader: Pick<ConfigLoader, "load">;
-  readonly publisher: Pick<Publisher, "take">;
+  readonly publisher: Pick<Publisher, "taking">;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   /** Told of each load, after the publisher took it. Must not throw. */
@@ -73,18 +74,20 @@ export class Reloader {
       const { loader } = this.#options;
       const result = await loader.load();
       try {
-        this.#take(result, changedAt);
+        await this.#take(result, changedAt);
       } catch (error) {
         // Changes that do not fit what the publisher has: what does not matter then is how that came about.
         if (!(error instanceof RangeError || error instanceof TypeError)) throw error;
-        this.#take(await loader.load({ full: true }), changedAt);
+        await this.#take(await loader.load({ full: true }), changedAt);
       }
     }
   }
 
-  #take(result: LoadResult, changedAt: number): void {
+  async #take(result: LoadResult, changedAt: number): Promise<void> {
     const { publisher, now, onLoaded } = this.#options;
-    publisher.take(result, { changedAt, full: result.full, causes: result.causes });
+    const { full, causes } = result;
+    // By a timer: after `setImmediate` the runtime need not have looked at any socket.
+    for (const _ of publisher.taking(result, { changedAt, full, causes })) await setTimeout(1);
     this.#lastId = result.id;
     this.#state = {
       at: now(),

@@ -5,12 +5,12 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
+import { runThrough } from "../model/run_through.ts";
 import { XDS_TYPES, type XdsType } from "../model/xds_type.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { Catalogues } from "../view/catalogue.ts";
 import type { ViewKind } from "../view/client_views.ts";
 import { NO_ADDRESSES } from "../view/recipe.ts";
-import { runThrough } from "../view/run_through.ts";
 import type { Addresses } from "../view/served_service.ts";
 import type { XdsView } from "../view/view_maker.ts";
 import { forRevision, snapshotOf } from "./config_snapshot.ts";

@@ -6,7 +6,7 @@
  */
 import { type Cause, mergeCauses } from "../model/cause.ts";
 import type { Settings } from "../model/settings.ts";
-import { applyChanges } from "../snapshot/apply.ts";
+import { applyingChanges } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import { guard, type Verdict } from "./guard.ts";
 import type { HeldCandidate, Load, TakeOptions } from "./publishing.ts";
@@ -92,13 +92,16 @@ export class OwnPart {
   }
 
   /**
-   * Takes a load, to be judged in the next {@link step}. Throws RangeError or TypeError on changes that
+   * Takes a load, one at a time and in slices, to be judged in the next {@link step}. Throws RangeError or TypeError on changes that
    * do not fit together, and is then as it was.
    */
-  take({ settings, changes }: Load, { changedAt, full = false, causes = [] }: TakeOptions): void {
+  *taking(
+    { settings, changes }: Load,
+    { changedAt, full = false, causes = [] }: TakeOptions,
+  ): Generator<void, void> {
     const first = this.#loaded === undefined;
     const base = this.#loaded ?? this.#inEffect ?? emptySnapshot(settings!);
-    const snapshot = applyChanges(base, changes, settings!, { full: full || first });
+    const snapshot = yield* applyingChanges(base, changes, settings!, { full: full || first });
     this.#loaded = snapshot;
     const why: readonly Cause[] = first ? [{ kind: "start" }, ...causes] : causes;
     this.#candidate = { snapshot, ...mergeDue(this.#candidate, { changedAt, causes: why }) };

@@ -6,6 +6,7 @@
  * @module
  */
 import type { Cause } from "../model/cause.ts";
+import { runThrough } from "../model/run_through.ts";
 import type { Hub, Publication } from "../snapshot/hub.ts";
 import { makeSnapshot, ownCollections, type Snapshot } from "../snapshot/snapshot.ts";
 import type { SnapshotStore, StoredSnapshot } from "../snapshot/store.ts";
@@ -119,8 +120,13 @@ export class Publisher implements AsyncDisposable {
    * changes that do not fit together, and is then as it was: ask for a full load.
    */
   take(load: Load, options: TakeOptions): void {
+    runThrough(this.taking(load, options));
+  }
+
+  /** {@link take} in steps, between which anything but another load may come; nothing changes before the last. */
+  *taking(load: Load, options: TakeOptions): Generator<void, void> {
     if (!load.usable || load.settings === undefined || this.#closed) return;
-    this.#own.take(load, options);
+    yield* this.#own.taking(load, options);
     this.#start();
   }
 

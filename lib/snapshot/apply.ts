@@ -5,6 +5,7 @@
  */
 import type { CollectionChange } from "../model/change.ts";
 import type { Resource } from "../model/resource.ts";
+import { runThrough } from "../model/run_through.ts";
 import type { Settings } from "../model/settings.ts";
 import { Collection } from "./collection.ts";
 import { makeSnapshot, MANIFESTS_ANY_TYPE, type Snapshot } from "./snapshot.ts";
@@ -21,54 +22,67 @@ export interface ApplyOptions {
   readonly full: boolean;
 }
 
+/** Resources of one step: a few milliseconds' work. */
+const STEP = 500;
+
 /**
  * `base` with these changes and settings; `base` itself where that changes nothing.
  * Throws RangeError or TypeError on changes that do not fit together: a bug of who made them.
  */
-export function applyChanges(
+export function applyChanges(...what: Parameters<typeof applyingChanges>): Snapshot {
+  return runThrough(applyingChanges(...what));
+}
+
+/** {@link applyChanges} in steps; a small change is one. Quickest where names are sorted: a step then touches few leaves. */
+export function* applyingChanges(
   base: Snapshot,
   changes: readonly CollectionChange[],
   settings: Settings,
   { full }: ApplyOptions,
-): Snapshot {
+): Generator<void, Snapshot> {
   const byKind = new Map(changes.map((change) => [change.kind, change]));
   if (byKind.size < changes.length) throw new TypeError("a kind was changed twice in one load");
-  const patch = (kind: string, collection: Collection): Collection => {
+  function* patch(kind: string, before: Collection): Generator<void, Collection> {
     const change = byKind.get(kind);
     byKind.delete(kind);
-    const resources = change === undefined ? [] : unpack(change);
-    const removed = full ? others(collection, resources) : change?.removed ?? [];
-    return collection.patch(resources, removed);
-  };
-  const collections = new Map(
-    [...base.collections].map(([kind, collection]) => [kind, patch(kind, collection)]),
-  );
-  const services = patch(SERVICE, base.services);
-  const manifests = patch(MANIFEST, base.manifests ?? NO_MANIFESTS);
+    let collection = before.patch([], full ? others(before, change?.names) : change?.removed ?? []);
+    for (const resources of change === undefined ? [] : unpack(change)) {
+      collection = collection.patch(resources, []);
+      if (resources.length === STEP) yield;
+    }
+    return collection;
+  }
+  const collections = new Map<string, Collection>();
+  for (const [kind, before] of base.collections) collections.set(kind, yield* patch(kind, before));
+  const services = yield* patch(SERVICE, base.services);
+  const manifests = yield* patch(MANIFEST, base.manifests ?? NO_MANIFESTS);
   if (byKind.size > 0) throw new TypeError(`unknown kinds changed: ${[...byKind.keys()]}`);
   const some = manifests.size === 0 ? {} : { manifests };
   const next = makeSnapshot({ collections, services, ...some, settings });
   return next.id === base.id ? base : next;
 }
 
-/** The resources of a change; their bytes are views of its buffer. */
-function unpack({ kind, names, versions, lengths, bytes }: CollectionChange): Resource[] {
+/** The resources of a change, a step's at a time; their bytes are views of its buffer. */
+function* unpack(
+  { kind, names, versions, lengths, bytes }: CollectionChange,
+): Iterable<Resource[]> {
+  if (Math.min(versions.length, lengths.length) < names.length) {
+    throw new RangeError(`a change of ${kind} has ${names.length} names, but less of the rest`);
+  }
   let at = 0;
-  const resources = names.map((name, i) => {
-    const [version, length] = [versions[i], lengths[i]];
-    if (version === undefined || length === undefined) {
-      throw new RangeError(`a change of ${kind} has ${names.length} names, but less of the rest`);
-    }
-    return { name, version, bytes: bytes.subarray(at, at += length) };
-  });
+  for (let from = 0; from < names.length; from += STEP) {
+    yield names.slice(from, from + STEP).map((name, i) => (
+      { name, version: versions[from + i]!, bytes: bytes.subarray(at, at += lengths[from + i]!) }
+    ));
+  }
   if (at !== bytes.length) {
     throw new RangeError(`a change of ${kind} has ${bytes.length} bytes, its lengths sum to ${at}`);
   }
-  return resources;
 }
 
-/** Names in the collection that are not among these resources. */
-function others(collection: Collection, resources: readonly Resource[]): string[] {
-  const named = new Set(resources.map((resource) => resource.name));
+/** Names in the collection that are not among these. */
+function others(collection: Collection, names: readonly string[] = []): string[] {
+  if (collection.size === 0) return [];
+  const named = new Set(names);
   return Array.from(collection, (resource) => resource.name).filter((name) => !named.has(name));
 }

@@ -50,6 +50,8 @@ export interface Diff {
   readonly to: Collection;
   readonly changed: readonly Resource[];
   readonly removed: readonly string[];
+  /** Whether this name, one of `changed`, is new. */
+  adds(name: string): boolean;
   /** The changed resources as the repeated field of a response; laid out once, shared. */
   pieces(format: Format): readonly Uint8Array[];
 }
@@ -116,9 +118,10 @@ export class Collection {
   patch(changed: Iterable<Resource>, removed: Iterable<string>): Collection {
     if (this.#leaves.length === 0 && Array.isArray(changed) && isAscending(changed)) {
       // As they come out of a store.
-      return changed.length === 0
-        ? this
-        : new Collection(this.anyType, patchLeaves([], changed.map((one) => [one.name, one])));
+      if (changed.length === 0) return this;
+      const cutter = new Cutter();
+      cutter.add(changed);
+      return new Collection(this.anyType, cutter.end());
     }
     const edits = new Map<string, Resource | undefined>();
     for (const name of removed) edits.set(name, undefined);
@@ -159,15 +162,15 @@ export class Collection {
         continue;
       }
       const [before, after] = [had.current, has.current];
-      if (after === undefined || (before !== undefined && before.name < after.name)) {
+      if (before?.name === after?.name) {
+        if (before!.version !== after!.version) changed.push(after!);
+        had.next();
+        has.next();
+      } else if (after === undefined || (before !== undefined && before.name < after.name)) {
         removed.push(before!.name);
         had.next();
-      } else if (before === undefined || after.name < before.name) {
-        changed.push(after);
-        has.next();
       } else {
-        if (before.version !== after.version) changed.push(after);
-        had.next();
+        changed.push(after);
         has.next();
       }
     }
@@ -184,6 +187,11 @@ class ResourceDiff implements Diff {
     readonly changed: readonly Resource[],
     readonly removed: readonly string[],
   ) {}
+
+  adds(name: string): boolean {
+    const added = this.to.size - this.from.size + this.removed.length;
+    return added === this.changed.length || (added > 0 && this.from.get(name) === undefined);
+  }
 
   pieces(format: Format): readonly Uint8Array[] {
     // From nothing, every resource changes: the collection's own pieces are those bytes already.
@@ -226,28 +234,45 @@ class Cursor {
 
 type Edit = readonly [name: string, resource: Resource | undefined];
 
-/** Leaves with sorted edits applied. Untouched leaves are taken over as they are. */
-function patchLeaves(leaves: readonly Leaf[], edits: readonly Edit[]): Leaf[] {
-  const out: Leaf[] = [];
-  let open: Resource[] = []; // of a leaf whose end is not reached yet
-  let at = 0;
-  const add = (resources: readonly Resource[]) => {
+/** Cuts resources, given in their order, into leaves. */
+class Cutter {
+  readonly #leaves: Leaf[] = [];
+  /** Of a leaf whose end is not reached yet. */
+  #open: Resource[] = [];
+
+  add(resources: readonly Resource[]): void {
     for (const resource of resources) {
-      open.push(resource);
-      if (!endsLeaf(resource.name)) continue;
-      out.push(new Leaf(open));
-      open = [];
+      this.#open.push(resource);
+      if (endsLeaf(resource.name)) this.end();
     }
-  };
+  }
+
+  /** Takes a leaf over as it is, unless the one before has lost its end. */
+  keep(leaf: Leaf): void {
+    if (this.#open.length === 0) this.#leaves.push(leaf);
+    else this.add(leaf.resources);
+  }
+
+  /** Ends the open leaf; gives all so far. */
+  end(): Leaf[] {
+    if (this.#open.length > 0) this.#leaves.push(new Leaf(this.#open));
+    this.#open = [];
+    return this.#leaves;
+  }
+}
+
+/** Leaves with sorted edits applied. */
+function patchLeaves(leaves: readonly Leaf[], edits: readonly Edit[]): Leaf[] {
+  const cutter = new Cutter();
+  let at = 0;
   leaves.forEach((leaf, index) => {
     const until = index === leaves.length - 1 ? edits.length : upTo(edits, at, leaf.name);
-    if (until === at && open.length === 0) out.push(leaf);
-    else add(merge(leaf.resources, edits.slice(at, until)));
+    if (until === at) cutter.keep(leaf);
+    else cutter.add(merge(leaf.resources, edits.slice(at, until)));
     at = until;
   });
-  if (leaves.length === 0) add(merge([], edits));
-  if (open.length > 0) out.push(new Leaf(open));
-  return out;
+  if (leaves.length === 0) cutter.add(merge([], edits));
+  return cutter.end();
 }
 
 function isAscending(resources: readonly Resource[]): boolean {

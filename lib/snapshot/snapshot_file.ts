@@ -103,7 +103,7 @@ interface Summary {
   readonly services: CollectionSummary;
   /** Absent where there are none. */
   readonly manifests?: CollectionSummary;
-  /** By kind, of those that other sources give; absent where there are none. */
+  /** By kind, of those that other sources give; absent where that is not known. */
   readonly origins?: readonly (readonly [string, CollectionSummary])[];
   /** Of a patch, by part. */
   readonly removed?: readonly (readonly [string, readonly string[]])[];
@@ -162,7 +162,7 @@ function summaryOf(snapshot: Snapshot): Summary {
     collections: [...snapshot.collections].map(([kind, c]) => [kind, summarise(c)]),
     services: summarise(snapshot.services),
     ...(manifests.size === 0 ? {} : { manifests: summarise(manifests) }),
-    ...(origins.length === 0 ? {} : { origins: origins.map(([kind, c]) => [kind, summarise(c)]) }),
+    ...(snapshot.origins && { origins: origins.map(([kind, c]) => [kind, summarise(c)]) }),
   };
 }
 
@@ -270,7 +270,7 @@ function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Sn
     services,
     ...(manifests && { manifests }),
     settings: summary.settings,
-    ...(origins.length === 0 ? {} : { origins: new Map(origins) }),
+    ...(summary.origins && { origins: new Map(origins) }),
   });
   // Another release's table of kinds gives the same content another id; the rest is verified.
   if (sameKinds(summary) && snapshot.id !== head.id) throw damaged("its id is not its content's");

@@ -12,11 +12,11 @@ import { isDeepStrictEqual } from "node:util";
 import { isSeenBy } from "../model/audience.ts";
 import { canonicalJson } from "../model/canonical_json.ts";
 import type { Resource } from "../model/resource.ts";
+import { runThrough } from "../model/run_through.ts";
 import type { Service } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { type Snapshot } from "../snapshot/snapshot.ts";
 import { Aims, foreignHosts } from "./aims.ts";
-import { runThrough } from "./run_through.ts";
 import type {
   Catalogue,
   Elsewhere,

@@ -6,13 +6,13 @@
  * @module
  */
 import type { Resource } from "../model/resource.ts";
+import { runThrough } from "../model/run_through.ts";
 import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { attempt, failed } from "./attempt.ts";
 import { Claims } from "./claims.ts";
 import type { Contribution, Recipe, ViewFinding } from "./recipe.ts";
 import { Groups } from "./groups.ts";
-import { runThrough } from "./run_through.ts";
 import type { Addresses, Catalogue, ServedService, ViewContext } from "./served_service.ts";
 
 /** What one kind of client gets of a catalogue. Immutable; shares with earlier views what did not change. */

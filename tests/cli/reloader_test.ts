@@ -38,11 +38,12 @@ class Bench {
         new Promise((resolve) => this.loads.push((id) => resolve(result(id, full)))),
     },
     publisher: {
-      take: (_, { full = false, changedAt }) => {
+      taking: (_, { full = false, changedAt }) => {
         const refuse = this.refuse;
         this.refuse = undefined;
         if (refuse !== undefined) throw refuse;
         this.taken.push({ full, changedAt });
+        return (function* () {})();
       },
     },
     now: () => 7,

@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
+import { runThrough } from "../../lib/model/run_through.ts";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
-import { runThrough } from "../../lib/view/run_through.ts";
 import { Slices } from "../../lib/view/slices.ts";
 import { ClientViews, type ViewKind } from "../../lib/view/client_views.ts";
 import type { Select } from "../../lib/view/select.ts";

@@ -1,0 +1,35 @@
+/**
+ * The floor of our runtime: writes one ready response to every client, at first and at each change, as a
+ * message of grpc-js, and does nothing else. Usage: deno_floor.ts ADDRESS RESPONSE
+ *
+ * @module
+ */
+import { readFileSync } from "node:fs";
+import * as grpc from "@grpc/grpc-js";
+
+const ADS = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
+
+const response = readFileSync(Deno.args[1]!);
+const calls = new Set<grpc.ServerDuplexStream<unknown, unknown>>();
+
+function report(event: string): void {
+  const at = Date.now();
+  Deno.stdout.writeSync(new TextEncoder().encode(`${JSON.stringify({ event, at })}\n`));
+}
+
+function serve(call: grpc.ServerDuplexStream<unknown, unknown>): void {
+  calls.add(call);
+  call.on("data", () => {}).once("data", () => call.write(response));
+  call.on("close", () => calls.delete(call));
+}
+
+const server = new grpc.Server();
+server.register(ADS, serve, () => response, (request) => request, "bidi");
+server.bindAsync(Deno.args[0]!, grpc.ServerCredentials.createInsecure(), (error) => {
+  if (error) throw error;
+  report("ready");
+});
+for await (const _ of Deno.stdin.readable) {
+  report("published");
+  for (const call of calls) call.write(response);
+}
