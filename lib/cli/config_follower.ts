@@ -68,6 +68,7 @@ export class ConfigFollower implements AsyncDisposable {
     this.#watcher = new ConfigWatcher({
       ...FIRST_TIMES,
       onChange: (since) => this.reload(since),
+      onHint: () => this.#loader.readAhead(),
       probe: () => this.#loader.probe(),
       watchFs: watchInWorker({ createWorker: () => this.#worker("watch") }),
       onError: (error) => {

@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import type { ConfigFile } from "./files.ts";
-import type { Allowance } from "./read_file.ts";
+import { type Allowance, stampOf } from "./read_file.ts";
 import type { SeedRecords } from "./seed.ts";
 import { type FileSeed, type ReadContext, SourceFile } from "./source_file.ts";
 
@@ -19,6 +19,9 @@ export interface TakeOptions {
   readonly total: number;
 }
 
+/** Files whose content was found unchanged, each with its stamp from before it was read. */
+export type Stamps = ReadonlyMap<SourceFile, string | undefined>;
+
 /** The files of a configuration. */
 export class FileSet {
   readonly #context: ReadContext;
@@ -27,6 +30,7 @@ export class FileSet {
   readonly #allowances = new Map<SourceFile, Allowance>();
   /** Bytes of the files taken in this load. */
   #taken = 0;
+  #stamps: Stamps | undefined;
   #seeds: ReadonlyMap<string, FileSeed> = new Map();
 
   constructor(context: ReadContext) {
@@ -54,8 +58,9 @@ export class FileSet {
     return this.#files.values();
   }
 
-  /** Begins a load: every file is read anew when it is taken. */
-  begin(): void {
+  /** Begins a load: every file is read anew when it is taken, but for those that have these stamps still. */
+  begin(stamps?: Stamps): void {
+    this.#stamps = stamps;
     this.#allowances.clear();
     this.#taken = 0;
   }
@@ -66,7 +71,7 @@ export class FileSet {
     if (!this.#allowances.has(source)) {
       const allowance = { file: limit, left: total - this.#taken };
       this.#allowances.set(source, allowance);
-      source.refresh(allowance);
+      source.refresh(allowance, this.#stamps?.get(source));
       this.#taken += source.bytes?.length ?? 0;
     }
     return source;
@@ -91,6 +96,17 @@ export class FileSet {
       } else file.release();
     }
     this.#seeds = new Map();
+    this.#stamps = undefined;
+  }
+
+  /** Those of the files that were taken which are as they were last read. */
+  unchanged(): Stamps {
+    const stamps = new Map<SourceFile, string | undefined>();
+    for (const [file, allowance] of this.#allowances) {
+      const stamp = stampOf(file.path);
+      if (!file.differs(allowance)) stamps.set(file, stamp);
+    }
+    return stamps;
   }
 
   /** Whether any of the files that were taken differs from what was last read of it. */

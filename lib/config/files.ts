@@ -138,7 +138,8 @@ function expandEntry(absolute: string, entry: string, path: Path): Expansion {
   }
   const info = Deno.statSync(absolute);
   if (!info.isDirectory) return { files: [absolute], watch: [absolute], problems: [] };
-  const files = listFolder(absolute).map((name) => join(absolute, name));
+  const within = join(absolute, "/");
+  const files = listFolder(absolute).map((name) => within + name);
   return { files, watch: [absolute], problems: emptiness(files, entry, path) };
 }
 

@@ -13,7 +13,7 @@ import type { Converter } from "./converter.ts";
 import { decide, type Decision } from "./decide.ts";
 import { DEFAULTS } from "./defaults.ts";
 import { type Environment, processEnvironment } from "./expand.ts";
-import { FileSet } from "./file_set.ts";
+import { FileSet, type Stamps } from "./file_set.ts";
 import { findIncluded, findRoot, type Included, type Root, RootError } from "./files.ts";
 import { boundFindings, locateFindings } from "./findings.ts";
 import type { LoadResult, Seed } from "./messages.ts";
@@ -64,6 +64,8 @@ export class ConfigReader {
   readonly #causes = new CauseFinder();
   /** Settings of the seed, as long as some file may need them. */
   #seed: Settings | undefined;
+  /** For the next load alone. */
+  #readAhead: Stamps | undefined;
   #loaded = false;
   #include: readonly string[] = [];
   #shape: string | undefined;
@@ -112,13 +114,15 @@ export class ConfigReader {
   /** Loads the configuration as it is now. */
   load({ id = 0, full = false }: LoadOptions = {}): LoadResult {
     const start = performance.now();
+    const stamps = this.#readAhead;
+    this.#readAhead = undefined;
     if (full) this.#owesAll = true;
     const root = this.#findRoot();
     if ("severity" in root) {
       this.#shape = root.message;
       return this.#unusable([root], [this.#config], { id, start });
     }
-    this.#files.begin();
+    this.#files.begin(stamps);
     const decision = decide({
       root,
       files: this.#files,
@@ -171,6 +175,14 @@ export class ConfigReader {
         totalMs: performance.now() - start,
       },
     };
+  }
+
+  /**
+   * Compares the files by content now, so that the next load need read only those that differ, or that the
+   * file system says were touched since. To be called again at every sign of a change before that load.
+   */
+  readAhead(): void {
+    this.#readAhead = this.#files.unchanged();
   }
 
   /** Whether a load would find anything that differs from the last one; files are compared by content. */

@@ -49,6 +49,8 @@ export class ConfigLoader implements AsyncDisposable {
   #isNew = true;
   /** Set where a result did not arrive, so that the next has to hold everything. */
   #missed = false;
+  /** The one that has not begun yet. */
+  #readAhead: Promise<void> | undefined;
   #lastId = 0;
   #queue: Promise<unknown> = Promise.resolve();
   #watch: readonly string[];
@@ -91,17 +93,18 @@ export class ConfigLoader implements AsyncDisposable {
    * @throws the signal's reason; an AbortError once the loader is disposed.
    */
   probe({ signal }: { readonly signal?: AbortSignal } = {}): Promise<boolean> {
-    return this.#enqueue(async () => {
-      if (this.#worker === undefined || this.#missed) return this.#mayRetry();
-      const request: ProbeRequest = { kind: "probe", id: ++this.#lastId };
-      try {
-        return (await this.#ask(request, signal)).changed;
-      } catch (error) {
-        if (!(error instanceof WorkerError)) throw error;
-        this.#failed(error);
-        return false;
-      }
-    }, signal);
+    return this.#enqueue(() => this.#probe(false, signal), signal);
+  }
+
+  /**
+   * A load will be asked for soon: has the files compared meanwhile. Calls that wait become one.
+   * @throws an AbortError once the loader is disposed.
+   */
+  readAhead(): Promise<void> {
+    return this.#readAhead ??= this.#enqueue(async () => {
+      this.#readAhead = undefined;
+      await this.#probe(true, undefined);
+    }, undefined);
   }
 
   /** Ends the worker. */
@@ -109,6 +112,18 @@ export class ConfigLoader implements AsyncDisposable {
     this.#closed.abort(new DOMException("the loader is closed", "AbortError"));
     this.#terminate();
     return Promise.resolve();
+  }
+
+  async #probe(ahead: boolean, signal: AbortSignal | undefined): Promise<boolean> {
+    if (this.#worker === undefined || this.#missed) return this.#mayRetry();
+    const request: ProbeRequest = { kind: "probe", id: ++this.#lastId, ahead };
+    try {
+      return (await this.#ask(request, signal)).changed;
+    } catch (error) {
+      if (!(error instanceof WorkerError)) throw error;
+      this.#failed(error);
+      return false;
+    }
   }
 
   #loadRequest(full: boolean): LoadRequest {

@@ -30,6 +30,8 @@ export interface LoadRequest {
 export interface ProbeRequest {
   readonly kind: "probe";
   readonly id: number;
+  /** A load follows anyway: only read ahead for it, and answer that something does. */
+  readonly ahead?: boolean;
 }
 
 /** The last good configuration, from a snapshot. Made by `makeSeed`. */

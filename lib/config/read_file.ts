@@ -41,7 +41,18 @@ export function readBounded(path: string, allowance: Allowance): FileBytes {
   }
 }
 
-function refuse(size: number, { file, left }: Allowance): Problem | undefined {
+/** What the file system says of a file, which any write changes where it keeps times well; undefined: nothing. */
+export function stampOf(path: string): string | undefined {
+  try {
+    const { ino, size, mtime, ctime } = Deno.statSync(path);
+    return `${ino} ${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
+  } catch {
+    return undefined; // reading it will say why
+  }
+}
+
+/** Why a file of so many bytes is not read, if it is not. */
+export function refuse(size: number, { file, left }: Allowance): Problem | undefined {
   if (size > file) {
     const message = `the file is ${formatSize(size)} large, more than ${formatSize(file)}`;
     const hint = "spread the services over several files, or raise limits.file for included ones";

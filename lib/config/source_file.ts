@@ -29,6 +29,8 @@ import {
   isBeginning,
   isUnended,
   readBounded,
+  refuse,
+  stampOf,
 } from "./read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./schema.ts";
 import { parseByItems } from "./service_list.ts";
@@ -135,8 +137,10 @@ export class SourceFile implements ConfigFile {
     return this.#bytes;
   }
 
-  /** Reads the file. */
-  refresh(allowance: Allowance): void {
+  /** Reads the file, unless it has the stamp with which it has just been found unchanged. */
+  refresh(allowance: Allowance, stamp?: string): void {
+    const isAllowed = this.#bytes !== undefined && !refuse(this.#bytes.length, allowance);
+    if (isAllowed && stamp !== undefined && stamp === stampOf(this.path)) return;
     const now = readBounded(this.path, allowance);
     if (this.#isSame(now)) return;
     this.#bytes = now.bytes;

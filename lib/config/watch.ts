@@ -31,6 +31,8 @@ export interface WatcherOptions extends WatchTimes {
    * Calls do not overlap.
    */
   readonly onChange: (since: number) => Promise<void> | void;
+  /** Called whenever the wait for quiet begins anew; `onChange` follows. */
+  readonly onHint?: () => Promise<void>;
   /** Whether there is a change to be loaded. Without it every poll is a change. */
   readonly probe?: () => Promise<boolean>;
   /** Events are not to be had, for example since the system's watches are used up, or a call back failed; polling goes on. */
@@ -202,6 +204,7 @@ export class ConfigWatcher implements AsyncDisposable {
     const wait = Math.max(0, Math.min(quiet, this.#since + max - now));
     clearTimeout(this.#quietTimer);
     this.#quietTimer = setTimeout(() => this.#fire(), wait);
+    this.#options.onHint?.().catch((error) => this.#report(error));
   }
 
   #fire(): void {

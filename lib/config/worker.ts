@@ -46,7 +46,7 @@ class LoadWorker {
   answer(request: WorkerRequest): void {
     try {
       if (request.kind === "load") this.#load(request);
-      else this.#probe(request.id);
+      else this.#probe(request);
     } catch (error) {
       const message = error instanceof Error ? error.stack ?? error.message : String(error);
       this.#scope.postMessage({ kind: "failed", id: request.id, message }, []);
@@ -74,8 +74,9 @@ class LoadWorker {
     this.#scope.postMessage({ kind: "positions", id, findings: this.#reader.locate() }, []);
   }
 
-  #probe(id: number): void {
-    const changed = this.#reader?.hasChanged() ?? true;
+  #probe({ id, ahead = false }: ProbeRequest): void {
+    if (ahead) this.#reader?.readAhead();
+    const changed = ahead || (this.#reader?.hasChanged() ?? true);
     this.#scope.postMessage({ kind: "probed", id, changed }, []);
   }
 }
