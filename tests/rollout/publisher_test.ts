@@ -448,3 +448,18 @@ Deno.test("publisher: one changed service among 10,000 costs the main thread lit
   assert(best < 5, `${best} ms`);
   assertEquals(hub.current?.snapshot.collections.get("ServiceEntry")?.size, 10_000);
 });
+
+Deno.test("publisher: a large load is taken in steps, and nothing of it shows before the last", async () => {
+  await using b = bench(new ScriptedStore());
+  const entries = entriesOf(3000);
+  let steps = 0;
+  for (const _ of b.publisher.taking(loadOf(entries), { changedAt: 1 })) {
+    steps++;
+    b.publisher.reunited();
+    await b.publisher.idle();
+    assertEquals(b.published.length, 0);
+  }
+  await b.publisher.idle();
+  assert(steps >= 6);
+  assertEquals(contentOf(b.published[0]!.snapshot), contentOf(snapshotOf(entries)));
+});

@@ -249,3 +249,11 @@ Deno.test("collection: pieces hold every resource, in order of names", () => {
     whole.toHex(),
   );
 });
+
+Deno.test("collection: a diff tells new names from changed ones", () => {
+  fc.assert(fc.property(start, patch, (first, { changed, removed }) => {
+    const before = Collection.of(ANY, first);
+    const diff = before.patch(changed, removed).diff(before);
+    return diff.changed.every(({ name }) => diff.adds(name) === (before.get(name) === undefined));
+  }));
+});

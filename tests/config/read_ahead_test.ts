@@ -1,0 +1,59 @@
+import { assertEquals } from "@std/assert";
+import { basename } from "node:path";
+import { ConfigReader } from "../../lib/config/load.ts";
+import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
+import { TempFolder } from "./testdata/temp_folder.ts";
+
+/** A configuration of the files `a`, `b` and `c`, loaded once. */
+function loaded(folder: TempFolder) {
+  const write = (name: string, port: number) =>
+    folder.write(`more/${name}.yaml`, `services: [{ name: ${name}, ports: [${port}] }]\n`);
+  for (const name of "abc") write(name, 80);
+  const config = folder.write("main.yaml", "include: [more]\n");
+  const reader = new ConfigReader(config, { converter: PLAIN_CONVERTER, hostName: "test" });
+  reader.load();
+  const changed = () => reader.load().causes.map((one) => "name" in one && one.name);
+  return { reader, write, changed };
+}
+
+function replacing<K extends keyof typeof Deno>(key: K, by: typeof Deno[K]): Disposable {
+  const real = Deno[key];
+  Deno[key] = by;
+  return { [Symbol.dispose]: () => void (Deno[key] = real) };
+}
+
+Deno.test("read ahead: the next load reads only what differed, the one after it everything", () => {
+  using folder = new TempFolder();
+  const { reader, write, changed } = loaded(folder);
+  write("a", 81);
+  reader.readAhead();
+  const [read, { readFileSync }] = [[] as string[], Deno];
+  using _ = replacing("readFileSync", (path) => {
+    read.push(basename(`${path}`));
+    return readFileSync(path);
+  });
+  assertEquals([changed(), read.splice(0)], [["more/a.yaml"], ["a.yaml"]]);
+  assertEquals([changed(), read.length], [[], 4]);
+});
+
+Deno.test("read ahead: what happens before the load is in it, though no event told of it", () => {
+  using folder = new TempFolder();
+  const { reader, write, changed } = loaded(folder);
+  reader.readAhead();
+  write("a", 8080);
+  folder.remove("more/b.yaml");
+  write("d", 80);
+  assertEquals(changed(), ["more/a.yaml", "more/d.yaml", "more/b.yaml"]);
+});
+
+Deno.test("read ahead: content decides where a file system keeps no times (F5)", () => {
+  using folder = new TempFolder();
+  const { statSync } = Deno;
+  using _ = replacing("statSync", (path) => ({ ...statSync(path), mtime: null, ctime: null }));
+  const { reader, write, changed } = loaded(folder);
+  for (const name of "ab") {
+    write(name, 81);
+    reader.readAhead();
+  }
+  assertEquals(changed(), ["more/a.yaml", "more/b.yaml"]);
+});
