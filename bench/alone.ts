@@ -1,15 +1,16 @@
 /**
- * Runs of Pinnace for which no rival has an equal.
+ * Runs of Pinnace for which no rival has an equal, and what the runtime alone takes of them.
  *
  * @module
  */
 import { Istiod } from "../tests/interop/lib/istiod.ts";
-import { freePorts } from "../tests/interop/lib/ports.ts";
+import { freePort } from "../tests/interop/lib/ports.ts";
+import type { Process } from "../tests/interop/lib/process.ts";
 import { type Figures, median } from "./figures.ts";
 import { startLoad } from "./load.ts";
 import { denoRun, Ours, type Stage } from "./ours.ts";
 import { calm, heard, PATIENTLY, pause, usageOf } from "./programs.ts";
-import { ackedAt } from "./rivals.ts";
+import { ackedAt, recorded } from "./rivals.ts";
 
 const ONE = { services: 10_000, streams: 1, mode: "sotw" } as const;
 
@@ -37,11 +38,21 @@ export async function starting(stage: Stage): Promise<Figures> {
   await using ours = await Ours.start(stage, ONE);
   await calm(ours.process);
   await ours.process[Symbol.asyncDispose]();
+  return await untilAnswered(stage, ours.address, () => ours.launch());
+}
+
+/** The same of the floor, which reads one ready response. */
+export async function floorStarting(stage: Stage): Promise<Figures> {
+  const [address, response] = [`127.0.0.1:${freePort()}`, await recorded(stage, ONE)];
+  return await untilAnswered(stage, address, () => denoRun([...stage.floor, address, response]));
+}
+
+async function untilAnswered(stage: Stage, address: string, launch: () => Process) {
   const empty = await emptyProgram(stage);
-  await using client = startLoad(ours.address, ONE);
+  await using client = startLoad(address, ONE);
   await heard(client, "ready");
   const from = Date.now();
-  ours.launch();
+  await using _server = launch();
   const start = (await heard(client, "round")).at - from;
   return { start, ours: start - empty.start };
 }
@@ -52,6 +63,15 @@ export async function idling(stage: Stage): Promise<Figures> {
   const { memory: empty } = await emptyProgram(stage);
   await pause(3000);
   return { memory: usageOf(ours.process).memory, empty };
+}
+
+/** The same of the floor, with as many workers as we have, which load nothing. */
+export async function floorIdling(stage: Stage): Promise<Figures> {
+  const response = await recorded(stage, { ...ONE, services: 1000 });
+  await using floor = denoRun([...stage.floor, `127.0.0.1:${freePort()}`, response, "2"]);
+  await heard(floor, "ready");
+  await pause(3000);
+  return { memory: usageOf(floor).memory };
 }
 
 /** Memory with clients that ask and never read, while services change. */
@@ -69,7 +89,7 @@ export async function stalling(stage: Stage): Promise<Figures> {
 
 /** What a receiver between an edge and an istiod adds. */
 export async function receiving(stage: Stage): Promise<Figures> {
-  const receive = `127.0.0.1:${freePorts(1)[0]}`;
+  const receive = `127.0.0.1:${freePort()}`;
   await using receiver = await Ours.start(stage, { services: 0, settings: { receive } });
   const edgeOf = (first: number) =>
     Ours.start(stage, {

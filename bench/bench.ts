@@ -91,7 +91,7 @@ async function survey(names: readonly string[], stage: Stage, flags: Flags): Pro
     const work = flags.alone
       ? { ...whole, contenders: { [US]: whole.contenders[US]! }, targets: [] }
       : whole;
-    results[name] = await measure(name, work, stage, flags.runs ?? work.runs ?? 5);
+    results[name] = await measure(name, work, stage, flags.runs ?? 5);
     if (Object.keys(flags).length === 0) await record(name, results[name]);
   }
   if (!flags.alone) say(`\n${targetTable(results)}\n\n${growthTables(results)}`);
@@ -103,17 +103,22 @@ async function main(names: readonly string[], flags: Flags): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));
   tidyAtSignals(folder);
-  const bundled = resolve(flags.bundle ?? `${folder}/bundle/${ENTRY}`);
-  const made = flags.bundle === undefined ? await bundle(`${folder}/bundle`) : undefined;
-  if (made?.ok === false) throw new Error(made.output);
+  const bundled = resolve(flags.bundle ?? `${await bundleInto(`${folder}/bundle`)}/${ENTRY}`);
+  const floor = `${await bundleInto(`${folder}/floor`, "bench/deno_floor.ts")}/deno_floor.js`;
   const profiling = flags.profile === undefined
     ? []
     : ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`];
-  const stage = { folder, program: [V8_FLAGS, ...profiling, bundled] };
+  const stage = { folder, program: [V8_FLAGS, ...profiling, bundled], floor: [V8_FLAGS, floor] };
   // At its first start Deno reads the modules through, which `deno compile` does for a binary.
   await (await Ours.start(stage, { services: 1 }))[Symbol.asyncDispose]();
   if (!flags.quick) await survey(names.length > 0 ? names : Object.keys(WORKS), stage, flags);
   else if (!await gate(names.length > 0 ? names : QUICK, stage)) Deno.exitCode = 1;
+}
+
+async function bundleInto(folder: string, main?: string): Promise<string> {
+  const { ok, output } = await bundle(folder, main);
+  if (!ok) throw new Error(output);
+  return folder;
 }
 
 function count(text: string): number {

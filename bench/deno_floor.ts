@@ -1,6 +1,6 @@
 /**
  * The floor of our runtime: writes one ready response to every client, at first and at each change, as a
- * message of grpc-js, and does nothing else. Usage: deno_floor.ts ADDRESS RESPONSE
+ * message of grpc-js, and does nothing else. Usage: deno_floor.ts ADDRESS RESPONSE [IDLE_WORKERS]
  *
  * @module
  */
@@ -29,6 +29,9 @@ server.bindAsync(Deno.args[0]!, grpc.ServerCredentials.createInsecure(), (error)
   if (error) throw error;
   report("ready");
 });
+for (let left = Number(Deno.args[2] ?? 0); left > 0; left--) {
+  new Worker("data:text/javascript,onmessage=()=>{}", { type: "module" });
+}
 for await (const _ of Deno.stdin.readable) {
   report("published");
   for (const call of calls) call.write(response);

@@ -10,6 +10,7 @@ export const FIGURES = {
   file: ["file → last ACK", "ms"],
   cpu: ["CPU a change", "ms"],
   peak: ["peak memory", "MB"],
+  unasked: ["peak memory before any client", "MB"],
   sent: ["sent a change", "MB"],
   cold: ["first snapshot, cold", "ms"],
   warm: ["first snapshot, warm", "ms"],

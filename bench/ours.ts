@@ -17,6 +17,8 @@ export interface Stage {
   readonly folder: string;
   /** Arguments of `deno run`: options, if any, then the bundle. */
   readonly program: readonly string[];
+  /** The same for `deno_floor.ts`. */
+  readonly floor: readonly string[];
 }
 
 /** What is configured. */

@@ -34,8 +34,10 @@ export interface Pushing extends Load {
 
 /** Measures a server that has just started. Throws where clients do not get what they should. */
 export async function measurePushes(server: Server, work: Pushing): Promise<Figures> {
+  await calm(server.process);
+  const unasked = usageOf(server.process).peak;
   const figures = await withClients(server, work, async (clients, cold) => {
-    return { ...await measureChanges(server, clients, work), cold };
+    return { ...await measureChanges(server, clients, work), unasked, cold };
   });
   if (work.again !== true) return figures;
   return await withClients(server, work, (_, warm) => ({ ...figures, warm }));

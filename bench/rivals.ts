@@ -6,8 +6,9 @@
 import { existsSync } from "node:fs";
 import { Istiod } from "../tests/interop/lib/istiod.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
+import type { Process } from "../tests/interop/lib/process.ts";
 import { type Load, startLoad } from "./load.ts";
-import { Ours, type Stage } from "./ours.ts";
+import { denoRun, Ours, type Stage } from "./ours.ts";
 import { heard, PATIENTLY, start } from "./programs.ts";
 import type { Server } from "./pushing.ts";
 
@@ -23,16 +24,21 @@ export const RIVALS = {
   "istiod": istiod,
   "floor": program("floor", "tcp"),
   "floor with grpc-go": program("floor", "grpc"),
+  "floor with grpc-js": serving((args, { floor }) => denoRun([...floor, ...args])),
 } as const satisfies Record<string, Starter>;
 
 /** The name of a rival. */
 export type Rival = keyof typeof RIVALS;
 
 function program(name: string, ...more: string[]): Starter {
+  return serving((args) => start(name, [...args, ...more]));
+}
+
+function serving(launch: (args: readonly string[], stage: Stage) => Process): Starter {
   return async (stage, load) => {
     const response = await recorded(stage, load);
     const address = `127.0.0.1:${freePorts(1)[0]}`;
-    const process = start(name, [address, response, ...more]);
+    const process = launch([address, response], stage);
     await heard(process, "ready");
     let changes = 0;
     return {
@@ -49,7 +55,7 @@ function program(name: string, ...more: string[]): Starter {
 }
 
 /** Path of a file with the full response that Pinnace gives to such clients. */
-async function recorded(stage: Stage, load: Load): Promise<string> {
+export async function recorded(stage: Stage, load: Load): Promise<string> {
   const mode = load.mode.startsWith("mcp") ? "mcp" : "sotw";
   const path = `${stage.folder}/${mode}-${load.services}-${load.agent ?? "istio"}.response`;
   if (existsSync(path)) return path;

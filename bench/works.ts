@@ -3,7 +3,15 @@
  *
  * @module
  */
-import { idling, receiving, reloading, stalling, starting } from "./alone.ts";
+import {
+  floorIdling,
+  floorStarting,
+  idling,
+  receiving,
+  reloading,
+  stalling,
+  starting,
+} from "./alone.ts";
 import type { Figure, Figures } from "./figures.ts";
 import { Ours, type Site, type Stage } from "./ours.ts";
 import { measurePushes, type Pushing } from "./pushing.ts";
@@ -19,20 +27,21 @@ export interface Target {
   readonly of?: readonly Rival[];
 }
 
+type Run = (stage: Stage) => Promise<Figures>;
+
 /** One work. */
 export interface Work {
   readonly title: string;
   /** One run of each, in a process of its own. */
-  readonly contenders: Readonly<Record<string, (stage: Stage) => Promise<Figures>>>;
+  readonly contenders: Readonly<Record<string, Run>>;
   readonly targets: readonly Target[];
-  /** Runs of each contender, where not as many as of other works. */
-  readonly runs?: number;
 }
 
 const LINEAR: readonly Rival[] = ["go-control-plane linear"];
 /** Of a type that it does not know the linear cache sends only what changed: an istiod would delete the rest. */
 const SNAPSHOT: readonly Rival[] = ["go-control-plane snapshot"];
 const SOURCE: readonly Rival[] = ["Istio's MCP source"];
+const DENO: Rival = "floor with grpc-js";
 
 const SOTW = { services: 10_000, streams: 100, mode: "sotw", changes: 3 } as const;
 const DELTA = { ...SOTW, mode: "delta", changes: 5 } as const;
@@ -92,30 +101,27 @@ export const WORKS: Readonly<Record<string, Work>> = {
     atMost({ file: 150 }),
   ),
   "reload": alone("all of 10,000 services change", reloading, { held: 50 }),
-  "start": alone("10,000 stored entries", starting, { start: 1000, ours: 300 }),
-  "idle": alone("1,000 services, idle", idling, { memory: 120 }),
+  "start": alone("10,000 stored entries", starting, { start: 1000, ours: 300 }, floorStarting),
+  "idle": alone("1,000 services, idle", idling, { memory: 120 }, floorIdling),
   "stalled": alone("10,000 services, 100 clients that never read", stalling, { peak: 350 }),
   "receiver": alone("two edges of 5,000 entries, a receiver, istiod", receiving, { relay: 20 }),
-  // Far behind the best rival, and slow to measure.
-  "istiod": once(pushes(
+  "istiod": pushes(
     "10,000 entries, 100 SotW streams",
     { ...SOTW, changes: 1 },
     atMost({ publish: 1 / 5 }, ["istiod"]),
-  )),
-  "snapshots": once(pushes(
+  ),
+  "snapshots": pushes(
     "endpoints of 10,000 services, 100 Envoys, SotW",
     { ...SOTW, agent: "envoy" },
     atMost({ publish: 1 / 10 }, ["java-control-plane", "go-control-plane snapshot"]),
-  )),
+  ),
   ...Object.fromEntries([
     ...[200, 5000].map((streams) => [
       `floor-${streams}`,
-      once(
-        pushes(
-          `one entry, ${streams} SotW streams`,
-          { ...SOTW, services: 1, streams, changes: 5 },
-          atMost({ publish: 2 }, ["floor with grpc-go"]),
-        ),
+      pushes(
+        `one entry, ${streams} SotW streams`,
+        { ...SOTW, services: 1, streams, changes: 5 },
+        [...atMost({ publish: 2 }, ["floor with grpc-go"]), ...atMost({ publish: 2 }, [DENO])],
       ),
     ]),
     ...GROWTH.services.map((services) => growth("services", { services, streams: 10 })),
@@ -142,16 +148,16 @@ function pushes(title: string, work: Pushing & Site, targets: readonly Target[])
   return { title, targets, contenders: { [US]: run(Ours.start), ...Object.fromEntries(rivals) } };
 }
 
-function alone(title: string, run: Work["contenders"][string], bounds: Figures): Work {
-  return { title, targets: atMost(bounds), contenders: { [US]: run } };
-}
-
-function once(work: Work): Work {
-  return { ...work, runs: 1 };
+function alone(title: string, run: Run, bounds: Figures, floor?: Run): Work {
+  return {
+    title,
+    targets: atMost(bounds),
+    contenders: { [US]: run, ...(floor && { [DENO]: floor }) },
+  };
 }
 
 function growth(of: keyof typeof GROWTH, size: Record<typeof of, number>): [string, Work] {
   const title = `${size.services} services in files of 100, ${size.streams} delta streams`;
   const work = { ...DELTA, ...size, files: size.services / 100 };
-  return [`${of}-${size[of]}`, once(pushes(title, work, []))];
+  return [`${of}-${size[of]}`, pushes(title, work, [])];
 }

@@ -45,11 +45,11 @@ const ROOT = new URL("../", import.meta.url);
 
 /**
  * Bundles the program into `folder` (absolute, made anew): {@link ENTRY}, and beside it the parts that each
- * command and worker loads for itself.
+ * command and worker loads for itself. The entry of another `main` is named after that.
  */
-export async function bundle(folder: string): Promise<Outcome> {
+export async function bundle(folder: string, main = "main.ts"): Promise<Outcome> {
   await rm(folder, { recursive: true, force: true });
-  const outcome = await deno(["bundle", "--code-splitting", "--outdir", folder, "main.ts"]);
+  const outcome = await deno(["bundle", "--code-splitting", "--outdir", folder, main]);
   if (!outcome.ok) return outcome;
   for await (const { name } of Deno.readDir(folder)) {
     const path = `${folder}/${name}`;
