@@ -30,7 +30,7 @@ export function descriptorRoot(): protobuf.Namespace {
 /** The message of this full name, which has no leading dot; resolved. */
 export function messageType(typeName: string): protobuf.Type | undefined {
   const path = typeName.split(".");
-  if (definitionsTo(path)?.at(-1)!.fields === undefined) return undefined;
+  if (definitionsTo(path)?.at(-1)?.fields === undefined) return undefined;
   if (build(path)) used.resolveAll();
   return used.lookupType(`.${typeName}`);
 }

@@ -451,7 +451,7 @@ Deno.test("publisher: one changed service among 10,000 costs the main thread lit
 
 Deno.test("publisher: a large load is taken in steps, and nothing of it shows before the last", async () => {
   await using b = bench(new ScriptedStore());
-  const entries = entriesOf(3000);
+  const entries = entriesOf(names(0, 3000));
   let steps = 0;
   for (const _ of b.publisher.taking(loadOf(entries), { changedAt: 1 })) {
     steps++;
