@@ -53,6 +53,8 @@ export interface FileStoreOptions {
 
 interface Entry extends SnapshotHead {
   readonly name: string;
+  /** Its length, where this process wrote it. */
+  readonly bytes?: number;
 }
 
 /** Keeps snapshots in a folder. The folder must be held by this process (`store_lock.ts`). */
@@ -154,8 +156,8 @@ export class FileStore implements SnapshotStore, WatchedStore {
       await probeFolder(this.#folder.path, this.#files);
       const newest = this.#entries.at(-1);
       if (newest === undefined) return this.#last === undefined;
-      await this.#find([newest.name, ...newest.bases ?? []]);
-      return this.#hasItsBases(newest);
+      await this.#files.size(this.#folder.at(newest.name));
+      return await this.#checkBases(newest);
     });
   }
 
@@ -183,14 +185,11 @@ export class FileStore implements SnapshotStore, WatchedStore {
       bytes = await this.#folder.put(name, encodeSnapshot(snapshot, writing), { signal, mayWrite });
     } catch (cause) {
       if (signal.aborted) throw cause;
-      // Being safe on disk goes before having a history, and before having a second base.
-      if (isFull(cause) && (await this.#prune(1) || await this.#prune(1, 1))) {
-        return await this.#save(snapshot, signal);
-      }
+      if (isFull(cause) && await this.#makeRoom()) return await this.#save(snapshot, signal);
       throw storeError(`the snapshot ${snapshot.id} cannot be saved in ${this.place}`, cause);
     }
     this.#newest = undefined;
-    await this.#flush({ ...headOf(snapshot, writing), name });
+    await this.#flush({ ...headOf(snapshot, writing), name, bytes });
     this.#lineage = lineage;
     this.#newest = snapshot.id;
     await this.#prune();
@@ -215,8 +214,9 @@ export class FileStore implements SnapshotStore, WatchedStore {
   }
 
   list(): Promise<readonly StoreEntry[]> {
+    const usable = this.#entries.filter((one) => !one.bases || this.#basesOf(one).length > 0);
     return Promise.resolve(
-      this.#entries.toReversed().map(({ id, savedAt, sequence, resources }) => ({
+      usable.reverse().map(({ id, savedAt, sequence, resources }) => ({
         id,
         savedAt,
         sequence,
@@ -253,7 +253,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
   async #read(
     entry: Entry,
     readBase = (base: Entry): Promise<StoredSnapshot | undefined> =>
-      this.#read(base).catch(() => undefined),
+      this.#read(base).catch(() => this.#lineage = undefined),
   ): Promise<StoredSnapshot> {
     const bytes = await this.#folder.read(entry.name);
     if (entry.bases === undefined) return decodeSnapshot(bytes);
@@ -280,16 +280,27 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return this.#basesOf(patch).length === (patch.bases?.length ?? 0);
   }
 
-  /** A patch of files that were removed meanwhile would be no save. */
-  async #soundLineage(): Promise<Lineage | undefined> {
-    const lineage = this.#lineage;
-    if (lineage === undefined || !this.#hasItsBases(lineage)) return undefined;
-    return await this.#find(lineage.bases).then(() => lineage, () => undefined);
+  /** Whether all are there; one of another length than was written is set aside. Rejects with the file system's error. */
+  async #checkBases(patch: Pick<Entry, "bases">): Promise<boolean> {
+    for (const base of this.#basesOf(patch)) {
+      const size = await this.#files.size(this.#folder.at(base.name));
+      if (size !== (base.bytes ?? size)) await this.#readOrDrop(base);
+    }
+    return this.#hasItsBases(patch);
   }
 
-  /** Rejects with the file system's error where one of these files is not there. */
-  async #find(names: readonly string[]): Promise<void> {
-    await Promise.all(names.map((name) => this.#files.size(this.#folder.at(name))));
+  /** A patch of files that were removed or cut off meanwhile would be no save. */
+  async #soundLineage(): Promise<Lineage | undefined> {
+    const lineage = this.#lineage;
+    return lineage && await this.#checkBases(lineage).catch(() => false) ? lineage : undefined;
+  }
+
+  /** Being safe on disk goes before having a history, and then before having a second base. False: nothing can go. */
+  async #makeRoom(): Promise<boolean> {
+    if (await this.#prune(1)) return true;
+    if (this.#basesOf(this.#entries.at(-1) ?? {}).length < 2) return false;
+    await this.load(); // the base that stays has to verify
+    return await this.#prune(1, 1);
   }
 
   /** Keeps the newest so many, and so many bases of each; gives whether there were others. */

@@ -16,12 +16,17 @@ const LEAST_PATCHED = 256 * 1024;
 /** The most of a patch, which is written again with each change: of the whole, and in bytes. */
 const MOST = { share: 1 / 16, bytes: 1024 * 1024 };
 
+/** Files of one lineage: bases are not read back, so they are not trusted for ever. */
+const MOST_FILES = 100;
+
 /** What a name takes in an index besides itself. Bytes. */
 const INDEXED = 26;
 
 /** The snapshot saved last, and all that changed since the first of the bases. */
 export interface Lineage extends Patch {
   readonly last: Snapshot;
+  /** Files so far. */
+  readonly files: number;
 }
 
 /** How a snapshot is to be saved. */
@@ -34,9 +39,11 @@ export interface NextFile {
 
 /** How `snapshot` is saved, in a file of this name. `before`: undefined where nothing can be built on. */
 export function nextFile(before: Lineage | undefined, snapshot: Snapshot, name: string): NextFile {
-  const names = before && touched(before, snapshot);
-  if (names === undefined) return { lineage: { last: snapshot, bases: [name], names: new Map() } };
-  const lineage = { ...before!, last: snapshot, names };
+  const names = before && before.files < MOST_FILES ? touched(before, snapshot) : undefined;
+  if (names === undefined) {
+    return { lineage: { last: snapshot, files: 1, bases: [name], names: new Map() } };
+  }
+  const lineage = { ...before!, last: snapshot, files: before!.files + 1, names };
   if (lineage.bases.length === BASES) return { patch: lineage, lineage };
   return { lineage: { ...lineage, bases: [name, ...lineage.bases] } };
 }

@@ -34,6 +34,12 @@ async function newest(files: SimulatedDisk): Promise<string | undefined> {
 const numbers = (files: SimulatedDisk) => files.names(SNAPSHOTS).map((name) => parseInt(name));
 const pathOf = (files: SimulatedDisk, at: number) => `${SNAPSHOTS}/${files.names(SNAPSHOTS)[at]}`;
 
+/** The disk is full with so many files. */
+const roomFor = (files: SimulatedDisk, room: number) => (operation: string) => {
+  if (operation !== "create" || numbers(files).length < room) return;
+  throw Object.assign(new Error("no space"), { code: "ENOSPC" });
+};
+
 Deno.test("patches: follow two whole files, which stay as long as a patch needs them", async () => {
   const files = new SimulatedDisk();
   const store = await open(files);
@@ -50,6 +56,34 @@ Deno.test("patches: do not grow for ever", async () => {
   const entries: Record<string, string> = {};
   const growing = SERIES.map((_, at) => large(Object.assign(entries, { [at]: "y".repeat(2500) })));
   assertEquals(await save(await open(new SimulatedDisk()), growing), "WWppWWpp");
+});
+
+Deno.test("patches: bases are renewed though the same few resources change", async () => {
+  const toggling = Array.from({ length: 103 }, (_, at) => SERIES[at % 2]!);
+  assertEquals(await save(await open(new SimulatedDisk()), toggling), `WW${"p".repeat(98)}WWp`);
+});
+
+Deno.test("patches: bases that were cut off are noticed by the next look, or the next save", async () => {
+  for (const looks of [true, false]) {
+    const files = new SimulatedDisk();
+    const store = await open(files);
+    await save(store, SERIES.slice(0, 3));
+    for (const at of [0, 1]) files.corrupt(pathOf(files, at), (bytes) => bytes.subarray(0, 1000));
+    if (looks) assertEquals([await store.check(), await store.list()], [false, []]);
+    assertEquals(await save(store, SERIES.slice(3)), "WWppp");
+    assertEquals(store.findings().map(({ rule }) => rule), ["store/damaged", "store/damaged"]);
+    assertEquals(await newest(files), SERIES[7]!.id);
+  }
+});
+
+Deno.test("patches: a full disk does not cost the only sound base", async () => {
+  const files = new SimulatedDisk();
+  const store = await open(files);
+  await save(store, SERIES);
+  files.corrupt(pathOf(files, 1), (bytes) => bytes.with(9000, 0));
+  files.fault = roomFor(files, 0);
+  await assertRejects(() => save(store, SERIES), Error, "no space");
+  assertEquals(await newest(files), SERIES[7]!.id);
 });
 
 Deno.test("patches: whatever came, went or came back, either base gives the snapshot", async () => {
@@ -115,14 +149,10 @@ Deno.test("patches: a full disk keeps the newest snapshot, and saves again once 
   const files = new SimulatedDisk();
   const store = await open(files);
   await save(store, SERIES);
-  let room = 0;
-  files.fault = (operation) => {
-    if (operation !== "create" || numbers(files).length < room) return;
-    throw Object.assign(new Error("no space"), { code: "ENOSPC" });
-  };
+  files.fault = roomFor(files, 0);
   await assertRejects(() => save(store, SERIES), Error, "no space");
   assertEquals([numbers(files), await newest(files)], [[2, 8], SERIES[7]!.id]);
-  room = 3;
+  files.fault = roomFor(files, 3);
   await save(store, SERIES.slice(0, 6));
   assertEquals(await newest(files), SERIES[5]!.id);
 });
