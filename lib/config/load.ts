@@ -54,6 +54,9 @@ export interface LoadOptions {
 /** Bytes of each of `--config`'s own files: they say the bound of the others, so theirs is fixed. */
 export const MAIN_FILE_LIMIT = parseSize(DEFAULTS.file)!;
 
+/** Between two loads. One save makes as many; in a storm of edits each would be in vain, and the load reads all. */
+const READS_AHEAD = 2;
+
 /** Reads one configuration, again and again. For one thread; never throws for what files hold. */
 export class ConfigReader {
   readonly #config: string;
@@ -66,6 +69,7 @@ export class ConfigReader {
   #seed: Settings | undefined;
   /** For the next load alone. */
   #readAhead: Stamps | undefined;
+  #readsAhead = 0;
   #loaded = false;
   #include: readonly string[] = [];
   #shape: string | undefined;
@@ -116,6 +120,7 @@ export class ConfigReader {
     const start = performance.now();
     const stamps = this.#readAhead;
     this.#readAhead = undefined;
+    this.#readsAhead = 0;
     if (full) this.#owesAll = true;
     const root = this.#findRoot();
     if ("severity" in root) {
@@ -182,7 +187,7 @@ export class ConfigReader {
    * file system says were touched since. To be called again at every sign of a change before that load.
    */
   readAhead(): void {
-    this.#readAhead = this.#files.unchanged();
+    this.#readAhead = ++this.#readsAhead > READS_AHEAD ? undefined : this.#files.unchanged();
   }
 
   /** Whether a load would find anything that differs from the last one; files are compared by content. */

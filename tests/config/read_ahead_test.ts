@@ -33,7 +33,9 @@ Deno.test("read ahead: the next load reads only what differed, the one after it 
     return readFileSync(path);
   });
   assertEquals([changed(), read.splice(0)], [["more/a.yaml"], ["a.yaml"]]);
-  assertEquals([changed(), read.length], [[], 4]);
+  assertEquals([changed(), read.splice(0).length], [[], 4]);
+  for (let edit = 0; edit < 50; edit++) reader.readAhead();
+  assertEquals(read.length, 8, "a storm of edits is not read ahead");
 });
 
 Deno.test("read ahead: what happens before the load is in it, though no event told of it", () => {
@@ -51,9 +53,11 @@ Deno.test("read ahead: content decides where a file system keeps no times (F5)",
   const { statSync } = Deno;
   using _ = replacing("statSync", (path) => ({ ...statSync(path), mtime: null, ctime: null }));
   const { reader, write, changed } = loaded(folder);
-  for (const name of "ab") {
-    write(name, 81);
-    reader.readAhead();
+  for (const names of [["a", "b"], ["a", "b", "c"]]) {
+    for (const name of names) {
+      write(name, 80 + names.length);
+      reader.readAhead();
+    }
+    assertEquals(changed(), names.map((name) => `more/${name}.yaml`));
   }
-  assertEquals(changed(), ["more/a.yaml", "more/b.yaml"]);
 });
