@@ -23,7 +23,7 @@ function serve(call: grpc.ServerDuplexStream<unknown, unknown>): void {
   call.on("close", () => calls.delete(call));
 }
 
-const server = new grpc.Server();
+const server = new grpc.Server({ "grpc.enable_channelz": 0 });
 server.register(ADS, serve, () => response, (request) => request, "bidi");
 server.bindAsync(Deno.args[0]!, grpc.ServerCredentials.createInsecure(), (error) => {
   if (error) throw error;

@@ -73,10 +73,10 @@ export class Alerting implements AsyncDisposable {
   #tell(status: "firing" | "resolved", alert: Alert): void {
     this.#post(status, alert);
     const { kind, subject, message: what } = alert;
-    // The others are logged where they come about.
-    if (kind === "refused" || !ROLLOUT_ALERTS.some((one) => one === kind)) return;
-    if (status === "firing") this.#logger.warn(status, { kind, subject, what });
-    else this.#logger.info(status, { kind, subject });
+    // The others are logged where they come about, and so is each refusal.
+    if (!ROLLOUT_ALERTS.some((one) => one === kind)) return;
+    if (status === "resolved") this.#logger.info(status, { kind, subject });
+    else if (kind !== "refused") this.#logger.warn(status, { kind, subject, what });
   }
 
   #post(status: "firing" | "resolved", alert: Alert): void {

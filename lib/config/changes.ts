@@ -34,7 +34,7 @@ export class SentState {
       const changed = [...after.values()].filter((one) =>
         before.get(one.name)?.version !== one.version
       ).sort((a, b) => (a.name < b.name ? -1 : 1)); // which spares the main thread the work
-      const removed = [...before.keys()].filter((name) => !after.has(name));
+      const removed = [...before.keys()].filter((name) => !after.has(name)).sort();
       return changed.length + removed.length === 0 ? [] : [pack(kind, changed, removed)];
     });
   }

@@ -45,7 +45,12 @@ export function* applyingChanges(
   function* patch(kind: string, before: Collection): Generator<void, Collection> {
     const change = byKind.get(kind);
     byKind.delete(kind);
-    let collection = before.patch([], full ? others(before, change?.names) : change?.removed ?? []);
+    const removed = full ? others(before, change?.names) : change?.removed ?? [];
+    let collection = before;
+    for (let from = 0; from < removed.length; from += STEP) {
+      collection = collection.patch([], removed.slice(from, from + STEP));
+      if (from + STEP <= removed.length) yield;
+    }
     for (const resources of change === undefined ? [] : unpack(change)) {
       collection = collection.patch(resources, []);
       if (resources.length === STEP) yield;
