@@ -48,7 +48,7 @@ const LOOK_EVERY = 1000;
  * How long writes are begun in one turn of the event loop. Milliseconds. Longer, and a push to thousands holds
  * up everything else; shorter, and the last peers wait while the ACKs of the first are read.
  */
-export const TURN = 400;
+export const TURN = 200;
 
 /** What a slow peer's write is charged, since it will not be taken soon. Bytes. */
 const SLOW_CHARGE = 65_536;
