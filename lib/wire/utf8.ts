@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 
 const encoder = new TextEncoder();
 
@@ -13,7 +14,7 @@ const LONG = 128;
 /** Bytes of a text. */
 export function utf8Length(text: string): number {
   for (let i = 0; i < text.length; i++) {
-    if (text.charCodeAt(i) > 127) return encoder.encode(text).length;
+    if (text.charCodeAt(i) > 127) return Buffer.byteLength(text);
   }
   return text.length;
 }
