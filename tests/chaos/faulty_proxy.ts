@@ -8,7 +8,8 @@ import { seeded } from "./random.mjs";
 
 /**
  * `slowed`: some 50 kB a second, in pieces of any size. `frozen`: nothing is read or passed on, not
- * even a close. `cut`: each connection ends within the next bytes that it carries.
+ * even a close. `cut`: each connection ends within the first half of the next bytes that it carries,
+ * since a push may have other frames behind it.
  */
 export type NetworkFault = "slowed" | "frozen" | "cut";
 
@@ -70,7 +71,7 @@ export class FaultyProxy implements AsyncDisposable {
         const { fault } = this;
         const most = fault === undefined
           ? length
-          : this.#random.below(fault === "cut" ? length - at : TRICKLE.bytes);
+          : this.#random.below(fault === "cut" ? Math.ceil(length / 2) : TRICKLE.bytes);
         at += await into.write(buffer.subarray(at, Math.min(length, at + most)));
         if (fault === "cut") return;
         if (fault === "slowed") await pause(TRICKLE.every);
