@@ -37,10 +37,9 @@ export class Staging implements AsyncDisposable {
       this.#nacked.add(session);
       this.rollout.refused(member);
     },
-    closed: (session) => void this.#nacked.delete(session),
   };
   readonly #options: StagingOptions;
-  readonly #nacked = new Set<SessionInfo>();
+  readonly #nacked = new WeakSet<SessionInfo>();
   /** By their settings. */
   readonly #readers = new Map<string, { readonly url: string; readonly reader: IstiodReader }>();
 
@@ -74,7 +73,9 @@ export class Staging implements AsyncDisposable {
       return [{ kind: "verifyFailed", subject: url, since: problem.since, message }];
     });
     // Asked every second, so not of thousands who never refused anything.
-    const suspects = this.#readers.size > 0 ? this.#options.sessions() : [...this.#nacked];
+    const suspects = this.#options.sessions().filter((one) =>
+      this.#readers.size > 0 || this.#nacked.has(one)
+    );
     return [...this.rollout.status(this.#membersOf(suspects)).alerts, ...unread];
   }
 

@@ -54,7 +54,7 @@ export interface LoadOptions {
 /** Bytes of each of `--config`'s own files: they say the bound of the others, so theirs is fixed. */
 export const MAIN_FILE_LIMIT = parseSize(DEFAULTS.file)!;
 
-/** Between two loads. One save makes as many; in a storm of edits each would be in vain, and the load reads all. */
+/** Most times that files are read ahead for one load: one save gives two signs. In a storm of edits each would be in vain, and the load reads all. */
 const READS_AHEAD = 2;
 
 /** Reads one configuration, again and again. For one thread; never throws for what files hold. */

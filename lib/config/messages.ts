@@ -30,7 +30,7 @@ export interface LoadRequest {
 export interface ProbeRequest {
   readonly kind: "probe";
   readonly id: number;
-  /** A load follows anyway: only read ahead for it, and answer that something does. */
+  /** A load follows anyway: only read ahead for it, and answer yes. */
   readonly ahead?: boolean;
 }
 

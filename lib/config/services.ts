@@ -135,7 +135,7 @@ class RecordResource implements Resource {
   constructor(readonly name: string, record: ServiceRecord) {
     const json = JSON.stringify(record);
     this.version = contentHash([json]);
-    // Half the size of what was parsed, whose texts keep all around them and whose lists have room to grow.
+    // Smaller than what was parsed, whose texts keep all around them and whose lists have room to grow.
     this.#record = JSON.parse(json);
   }
 
