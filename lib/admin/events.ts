@@ -168,7 +168,8 @@ function compare(
   prefix: string,
 ): boolean {
   if (before === undefined || before.size === 0) {
-    for (const { name } of after) note(sum.added, prefix, name);
+    for (const { name } of Iterator.from(after).take(NAMES)) note(sum.added, prefix, name);
+    sum.added.count += Math.max(0, after.size - NAMES);
     return after.size > 0;
   }
   const diff = after.diff(before);

@@ -22,8 +22,8 @@ export interface ApplyOptions {
   readonly full: boolean;
 }
 
-/** Resources of one step: a few milliseconds' work. */
-const STEP = 500;
+/** Resources of one step: about a millisecond's work. */
+const STEP = 250;
 
 /**
  * `base` with these changes and settings; `base` itself where that changes nothing.

@@ -33,6 +33,10 @@ export function codecOf<T>(typeName: string): MessageCodec<T> {
     typeUrl,
     encode: (message) => encode(typeName, message),
     decode: (bytes, options) => decode<T>(typeName, bytes, options),
-    pack: (message) => ({ typeUrl, value: encode(typeName, message) }),
+    pack: (message) => ({
+      typeUrl,
+      // Many empty ones are constants of modules: their types need not be built at every start.
+      value: Object.keys(message).length === 0 ? new Uint8Array() : encode(typeName, message),
+    }),
   };
 }

@@ -61,10 +61,12 @@ export const CORS: NamedExtension = { name: CORS_FILTER, typedConfig: corsCodec.
 export const FAULT: NamedExtension = { name: FAULT_FILTER, typedConfig: httpFaultCodec.pack({}) };
 
 /** HTTP filter that looks up the hosts of requests to clusters of {@link DNS_CACHE}. */
-export const HTTP_FORWARD_PROXY: NamedExtension = {
-  name: "envoy.filters.http.dynamic_forward_proxy",
-  typedConfig: httpForwardProxyCodec.pack({ dnsCacheConfig: DNS_CACHE }),
-};
+export function httpForwardProxy(): NamedExtension {
+  return {
+    name: "envoy.filters.http.dynamic_forward_proxy",
+    typedConfig: httpForwardProxyCodec.pack({ dnsCacheConfig: DNS_CACHE }),
+  };
+}
 
 const SET_FILTER_STATE = "envoy.filters.http.set_filter_state";
 
@@ -76,7 +78,7 @@ export const FORWARD_PORT: Partially<HttpFilter> = {
 };
 
 /**
- * What a virtual host says to {@link FORWARD_PORT}: the port of {@link HTTP_FORWARD_PROXY} for requests
+ * What a virtual host says to {@link FORWARD_PORT}: the port of {@link httpForwardProxy} for requests
  * that name none. An Envoy whose filter takes no settings of a virtual host goes without.
  */
 export function forwardPort(
