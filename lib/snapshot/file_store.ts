@@ -249,7 +249,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return Promise.resolve();
   }
 
-  /** `readBase` gives undefined for a base that is of no use. */
+  /** `readBase` gives undefined for a base that is of no use; nothing more is built on that. */
   async #read(
     entry: Entry,
     readBase = (base: Entry): Promise<StoredSnapshot | undefined> =>
@@ -267,8 +267,10 @@ export class FileStore implements SnapshotStore, WatchedStore {
   async #readOrDrop(entry: Entry): Promise<StoredSnapshot | undefined> {
     const read = () => this.#read(entry, (base) => this.#readOrDrop(base));
     const stored = await this.#folder.readOrSetAside(entry.name, read);
-    if (stored === undefined) this.#entries = this.#entries.filter((one) => one !== entry);
-    return stored;
+    if (stored !== undefined) return stored;
+    this.#entries = this.#entries.filter((one) => one !== entry);
+    this.#newest = undefined; // it may have been this one, or have needed it
+    return undefined;
   }
 
   /** Those that are known to be here, the newest first. */

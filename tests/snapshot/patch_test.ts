@@ -70,7 +70,9 @@ Deno.test("patches: bases that were cut off are noticed by the next look, or the
     await save(store, SERIES.slice(0, 3));
     for (const at of [0, 1]) files.corrupt(pathOf(files, at), (bytes) => bytes.subarray(0, 1000));
     if (looks) assertEquals([await store.check(), await store.list()], [false, []]);
-    assertEquals(await save(store, SERIES.slice(3)), "WWppp");
+    // After a look, also the snapshot that counted as saved is written again.
+    const next = [SERIES[looks ? 2 : 3]!, ...SERIES.slice(4)];
+    assertEquals(await save(store, next), "WWppp");
     assertEquals(store.findings().map(({ rule }) => rule), ["store/damaged", "store/damaged"]);
     assertEquals(await newest(files), SERIES[7]!.id);
   }
