@@ -5,7 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { Istiod } from "../tests/interop/lib/istiod.ts";
-import { freePorts } from "../tests/interop/lib/ports.ts";
+import { freePort } from "../tests/interop/lib/ports.ts";
 import type { Process } from "../tests/interop/lib/process.ts";
 import { type Load, startLoad } from "./load.ts";
 import { denoRun, Ours, type Stage } from "./ours.ts";
@@ -37,7 +37,7 @@ function program(name: string, ...more: string[]): Starter {
 function serving(launch: (args: readonly string[], stage: Stage) => Process): Starter {
   return async (stage, load) => {
     const response = await recorded(stage, load);
-    const address = `127.0.0.1:${freePorts(1)[0]}`;
+    const address = `127.0.0.1:${freePort()}`;
     const process = launch([address, response], stage);
     await heard(process, "ready");
     let changes = 0;

@@ -1,6 +1,6 @@
 /**
  * A set for a few items that come and go at every push. V8 gives a `Set` a new table whenever it runs
- * empty, and with thousands of streams collecting those takes longer than the push.
+ * empty, which with thousands of streams is much to collect.
  *
  * @module
  */

@@ -7,14 +7,12 @@ import type { CollectionChange } from "../model/change.ts";
 import type { Resource } from "../model/resource.ts";
 import { runThrough } from "../model/run_through.ts";
 import type { Settings } from "../model/settings.ts";
-import { Collection } from "./collection.ts";
-import { makeSnapshot, MANIFESTS_ANY_TYPE, type Snapshot } from "./snapshot.ts";
+import type { Collection } from "./collection.ts";
+import { makeSnapshot, NO_MANIFESTS, type Snapshot } from "./snapshot.ts";
 
 /** Kinds under which a load lists its services and manifests, which are no Istio objects. */
 const SERVICE = "Service";
 const MANIFEST = "Manifest";
-
-const NO_MANIFESTS = Collection.empty(MANIFESTS_ANY_TYPE);
 
 /** Options of {@link applyChanges}. */
 export interface ApplyOptions {

@@ -6,13 +6,11 @@
  */
 import { canonicalJson } from "../model/canonical_json.ts";
 import type { Settings } from "../model/settings.ts";
-import { Collection } from "./collection.ts";
-import { makeSnapshot, MANIFESTS_ANY_TYPE, ORIGINS_ANY_TYPE, type Snapshot } from "./snapshot.ts";
+import type { Collection } from "./collection.ts";
+import { makeSnapshot, NO_MANIFESTS, NO_ORIGINS, type Snapshot } from "./snapshot.ts";
 
 const SERVICES = "services";
 const MANIFESTS = "manifests";
-const NO_MANIFESTS = Collection.empty(MANIFESTS_ANY_TYPE);
-const NO_ORIGINS = Collection.empty(ORIGINS_ANY_TYPE);
 
 /** The settings that are content: what Envoys and proxyless clients get depends on them. */
 export function viewSettings({ envoy, defaults }: Settings): Pick<Settings, "envoy" | "defaults"> {

@@ -42,6 +42,12 @@ export const MANIFESTS_ANY_TYPE = "pinnace/Manifest";
 /** `anyType` of the collections of origins, which never reach a wire either. */
 export const ORIGINS_ANY_TYPE = "pinnace/Origin";
 
+/** What stands for the manifests of a snapshot that has none. */
+export const NO_MANIFESTS: Collection = Collection.empty(MANIFESTS_ANY_TYPE);
+
+/** What stands for the origins of a kind that no other source gives. */
+export const NO_ORIGINS: Collection = Collection.empty(ORIGINS_ANY_TYPE);
+
 /** A snapshot of these parts, with its id. */
 export function makeSnapshot(parts: SnapshotParts): Snapshot {
   const id = contentHash([

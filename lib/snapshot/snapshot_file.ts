@@ -24,7 +24,7 @@
 import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Settings } from "../model/settings.ts";
-import { Collection } from "./collection.ts";
+import type { Collection } from "./collection.ts";
 import {
   CHECKSUM_LENGTH,
   checksumOf,
@@ -45,8 +45,8 @@ import {
 import {
   emptySnapshot,
   makeSnapshot,
-  MANIFESTS_ANY_TYPE,
-  ORIGINS_ANY_TYPE,
+  NO_MANIFESTS,
+  NO_ORIGINS,
   resourceCount,
   type Snapshot,
 } from "./snapshot.ts";
@@ -276,9 +276,6 @@ function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Sn
   if (sameKinds(summary) && snapshot.id !== head.id) throw damaged("its id is not its content's");
   return snapshot;
 }
-
-const NO_MANIFESTS = Collection.empty(MANIFESTS_ANY_TYPE);
-const NO_ORIGINS = Collection.empty(ORIGINS_ANY_TYPE);
 
 function sameKinds(summary: Summary): boolean {
   return summary.collections.length === KINDS.length &&
