@@ -5,9 +5,8 @@
  *
  * @module
  */
-import type { Clock } from "../rollout/clock.ts";
+import { type Clock, steadyClock } from "../rollout/clock.ts";
 import type { SessionObserver } from "../transport/session.ts";
-import { steadyClock } from "../transport/steady_clock.ts";
 
 /** How a change fared with the peers connected. */
 export interface Summary {

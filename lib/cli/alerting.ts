@@ -6,9 +6,9 @@
 import type { Log, Logger } from "../log.ts";
 import type { Settings } from "../model/settings.ts";
 import { wallTimeOf } from "../model/steady_time.ts";
+import { steadyClock } from "../rollout/clock.ts";
 import { type Alert, ROLLOUT_ALERTS } from "../rollout/publishing.ts";
 import { postJson } from "../transport/http_call.ts";
-import { steadyClock } from "../transport/steady_clock.ts";
 import { Webhook } from "../transport/webhook.ts";
 import { httpTarget } from "./http_target.ts";
 

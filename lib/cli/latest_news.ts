@@ -4,8 +4,7 @@
  *
  * @module
  */
-import type { Clock } from "../rollout/clock.ts";
-import { steadyClock } from "../transport/steady_clock.ts";
+import { type Clock, steadyClock } from "../rollout/clock.ts";
 
 /** How much is said. */
 export interface LatestNewsOptions {

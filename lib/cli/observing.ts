@@ -6,6 +6,7 @@
 import { EventLog } from "../admin/events.ts";
 import type { Metrics } from "../admin/metrics.ts";
 import type { Log } from "../log.ts";
+import { steadyClock } from "../rollout/clock.ts";
 import type { PublisherEvent } from "../rollout/publisher.ts";
 import type { Hub } from "../snapshot/hub.ts";
 import type { SourceEvent } from "../receive/source_events.ts";
@@ -14,7 +15,6 @@ import type { PullObserver } from "../transport/pull_link.ts";
 import type { ReceiverObserver } from "../transport/receiver_observer.ts";
 import type { SessionObserver } from "../transport/session.ts";
 import type { LinkObserver } from "../transport/sink_link.ts";
-import { steadyClock } from "../transport/steady_clock.ts";
 import { summariseAcks } from "./ack_summary.ts";
 import {
   linkObservers,

@@ -19,13 +19,13 @@ import {
 import { type AdminToken, loadToken } from "../admin/token.ts";
 import type { Finding } from "../model/finding.ts";
 import type { AdminAccess, Settings } from "../model/settings.ts";
+import { steadyClock } from "../rollout/clock.ts";
 import type { Alert, Publisher } from "../rollout/publisher.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 import type { Hub } from "../snapshot/hub.ts";
 import type { SnapshotStore } from "../snapshot/store.ts";
 import type { SessionInfo } from "../transport/session.ts";
 import type { SinkStatus } from "../transport/sink_dialer.ts";
-import { steadyClock } from "../transport/steady_clock.ts";
 import { AdminDoor, type AdminDoorOptions } from "./admin_door.ts";
 import type { OpenPort } from "./listeners.ts";
 import { fixedPart } from "./live_access.ts";

@@ -7,13 +7,13 @@ import type { Log } from "../log.ts";
 import { canonicalJson } from "../model/canonical_json.ts";
 import type { VerifySettings } from "../model/rollout_settings.ts";
 import type { Settings } from "../model/settings.ts";
+import { steadyClock } from "../rollout/clock.ts";
 import type { Member } from "../rollout/member.ts";
 import type { Alert } from "../rollout/publishing.ts";
 import { Rollout, type RolloutOptions } from "../rollout/rollout.ts";
 import { getJson } from "../transport/http_call.ts";
 import { IstiodReader } from "../transport/istiod_reader.ts";
 import type { SessionInfo, SessionObserver } from "../transport/session.ts";
-import { steadyClock } from "../transport/steady_clock.ts";
 import { httpTarget } from "./http_target.ts";
 import { observers } from "./observers.ts";
 

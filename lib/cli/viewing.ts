@@ -6,9 +6,9 @@
  */
 import type { Log } from "../log.ts";
 import type { Finding } from "../model/finding.ts";
+import { steadyClock } from "../rollout/clock.ts";
 import { AddressBook, type NameStatus } from "../transport/address_book.ts";
 import { systemLookUps } from "../transport/shared_look_ups.ts";
-import { steadyClock } from "../transport/steady_clock.ts";
 import { ClientViews, type ViewKind } from "../view/client_views.ts";
 import type { ViewFinding } from "../view/recipe.ts";
 import { systemSlices } from "../view/slices.ts";

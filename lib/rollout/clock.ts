@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { steadyNow } from "../model/steady_time.ts";
 
 /** A clock that can also be waited on. */
 export interface Clock {
@@ -27,3 +28,6 @@ export const systemClock: Clock = {
       signal.addEventListener("abort", done);
     }),
 };
+
+/** For all that measures how long something takes: goes on evenly when the machine's clock is set. Its times are shown through `wallTimeOf`. */
+export const steadyClock: Clock = { ...systemClock, now: steadyNow };

@@ -7,8 +7,7 @@
  */
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import type { Clock } from "../rollout/clock.ts";
-import { steadyClock } from "./steady_clock.ts";
+import { type Clock, steadyClock } from "../rollout/clock.ts";
 
 /**
  * How many look-ups may run, the new one included, for one of a name that answered last time, of a name
