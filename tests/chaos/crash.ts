@@ -9,6 +9,8 @@
  */
 import { parseArgs } from "node:util";
 import { dump } from "js-yaml";
+import { decodeHead } from "../../lib/snapshot/snapshot_file.ts";
+import { storedFiles } from "../../lib/snapshot/stored_file.ts";
 import { runArguments } from "../interop/lib/pinnace.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
@@ -60,6 +62,7 @@ class CrashRun {
   #early = 0;
   #unsaved = 0;
   #leftovers = 0;
+  #patches = 0;
   #saved = 0;
   #lastError = "no connection";
 
@@ -190,6 +193,8 @@ class CrashRun {
       if (file.endsWith(".tmp")) this.#leftovers++;
       if (file.endsWith(".damaged")) this.#history.violations.push(`${name}: damaged: ${file}`);
     }
+    const [newest] = storedFiles(`${this.folder}/store`);
+    if (newest !== undefined && decodeHead(await Deno.readFile(newest)).bases) this.#patches++;
   }
 
   verdict(): Finding {
@@ -197,12 +202,14 @@ class CrashRun {
     const starts = this.#starts.toSorted((a, b) => a - b).map(Math.round);
     const median = starts[starts.length >> 1];
     return {
-      ok: violations.length === 0 && acks > this.#lives && this.#fromStoreAlone > 0,
+      ok: violations.length === 0 && acks > this.#lives && this.#fromStoreAlone > 0 &&
+        this.#patches > 0,
       what:
         `${this.#lives} kills (${this.#early} at any moment of the start): ${written} revisions ` +
         `written, ${acks} ACKed, ${starts.length} starts served (${this.#fromStoreAlone} from the ` +
         `store alone, ${ahead} with more than was ACKed), first push after ${median} ms ` +
         `(${starts[0]} to ${starts.at(-1)}); ${this.#leftovers} unfinished files left; ` +
+        `${this.#patches} kills left a patch as the newest; ` +
         `${this.#saved} published saved, ${this.#unsaved} before that` +
         violations.slice(0, 5).map((violation) => `\n     ${violation}`).join(""),
     };

@@ -14,13 +14,27 @@ function serviceCount(revision: number): number {
   return 20 + revision % 5;
 }
 
+/** Services that do not change, and make a snapshot so large that it is saved as a patch. */
+const BALLAST = Array.from({ length: 4 }, (_, i) => ({
+  name: `ballast-${i}`,
+  annotations: { ballast: "x".repeat(60_000) },
+  ports: ["80:8080/HTTP"],
+  endpoints: ["192.0.2.200"],
+}));
+
+/** Comes and goes, so that kills meet whole files, patches, and the way from one to the other. */
+function ballastOf(revision: number): typeof BALLAST {
+  return revision % 200 < 100 ? BALLAST : [];
+}
+
 /** The services of a configuration of this revision. */
 export function servicesOf(revision: number): readonly ServiceConfig[] {
-  return Array.from({ length: serviceCount(revision) }, (_, i) => ({
+  const changing = Array.from({ length: serviceCount(revision) }, (_, i) => ({
     name: `service-${i}`,
     ports: ["80:8080/HTTP"],
     endpoints: [{ address: `192.0.2.${i + 1}`, labels: { revision: `r${revision}` } }],
   }));
+  return [...changing, ...ballastOf(revision)];
 }
 
 /** The revision that exactly this content is; undefined where it is none. */
@@ -29,7 +43,10 @@ function revisionOf(held: Held): number | undefined {
   const revision = Number(label?.slice(1));
   if (label === undefined || !Number.isSafeInteger(revision)) return undefined;
   const names = Array.from({ length: serviceCount(revision) }, (_, i) => `default/service-${i}`);
-  const isWhole = held.size === names.length && names.every((name) => held.get(name) === label);
+  const ballast = ballastOf(revision);
+  const isWhole = held.size === names.length + ballast.length &&
+    names.every((name) => held.get(name) === label) &&
+    ballast.every(({ name }) => held.has(`default/${name}`));
   return isWhole ? revision : undefined;
 }
 

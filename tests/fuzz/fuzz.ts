@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import { configFuzzer } from "./config_fuzzer.ts";
 import { byCases, type Fuzzer, type Outcome } from "./fuzzer.ts";
 import { gateFuzzer } from "./gate_fuzzer.ts";
+import { patchFuzzer } from "./patch_fuzzer.ts";
 import { pushFuzzer } from "./push_fuzzer.ts";
 import { snapshotFuzzer } from "./snapshot_fuzzer.ts";
 import { sourceFuzzer } from "./source_fuzzer.ts";
@@ -18,6 +19,7 @@ const FUZZERS: readonly Fuzzer[] = [
   byCases(gateFuzzer),
   transcriptFuzzer,
   byCases(snapshotFuzzer),
+  byCases(patchFuzzer),
   byCases(sourceFuzzer),
   byCases(pushFuzzer),
 ];

@@ -1,0 +1,76 @@
+/**
+ * One damaged file in a store of two whole files and their patches (ADR 13): it costs no snapshot but
+ * its own, and saving goes on.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import { FileStore } from "../../lib/snapshot/file_store.ts";
+import { decodeHead } from "../../lib/snapshot/snapshot_file.ts";
+import { SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import { contentOf, snapshotOf } from "../snapshot/snapshots.ts";
+import { type Damage, damageOf, isForged, isUnchanged, lessDamage, showDamage } from "./damage.ts";
+import type { CaseFuzzer } from "./fuzzer.ts";
+
+const saving = new AbortController();
+const SNAPSHOTS = "/store/snapshots";
+
+/** Large enough for patches; from one to the next a resource changes, one comes and one goes. */
+const revision = (at: number) =>
+  snapshotOf({ "a/b": `${at}`, [`a/${at}`]: "", "z/z": "x".repeat(135_000) });
+const SAVED = [0, 1, 2, 3].map(revision);
+const AFTER = revision(4);
+
+const open = (files: SimulatedDisk) => FileStore.open("/store", { files, now: () => 0 });
+
+async function filledDisk(): Promise<SimulatedDisk> {
+  const files = new SimulatedDisk();
+  await using store = await open(files);
+  for (const snapshot of SAVED) await store.save(snapshot, saving);
+  return files;
+}
+
+const sound = await filledDisk();
+const FILES = await Array.fromAsync(sound.names(SNAPSHOTS), async (name, at) => {
+  const title = `${SNAPSHOTS}/${name}`;
+  return { title, bytes: await sound.read(title), contents: [SAVED[at]!.id] };
+});
+assertEquals(FILES.map(({ bytes }) => decodeHead(bytes).bases?.length ?? 0), [0, 0, 2, 2]);
+
+/** The fuzzer of patches and their bases. */
+export const patchFuzzer: CaseFuzzer<Damage<string>> = {
+  name: "patches",
+  count: 5_000,
+  make: (chance) => damageOf(chance, FILES),
+  shrink: lessDamage,
+  show: showDamage,
+
+  async check(damage) {
+    const files = await filledDisk();
+    files.corrupt(damage.was.title, () => damage.bytes);
+    await using store = await open(files);
+    const sort = await judge(damage, store);
+    await store.save(AFTER, saving);
+    await using next = await open(files);
+    assertEquals((await next.load())?.snapshot.id, AFTER.id, "what is saved next is served next");
+    return sort;
+  },
+};
+
+async function judge(damage: Damage<string>, store: FileStore): Promise<string> {
+  const served = (await store.load())?.snapshot;
+  assert(served !== undefined, "something is served");
+  const blamed = store.findings().map(({ position }) => position?.file);
+  assert(blamed.every((file) => file === damage.was.title), "no sound file is blamed");
+  const isNewest = damage.was === FILES.at(-1);
+  if (isNewest && blamed.length === 0) {
+    const isWhole = FILES.some((was) => isUnchanged({ ...damage, was }));
+    assert(isWhole || isForged(damage), "damage is served, or passed over without a word");
+    return "served, as its checksum is right";
+  }
+  const expected = SAVED.at(isNewest ? -2 : -1)!;
+  assertEquals(served.id, expected.id);
+  if (!isForged(damage)) assertEquals(contentOf(served), contentOf(expected));
+  if (isNewest) return "the one before is served";
+  return `the newest is served, the damage ${blamed.length > 0 ? "found" : "not met"}`;
+}
