@@ -115,7 +115,9 @@ class CrashRun {
     const broken = number > 1 && this.#random() < 0.5;
     const early = number > 1 && this.#random() < 0.2 ? this.#random() * 2000 : undefined;
     const name = `life ${number}${broken ? " (configuration broken)" : ""}`;
-    return { name, broken, early, late: this.#random() * 500 };
+    // A patch is the third save of a life at the earliest, which a slow machine needs time to reach.
+    const least = number % 10 === 0 ? 1_500 : 0;
+    return { name, broken, early, late: least + this.#random() * 500 };
   }
 
   async #start(): Promise<Process> {
