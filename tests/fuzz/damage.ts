@@ -60,6 +60,14 @@ export function isUnchanged({ was, bytes }: Damage<unknown>): boolean {
   return bytes.length === was.bytes.length && bytes.every((byte, at) => byte === was.bytes[at]);
 }
 
+/** Those of these files that the damaged one is, byte for byte. */
+export function sameFiles<Content>(
+  damage: Damage<Content>,
+  files: readonly SoundFile<Content>[],
+): SoundFile<Content>[] {
+  return files.filter((was) => isUnchanged({ ...damage, was }));
+}
+
 /** Less damage: a part of it undone. */
 export function* lessDamage<Content>(damage: Damage<Content>): Iterable<Damage<Content>> {
   const { was, bytes } = damage;

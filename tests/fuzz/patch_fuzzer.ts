@@ -8,16 +8,15 @@ import { assert, assertEquals } from "@std/assert";
 import { FileStore } from "../../lib/snapshot/file_store.ts";
 import { decodeHead } from "../../lib/snapshot/snapshot_file.ts";
 import { SimulatedDisk } from "../snapshot/simulated_disk.ts";
-import { contentOf, snapshotOf } from "../snapshot/snapshots.ts";
-import { type Damage, damageOf, isForged, isUnchanged, lessDamage, showDamage } from "./damage.ts";
+import { contentOf, patchable } from "../snapshot/snapshots.ts";
+import { type Damage, damageOf, isForged, lessDamage, sameFiles, showDamage } from "./damage.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
 const saving = new AbortController();
 const SNAPSHOTS = "/store/snapshots";
 
-/** Large enough for patches; from one to the next a resource changes, one comes and one goes. */
-const revision = (at: number) =>
-  snapshotOf({ "a/b": `${at}`, [`a/${at}`]: "", "z/z": "x".repeat(135_000) });
+/** From one to the next a resource changes, one comes and one goes. */
+const revision = (at: number) => patchable({ "a/b": `${at}`, [`a/${at}`]: "" });
 const SAVED = [0, 1, 2, 3].map(revision);
 const AFTER = revision(4);
 
@@ -64,7 +63,7 @@ async function judge(damage: Damage<string>, store: FileStore): Promise<string> 
   assert(blamed.every((file) => file === damage.was.title), "no sound file is blamed");
   const isNewest = damage.was === FILES.at(-1);
   if (isNewest && blamed.length === 0) {
-    const isWhole = FILES.some((was) => isUnchanged({ ...damage, was }));
+    const isWhole = sameFiles(damage, FILES).length > 0;
     assert(isWhole || isForged(damage), "damage is served, or passed over without a word");
     return "served, as its checksum is right";
   }

@@ -24,6 +24,7 @@ import {
   isForged,
   isUnchanged,
   lessDamage,
+  sameFiles,
   showDamage,
   type SoundFile,
 } from "./damage.ts";
@@ -113,11 +114,7 @@ function judge(
     return "served, as its checksum is right";
   }
   // What is served without a word is a whole file, as one was written.
-  const whole = FILES.filter(({ bytes }) => equal(bytes, damage.bytes));
+  const whole = sameFiles(damage, FILES);
   assertOneOf(contentOf(served), whole.flatMap(({ contents }) => contents), "damage is served");
   return "served, as it is whole";
-}
-
-function equal(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }

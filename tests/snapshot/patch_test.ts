@@ -7,15 +7,11 @@ import { makeSnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { storedParts } from "../../lib/snapshot/snapshot_file.ts";
 import { readSnapshotFile, storedFiles } from "../../lib/snapshot/stored_file.ts";
 import { crashAt, forEveryChoice, SimulatedDisk } from "./simulated_disk.ts";
-import { resource, snapshotOf } from "./snapshots.ts";
+import { patchable, resource, snapshotOf } from "./snapshots.ts";
 
 const saving = new AbortController();
 const SNAPSHOTS = "/store/snapshots";
-const BALLAST = "x".repeat(135_000);
-
-/** A snapshot that is large enough for patches. */
-const large = (entries: Record<string, string>) => snapshotOf({ "z/z": BALLAST, ...entries });
-const SERIES = Array.from({ length: 8 }, (_, at) => large({ "a/b": `${at}`, [`a/${at}`]: "" }));
+const SERIES = Array.from({ length: 8 }, (_, at) => patchable({ "a/b": `${at}`, [`a/${at}`]: "" }));
 
 const open = (files: SimulatedDisk, keep = 3) =>
   FileStore.open("/store", { files, now: () => 0, keep });
@@ -54,7 +50,9 @@ Deno.test("patches: follow two whole files, which stay as long as a patch needs 
 
 Deno.test("patches: do not grow for ever", async () => {
   const entries: Record<string, string> = {};
-  const growing = SERIES.map((_, at) => large(Object.assign(entries, { [at]: "y".repeat(2500) })));
+  const growing = SERIES.map((_, at) =>
+    patchable(Object.assign(entries, { [at]: "y".repeat(2500) }))
+  );
   assertEquals(await save(await open(new SimulatedDisk()), growing), "WWppWWpp");
 });
 
@@ -101,7 +99,7 @@ Deno.test("patches: whatever came, went or came back, either base gives the snap
   const property = fc.asyncProperty(states, fc.nat(1), async (states, lost) => {
     const snapshots = states.map(([entries, manifests, origins], at) =>
       makeSnapshot({
-        ...large({ ...entries, "a/at": `${at}` }),
+        ...patchable({ ...entries, "a/at": `${at}` }),
         ...(of(manifests).size > 0 && { manifests: of(manifests) }),
         origins: new Map([["ServiceEntry", of(origins)]]),
       })

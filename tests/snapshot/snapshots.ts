@@ -68,3 +68,8 @@ export function contentOf(snapshot: Snapshot): string[] {
     [kind, collection],
   ) => Array.from(collection, (r) => `${kind} ${r.name} ${r.version} ${text.decode(r.bytes)}`));
 }
+
+/** A snapshot of these entries and one more, which makes it large enough for patches. */
+export function patchable(entries: Record<string, string>): Snapshot {
+  return snapshotOf({ "z/z": "x".repeat(135_000), ...entries });
+}
