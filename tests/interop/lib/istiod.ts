@@ -87,6 +87,7 @@ export class Istiod implements AsyncDisposable {
       }),
       cwd: folder,
       env: {
+        CLOUD_PLATFORM: "none", // otherwise istiod queries cloud metadata addresses
         POD_NAME: "istiod-1",
         POD_NAMESPACE: "istio-system",
         ENABLE_CA_SERVER: "false",
