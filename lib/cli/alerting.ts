@@ -7,7 +7,7 @@ import type { Log, Logger } from "../log.ts";
 import type { Settings } from "../model/settings.ts";
 import { wallTimeOf } from "../model/steady_time.ts";
 import { steadyClock } from "../rollout/clock.ts";
-import { type Alert, ROLLOUT_ALERTS } from "../rollout/publishing.ts";
+import { type Alert, LOGGED_ALERTS } from "../rollout/publishing.ts";
 import { postJson } from "../transport/http_call.ts";
 import { Webhook } from "../transport/webhook.ts";
 import { httpTarget } from "./http_target.ts";
@@ -74,7 +74,7 @@ export class Alerting implements AsyncDisposable {
     this.#post(status, alert);
     const { kind, subject, message: what } = alert;
     // The others are logged where they come about, and so is each refusal.
-    if (!ROLLOUT_ALERTS.some((one) => one === kind)) return;
+    if (!LOGGED_ALERTS.some((one) => one === kind)) return;
     if (status === "resolved") this.#logger.info(status, { kind, subject });
     else if (kind !== "refused") this.#logger.warn(status, { kind, subject, what });
   }

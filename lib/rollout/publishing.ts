@@ -36,6 +36,8 @@ export interface OfferOptions {
   readonly changedAt: number;
   /** Whether the guard is not asked. Default: false. */
   readonly trusted?: boolean;
+  /** Restores a stored hold: any loss is held, unless `push.guard` is 1. Default: false. */
+  readonly held?: boolean;
   /** Default: the source. */
   readonly causes?: readonly Cause[];
 }
@@ -90,16 +92,17 @@ export interface HeldCandidate {
   readonly message: string;
 }
 
-/** Kinds of alerts that are about what peers make of a change. */
-export const ROLLOUT_ALERTS = [
+/** Alerts that are logged when they begin and end. The others are logged where they arise. */
+export const LOGGED_ALERTS = [
   ...["pinned", "refused", "rolloutLost", "rolloutUnsaved", "verifyFailed"],
   ...["waveStalled", "waveStopped", "waveWaiting"],
+  ...["configIncomplete", "sinkBehind", "staleSource", "warmupExpired"],
 ] as const;
 
 /** Every kind of alert; docs/rollout.md explains each. */
 export const ALERT_KINDS = [
   ...["held", "notDurable", "restoreFailed", "saveFailed", "saveSlow", "storeUnwritable"],
-  ...ROLLOUT_ALERTS,
+  ...LOGGED_ALERTS,
 ] as const;
 
 /** Something that a person should see to. */
