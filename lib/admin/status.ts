@@ -125,6 +125,8 @@ export interface StatusSources {
   readonly snapshot: Snapshot | undefined;
   readonly publisher: PublisherStatus;
   readonly rollout: RolloutStatus;
+  /** Why discovery responses and pushes are withheld. */
+  readonly withheld?: Readonly<Status["withheld"]>;
   /** All that are firing. */
   readonly alerts: readonly Alert[];
   readonly reload:
@@ -150,6 +152,7 @@ export function buildStatus(sources: StatusSources): Status {
     listen: listen.map(({ problem, ...port }) => ({ ...port, ...given({ problem }) })),
     ...describePublished(sources),
     ...describeHeld(publisher),
+    ...(sources.withheld?.length ? { withheld: [...sources.withheld] } : {}),
     rollout: describeRollout(sources.rollout),
     alerts: sources.alerts.map(dated),
     ...describeReload(sources),

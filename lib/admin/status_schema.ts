@@ -123,6 +123,8 @@ export const statusSchema = z.object({
     of: z.int(),
     message: z.string(),
   }).optional().describe("waits for pinnace snapshots confirm"),
+  withheld: z.array(z.object({ key: z.string(), message: z.string() })).optional()
+    .describe("why discovery responses and pushes are withheld; absent: peers are served"),
   rollout: rolloutSchema,
   alerts: z.array(
     z.object({

@@ -26,6 +26,7 @@ import type { Hub } from "../snapshot/hub.ts";
 import type { SnapshotStore } from "../snapshot/store.ts";
 import type { SessionInfo } from "../transport/session.ts";
 import type { SinkStatus } from "../transport/sink_dialer.ts";
+import type { WithholdingReason } from "../transport/withholding.ts";
 import { AdminDoor, type AdminDoorOptions } from "./admin_door.ts";
 import type { OpenPort } from "./listeners.ts";
 import { fixedPart } from "./live_access.ts";
@@ -39,6 +40,8 @@ export interface OfficeSources {
   readonly store: SnapshotStore;
   readonly publisher: () => Publisher;
   readonly rollout: () => Rollout;
+  /** Why discovery responses and pushes are withheld. */
+  readonly withheld?: () => readonly WithholdingReason[];
   /** All that are firing. */
   readonly alerts: () => readonly Alert[];
   /** What came of notices to the webhook, counted. */
@@ -196,6 +199,7 @@ export class Office implements AsyncDisposable {
       listen: [...listen.map(shown("peers")), ...receive.map(shown("sources"))],
       snapshot: hub.current?.snapshot,
       publisher: publishing,
+      withheld: this.#sources.withheld?.(),
       rollout: this.#sources.rollout().status(),
       alerts: this.#sources.alerts(),
       reload: reload(),

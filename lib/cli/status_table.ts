@@ -86,6 +86,7 @@ function headLines(status: Status, layout: StatusLayout): string[] {
       portsOf(status, "sources", ", taking from sources on "),
     ],
     snapshotLine(status, layout),
+    ...(status.withheld ?? []).map(({ message }) => [cell("not serving", "warn"), `: ${message}`]),
     findingsLine(status, layout),
     ...alerts.map(({ kind, since, message }) => [
       cell(`alert: ${kind}`, "bad"),

@@ -83,6 +83,8 @@ export interface PushStream {
    * `taken` is told of each part that the transport took.
    */
   write(message: Message, taken?: (bytes: number) => void): Promise<void>;
+  /** Sends the response headers ahead of the first message. Does nothing on a stream that we dialled. */
+  sendHeaders?(headers: Readonly<Record<string, string>>): void;
   /** The last message was one that we asked for: it does not count against `limits.requests`. */
   solicited?(): void;
   /** Ends the stream, after what is being written. Without a status: OK. */

@@ -29,6 +29,7 @@ import type {
 } from "./session_info.ts";
 import { TransitionTimer } from "./transition_timer.ts";
 import type { WaveAssignments } from "./wave_assignments.ts";
+import type { Withholding } from "./withholding.ts";
 
 export type * from "./session_info.ts";
 
@@ -44,6 +45,7 @@ export interface SessionParts<Request> {
   readonly clock: Clock;
   readonly assignments: WaveAssignments;
   readonly starts: DubboStarts;
+  readonly withholding: Withholding;
   readonly sink?: string;
   /** In which wave the peer is where no rule says it. Default 1. */
   readonly wave?: number;
@@ -178,6 +180,7 @@ export class Session<Request> implements SessionInfo {
   retarget(): void {
     if (this.#rules === undefined) return; // who it is decides what it gets
     if (this.#rules !== this.#parts.assignments.of(this.wave).rules && !this.#reassign()) return;
+    if (this.#parts.withholding.active) return;
     const waves = this.#parts.assignments;
     const assignments = waves.of(
       this.wave,

@@ -17,6 +17,7 @@ import { type Sibling, Siblings } from "./siblings.ts";
 import { Session, type SessionCodec, type SessionInfo, type SessionObserver } from "./session.ts";
 import { UnackedWatch } from "./unacked_watch.ts";
 import { type Targets, WaveAssignments } from "./wave_assignments.ts";
+import { WITHHELD_HEADER, Withholding } from "./withholding.ts";
 
 /** What all sessions share. */
 export interface SessionsOptions {
@@ -31,7 +32,7 @@ export interface SessionsOptions {
 /** What one peer is to get. */
 export interface PeerView {
   readonly kind: ClientKind;
-  /** Absent before the first publication, and as long as its view is being made for the first time. */
+  /** Absent before the first publication, while withholding, and as long as its view is being made for the first time. */
   readonly snapshot?: Snapshot;
 }
 
@@ -43,6 +44,8 @@ interface Live extends Sibling {
 
 /** The live sessions. Disposing it stops new publications from reaching them; it ends no stream. */
 export class Sessions implements Disposable {
+  /** While active, no stream or fetch is given a snapshot. */
+  readonly withholding: Withholding = new Withholding();
   readonly #options: SessionsOptions;
   readonly #live = new Map<number, Live>();
   readonly #observer: SessionObserver;
@@ -63,6 +66,7 @@ export class Sessions implements Disposable {
       this.#assignments.follow();
       this.#retarget();
     });
+    this.withholding.subscribe(() => this.#retarget());
   }
 
   /** Has client views asked for again: one is ready, or addresses of names changed. */
@@ -94,7 +98,11 @@ export class Sessions implements Disposable {
       clock,
       assignments: this.#assignments,
       starts: this.#starts,
+      withholding: this.withholding,
     };
+    if (this.withholding.active) {
+      stream.sendHeaders?.({ [WITHHELD_HEADER]: this.withholding.header });
+    }
     const session = new Session<Request>({ ...parts, ...extra });
     if (stream.signal.aborted) return session;
     this.#live.set(key, {
@@ -113,6 +121,7 @@ export class Sessions implements Disposable {
   /** What a peer of whom this is known is to get now, where it asks without a stream. */
   view(peer: PeerFacts): PeerView {
     const assignment = this.#assignments.assign(peer);
+    if (this.withholding.active) return { kind: assignment.kind };
     const snapshot = this.#assignments.of(assignment.wave ?? 1).snapshotOf(assignment);
     return { kind: assignment.kind, ...(snapshot === undefined ? {} : { snapshot }) };
   }
