@@ -9,7 +9,7 @@ import type { ReceiveSettings, Settings } from "../model/settings.ts";
 /** The settings of all ports, and the limits that they hold peers to. */
 export type Ports = Pick<Settings, "listen" | "receive" | "admin" | "adminAccess" | "limits">;
 
-const LIVE: ReadonlySet<string> = new Set(["allow", "from", "tokens", "jwt"]);
+const LIVE: ReadonlySet<string> = new Set(["allow", "from", "tokens", "jwt", "expect", "warmup"]);
 
 /** What of a port's settings changes only at a start, as a text to compare. */
 export function fixedPart(port: object = {}): string {
@@ -53,9 +53,16 @@ export function withAccess(open: Ports, wanted: Ports): Ports {
 function receiveUnder(open: ReceiveSettings, wanted: ReceiveSettings | undefined): ReceiveSettings {
   const door = ({ address, tls, insecure }: ReceiveSettings) => ({ address, insecure, ...tls });
   if (wanted === undefined || !isSame(door(open), door(wanted))) return open;
-  const { jwt: _jwt, ...rest } = open;
-  const { from, tokens, jwt } = wanted;
-  return { ...rest, from, tokens, ...(jwt && { jwt }) };
+  const { jwt: _jwt, expect: _expect, warmup: _warmup, ...rest } = open;
+  const { from, tokens, jwt, expect, warmup } = wanted;
+  return {
+    ...rest,
+    from,
+    tokens,
+    ...(jwt && { jwt }),
+    ...(expect && { expect }),
+    ...(warmup !== undefined && { warmup }),
+  };
 }
 
 function isSame(a: object | undefined, b: object | undefined): boolean {

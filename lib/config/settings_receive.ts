@@ -3,7 +3,9 @@
  *
  * @module
  */
-import type { ReceiveSettings, Settings, SourceRule } from "../model/settings.ts";
+import { fitsIdentity } from "../model/identity_pattern.ts";
+import { matchesPattern } from "../model/pattern.ts";
+import type { ReceiveSettings, Settings, SourceRule, WarmupLimit } from "../model/settings.ts";
 import { DEFAULTS } from "./defaults.ts";
 import type { Environment } from "./expand.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
@@ -30,6 +32,7 @@ const longForm = (input: ReceiveInput): LongReceive =>
 /** What being a ResourceSink is set to. */
 export function normaliseReceive(input: ReceiveInput): ReceiveSettings {
   const { address, tls, insecure, from, tokens, jwt, merge, keep, collections } = longForm(input);
+  const { expect, warmup } = longForm(input);
   return {
     address,
     ...(tls === undefined ? {} : { tls: normaliseTlsFiles(tls) }),
@@ -39,14 +42,22 @@ export function normaliseReceive(input: ReceiveInput): ReceiveSettings {
     ...(jwt && { jwt }),
     merge: merge ?? DEFAULTS.merge,
     ...(keep === undefined ? {} : { keep: parseDuration(keep)! }),
+    ...(expect && { expect }),
+    ...normaliseWarmup(warmup),
     collections: collections ?? [],
   };
 }
 
+/** Converts a validated `warmup` value to the settings field of the same name. */
+export function normaliseWarmup(warmup: string | undefined): { readonly warmup?: WarmupLimit } {
+  if (warmup === undefined) return {};
+  return { warmup: warmup === "unlimited" ? warmup : parseDuration(warmup)! };
+}
+
 function normaliseSource(input: NonNullable<LongReceive["from"]>[number]): SourceRule {
   if (typeof input === "string") return { source: input, namespaces: [] };
-  const { source, namespaces = [], kinds } = input;
-  return { source, namespaces, ...(kinds && { kinds }) };
+  const { source, namespaces = [], kinds, site } = input;
+  return { source, namespaces, ...(kinds && { kinds }), ...(site && { site }) };
 }
 
 /** What is wrong with `receive`. */
@@ -61,6 +72,8 @@ export function checkReceive(input: ReceiveInput, environment: Environment): Pro
       : checkTlsFiles(long.tls, [...path, "tls"], environment)),
     ...checkIdentity(long, path),
     ...checkFrom(long.from ?? [], [...path, "from"]),
+    ...checkSites(long.from ?? [], [...path, "from"]),
+    ...checkExpect(long, [...path, "expect"]),
     ...checkAccess(long, path, environment),
   ];
 }
@@ -86,6 +99,37 @@ function checkIdentity({ tls, tokens, jwt, insecure }: LongReceive, path: Path):
   const message = "`tls` has no `ca` and there are no `tokens`, so no source can prove who it is";
   const hint = "give `ca` or `tokens`, or, where anybody may fill in anything, `insecure: true`";
   return [problem("config/security", [...path, "tls"], message, hint)];
+}
+
+/** Members of a site replace each other's resources, so they need equal permissions. */
+function checkSites(from: NonNullable<LongReceive["from"]>, path: Path): Problem[] {
+  const rules = from.map(normaliseSource);
+  const permissions = ({ namespaces, kinds }: SourceRule) =>
+    JSON.stringify([namespaces.toSorted(), kinds?.toSorted()]);
+  return rules.flatMap((rule, index) => {
+    if (rule.site === undefined) return [];
+    const first = rules.findIndex(({ site }) => site === rule.site);
+    if (permissions(rules[first]!) === permissions(rule)) return [];
+    const message = `items ${first + 1} and ${index + 1} of \`from\` give members of the site ` +
+      `${rule.site} different permissions`;
+    const hint = "use the same `namespaces` and `kinds` for every member of a site";
+    return [problem("config/security", [...path, index], message, hint)];
+  });
+}
+
+/** Only a warning: a leftover entry must not block the revocation of a source. */
+function checkExpect({ expect = [], from }: LongReceive, path: Path): Problem[] {
+  if (from === undefined) return [];
+  const rules = from.map(normaliseSource);
+  return expect.flatMap((name, index) => {
+    const admits = ({ source, site }: SourceRule) =>
+      site === name || matchesPattern(source, name) || fitsIdentity(source, name);
+    if (name.includes("*") || name.startsWith("xds://") || rules.some(admits)) return [];
+    const message = `warm-up waits for ${JSON.stringify(name)}, which \`from\` does not admit`;
+    return [
+      warning("config/never", [...path, index], message, "correct the name, or add it to `from`"),
+    ];
+  });
 }
 
 function checkFrom(from: NonNullable<LongReceive["from"]>, path: Path): Problem[] {

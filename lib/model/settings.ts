@@ -80,12 +80,22 @@ export interface PullSettings extends DialSettings {
   readonly url: string;
   /** Patterns of namespaces that it may fill; empty: all. */
   readonly namespaces: readonly string[];
+  /** Overrides `receive.warmup` for this server. */
+  readonly warmup?: WarmupLimit;
 }
+
+/** How long a start without stored state waits for a source, in milliseconds. 0 does not wait. */
+export type WarmupLimit = number | "unlimited";
+
+/** The {@link WarmupLimit} that applies when none is configured. */
+export const DEFAULT_WARMUP = 60_000;
 
 /** Which sources may dial our ResourceSink, and what they may fill. */
 export interface SourceRule {
   /** Pattern of a source's name: its certificate's SPIFFE URI or DNS name, its token's name, its instance or its address. */
   readonly source: string;
+  /** The site of the matching sources. One member of a site is served at a time. */
+  readonly site?: string;
   /** Names of the kinds that it may give; absent: all. */
   readonly kinds?: readonly string[];
   /** Patterns of namespaces that it may fill; empty: all. */
@@ -112,6 +122,10 @@ export interface ReceiveSettings {
   readonly merge: MergeMode;
   /** How long the set of a source that is away is kept. Milliseconds; absent: for ever. */
   readonly keep?: number;
+  /** Source patterns and site names that warm-up waits for; absent: derived from `from` and `tokens`. */
+  readonly expect?: readonly string[];
+  /** Absent: {@link DEFAULT_WARMUP}. */
+  readonly warmup?: WarmupLimit;
   /** MCP collections asked for; empty: all. */
   readonly collections: readonly string[];
 }
