@@ -37,6 +37,8 @@ export interface DialOptions {
   /** Largest message of the peer. Bytes. Default 16 MiB. */
   readonly maxReceive?: number;
   readonly limits?: FrameLimits;
+  /** Called with the response headers. Must not throw. */
+  readonly onHeaders?: (headers: PushStream["metadata"]) => void;
   /** Default: every 310 s, within 60 s. A server that gives none has failed. */
   readonly ping?: Ping;
   /** Whom we mean: what the server is told as `:authority`. Default: the address. */
@@ -120,6 +122,7 @@ class DialledCall {
     const identity = (bytes: Uint8Array) => bytes;
     this.#call = this.#client.makeBidiStreamRequest(path, asBuffer, identity, metadata);
     this.#call.on("error", () => {}); // "status" follows
+    this.#call.once("metadata", (headers) => options.onHeaders?.(readMetadata(headers)));
     this.#call.once("status", (status) => this.#end(status));
     this.#awaitReady(path);
   }

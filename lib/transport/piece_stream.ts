@@ -20,6 +20,8 @@ export interface Wire {
   readonly writable: boolean;
   /** Writes a message. `taken` is told as the transport takes its bytes, gRPC's head among them; `lost`, if at all, that it is closed. */
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void;
+  /** Sends the response headers. Server side only. */
+  sendHeaders?(headers: Readonly<Record<string, string>>): void;
   /** Starts to deliver requests. */
   receive(request: (bytes: Uint8Array) => void): void;
   /** Counts a request of so many bytes; gives how the stream is to end, where it is one too many. */
@@ -100,6 +102,10 @@ export class PieceStream implements PushStream {
         this.end({ code: "INTERNAL", message: `the request could not be handled: ${why}` });
       }
     });
+  }
+
+  sendHeaders(headers: Readonly<Record<string, string>>): void {
+    if (this.#wire.writable) this.#wire.sendHeaders?.(headers);
   }
 
   solicited(): void {

@@ -45,6 +45,8 @@ export interface ReceivingParts {
 /** The machine that speaks on such a stream. */
 export function machineOf(parts: ReceivingParts): McpSinkMachine {
   const { nodeId, collections, resumes, cautious, skip, connection } = parts;
+  // Pinnace serves every collection, so a skipped one means that its data is still missing.
+  connection.requested?.(collections.filter((one) => resumes || !skip.has(one)));
   return new McpSinkMachine({
     ...{ nodeId, collections, resumes, cautious },
     incremental: true,

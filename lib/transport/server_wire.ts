@@ -8,7 +8,7 @@ import * as grpc from "@grpc/grpc-js";
 import type { Message } from "../wire/compose.ts";
 import type { CallLimits } from "./call_limits.ts";
 import type { Gate } from "./gate.ts";
-import { presentable } from "./grpc_bytes.ts";
+import { presentable, writeMetadata } from "./grpc_bytes.ts";
 import type { Wire } from "./piece_stream.ts";
 import { GRPC_HEAD, grpcHead } from "./pieces.ts";
 import { type EndStatus, STATUS_CODES } from "./push_stream.ts";
@@ -39,6 +39,10 @@ export class ServerWire implements Wire {
     if (!this.#http2.headersSent) this.#call.sendMetadata(new grpc.Metadata());
     const pieces = [grpcHead(message), ...message.pieces];
     this.#gate.data!.send(this.#http2.id!, { pieces, length: GRPC_HEAD + message.length, taken });
+  }
+
+  sendHeaders(headers: Readonly<Record<string, string>>): void {
+    this.#call.sendMetadata(writeMetadata(headers));
   }
 
   receive(request: (bytes: Uint8Array) => void): void {
