@@ -9,6 +9,7 @@ import type { Bounds, LimitName } from "../model/bounds.ts";
 import { Allowance } from "./allowance.ts";
 import type { Gate } from "./gate.ts";
 import { type EndStatus, type PushStream, STATUS_CODES } from "./push_stream.ts";
+import { StreamTraffic } from "./traffic.ts";
 
 /** Seconds' worth of requests that may come at once: a client that starts asks for much. */
 const BURST = 10;
@@ -21,6 +22,9 @@ const [REMEMBERED_FOR, REMEMBERED] = [10_000, 10_000];
 
 /** Requests that a new connection of such an address begins with: enough for an honest neighbour. */
 const SMALL_START = 100;
+
+/** A first message that arrives at least this fast may outlast `firstRequest`. Bytes per millisecond. */
+const MIN_RATE = 1;
 
 /** How long a peer may take to close its side of a stream that we ended. Milliseconds. */
 export const RELEASE_AFTER = 1000;
@@ -38,7 +42,7 @@ export interface CallLimitsOptions {
 
 /** A call that has not sent a message yet. */
 interface Silent {
-  readonly timer: ReturnType<typeof setTimeout>;
+  timer: ReturnType<typeof setTimeout>;
   stream?: PushStream;
 }
 
@@ -82,13 +86,22 @@ export class CallLimits {
     }
     if (http2.destroyed) return true; // reset already: no "close" may follow
     this.#streams++;
-    const timer = setTimeout(() => this.#expire(http2), this.#options.bounds.firstRequest);
-    this.#silent.set(http2, { timer });
+    const id = http2.id!;
+    this.#silent.set(http2, { timer: this.#awaitFirst(http2) });
     http2.once("close", () => {
+      this.#gate.traffic.forget(id);
       this.#streams--;
       this.excuse(http2);
     });
     return true;
+  }
+
+  /** Returns the byte counters of an admitted stream. */
+  trafficOf(http2: ServerHttp2Stream): StreamTraffic {
+    // A destroyed stream may emit no "close", so the connection must not keep counters for it.
+    return http2.destroyed
+      ? new StreamTraffic(this.#options.now)
+      : this.#gate.traffic.of(http2.id!);
   }
 
   /** Names the stream that is to be ended if no message comes. */
@@ -148,6 +161,16 @@ export class CallLimits {
     const seconds = this.#options.bounds.firstRequest / 1000;
     const message = `no request within ${seconds} s (limits.firstRequest)`;
     return { code: "DEADLINE_EXCEEDED", message, limit: "firstRequest" };
+  }
+
+  #awaitFirst(http2: ServerHttp2Stream): ReturnType<typeof setTimeout> {
+    const { firstRequest } = this.#options.bounds;
+    const traffic = this.trafficOf(http2);
+    const before = traffic.received;
+    return setTimeout(() => {
+      if (traffic.received - before < MIN_RATE * firstRequest) this.#expire(http2);
+      else this.#silent.get(http2)!.timer = this.#awaitFirst(http2);
+    }, firstRequest);
   }
 
   #expire(http2: ServerHttp2Stream): void {

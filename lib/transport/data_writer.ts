@@ -7,6 +7,7 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { DataFrames, type Outgoing } from "./data_frames.ts";
+import { PING_FRAME } from "./frames.ts";
 
 /** The most that one write of a socket holds. Bytes. */
 const BATCH = 262_144;
@@ -21,7 +22,9 @@ let spare: Buffer | undefined;
 export interface WriterHooks {
   /** Whether frames may be written now; if not, {@link DataWriter.flush} is called when they may. */
   mayWrite(): boolean;
-  /** Told of what is written. */
+  /** Whether the next batch is to begin with a PING. */
+  takeMarker(): boolean;
+  /** Receives the DATA frames that are written. */
   writing(frames: Uint8Array): void;
 }
 
@@ -53,10 +56,14 @@ export class DataWriter {
     const socket = this.#socket;
     if (this.#busy || !this.frames.ready || !socket.writable || !this.#hooks.mayWrite()) return;
     const buffer = spare ??= Buffer.allocUnsafe(BATCH);
-    const { length, shares } = this.frames.fill(buffer);
+    const marked = this.#hooks.takeMarker();
+    if (marked) buffer.set(PING_FRAME);
+    const afterMarker = (bytes: Buffer) => marked ? bytes.subarray(PING_FRAME.length) : bytes;
+    const { length: filled, shares } = this.frames.fill(afterMarker(buffer));
+    const length = marked ? PING_FRAME.length + filled : filled;
     const batch = length > SMALL ? buffer.subarray(0, length) : Buffer.allocUnsafe(length);
     if (length <= SMALL) buffer.copy(batch, 0, 0, length);
-    this.#hooks.writing(batch);
+    this.#hooks.writing(afterMarker(batch));
     this.#busy = true;
     let kept: Buffer | undefined;
     socket.write(batch, (error) => {

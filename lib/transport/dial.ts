@@ -9,11 +9,13 @@ import { formatHostPort } from "../model/host_port.ts";
 import { type ClientTlsMaterial, explainTls, secureClient } from "./client_tls.ts";
 import { connectThrough, type Proxy } from "./connect_proxy.ts";
 import { gatedCredentials } from "./credentials.ts";
-import { drainReason, failureOf, violationReason } from "./dial_failure.ts";
+import { drainReason, failureOf, violationReason, wrongProtocol } from "./dial_failure.ts";
 import type { FrameLimits } from "./frame_rules.ts";
+import { RECEIVE_WINDOW } from "./frames.ts";
 import type { Gate } from "./gate.ts";
 import { asBuffer, readMetadata, writeMetadata } from "./grpc_bytes.ts";
 import { ClientWire, CLOSING } from "./dial_wire.ts";
+import { keepAlive, type Ping } from "./keepalive.ts";
 import { PieceStream } from "./piece_stream.ts";
 import type { PushStream } from "./push_stream.ts";
 import { connectTcp } from "./tcp.ts";
@@ -54,18 +56,12 @@ export class DialError extends Error {
   override readonly name = "DialError";
 }
 
-/** How a connection is asked for signs of life. Milliseconds. */
-export interface Ping {
-  /** How long after the last one. */
-  readonly every: number;
-  /** How long the server has for it. */
-  readonly within: number;
-}
+export type { Ping };
 
-/**
- * Go servers end connections of those who ask more often than every 5 minutes; and on a slow path the
- * question, or the sign, waits behind whatever is under way.
- */
+/** The HTTP/2 id of the only stream on a dialled connection. */
+const STREAM_ID = 1;
+
+/** Go servers close the connection of a client that pings more often than every 5 minutes. */
 const PING: Ping = { every: 310_000, within: 60_000 };
 
 /**
@@ -116,19 +112,18 @@ class DialledCall {
     this.#client = unframedClient(formatHostPort(host, port), this.#credentials(), connect, {
       "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
       "grpc.default_authority": formatHostPort(authority.host, authority.port),
-      "grpc.keepalive_time_ms": this.#ping.every,
-      "grpc.keepalive_timeout_ms": this.#ping.within,
+      "grpc-node.flow_control_window": RECEIVE_WINDOW,
     });
     const identity = (bytes: Uint8Array) => bytes;
     this.#call = this.#client.makeBidiStreamRequest(path, asBuffer, identity, metadata);
     this.#call.on("error", () => {}); // "status" follows
-    this.#call.once("metadata", (headers) => options.onHeaders?.(readMetadata(headers)));
+    this.#call.once("metadata", (metadata) => {
+      const headers = readMetadata(metadata);
+      if (this.#stream !== undefined) this.#stream.responseHeaders = headers;
+      options.onHeaders?.(headers);
+    });
     this.#call.once("status", (status) => this.#end(status));
     this.#awaitReady(path);
-  }
-
-  get #ping(): Ping {
-    return this.#options.ping ?? PING;
   }
 
   whenClosed(callback: () => void): void {
@@ -155,6 +150,7 @@ class DialledCall {
       hooks: {
         connected: (gate) => {
           this.#gate = gate;
+          gate.traffic.of(STREAM_ID);
           this.#reason = undefined; // of another address
         },
         failed: (error) => {
@@ -201,22 +197,26 @@ class DialledCall {
 
   #open(path: string): void {
     const { host, port } = this.#address;
+    const gate = this.#gate!;
+    this.#keepAlive(gate);
     const wire = new ClientWire(this.#call, {
       over: () => this.#over,
-      whenRoom: (callback) => this.#gate === undefined ? callback() : this.#gate.whenRoom(callback),
+      whenRoom: (callback) => gate.whenRoom(callback),
       shut: (after) => this.#shutAfter(after),
     });
     this.#stream = new PieceStream(wire, {
       path,
-      peer: { address: this.#options.proxy ? host : this.#gate?.remoteAddress ?? host, port },
+      peer: { address: this.#options.proxy ? host : gate.remoteAddress ?? host, port },
       metadata: readMetadata(writeMetadata(this.#options.metadata)),
+      traffic: gate.traffic.of(STREAM_ID),
+      peerReports: true,
       now: this.#options.now,
     });
     this.#opening.resolve(this.#stream);
   }
 
   #end(status: grpc.StatusObject): void {
-    const failure = this.#reason ?? this.#silent(status) ?? this.#refusedAfterTls() ??
+    const failure = this.#wrongProtocol() ?? this.#reason ?? this.#refusedAfterTls() ??
       this.#failureOf(status);
     this.#opening.reject(new DialError(failure ?? "the peer ended the stream at once"));
     this.#shut(failure);
@@ -228,10 +228,16 @@ class DialledCall {
     return failure !== undefined && unreached ? `the proxy is not reached: ${failure}` : failure;
   }
 
-  /** What grpc-js says of a lost connection while ours stands: its ping was not answered. */
-  #silent({ details }: grpc.StatusObject): string | undefined {
-    if (details !== "Connection dropped" || this.#gate?.destroyed !== false) return undefined;
-    return `the server gave no sign of life within ${this.#ping.within / 1000} s of being asked`;
+  #keepAlive(gate: Gate): void {
+    const { ping = PING } = this.#options;
+    keepAlive(gate, ping, () => {
+      this.#shut(`the server did not answer a keepalive within ${ping.within / 1000} s`);
+    });
+  }
+
+  #wrongProtocol(): string | undefined {
+    if (this.#options.tls !== undefined || this.#gate === undefined) return undefined;
+    return wrongProtocol(this.#gate.greeting);
   }
 
   /** A server may refuse our certificate without a word: it closes the connection before it says anything. */

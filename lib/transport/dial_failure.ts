@@ -21,6 +21,22 @@ export function failureOf({ code, details }: grpc.StatusObject): string | undefi
   return [grpc.status[code], details].filter(Boolean).join(": ");
 }
 
+/** Explains a failed plaintext connection from the server's first bytes, if they show the cause. */
+export function wrongProtocol(greeting: string): string | undefined {
+  const remedy = "enable `tls` for this address";
+  // A TLS alert record: content type 21, major version 3 (RFC 8446, section 5.1).
+  if (greeting.startsWith("\x15\x03")) {
+    return `the port requires TLS, but the connection is plaintext: ${remedy}`;
+  }
+  if (greeting.startsWith("HTTP/1.")) {
+    return "the peer does not speak HTTP/2: it answered plaintext with HTTP/1. " +
+      `If the port requires TLS, ${remedy}; if it is a proxy, enable HTTP/2 there`;
+  }
+  if (greeting !== "") return undefined;
+  return "the server closed the plaintext connection without answering. " +
+    `The port may require TLS (${remedy}), or be a proxy without a backend`;
+}
+
 /** What a GOAWAY says. */
 export function drainReason({ code, debug }: DrainNotice): string {
   const said = debug === "" ? "" : `: ${presentable(debug)}`;

@@ -102,8 +102,11 @@ export class FrameRules {
   #block: { stream: number; size: number; continuations: number } | undefined;
   #maxFrame = DEFAULT_MAX_FRAME_SIZE;
   readonly #unanswered = { pings: 0, settings: 0 };
+  readonly #gatePingAnswered: () => boolean;
 
-  constructor(side: Side, limits: FrameLimits) {
+  /** `gatePingAnswered` claims a PING ACK for a PING that the gate sent past the runtime. */
+  constructor(side: Side, limits: FrameLimits, gatePingAnswered = () => false) {
+    this.#gatePingAnswered = gatePingAnswered;
     this.#side = side;
     this.#limits = limits;
     this.#begun = side === "server";
@@ -213,7 +216,8 @@ export class FrameRules {
           ? "pass"
           : violation("settings_flood", "too many SETTINGS", "settings");
       case ping:
-        if (ack) return this.#answers("pings") ? "pass" : this.#idling(now, "drop");
+        if (ack && this.#answers("pings")) return "pass";
+        if (ack) return this.#gatePingAnswered() ? "drop" : this.#idling(now, "drop");
         return this.#pings.spend(now) ? "pass" : violation("ping_flood", "too many PINGs", "pings");
       case goaway:
         return this.#side === "client" ? "goaway" : this.#idling(now, "drop");

@@ -7,6 +7,7 @@
 import type { DataFrames } from "./data_frames.ts";
 import {
   FRAME_HEADER_LENGTH,
+  FrameFlag,
   type FrameHeader,
   FrameType,
   HeaderReader,
@@ -26,6 +27,7 @@ import {
   type Violation,
   violation,
 } from "./frame_rules.ts";
+import type { ConnectionTraffic } from "./traffic.ts";
 
 /** What a server says in GOAWAY (RFC 9113, section 6.8). */
 export interface DrainNotice {
@@ -58,9 +60,10 @@ export class FrameScanner {
   readonly #header = new HeaderReader();
   readonly #outbound: OutboundScanner;
   readonly #data: DataFrames | undefined;
+  readonly #traffic: ConnectionTraffic | undefined;
   /** Reads the SETTINGS frame that is coming. */
   #settings: ((bytes: Uint8Array) => void) | undefined;
-  /** The WINDOW_UPDATE that is coming, held back until it is whole. */
+  /** The WINDOW_UPDATE that is arriving. Where we send the DATA, it is withheld until complete. */
   #update: { readonly header: FrameHeader; readonly bytes: number[] } | undefined;
   #preface: number;
   #payload = 0;
@@ -70,10 +73,21 @@ export class FrameScanner {
   #over: Pick<Scanned, "drain" | "violation"> | undefined;
 
   /** `data`: who sends the DATA of this connection, where the runtime does not. */
-  constructor(side: Side, limits: FrameLimits = FRAME_LIMITS, data?: DataFrames) {
+  constructor(
+    side: Side,
+    limits: FrameLimits = FRAME_LIMITS,
+    data?: DataFrames,
+    traffic?: ConnectionTraffic,
+  ) {
+    this.#traffic = traffic;
     this.#data = data;
-    this.#rules = new FrameRules(side, limits);
-    this.#outbound = new OutboundScanner(this.#rules, side === "client" ? PREFACE.length : 0, data);
+    this.#rules = new FrameRules(side, limits, () => traffic?.pingAnswered() ?? false);
+    this.#outbound = new OutboundScanner(
+      this.#rules,
+      side === "client" ? PREFACE.length : 0,
+      data,
+      traffic,
+    );
     this.#preface = side === "server" ? PREFACE.length : 0;
   }
 
@@ -87,7 +101,7 @@ export class FrameScanner {
     return this.#frames;
   }
 
-  /** Whether what we sent ends with a whole frame, so that another may follow. */
+  /** Whether what we sent ends with a whole frame outside a header block, so that any frame may follow. */
   get sentWhole(): boolean {
     return this.#outbound.whole;
   }
@@ -167,7 +181,9 @@ export class FrameScanner {
       return;
     }
     if (this.#data !== undefined) this.#follow(header, this.#data);
-    this.#mode = this.#update === undefined ? verdict : "drop";
+    if (header.type === FrameType.data) this.#traffic?.received(header.stream, header.length);
+    if (header.type === FrameType.windowUpdate) this.#update = { header, bytes: [] };
+    this.#mode = this.#update === undefined || this.#data === undefined ? verdict : "drop";
     this.#payload = header.length;
     if (this.#mode !== "pass") {
       out.passUntil(start);
@@ -179,7 +195,6 @@ export class FrameScanner {
 
   #follow(header: FrameHeader, data: DataFrames): void {
     data.received(header);
-    if (header.type === FrameType.windowUpdate) this.#update = { header, bytes: [] };
     this.#settings = header.type === FrameType.settings
       ? settingReader(INITIAL_WINDOW_SETTING, (bytes) => data.initialWindow(bytes))
       : undefined;
@@ -190,7 +205,9 @@ export class FrameScanner {
     const { header, bytes } = this.#update!;
     this.#update = undefined;
     const granted = uint32(bytes, 0) & 0x7fff_ffff;
-    const news = this.#data!.granted(header.stream, granted);
+    this.#traffic?.credit(header.stream, granted);
+    if (this.#data === undefined) return; // the frame passes unchanged
+    const news = this.#data.granted(header.stream, granted);
     if (news === 0 && granted > 0) return;
     const frame = new Uint8Array(FRAME_HEADER_LENGTH + 4);
     writeHeader(header, frame, 0);
@@ -238,15 +255,18 @@ class OutboundScanner {
   #skip: number;
   readonly #data: DataFrames | undefined;
   #settings: ((bytes: Uint8Array) => void) | undefined;
+  readonly #traffic: ConnectionTraffic | undefined;
+  #inHeaders = false;
 
-  constructor(rules: FrameRules, preface: number, data: DataFrames | undefined) {
+  constructor(rules: FrameRules, preface: number, data?: DataFrames, traffic?: ConnectionTraffic) {
+    this.#traffic = traffic;
     this.#data = data;
     this.#rules = rules;
     this.#skip = preface;
   }
 
   get whole(): boolean {
-    return this.#skip === 0 && this.#header.held === 0;
+    return this.#skip === 0 && this.#header.held === 0 && !this.#inHeaders;
   }
 
   scan(chunk: Uint8Array): void {
@@ -265,6 +285,10 @@ class OutboundScanner {
       this.#rules.sent(header);
       this.#skip = header.length;
       this.#data?.sent(header);
+      if (header.type === FrameType.data) this.#traffic?.sent(header.stream, header.length);
+      if (header.type === FrameType.headers || header.type === FrameType.continuation) {
+        this.#inHeaders = (header.flags & FrameFlag.endHeaders) === 0;
+      }
       this.#settings = header.type === FrameType.settings
         ? settingReader(MAX_FRAME_SIZE_SETTING, (bytes) => this.#rules.allowFrameSize(bytes))
         : undefined;

@@ -36,6 +36,12 @@ export const MAX_FRAME_SIZE_SETTING = 5;
 /** `SETTINGS_MAX_FRAME_SIZE` until told otherwise. Bytes. */
 export const DEFAULT_MAX_FRAME_SIZE = 16_384;
 
+/** Our receive window, per stream and per connection: about 1 MB/s at a 600 ms round trip. Bytes. */
+export const RECEIVE_WINDOW = 1_048_576;
+
+/** A complete PING frame with a payload of zeros. */
+export const PING_FRAME: Uint8Array = Uint8Array.of(0, 0, 8, FrameType.ping, ...new Uint8Array(13));
+
 /** A frame header. */
 export interface FrameHeader {
   /** Length of the payload. Bytes. */

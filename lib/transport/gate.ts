@@ -12,6 +12,8 @@ import { DataWriter } from "./data_writer.ts";
 import { ENHANCE_YOUR_CALM, goaway, PATIENCE } from "./farewell.ts";
 import { type FrameLimits, type Side, type Violation, violation } from "./frame_rules.ts";
 import { type DrainNotice, FrameScanner } from "./frame_scanner.ts";
+import { PING_FRAME } from "./frames.ts";
+import { ConnectionTraffic } from "./traffic.ts";
 
 /** Who the peer proved to be: the names of its verified certificate. Absent where it showed none. */
 export interface PeerIdentity {
@@ -56,6 +58,8 @@ export class Gate extends Duplex {
   readonly listener: string | undefined;
   /** Writes messages past the runtime; there where `sendsData` is set. */
   readonly data: DataWriter | undefined;
+  /** Byte counters of the streams on this connection. */
+  readonly traffic: ConnectionTraffic;
   readonly #socket: Socket;
   readonly #scanner: FrameScanner;
   readonly #now: () => number;
@@ -68,15 +72,22 @@ export class Gate extends Duplex {
   #dismissed = false;
   #drained = false;
   #gathering = false;
+  #pingDue = false;
+  #activeAt: number;
+  #blockedAt = 0;
+  #greeting = "";
 
   constructor(socket: Socket, options: GateOptions) {
     super({ allowHalfOpen: false, writableHighWaterMark: ROOM });
     this.#socket = socket;
+    this.#activeAt = options.now();
+    this.traffic = new ConnectionTraffic(options.now);
     this.data = options.sendsData !== true ? undefined : new DataWriter(socket, {
       mayWrite: () => !this.#gathering && this.#scanner.sentWhole,
+      takeMarker: () => this.traffic.takeMarker(),
       writing: (frames) => this.#scanner.outbound(frames),
     });
-    this.#scanner = new FrameScanner(options.side, options.limits, this.data?.frames);
+    this.#scanner = new FrameScanner(options.side, options.limits, this.data?.frames, this.traffic);
     this.#side = options.side;
     const { inbound: perSecond } = options;
     if (perSecond !== undefined) {
@@ -93,7 +104,7 @@ export class Gate extends Duplex {
     this.on("error", () => {}); // whoever uses the gate hears of it by "close"; else it would be uncaught
     socket.on("data", (chunk: Uint8Array) => this.#receive(chunk));
     socket.on("end", () => this.#end());
-    socket.on("drain", () => this.#settleWrite());
+    socket.on("drain", () => this.#socketDrained());
     socket.on("error", (error) => this.destroy(options.side === "client" ? error : undefined));
     socket.on("close", () => this.destroy());
   }
@@ -101,6 +112,29 @@ export class Gate extends Duplex {
   /** Whether the client has not sent its whole preface yet. */
   get awaitsPreface(): boolean {
     return this.#scanner.awaitsPreface;
+  }
+
+  /** When the peer last sent or accepted bytes, on the clock of `now`. */
+  get activeAt(): number {
+    return this.#activeAt;
+  }
+
+  /** Milliseconds since {@link activeAt}. */
+  get idle(): number {
+    return this.#now() - this.#activeAt;
+  }
+
+  /** The peer's first bytes as Latin-1 text. They identify a protocol other than HTTP/2. */
+  get greeting(): string {
+    return this.#greeting;
+  }
+
+  /** Sends a PING at the next frame boundary. The runtime sees neither the PING nor its ACK. */
+  ping(): void {
+    this.#pingDue = !this.#scanner.sentWhole;
+    if (this.#pingDue || !this.#socket.writable) return;
+    this.traffic.pinged();
+    this.#socket.write(PING_FRAME);
   }
 
   /** Whether bytes wait for a peer that takes none. */
@@ -201,8 +235,11 @@ export class Gate extends Duplex {
   ): void {
     this.#scanner.outbound(chunk);
     this.#gather();
-    if (this.#socket.destroyed || this.#socket.write(chunk)) callback();
-    else this.#written = callback;
+    const room = this.#socket.destroyed || this.#socket.write(chunk);
+    if (this.#pingDue) this.ping();
+    if (room) return callback();
+    this.#written = callback;
+    this.#blockedAt = this.#now();
   }
 
   override _final(callback: (error?: Error | null) => void): void {
@@ -230,11 +267,14 @@ export class Gate extends Duplex {
 
   #receive(chunk: Uint8Array): void {
     if (this.destroyed) return;
+    this.#activeAt = this.#now();
+    const missing = GREETING - this.#greeting.length;
+    if (missing > 0) this.#greeting += String.fromCharCode(...chunk.subarray(0, missing));
     if (this.writableLength > MOST_UNREAD) {
       return this.#expel(violation("unread", `${this.writableLength} bytes of answers unread`));
     }
     const { awaitsPreface: before, frames } = this.#scanner;
-    const { pass, drain, violation: wrong } = this.#scanner.inbound(chunk, this.#now());
+    const { pass, drain, violation: wrong } = this.#scanner.inbound(chunk, this.#activeAt);
     if (wrong !== undefined) return this.#expel(wrong);
     if (before && !this.#scanner.awaitsPreface) this.#hooks.preface?.(this);
     this.charge((this.#scanner.frames - frames) * FRAME_COST);
@@ -271,12 +311,26 @@ export class Gate extends Duplex {
     if (this.#waiting.length > 0) setImmediate(() => this.#giveRoom());
   }
 
+  #socketDrained(): void {
+    if (this.#written !== undefined && this.#now() - this.#blockedAt >= MIN_BLOCKED) {
+      this.#activeAt = this.#now();
+      this.traffic.drained();
+    }
+    this.#settleWrite();
+  }
+
   #settleWrite(): void {
     const callback = this.#written;
     this.#written = undefined;
     callback?.();
   }
 }
+
+/** A write that completes sooner may only have reached the local send buffer. Milliseconds. */
+const MIN_BLOCKED = 100;
+
+/** Length of {@link Gate.greeting}. Bytes. */
+const GREETING = 8;
 
 /** How much may wait for the socket before {@link Gate.whenRoom} makes writers wait. Bytes. */
 const ROOM = 262_144;

@@ -8,6 +8,7 @@ import type { Http2Server, Http2Session, IncomingHttpHeaders, ServerHttp2Stream 
 import { setImmediate } from "node:timers";
 import * as grpc from "@grpc/grpc-js";
 import type { DataWriter } from "./data_writer.ts";
+import { RECEIVE_WINDOW } from "./frames.ts";
 import type { Gate } from "./gate.ts";
 import { tidyHeaders } from "./tidy_headers.ts";
 
@@ -79,11 +80,13 @@ export class HookedServer {
 
   /** Events come synchronously: the session with its connection, the call with its stream. */
   #hook(server: Http2Server): Http2Server {
+    server.updateSettings({ initialWindowSize: RECEIVE_WINDOW });
     server.prependListener("session", (session) => {
       const gate = this.#injecting;
       if (gate === undefined) return;
       this.#gates.set(session, gate);
-      // The runtime does not end every session whose transport is gone; its keepalive would hold it.
+      session.setLocalWindowSize(RECEIVE_WINDOW);
+      // The runtime does not end every session whose transport is gone.
       gate.once("close", () => session.destroy());
     });
     const handlers = server.listeners("stream");

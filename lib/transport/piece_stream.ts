@@ -13,6 +13,7 @@ import {
   type PushStream,
   StreamOverError,
 } from "./push_stream.ts";
+import type { StreamTraffic } from "./traffic.ts";
 
 /** The gRPC call below a stream. */
 export interface Wire {
@@ -41,6 +42,9 @@ export interface StreamFacts {
   readonly path: string;
   readonly peer: Peer;
   readonly metadata: Readonly<Record<string, readonly string[]>>;
+  readonly traffic: StreamTraffic;
+  /** Whether inbound DATA also counts as progress of a write, as a receiver's upload reports do. */
+  readonly peerReports?: boolean;
   /** Milliseconds; only differences count. */
   readonly now: () => number;
 }
@@ -59,6 +63,10 @@ export class PieceStream implements PushStream {
   /** Its owner adds the grant before any service sees the stream. */
   peer: Peer;
   readonly metadata: Readonly<Record<string, readonly string[]>>;
+  readonly traffic: StreamTraffic;
+  /** Set by the owner of a dialled stream when they arrive. */
+  responseHeaders: PushStream["metadata"] = {};
+  readonly #peerReports: boolean;
   readonly #wire: Wire;
   readonly #now: () => number;
   readonly #abort = new AbortController();
@@ -74,6 +82,8 @@ export class PieceStream implements PushStream {
     this.path = facts.path;
     this.peer = facts.peer;
     this.metadata = facts.metadata;
+    this.traffic = facts.traffic;
+    this.#peerReports = facts.peerReports ?? false;
     this.#now = facts.now;
     this.#at = facts.now();
   }
@@ -87,11 +97,14 @@ export class PieceStream implements PushStream {
   }
 
   get progress(): Progress {
-    return { taken: this.#taken, at: this.#at };
+    const { sendIdle, receiveIdle } = this.traffic;
+    const idle = this.#peerReports ? Math.min(sendIdle, receiveIdle) : sendIdle;
+    return { taken: this.#taken, at: Math.max(this.#at, this.#now() - idle) };
   }
 
   onRequest(callback: (bytes: Uint8Array) => void): void {
     this.#wire.receive((bytes) => {
+      this.traffic.consume(GRPC_HEAD + bytes.length);
       if (this.signal.aborted) return;
       const refusal = this.#wire.count?.(bytes.length);
       if (refusal !== undefined) return this.end(refusal);

@@ -9,7 +9,7 @@ import type { AdsTypeStatus, AdsVariant } from "../protocol/ads_client.ts";
 import type { Judge } from "../receive/received.ts";
 import type { SourceConnection, SourceRegistry } from "../receive/registry.ts";
 import type { Clock } from "../rollout/clock.ts";
-import { backoffDelay, DIAL_BACKOFF } from "./backoff.ts";
+import { Redial } from "./backoff.ts";
 import { dialInTime } from "./dial_in_time.ts";
 import type { DialTarget } from "./dial_target.ts";
 import { ADS_PATHS } from "./method_paths.ts";
@@ -20,7 +20,7 @@ import { PullStream } from "./pull_stream.ts";
 import type { PushStream } from "./push_stream.ts";
 import type { Sender } from "./sender.ts";
 import type { Resolve } from "./sink_dialer.ts";
-import type { LinkState } from "./sink_link.ts";
+import { type LinkState, upFor } from "./sink_link.ts";
 import { INSTANCE_HEADER } from "./source_name.ts";
 
 /** A server to pull from; nothing is left to expand. */
@@ -83,9 +83,6 @@ export interface PullStatus {
 /** How long opening a stream may take. Milliseconds. */
 const DIAL_DEADLINE = 10_000;
 
-/** A stream that lasted so long starts the back-off anew; one that is lost sooner does not. Milliseconds. */
-const HELD = 30_000;
-
 /** How soon to dial again with what was learned. Milliseconds. */
 const SOON = 100;
 
@@ -112,7 +109,7 @@ export class PullLink implements AsyncDisposable {
   #stream: PullStream | undefined;
   #types: readonly AdsTypeStatus[] = [];
   #variant: AdsVariant | undefined;
-  #attempts = 0;
+  readonly #redial = new Redial();
   #lastError: string | undefined;
 
   constructor(target: PullTarget, context: PullContext) {
@@ -130,7 +127,7 @@ export class PullLink implements AsyncDisposable {
       ...(this.#address === undefined ? {} : { address: this.#address }),
       state: this.#state,
       ...(this.#variant === undefined ? {} : { variant: this.#variant }),
-      attempts: this.#attempts,
+      attempts: this.#redial.attempts,
       ...(this.#lastError === undefined ? {} : { lastError: this.#lastError }),
       types: this.#stream?.status() ?? this.#types,
     };
@@ -148,21 +145,15 @@ export class PullLink implements AsyncDisposable {
       this.#state = { kind: "dialling", since: clock.now() };
       const { reason, retry } = await this.#once(signal);
       if (signal.aborted) return;
-      if (this.#held) this.#attempts = 0;
-      if (retry === undefined) this.#attempts++;
+      this.#redial.wasUp(upFor(this.#state, clock.now()));
       this.#lastError = reason;
-      const delay = retry ?? backoffDelay(this.#attempts, random(), DIAL_BACKOFF);
+      const delay = retry ?? this.#redial.failed(random());
       this.#state = { kind: "waiting", retryAt: clock.now() + delay };
       const address = this.#address ?? formatHostPort(this.target.host, this.target.port);
       if (retry === SOON) observer.learned?.(this.target.url, address, reason);
       else observer.down(this.target.url, address, reason, delay);
       await clock.sleep(delay, signal);
     }
-  }
-
-  /** Whether the stream that is over was good for long enough. */
-  get #held(): boolean {
-    return this.#state.kind === "up" && this.#context.clock.now() - this.#state.since >= HELD;
   }
 
   /** Dials and stays until the stream is over; gives the reason and, where back-off is not to decide, the delay. */

@@ -8,6 +8,7 @@ import { formatHostPort } from "../model/host_port.ts";
 import { kindByCollection } from "../model/kind.ts";
 import type { Judge } from "../receive/received.ts";
 import type { Clock } from "../rollout/clock.ts";
+import { relationOf } from "./duplicate_streams.ts";
 import { type InboxLimits, InboxRoom } from "./inbox.ts";
 import type { PushStream } from "./push_stream.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
@@ -96,8 +97,7 @@ export class Receiver implements AsyncDisposable {
       return this.#deny(stream, "PERMISSION_DENIED", message);
     }
     const memory = this.#memories.get(name) ?? new SourceMemory();
-    const wrong = this.#claims(stream, naming, memory);
-    if (wrong !== undefined) return this.#deny(stream, "PERMISSION_DENIED", wrong);
+    if (!this.#claim(stream, naming, memory)) return;
     const connection = this.#connect(stream, naming);
     if (!isConnection(connection)) {
       return this.#deny(stream, "PERMISSION_DENIED", connection.refused);
@@ -139,18 +139,26 @@ export class Receiver implements AsyncDisposable {
     stream.end({ code, message });
   }
 
-  /** Why this stream may not have its name, if it may not. */
-  #claims(stream: PushStream, { name, by }: Named, memory: SourceMemory): string | undefined {
+  /** Whether the stream may use its name. If not, the stream has been ended. */
+  #claim(stream: PushStream, { name, by }: Named, memory: SourceMemory): boolean {
     if (memory.proven && !isProven(by)) {
-      return `${name} is the name of a source that proved it by certificate or token`;
+      const message = `${name} is the name of a source that proved it by certificate or token`;
+      this.#deny(stream, "PERMISSION_DENIED", message);
+      return false;
     }
-    const live = this.list().find(({ source }) => source === name);
-    if (live === undefined || live.address === addressOf(stream)) return undefined;
-    if (!memory.takesOver(this.#options.clock.now())) {
-      return `the source ${name} is connected from ${live.address}, and the two keep taking each ` +
-        `other's place: give each a name of its own, by ${HOW_TO_NAME}`;
+    const [live] = this.#live.entries().find(([, { source }]) => source === name) ?? [];
+    if (live === undefined) return true;
+    const relation = relationOf(stream, live);
+    if (relation.kind === "duplicate") {
+      stream.end(relation.status);
+      return false;
     }
-    return undefined;
+    if (relation.kind === "replacement" || addressOf(live) === addressOf(stream)) return true;
+    if (memory.takesOver(this.#options.clock.now())) return true;
+    const message = `the source ${name} is connected from ${addressOf(live)}, and the two keep ` +
+      `taking each other's place: give each a name of its own, by ${HOW_TO_NAME}`;
+    this.#deny(stream, "PERMISSION_DENIED", message);
+    return false;
   }
 
   #connect(stream: PushStream, { name, by, instance, resumes, namespaces }: Named) {

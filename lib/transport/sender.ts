@@ -12,7 +12,7 @@ import type { PushStream } from "./push_stream.ts";
 
 /** How a sender is made. Times in milliseconds. */
 export interface SenderOptions {
-  /** Only differences count. */
+  /** The same clock as that of the streams. */
   readonly now: () => number;
   /**
    * Bytes that may be on their way to all peers together. A write starts while there are fewer, so
@@ -196,7 +196,8 @@ export class Sender implements Disposable {
     const now = this.#now();
     for (const place of [...this.#writing]) {
       const write = place.write!;
-      if (now - write.progressed >= this.#cutAfter) this.#cut(place, write);
+      const progressed = Math.max(write.progressed, place.stream.progress.at);
+      if (now - progressed >= this.#cutAfter) this.#cut(place, write);
       else if (now - write.began >= this.#patience) {
         write.late = true;
         this.#release(write, write.charge);

@@ -12,6 +12,7 @@ import { CallLimits, type CallLimitsOptions, RELEASE_AFTER } from "./call_limits
 import type { Gate } from "./gate.ts";
 import { presentable, rawMethod, readMetadata } from "./grpc_bytes.ts";
 import { HookedServer } from "./hooked_server.ts";
+import { keepAlive, type Ping } from "./keepalive.ts";
 import { type CallOptions, oneRequest, type StreamHandler } from "./one_request.ts";
 import { PieceStream } from "./piece_stream.ts";
 import {
@@ -68,11 +69,16 @@ export class PushServer implements AsyncDisposable {
   readonly #limiting: CallLimitsOptions;
   readonly #paths = new Set<string>();
   readonly #admit: PushServerOptions["admit"];
+  readonly #ping: Ping;
   #draining = false;
 
   constructor(options: PushServerOptions) {
     this.#now = options.now;
     this.#admit = options.admit;
+    this.#ping = {
+      every: options.keepaliveTime ?? 30_000,
+      within: options.keepaliveTimeout ?? 20_000,
+    };
     const { now, limited = () => {} } = options;
     const bounds = boundsOf(options.bounds);
     this.#limiting = { bounds, now, limited, hasty: new Map() };
@@ -81,8 +87,6 @@ export class PushServer implements AsyncDisposable {
         "grpc.enable_channelz": 0,
         "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
         "grpc.max_concurrent_streams": bounds.streams + SPARE_STREAMS,
-        "grpc.keepalive_time_ms": options.keepaliveTime ?? 30_000,
-        "grpc.keepalive_timeout_ms": options.keepaliveTimeout ?? 20_000,
       },
       ({ gate, stream }, headers) =>
         !gate.destroyed && this.#limits.get(gate)!.admit(stream, headers),
@@ -162,6 +166,7 @@ export class PushServer implements AsyncDisposable {
     this.#gates.set(gate, new Set());
     this.#limits.set(gate, new CallLimits(gate, this.#limiting));
     gate.once("close", () => this.#lost(gate));
+    keepAlive(gate, this.#ping, () => gate.destroy());
     this.#hooked.inject(gate);
   }
 
@@ -212,6 +217,7 @@ export class PushServer implements AsyncDisposable {
       path,
       peer: peerOf(gate),
       metadata: readMetadata(call.metadata),
+      traffic: limits.trafficOf(http2),
       now: this.#now,
     });
     siblings.add(stream);

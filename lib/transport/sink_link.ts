@@ -73,6 +73,11 @@ export type LinkState =
   | { readonly kind: "up"; readonly since: number }
   | { readonly kind: "waiting"; readonly retryAt: number };
 
+/** Returns how long a link has been up at `now`, or 0 if it is not up. Milliseconds. */
+export function upFor(state: LinkState, now: number): number {
+  return state.kind === "up" ? now - state.since : 0;
+}
+
 /** A link, for status. */
 export interface LinkStatus {
   /** `host:port` of the address dialled. */

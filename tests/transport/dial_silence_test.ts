@@ -25,7 +25,7 @@ Deno.test("dial: a path that goes black is noticed, though neither side has anyt
   assertEquals(stream.signal.aborted, false);
   relay.black = true;
   await until(() => stream.signal.aborted, "it is noticed");
-  assertEquals(stream.failure, "the server gave no sign of life within 2 s of being asked");
+  assertEquals(stream.failure, "the server did not answer a keepalive within 2 s");
 });
 
 Deno.test("dial: a server that is alive and says nothing is left alone", async () => {

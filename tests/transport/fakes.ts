@@ -57,6 +57,14 @@ export class FakeStream implements PushStream {
   readonly peer: Peer;
   readonly metadata = {};
   readonly progress = { taken: 0, at: 0 };
+  readonly traffic = {
+    received: 0,
+    sent: 0,
+    delivered: 0,
+    midMessage: false,
+    receiveIdle: Infinity,
+    sendIdle: Infinity,
+  };
   readonly written: Uint8Array[] = [];
   ended: EndStatus | undefined;
   failure: string | undefined;

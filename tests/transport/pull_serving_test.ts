@@ -95,7 +95,7 @@ Deno.test("pull, served: where the path goes black the source is away, and diall
   assertEquals([downstream.log, downstream.registry.connected], [["up delta"], 1]);
   relay.black = true;
   await until(() => downstream.log.length > 1, "it is noticed");
-  assertMatch(downstream.log[1]!, /^down: the server gave no sign of life within 2 s/);
+  assertMatch(downstream.log[1]!, /^down: the server did not answer a keepalive within 2 s/);
   assertEquals(downstream.registry.connected, 0);
   assertEquals(namesOf(downstream, target).length, 3);
   relay.black = false;
