@@ -1,51 +1,117 @@
 /**
- * The guard: a load that would take away much of what is published is more likely a mistake (an
- * emptied folder, a half-copied file) than a wish, so it waits for a person.
+ * Mass-deletion protection. A change that loses much of what is published is more often a mistake (an
+ * emptied folder, a failed generator) than a decision, so it waits for confirmation.
  *
  * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
-import type { Snapshot } from "../snapshot/snapshot.ts";
+import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 
-/** Below this many published resources nothing is held: a small configuration changes in large steps. */
+/** The share applies from this many resources on: a small configuration changes in large steps. */
 export const GUARD_FROM = 20;
 
-/** What the guard says of a candidate. */
+/** Kinds that are also checked alone, so that many traffic rules cannot hide the loss of services. */
+const BACKEND_KINDS = ["ServiceEntry", "WorkloadEntry"];
+
+/** Losses share a baseline for this long (ms) unless the set grew by this factor, which bounds their number. */
+const SHARED_BASELINE = { age: 10_000, growth: 1.1 };
+
+/** The result of checking a change. */
 export interface Verdict {
   readonly pass: boolean;
-  /** Resources that were published and would go. */
+  /** Resources that would be lost, recent losses included. */
   readonly removed: number;
-  /** Resources published. */
+  /** Resources before those losses. */
   readonly of: number;
-  /** Share (0 to 1) that may go unconfirmed. */
+  /** Share (0 to 1) from which a loss needs confirmation. */
   readonly limit: number;
 }
 
-/**
- * Whether `candidate` may follow `published` unasked, by the candidate's own `push.guard`; see
- * {@link guardCollections}.
- */
-export function guard(published: Snapshot | undefined, candidate: Snapshot): Verdict {
-  const { collections, settings } = candidate;
-  return guardCollections(published?.collections ?? new Map(), collections, settings.push.guard);
+/** Options of {@link Guard.check}. */
+export interface GuardOptions {
+  /** `push.guard`; 1 lets everything pass. */
+  readonly limit: number;
+  /** Milliseconds on a monotonic clock. */
+  readonly now: number;
+  /** Hold any loss, from now until a change passes or is confirmed. */
+  readonly strict?: boolean;
 }
 
-/**
- * Whether these collections, by kind, may take the place of those before: not if that would remove
- * `limit` (0 to 1) of the resources or more (a halved file is one cut in half), from {@link GUARD_FROM}
- * on. Nothing before, or a limit of 1: they may.
- */
-export function guardCollections(
-  before: ReadonlyMap<string, Collection>,
-  after: ReadonlyMap<string, Collection>,
-  limit: number,
-): Verdict {
-  let removed = 0;
-  let of = 0;
-  for (const [kind, was] of before) {
-    of += was.size;
-    removed += after.get(kind)?.diff(was).removed.length ?? was.size;
+type Collections = ReadonlyMap<string, Collection>;
+
+/** The accepted resources before a recent loss. */
+interface Baseline {
+  readonly collections: Collections;
+  readonly firstLoss: number;
+  lastLoss: number;
+}
+
+/** Guards the resources of one source. */
+export class Guard {
+  #baselines: Baseline[] = [];
+  #holding = false;
+  #strict = false;
+
+  /** Checks whether `after` may replace the accepted resources. The caller applies a change that passes. */
+  check(accepted: Collections, after: Collections, options: GuardOptions): Verdict {
+    const { limit, now, strict = false } = options;
+    this.#strict ||= strict;
+    if (limit >= 1) this.reset();
+    // The window stands still during a hold, or a later edit would release the loss.
+    if (!this.#holding) {
+      this.#baselines = this.#baselines.filter(({ lastLoss }) => now - lastLoss < LOSS_WINDOW);
+    }
+    const step = compare(accepted, after, limit);
+    if (step.removed > 0 && limit < 1) {
+      const totals = this.#baselines.map(({ collections }) => compare(collections, after, limit));
+      const failed = [step, ...totals].find(({ pass }) => !pass);
+      this.#holding = failed !== undefined || this.#strict;
+      if (this.#holding) return failed ?? { ...step, pass: false };
+      this.#remember(accepted, now);
+    }
+    this.#holding = this.#strict = false;
+    return step;
   }
-  const isFew = removed === 0 || removed < limit * of;
-  return { pass: of < GUARD_FROM || limit >= 1 || isFew, removed, of, limit };
+
+  /** Forgets recent losses; called when an operator has confirmed them. */
+  reset(): void {
+    this.#baselines = [];
+    this.#holding = this.#strict = false;
+  }
+
+  #remember(collections: Collections, now: number): void {
+    const last = this.#baselines.at(-1);
+    const isShared = last !== undefined && now - last.firstLoss < SHARED_BASELINE.age &&
+      sizeOf(collections) <= SHARED_BASELINE.growth * sizeOf(last.collections);
+    if (isShared) last.lastLoss = now;
+    else this.#baselines.push({ collections, firstLoss: now, lastLoss: now });
+  }
+}
+
+/** The predicate of a sentence about a held change: its loss, and the command that confirms it. */
+export function describeHold(id: string, verdict: Verdict): string {
+  const { removed, of, limit } = verdict;
+  const why = isExcessive(verdict)
+    ? `which reaches push.guard (${limit})`
+    : "which were served before this start";
+  return `would remove ${removed} of ${of} resources or all their endpoints, ${why}; ` +
+    `if that is intended, run: pinnace snapshots confirm ${id}`;
+}
+
+function compare(before: Collections, after: Collections, limit: number): Verdict {
+  const losses = countLosses(before, after);
+  const total = { removed: losses.values().reduce((a, b) => a + b, 0), of: sizeOf(before), limit };
+  const byKind = BACKEND_KINDS.map((kind) => (
+    { removed: losses.get(kind) ?? 0, of: before.get(kind)?.size ?? 0, limit }
+  ));
+  const excessive = [total, ...byKind].find(isExcessive);
+  return { pass: excessive === undefined, ...excessive ?? total };
+}
+
+function isExcessive({ removed, of, limit }: Omit<Verdict, "pass">): boolean {
+  return limit < 1 && of >= GUARD_FROM && removed > 0 && removed >= limit * of;
+}
+
+function sizeOf(collections: Collections): number {
+  return collections.values().reduce((sum, { size }) => sum + size, 0);
 }

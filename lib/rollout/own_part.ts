@@ -8,7 +8,7 @@ import { type Cause, mergeCauses } from "../model/cause.ts";
 import type { Settings } from "../model/settings.ts";
 import { applyingChanges } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
-import { guard, type Verdict } from "./guard.ts";
+import { describeHold, Guard, type Verdict } from "./guard.ts";
 import type { HeldCandidate, Load, TakeOptions } from "./publishing.ts";
 
 /** A change that is in effect and not published yet. */
@@ -63,6 +63,9 @@ export class OwnPart {
   /** What a person let pass; goes before any candidate. */
   #confirmed: Candidate | undefined;
   #held: Held | undefined;
+  readonly #guard = new Guard();
+  /** Whether the next candidate is held for any loss. */
+  #strict = false;
 
   /** `now`: milliseconds since the epoch. */
   constructor(now: () => number, hooks: OwnPartHooks) {
@@ -91,18 +94,24 @@ export class OwnPart {
     this.#settings = snapshot.settings;
   }
 
+  /** Holds the next load if it loses anything. */
+  holdAnyLoss(): void {
+    this.#strict = true;
+  }
+
   /**
    * Takes a load, one at a time and in slices, to be judged in the next {@link step}. Throws RangeError or TypeError on changes that
    * do not fit together, and is then as it was.
    */
   *taking(
-    { settings, changes }: Load,
+    { settings, changes, vanished }: Load,
     { changedAt, full = false, causes = [] }: TakeOptions,
   ): Generator<void, void> {
     const first = this.#loaded === undefined;
     const base = this.#loaded ?? this.#inEffect ?? emptySnapshot(settings!);
     const snapshot = yield* applyingChanges(base, changes, settings!, { full: full || first });
     this.#loaded = snapshot;
+    if (vanished) this.holdAnyLoss();
     const why: readonly Cause[] = first ? [{ kind: "start" }, ...causes] : causes;
     this.#candidate = { snapshot, ...mergeDue(this.#candidate, { changedAt, causes: why }) };
   }
@@ -115,6 +124,7 @@ export class OwnPart {
     // Its latency counts from here: what came before was a person's time.
     const causes = mergeCauses(held.causes, [{ kind: "confirmed", id }]);
     this.#confirmed = { snapshot, changedAt: this.#now(), causes };
+    this.#guard.reset();
     this.#release("confirmed");
     return true;
   }
@@ -135,9 +145,12 @@ export class OwnPart {
 
   /** Whether a candidate may take effect; if only the guard is against it, it is held, but for its settings. */
   #judge({ snapshot, causes }: Candidate): boolean {
+    const options = { limit: snapshot.settings.push.guard, now: this.#now(), strict: this.#strict };
+    this.#strict = false;
     if (snapshot.id === this.#held?.id) return false;
     this.#release("replaced");
-    const verdict = guard(this.#inEffect, snapshot);
+    const accepted = this.#inEffect?.collections ?? new Map();
+    const verdict = this.#guard.check(accepted, snapshot.collections, options);
     if (!verdict.pass) {
       this.#settings = snapshot.settings;
       this.#hold(snapshot, verdict, causes);
@@ -147,9 +160,7 @@ export class OwnPart {
 
   #hold(snapshot: Snapshot, verdict: Verdict, causes: readonly Cause[]): void {
     const { id } = snapshot;
-    const message = `the snapshot ${id} would remove ${verdict.removed} of ${verdict.of} ` +
-      `resources, more than push.guard (${verdict.limit}) lets pass; if that is meant, ` +
-      `run: pinnace snapshots confirm ${id}`;
+    const message = `the snapshot ${id} ${describeHold(id, verdict)}`;
     this.#held = { id, snapshot, verdict, since: this.#now(), message, causes };
     this.#hooks.held(id, verdict);
   }

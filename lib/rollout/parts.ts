@@ -6,7 +6,7 @@
  */
 import type { Collection } from "../snapshot/collection.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
-import { guardCollections, type Verdict } from "./guard.ts";
+import { describeHold, Guard, type GuardOptions } from "./guard.ts";
 import type { HeldCandidate } from "./publishing.ts";
 
 /** Collections by Kubernetes kind. */
@@ -28,6 +28,7 @@ export interface Uniter {
 /** Of one source: what is in effect, and what waits for a person. */
 interface Part {
   readonly accepted: Collections;
+  readonly guard: Guard;
   readonly held?: HeldCandidate & { readonly collections: Collections };
 }
 
@@ -56,11 +57,11 @@ export class Parts {
     return [...this.#parts.values()].flatMap(({ held }) => held === undefined ? [] : [held]);
   }
 
-  /** Takes what a source gives, or holds it where it would remove `limit` (0 to 1) of the source's resources or more. */
+  /** Takes what a source gives, unless its guard holds it. */
   offer(
     name: string,
     collections: Collections | undefined,
-    { limit, since }: { readonly limit: number; readonly since: number },
+    options: GuardOptions,
   ): Offered {
     const part = this.#parts.get(name);
     const before = part?.accepted ?? NONE;
@@ -68,16 +69,18 @@ export class Parts {
     const id = collectionsId(name, after);
     if (part?.held?.id === id) return "held";
     this.#release(name, "replaced");
+    const guard = part?.guard ?? new Guard();
+    const verdict = guard.check(before, after, options);
     const isKnown = (part !== undefined) === (collections !== undefined);
     if (isKnown && collectionsId(name, before) === id) return "same";
-    const verdict = guardCollections(before, after, limit);
     if (verdict.pass) {
-      this.#accept(name, collections);
+      this.#accept(name, collections, guard);
       return "accepted";
     }
-    const message = heldMessage(name, id, verdict, collections === undefined);
-    const held = { id, part: name, verdict, since, message, collections: after };
-    this.#parts.set(name, { accepted: before, held });
+    const what = collections ? `the source ${name}` : `${name} is no longer configured, which`;
+    const message = `${what} ${describeHold(id, verdict)}`;
+    const held = { id, part: name, verdict, since: options.now, message, collections: after };
+    this.#parts.set(name, { accepted: before, guard, held });
     this.#hooks.held(held);
     return "held";
   }
@@ -90,29 +93,23 @@ export class Parts {
       if (held?.id !== id) continue;
       const collections = held.collections === NONE ? undefined : held.collections;
       this.#release(name, "confirmed");
-      this.#accept(name, collections);
+      this.#accept(name, collections, new Guard());
       return { name, collections };
     }
     return undefined;
   }
 
-  #accept(name: string, collections: Collections | undefined): void {
+  #accept(name: string, collections: Collections | undefined, guard: Guard): void {
     if (collections === undefined) this.#parts.delete(name);
-    else this.#parts.set(name, { accepted: collections });
+    else this.#parts.set(name, { accepted: collections, guard });
   }
 
   #release(name: string, why: "confirmed" | "replaced"): void {
     const part = this.#parts.get(name);
     if (part?.held === undefined) return;
-    this.#parts.set(name, { accepted: part.accepted });
+    this.#parts.set(name, { accepted: part.accepted, guard: part.guard });
     this.#hooks.released(part.held, why);
   }
-}
-
-function heldMessage(name: string, id: string, verdict: Verdict, gone: boolean): string {
-  const what = gone ? `${name} is no longer configured, which` : `the source ${name}`;
-  return `${what} would remove ${verdict.removed} of its ${verdict.of} resources, more than ` +
-    `push.guard (${verdict.limit}) lets pass; if that is meant, run: pinnace snapshots confirm ${id}`;
 }
 
 /** Without other sources, everything is our own. */

@@ -84,16 +84,21 @@ export class Publisher implements AsyncDisposable {
       released: ({ id, part }, why) => onEvent({ kind: "released", id, part: part!, why }),
     });
     this.#saver = new Saver(store, clock, {
-      saved: (id, { ms, ...report }) => onEvent({ kind: "saved", id, report, ms }),
+      saved: (id, { ms, ...report }) => {
+        if (store.durable) onEvent({ kind: "saved", id, report, ms });
+      },
       saveFailed: (id, error, failing) => onEvent({ kind: "saveFailed", id, error, failing }),
     });
   }
 
   /**
    * Publishes the newest snapshot of the store, before any load; gives it back. A store that cannot
-   * be read gives nothing, with an event and an alert: the configuration may still serve.
+   * be read gives nothing, with an event and an alert: the configuration may still serve. `held`: the last
+   * process was holding a change of the configuration, so any loss in the first load is held again.
    */
-  async restore(): Promise<StoredSnapshot | undefined> {
+  async restore(
+    { held = false }: { readonly held?: boolean } = {},
+  ): Promise<StoredSnapshot | undefined> {
     try {
       const stored = await this.#store.load();
       if (stored === undefined) return undefined;
@@ -103,6 +108,7 @@ export class Publisher implements AsyncDisposable {
       this.#uniter = this.#unite(snapshot);
       const own = makeSnapshot({ ...snapshot, collections: ownCollections(snapshot) });
       this.#own.adopt(own);
+      if (held) this.#own.holdAnyLoss();
       this.#uniter.set(OWN_PART, own.collections);
       const causes: readonly Cause[] = [{ kind: "start" }];
       this.#publish({ snapshot, changedAt: this.#clock.now(), causes }, "saved");
@@ -138,11 +144,13 @@ export class Publisher implements AsyncDisposable {
   offer(
     part: string,
     collections: Collections | undefined,
-    { changedAt, trusted = false, causes = [{ kind: "source", name: part }] }: OfferOptions,
+    options: OfferOptions,
   ): Offered {
+    const { changedAt, trusted = false, causes = [{ kind: "source", name: part }] } = options;
     if (this.#closed) return "same";
     const limit = trusted ? 1 : this.#own.settings?.push.guard ?? 1;
-    const offered = this.#parts.offer(part, collections, { limit, since: this.#clock.now() });
+    const strict = options.held ?? false;
+    const offered = this.#parts.offer(part, collections, { limit, strict, now: this.#clock.now() });
     if (offered === "accepted") {
       this.#change(part, collections, { causes, changedAt });
     }
@@ -272,7 +280,8 @@ export class Publisher implements AsyncDisposable {
     this.#start();
   }
 
-  #publish(publication: Publication, save: SaveOutcome): void {
+  #publish(publication: Publication, outcome: SaveOutcome): void {
+    const save = this.#store.durable ? outcome : "memory";
     const before = this.#hub.current?.snapshot;
     this.#publishedAt = this.#clock.now();
     this.#hub.publish(publication);

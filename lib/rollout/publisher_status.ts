@@ -36,7 +36,7 @@ export function describePublishing(facts: PublishingFacts): PublisherStatus {
         changedAt: current.changedAt,
         publishedAt,
         resources: resourceCount(current.snapshot),
-        saved: save.saved?.id === current.snapshot.id,
+        saved: store.durable && save.saved?.id === current.snapshot.id,
       },
     }),
     ...(held && { held: plain(held) }),
@@ -56,7 +56,8 @@ function alertsOf(facts: PublishingFacts): Alert[] {
   const { held, heldParts, save: { failing, running }, store, now } = facts;
   const alerts: Alert[] = [];
   if (!store.durable) {
-    const message = "snapshots are kept in memory only: a restart will not find them";
+    const message = "snapshots are kept in memory only: a restart will not find them; " +
+      "use --store with a writable directory";
     alerts.push({ kind: "notDurable", since: facts.created, message });
   }
   if (store.trouble !== undefined) {

@@ -19,6 +19,8 @@ export interface Load {
   readonly usable: boolean;
   readonly settings?: Settings;
   readonly changes: readonly CollectionChange[];
+  /** A start found nothing where the store had services: the loss is held at any size. */
+  readonly vanished?: boolean;
 }
 
 /** Options of `Publisher.take`. */
@@ -51,8 +53,8 @@ export type PublisherEvent =
     readonly publication: Publication;
     /** What was published before it, if anything. */
     readonly before?: Snapshot;
-    /** Whether it was in the store by then. */
-    readonly save: SaveOutcome;
+    /** Whether it was in the store by then; `memory`: the store is not on a disk. */
+    readonly save: SaveOutcome | "memory";
   }
   | {
     readonly kind: "held";
@@ -122,7 +124,7 @@ export interface PublisherStatus {
     readonly changedAt: number;
     readonly publishedAt: number;
     readonly resources: number;
-    /** Whether it is the newest in the store. */
+    /** Whether it is the newest in the store, and the store is on a disk. */
     readonly saved: boolean;
   };
   readonly held?: HeldCandidate;

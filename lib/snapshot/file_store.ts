@@ -13,6 +13,7 @@ import type { Finding } from "../model/finding.ts";
 import { type FileLayer, makeFolders } from "./file_layer.ts";
 import { lacksBases, type Lineage, nextFile } from "./lineage.ts";
 import { probeFolder } from "./probe_folder.ts";
+import { nextRestorePoints, type RestorePoint, withinHistory } from "./restore_points.ts";
 import type { Snapshot } from "./snapshot.ts";
 import {
   decodeHead,
@@ -78,6 +79,8 @@ export class FileStore implements SnapshotStore, WatchedStore {
   #last: Snapshot | undefined;
   /** What the next save can build on: only files that this process wrote. */
   #lineage: Lineage | undefined;
+  /** The last snapshot that was loaded or written; the next save looks for losses against it. */
+  #previous: (Entry & Pick<StoredSnapshot, "snapshot">) | undefined;
 
   private constructor(folder: string, options: FileStoreOptions) {
     this.place = folder;
@@ -138,6 +141,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
       // A patch that has lost a base is saved again, whole.
       if (this.#hasItsBases(entry)) this.#newest = stored.snapshot.id;
       this.#last ??= stored.snapshot;
+      this.#previous = { ...entry, snapshot: stored.snapshot };
       return stored;
     }
     return undefined;
@@ -178,7 +182,9 @@ export class FileStore implements SnapshotStore, WatchedStore {
     const sequence = ++this.#sequence;
     const name = `${String(sequence).padStart(12, "0")}-${snapshot.id}.snapshot`;
     const { patch, lineage } = nextFile(await this.#soundLineage(), snapshot, name);
-    const writing = { sequence, savedAt: this.#options.now(), patch };
+    const [savedAt, previous] = [this.#options.now(), this.#previous];
+    const points = nextRestorePoints(previous?.restorePoints ?? [], previous, snapshot, savedAt);
+    const writing = { sequence, savedAt, patch, restorePoints: points };
     const { mayWrite } = this.#options;
     let bytes: number;
     try {
@@ -189,10 +195,12 @@ export class FileStore implements SnapshotStore, WatchedStore {
       throw storeError(`the snapshot ${snapshot.id} cannot be saved in ${this.place}`, cause);
     }
     this.#newest = undefined;
-    await this.#flush({ ...headOf(snapshot, writing), name, bytes });
+    const entry = { ...headOf(snapshot, writing), name, bytes };
+    await this.#flush(entry);
+    this.#previous = { ...entry, snapshot };
     this.#lineage = lineage;
     this.#newest = snapshot.id;
-    await this.#prune();
+    await this.#prune(this.#options.keep ?? KEEP, points);
     return { written: true, bytes };
   }
 
@@ -299,16 +307,17 @@ export class FileStore implements SnapshotStore, WatchedStore {
 
   /** Being safe on disk goes before having a history, and then before having a second base. False: nothing can go. */
   async #makeRoom(): Promise<boolean> {
-    if (await this.#prune(1)) return true;
+    if (await this.#prune(1, [])) return true;
     if (this.#basesOf(this.#entries.at(-1) ?? {}).length < 2) return false;
     await this.load(); // the base that stays has to verify
-    return await this.#prune(1, 1);
+    return await this.#prune(1, [], 1);
   }
 
-  /** Keeps the newest so many, and so many bases of each; gives whether there were others. */
-  async #prune(keep = this.#options.keep ?? KEEP, bases = Infinity): Promise<boolean> {
+  /** Keeps the newest `keep`, the restore points and `bases` bases of each; false if that is all. */
+  async #prune(keep: number, points: readonly RestorePoint[], bases = Infinity): Promise<boolean> {
     const kept = new Set(
-      this.#entries.slice(-keep).flatMap((one) => [one, ...this.#basesOf(one).slice(0, bases)]),
+      withinHistory(this.#entries, keep, points)
+        .flatMap((one) => [one, ...this.#basesOf(one).slice(0, bases)]),
     );
     const old = this.#entries.filter((one) => !kept.has(one));
     this.#entries = this.#entries.filter((one) => kept.has(one));

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
+import { nextRestorePoints, type RestorePoint, withinHistory } from "./restore_points.ts";
 import { resourceCount, type Snapshot } from "./snapshot.ts";
 import type {
   SaveOptions,
@@ -32,6 +33,7 @@ export class MemoryStore implements SnapshotStore {
   readonly #options: MemoryStoreOptions;
   /** Oldest first. */
   #stored: readonly StoredSnapshot[];
+  #points: readonly RestorePoint[] = [];
 
   constructor(options: MemoryStoreOptions) {
     this.#options = options;
@@ -48,7 +50,8 @@ export class MemoryStore implements SnapshotStore {
     if (newest?.snapshot.id !== snapshot.id) {
       const sequence = (newest?.sequence ?? 0) + 1;
       const stored = { snapshot, savedAt: this.#options.now(), sequence };
-      this.#stored = [...this.#stored, stored].slice(-this.#options.keep);
+      this.#points = nextRestorePoints(this.#points, newest, snapshot, stored.savedAt);
+      this.#stored = withinHistory([...this.#stored, stored], this.#options.keep, this.#points);
     }
     return Promise.resolve({ written: false, bytes: 0 });
   }

@@ -75,7 +75,7 @@ async function openInMemory(
     rule: "store/unwritable",
     message: `the store cannot be written: ${reasonOf(error)}; ` +
       `snapshots are kept in memory only, and a restart will not find them`,
-    hint: "make the folder writable: it is used as soon as it is",
+    hint: "use --store with a writable directory, or make this one writable",
     position: { file: folder },
   };
   options.onFinding?.(finding);

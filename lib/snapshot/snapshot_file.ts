@@ -25,6 +25,7 @@ import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
+import type { RestorePoint } from "./restore_points.ts";
 import {
   CHECKSUM_LENGTH,
   checksumOf,
@@ -75,6 +76,8 @@ export interface SnapshotHead {
   readonly resources: number;
   /** Of a patch: see {@link Patch.bases}. */
   readonly bases?: readonly string[];
+  /** Earlier snapshots that pruning keeps. Optional within format 5: a reader may ignore it. */
+  readonly restorePoints?: readonly RestorePoint[];
 }
 
 /** What a file that is not whole holds, and what it needs. */
@@ -86,7 +89,7 @@ export interface Patch {
 }
 
 /** How a snapshot is written. */
-export interface Writing extends Pick<SnapshotHead, "sequence" | "savedAt"> {
+export interface Writing extends Pick<SnapshotHead, "sequence" | "savedAt" | "restorePoints"> {
   /** Absent: whole. */
   readonly patch?: Patch | undefined;
 }
@@ -124,9 +127,16 @@ export function storedParts(
 }
 
 /** The first line of a snapshot's file. */
-export function headOf(snapshot: Snapshot, { sequence, savedAt, patch }: Writing): SnapshotHead {
-  const resources = resourceCount(snapshot);
-  return { id: snapshot.id, sequence, savedAt, resources, ...(patch && { bases: patch.bases }) };
+export function headOf(snapshot: Snapshot, writing: Writing): SnapshotHead {
+  const { sequence, savedAt, patch, restorePoints = [] } = writing;
+  return {
+    id: snapshot.id,
+    sequence,
+    savedAt,
+    resources: resourceCount(snapshot),
+    ...(patch && { bases: patch.bases }),
+    ...(restorePoints.length > 0 && { restorePoints }),
+  };
 }
 
 /** The file's bytes, a bounded piece at a time. */

@@ -140,11 +140,11 @@ function hintFor(error: unknown): string {
     case "EDQUOT":
       return "make room on its disk; what is served is then saved by itself";
     case "EROFS":
-      return "mount its disk for writing; what is served is then saved by itself";
+      return "mount its disk for writing, or use --store with a writable directory";
     case "EACCES":
     case "EPERM":
-      return "let the user that runs Pinnace write there; what is served is then saved by itself";
+      return "let the user that runs Pinnace write there, or use --store with a writable directory";
     default:
-      return "see to its disk before the next restart, which would find what was saved last";
+      return "repair its disk before the next restart, or use --store with a writable directory";
   }
 }

@@ -19,7 +19,9 @@ export interface EntryHead {
 const BODY = 2;
 const VALUE = 2;
 const HOSTS = 1;
+const ENDPOINTS = 6;
 const EXPORT_TO = 7;
+const WORKLOAD_SELECTOR = 9;
 
 /** Wire type of texts, bytes and messages. */
 const DELIMITED = 2;
@@ -29,9 +31,7 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
   const hosts: string[] = [];
   const exportTo: string[] = [];
   try {
-    const [body = NOTHING] = within(bytes, BODY).slice(-1);
-    const [entry = NOTHING] = within(body, VALUE).slice(-1);
-    each(entry, (field, reader) => {
+    each(specOf(bytes), (field, reader) => {
       if (field === HOSTS) hosts.push(reader.string());
       else if (field === EXPORT_TO) exportTo.push(reader.string());
       else return false;
@@ -44,7 +44,25 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
   return { hosts, exportTo };
 }
 
+/** Whether a resource is a ServiceEntry that lists or selects endpoints. */
+export function hasEndpoints(bytes: Uint8Array): boolean {
+  let found = false;
+  try {
+    each(specOf(bytes), (field) => {
+      found ||= field === ENDPOINTS || field === WORKLOAD_SELECTOR;
+      return false;
+    });
+  } catch {
+    return false; // not a ServiceEntry
+  }
+  return found;
+}
+
 const NOTHING = new Uint8Array();
+
+function specOf(resource: Uint8Array): Uint8Array {
+  return within(within(resource, BODY).at(-1) ?? NOTHING, VALUE).at(-1) ?? NOTHING;
+}
 
 /** The bytes of each field of this number. */
 function within(bytes: Uint8Array, number: number): Uint8Array[] {

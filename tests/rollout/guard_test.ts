@@ -1,7 +1,12 @@
 import { assertEquals } from "@std/assert";
-import { guard } from "../../lib/rollout/guard.ts";
+import { Guard } from "../../lib/rollout/guard.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
+
+function guard(published: Snapshot | undefined, { collections, settings }: Snapshot) {
+  const options = { limit: settings.push.guard, now: 0 };
+  return new Guard().check(published?.collections ?? new Map(), collections, options);
+}
 
 /** A snapshot of the services `from` to `to` (not included). */
 function services(from: number, to: number, limit = 0.5): Snapshot {

@@ -182,7 +182,7 @@ Deno.test("store watch: each reason why nothing can be written has its hint", as
     EROFS: "mount its disk",
     EACCES: "let the user",
     EDQUOT: "make room",
-    EIO: "see to its disk",
+    EIO: "repair its disk",
   };
   await using b = await bench();
   for (const [code, hint] of Object.entries(hints)) {
