@@ -131,6 +131,8 @@ export class App implements AsyncDisposable {
       collections: () => this.#collections(),
       state: this.#serving,
     });
+    const { withholding } = this.#front.sessions;
+    withholding.subscribe(() => this.#staging.rollout.bypass(withholding.active));
     this.#outlet = this.#makeOutlet();
     this.#intake = this.#makeIntake();
   }
@@ -295,6 +297,7 @@ export class App implements AsyncDisposable {
       store: this.#options.store,
       publisher: () => this.#publisher,
       rollout: () => this.#staging.rollout,
+      withheld: () => this.#front.sessions.withholding.reasons,
       alerts: this.#alerts,
       notices: () => this.#alerting.webhook.counts,
       reload: () => this.#files.state,

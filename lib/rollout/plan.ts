@@ -45,6 +45,8 @@ export class Plan {
   #newest: Snapshot;
   #pin: Pin | undefined;
   #waves: readonly Wave[];
+  /** While true, every wave follows the newest or pinned snapshot and no wave state is stored. */
+  bypassed = false;
 
   /** Waves of which nothing is stored begin with what the one before has passed; the first with `newest`. */
   constructor(newest: Snapshot, stored: RolloutState, now: number) {
@@ -66,6 +68,7 @@ export class Plan {
 
   /** Whether answers of peers decide anything. If not, a rollout costs nothing and stores nothing. */
   get isStaged(): boolean {
+    if (this.bypassed) return false;
     return this.#waves.length > 1 || this.#newest.settings.push.rollback === "auto";
   }
 

@@ -64,6 +64,7 @@ export class Publisher implements AsyncDisposable {
   #publishedAt = 0;
   #restoreFailed: Alert | undefined;
   #pauses = 0;
+  readonly #flushWaiters: (() => void)[] = [];
   #pumping = false;
   #pump = Promise.resolve();
   #closed = false;
@@ -207,6 +208,14 @@ export class Publisher implements AsyncDisposable {
     while (this.#pumping) await this.#pump;
   }
 
+  /** Resolves once everything accepted so far is published. Unlike {@link idle}, it waits out pauses. */
+  flushed(): Promise<void> {
+    if (this.#closed) return Promise.resolve();
+    const flushed = new Promise<void>((resolve) => this.#flushWaiters.push(resolve));
+    this.#start();
+    return flushed;
+  }
+
   /** How publishing stands. */
   status(): PublisherStatus {
     return describePublishing({
@@ -231,10 +240,14 @@ export class Publisher implements AsyncDisposable {
   async #run(): Promise<void> {
     try {
       for (let next = this.#next(); next !== undefined; next = this.#next()) {
+        const waiters = this.#flushWaiters.length;
         const save = await this.#saver.save(next.snapshot, SAVE_BUDGET);
         if (this.#closed) return;
         this.#publish(next, save);
+        for (const resolve of this.#flushWaiters.splice(0, waiters)) resolve();
       }
+      if (this.#pauses > 0) return;
+      for (const resolve of this.#flushWaiters.splice(0)) resolve();
     } finally {
       this.#pumping = false;
     }
@@ -293,5 +306,6 @@ export class Publisher implements AsyncDisposable {
     this.#closed = true;
     await this.#saver[Symbol.asyncDispose]();
     await this.idle();
+    for (const resolve of this.#flushWaiters.splice(0)) resolve();
   }
 }

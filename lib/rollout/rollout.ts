@@ -54,6 +54,9 @@ export class Rollout implements AsyncDisposable {
   #wake = new AbortController();
   #isIdle = true;
   #closed = false;
+  #bypassed = false;
+  /** Counts snapshots served during a bypass. They supersede aims that are still being saved. */
+  #bypasses = 0;
   #stored: RolloutState = NO_STATE;
   #lost: Alert | undefined;
   #plan: Plan | undefined;
@@ -94,6 +97,15 @@ export class Rollout implements AsyncDisposable {
   subscribe(changed: () => void): Disposable {
     this.#subscribers.add(changed);
     return { [Symbol.dispose]: () => void this.#subscribers.delete(changed) };
+  }
+
+  /**
+   * Turns staging off while responses are withheld. Otherwise an incomplete snapshot would become
+   * the baseline that later waves are served and that a rollback returns to.
+   */
+  bypass(bypassed: boolean): void {
+    this.#bypassed = bypassed;
+    if (this.#plan !== undefined && !this.#closed) this.#take(this.#options.hub.current!.snapshot);
   }
 
   /** A member has just refused something. */
@@ -173,8 +185,14 @@ export class Rollout implements AsyncDisposable {
     if (this.#plan === undefined) {
       this.#plan = new Plan(snapshot, this.#stored, this.#now);
       this.#stored = NO_STATE;
-    } else this.#plan.take(snapshot, this.#now);
+    }
+    this.#plan.bypassed = this.#bypassed;
+    this.#plan.take(snapshot, this.#now);
     this.#commit();
+    if (this.#bypassed) {
+      this.#bypasses++;
+      return this.#serve(aimsOf(this.#plan));
+    }
     // Which waves there are, and who may have what, does not wait for a disk.
     const served = new Map(this.#served.map((one) => [one.number, one]));
     this.#serve(aimsOf(this.#plan).map((aim) => served.get(aim.number) ?? aim));
@@ -222,9 +240,10 @@ export class Rollout implements AsyncDisposable {
     const record = recordOf(this.#plan!.state);
     if (record.id === this.#recorded) return this.#serve(aims);
     this.#recorded = record.id;
+    const bypasses = this.#bypasses;
     this.#saving = this.#saver.save(record, SAVE_BUDGET).then(() => {
       this.#saving = undefined;
-      this.#serve(aims);
+      if (bypasses === this.#bypasses) this.#serve(aims);
       this.#commit();
     });
   }
