@@ -1,7 +1,7 @@
 /** The publisher under random schedules of loads, saves that end well, badly or late, and confirmations. */
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { guard } from "../../lib/rollout/guard.ts";
+import { Guard } from "../../lib/rollout/guard.ts";
 import { Publisher } from "../../lib/rollout/publisher.ts";
 import { Hub } from "../../lib/snapshot/hub.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
@@ -55,7 +55,8 @@ class World {
     let before: Snapshot | undefined;
     this.#hub.subscribe(({ snapshot }) => {
       assert(snapshot.id !== before?.id, "published twice");
-      const { pass } = guard(before, snapshot);
+      const served = before?.collections ?? new Map();
+      const { pass } = new Guard().check(served, snapshot.collections, { limit: 0.5, now: 0 });
       assert(pass || this.#confirmed.has(snapshot.id), "passed the guard unconfirmed");
       before = snapshot;
     });

@@ -45,7 +45,7 @@ Deno.test("patches: follow two whole files, which stay as long as a patch needs 
   const next = await open(files);
   assertEquals((await next.load())?.snapshot.id, SERIES[7]!.id);
   assertEquals(await save(next, SERIES.slice(0, 3)), "WWp");
-  assertEquals(numbers(files), [9, 10, 11]);
+  assertEquals(numbers(files), [1, 9, 10, 11]); // 1 preceded a loss
 });
 
 Deno.test("patches: do not grow for ever", async () => {
