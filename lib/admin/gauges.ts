@@ -47,6 +47,8 @@ export interface MetricSources {
   readonly snapshot: () => Snapshot | undefined;
   readonly publisher: () => PublisherStatus;
   readonly rollout: () => RolloutStatus;
+  /** Findings about names and hosts that several sources claim. */
+  readonly conflicts: () => readonly Finding[];
   /** All that are firing. */
   readonly alerts: () => readonly Alert[];
   /** What came of notices to the webhook, counted. */
@@ -215,7 +217,7 @@ function addSnapshot(meters: Meters, { snapshot, publisher }: MetricSources): vo
   );
 }
 
-function addConfig(meters: Meters, { reload }: MetricSources): void {
+function addConfig(meters: Meters, { reload, conflicts }: MetricSources): void {
   meters.gauge(
     "pinnace_config_reload_success",
     "Whether the last load was free of errors.",
@@ -231,11 +233,18 @@ function addConfig(meters: Meters, { reload }: MetricSources): void {
     "How long the last load took.",
     () => only(seconds(reload()?.durationMs)),
   );
-  meters.gauge("pinnace_findings", "Findings of the last load, by severity.", () => {
-    const findings = reload()?.findings;
-    if (findings === undefined) return [];
-    return countBy(findings.map(({ severity }) => severity), "severity", ["error", "warning"]);
-  });
+  meters.gauge(
+    "pinnace_findings",
+    "Findings of the last load and source conflicts, by severity.",
+    () => {
+      const findings = reload()?.findings;
+      if (findings === undefined) return [];
+      return countBy([...findings, ...conflicts()].map(({ severity }) => severity), "severity", [
+        "error",
+        "warning",
+      ]);
+    },
+  );
 }
 
 function only(value: number | undefined): Reading[] {

@@ -6,11 +6,12 @@
 import { type Context, Hono } from "hono";
 import { kindByName, KINDS } from "../model/kind.ts";
 import { isLoopback } from "../model/loopback.ts";
+import type { Outcome } from "../rollout/plan.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
 import { type AdminRules, guard, rightsOf } from "./guard.ts";
 import type { Health } from "./health.ts";
 import { type Listed, ResourceListings } from "./resource_listing.ts";
-import { addRolloutRoutes, ROLLOUT_PATHS, type Steering } from "./rollout_routes.ts";
+import { addRolloutRoutes, answer, ROLLOUT_PATHS, type Steering } from "./rollout_routes.ts";
 import type { Status } from "./status.ts";
 import type { AdminToken } from "./token.ts";
 
@@ -36,6 +37,8 @@ export interface AdminSources {
   readonly published: () => Pick<Listed, "snapshot" | "instance"> | undefined;
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
   readonly rollout: Steering;
+  /** Removes a disconnected source. */
+  readonly forget: (name: string) => Promise<Outcome>;
   readonly confirm: (
     id: string,
   ) => { readonly ok: true } | { readonly ok: false; readonly message: string };
@@ -76,6 +79,8 @@ const PATHS = [
   "/api/v1/snapshots",
   "POST /api/v1/snapshots/ID/confirm",
   ...ROLLOUT_PATHS,
+  "/api/v1/sources",
+  "POST /api/v1/sources/NAME/forget",
 ];
 
 /** The application alone. No request's body is ever read, so none needs a bound. */
@@ -115,6 +120,11 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
       : context.json({ error: confirmed.message }, 409);
   });
   addRolloutRoutes(app, sources.rollout);
+  app.get("/api/v1/sources", (context) => context.json({ sources: sources.status().sources }));
+  app.post(
+    "/api/v1/sources/:name/forget",
+    async (context) => answer(context, await sources.forget(context.req.param("name"))),
+  );
   app.notFound((context) => context.json({ error: `there is only ${PATHS.join(", ")}` }, 404));
   app.onError((error, context) => context.json({ error: error.message }, 500));
   return app;

@@ -31,7 +31,8 @@ export function addRolloutRoutes(app: Hono, rollout: Steering): void {
   });
 }
 
-function answer(context: Context, outcome: Outcome): Response {
+/** Responds with `{ok, message}`, or with 409 and `{error}`. */
+export function answer(context: Context, outcome: Outcome): Response {
   return outcome.ok ? context.json(outcome) : context.json({ error: outcome.message }, 409);
 }
 

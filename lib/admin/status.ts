@@ -69,6 +69,10 @@ export interface StatusSource {
   readonly address?: string | undefined;
   /** What it calls itself. */
   readonly instance?: string | undefined;
+  /** The site that it is a member of. */
+  readonly site?: string;
+  /** For a site, the member whose set it follows. */
+  readonly activeMember?: string;
   /** `stale`: away, its last set stays. `waiting`: it has given nothing yet. */
   readonly state: "connected" | "stale" | "waiting";
   /** Since when it is in this state, as far as that is known. */
@@ -255,6 +259,7 @@ function describeSource(one: StatusSource): Status["sources"][number] {
     name: brief(name),
     via,
     ...given({ address, instance: optionally(instance, brief) }),
+    ...given({ site: one.site, activeMember: optionally(one.activeMember, brief) }),
     state,
     resources: { ...resources },
     ...given({

@@ -72,6 +72,8 @@ const source = z.object({
   via: z.enum(["receive", "pull"]).describe("it dials us, or we dial it"),
   address: z.string().optional(),
   instance: z.string().optional().describe("what it calls itself"),
+  site: z.string().optional().describe("the site that it is a member of, listed as site://NAME"),
+  activeMember: z.string().optional().describe("for a site, the member whose set it follows"),
   state: z.enum(["connected", "stale", "waiting"])
     .describe("stale: away, its last set stays; waiting: it has given nothing yet"),
   since: time.optional(),

@@ -97,6 +97,7 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
   addStatusCommand(program, exit);
   addProbeCommand(program, exit);
   addSnapshotCommands(program, (command, action) => ask(command, action, exit));
+  addSourceCommands(program, exit);
   return program;
 }
 
@@ -168,6 +169,20 @@ function addStatusCommand(program: Command, exit: (code: number) => void): void 
     .option("-w, --watch", "show it again as it changes, until Ctrl-C")
     .option("-V, --verbose", "a line for each subscription of a peer")
     .description("show the peers, sinks and sources of a running Pinnace");
+}
+
+function addSourceCommands(program: Command, exit: (code: number) => void): void {
+  const sources = program.command("sources").helpCommand(false)
+    .description("list or forget the sources of a running Pinnace");
+  const list = sources.command("list").description("list the sources and their state")
+    .addOption(new Option("--format <format>", "text (default) or json").choices(["text", "json"]));
+  ask(list, async (options) => await (await import("./sources.ts")).list(options), exit);
+  const forget = sources.command("forget").argument("<name>", "as shown by `pinnace sources list`")
+    .description("remove a disconnected source and its resources");
+  ask(forget, async (options, [name]) => {
+    if (!name) return forget.error("error: the name is empty");
+    return await (await import("./sources.ts")).forget(options, name);
+  }, exit);
 }
 
 function addProbeCommand(program: Command, exit: (code: number) => void): void {

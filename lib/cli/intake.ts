@@ -9,11 +9,15 @@ import type { PullSettings, Settings } from "../model/settings.ts";
 import { JudgeWorker } from "../receive/judge_worker.ts";
 import type { SourceStore } from "../receive/received.ts";
 import type { SourceEvent } from "../receive/source_events.ts";
-import { type SourceRules, Sources, type SourcesOptions } from "../receive/sources.ts";
+import type { SourceRules } from "../receive/source_rules.ts";
+import { Sources, type SourcesOptions } from "../receive/sources.ts";
+import { staleSourceAlerts } from "../receive/stale_sources.ts";
+import type { Overlap } from "../receive/union.ts";
+import { Warmup, type WarmupOptions } from "../receive/warmup.ts";
 import { steadyClock } from "../rollout/clock.ts";
-import type { HeldCandidate } from "../rollout/publishing.ts";
+import type { Alert, HeldCandidate } from "../rollout/publishing.ts";
 import type { Collections } from "../rollout/parts.ts";
-import type { Snapshot } from "../snapshot/snapshot.ts";
+import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
 import type { Sender } from "../transport/sender.ts";
 import type { PullContext, PullObserver } from "../transport/pull_link.ts";
 import { Pulls } from "../transport/puller.ts";
@@ -25,6 +29,7 @@ import { ReceiverDoor, type ReceiverDoorOptions } from "./receiver_door.ts";
 /** What the intake works with. */
 export interface IntakeOptions extends Omit<ReceiverDoorOptions, "registry" | "judge"> {
   readonly store: SourceStore;
+  readonly warmup?: Omit<WarmupOptions, "clock" | "sources">;
   /** Puts what a source gives into effect; `Publisher.offer` does. */
   readonly offer: SourcesOptions["offer"];
   readonly pause: SourcesOptions["pause"];
@@ -46,6 +51,7 @@ export interface IntakeOptions extends Omit<ReceiverDoorOptions, "registry" | "j
 export class Intake implements AsyncDisposable {
   readonly sources: Sources;
   readonly #options: IntakeOptions;
+  readonly #warmup: Warmup | undefined;
   readonly #judge: JudgeWorker;
   readonly #door: ReceiverDoor;
   #pulls: { readonly instance: string; readonly pulls: Pulls } | undefined;
@@ -60,8 +66,14 @@ export class Intake implements AsyncDisposable {
       offer: options.offer,
       pause: options.pause,
       allowed: options.allowed,
-      onEvent: options.onEvent,
+      onEvent: (event) => {
+        options.onEvent(event);
+        if (event.kind === "synced") this.#warmup?.synced(event.name);
+        if (event.kind === "forgotten") this.#warmup?.forgotten(event.name);
+      },
     });
+    this.#warmup = options.warmup &&
+      new Warmup({ ...options.warmup, clock: steadyClock, sources: this.sources });
     const { workerUrl } = options;
     this.#judge = new JudgeWorker({
       createWorker: () => new Worker(workerUrl, { type: "module", name: "judge" }),
@@ -85,17 +97,25 @@ export class Intake implements AsyncDisposable {
     });
   }
 
+  /** Returns the alerts about sources. `overlaps` counts their conflicts. */
+  alerts(overlaps: () => readonly Overlap[]): Alert[] {
+    const stale = staleSourceAlerts(this.sources.status(), overlaps, steadyClock.now());
+    return [...this.#warmup?.alerts() ?? [], ...stale];
+  }
+
   /** Puts into effect what is stored of sources. `restored` is what is served meanwhile. */
   async load(restored: Snapshot | undefined): Promise<void> {
     if (restored !== undefined) this.sources.configure(rulesOf(restored.settings));
     const { collections = NOTHING, origins = NOTHING } = restored ?? {};
     await this.sources.load({ served: collections, origins });
+    await this.#warmup?.load(restored === undefined ? 0 : resourceCount(restored));
   }
 
   /** Puts settings into effect that may change at any time: whom to pull from, and who may fill what. */
   configure(settings: Settings): void {
     const { pull } = settings;
     this.sources.configure(rulesOf(settings));
+    this.#warmup?.configure(rulesOf(settings));
     this.#configured = pull;
     const { targets, unusable } = pullTargets(pull, this.#options.folder);
     this.#options.undialable(unusable);
@@ -113,6 +133,8 @@ export class Intake implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.sources.stop();
+    this.#warmup?.[Symbol.dispose]();
     await Promise.all([
       this.#pulls?.pulls[Symbol.asyncDispose](),
       this.#door[Symbol.asyncDispose](),

@@ -7,7 +7,7 @@
 import { expandAddress } from "../config/expand_address.ts";
 import type { EventLog } from "../admin/events.ts";
 import { type Health, Heartbeat, type PushLoop } from "../admin/health.ts";
-import { AdminListenError, type ListedSnapshot } from "../admin/http.ts";
+import { AdminListenError, type AdminSources, type ListedSnapshot } from "../admin/http.ts";
 import { Metrics } from "../admin/metrics.ts";
 import {
   buildStatus,
@@ -19,6 +19,7 @@ import {
 import { type AdminToken, loadToken } from "../admin/token.ts";
 import type { Finding } from "../model/finding.ts";
 import type { AdminAccess, Settings } from "../model/settings.ts";
+import { CONTEST_RULES } from "../receive/contest_findings.ts";
 import { steadyClock } from "../rollout/clock.ts";
 import type { Alert, Publisher } from "../rollout/publisher.ts";
 import type { Rollout } from "../rollout/rollout.ts";
@@ -58,6 +59,7 @@ export interface OfficeSources {
   readonly clientCertificates: () => readonly StatusCertificate[];
   /** What gives us resources besides our own configuration. */
   readonly sources: () => readonly StatusSource[];
+  readonly forget?: AdminSources["forget"];
   readonly events: () => EventLog;
   /** What is to be said besides what loading and the store have to say. */
   readonly findings: () => readonly Finding[];
@@ -91,6 +93,8 @@ export class Office implements AsyncDisposable {
       alerts: sources.alerts,
       notices: sources.notices,
       reload: sources.reload,
+      conflicts: () =>
+        sources.findings().filter(({ rule }) => CONTEST_RULES.some(({ id }) => id === rule)),
       streams: sources.sessions,
       sinks: sources.sinks,
       connections: sources.connections,
@@ -156,6 +160,11 @@ export class Office implements AsyncDisposable {
           snapshots: () => this.#snapshots(),
           rollout: this.#sources.rollout(),
           confirm: (id) => publisher().confirm(id),
+          forget: async (name) => {
+            const outcome = await this.#sources.forget!(name);
+            await publisher().flushed();
+            return outcome;
+          },
         },
       }, access);
       return door;

@@ -48,6 +48,8 @@ export class Probing implements AsyncDisposable {
   #hoping: ReturnType<typeof setTimeout> | undefined;
   readonly #answered = Promise.withResolvers<void>();
   #closing = false;
+  /** Why the server withholds its responses, until the first one arrives. */
+  #withheld: string | undefined;
 
   constructor(
     stream: PushStream,
@@ -84,6 +86,12 @@ export class Probing implements AsyncDisposable {
     }
   }
 
+  /** Reports the server's reason for not answering yet. With `follow`, the timeout then does not apply. */
+  withheld(reason: string): void {
+    this.#withheld = reason;
+    this.#tell({ kind: "note", message: `the server is not serving yet: ${reason}` });
+  }
+
   /** Takes half a second at most, in which the server can take the last answers. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing = true;
@@ -108,6 +116,7 @@ export class Probing implements AsyncDisposable {
 
   #receive(bytes: Uint8Array): void {
     if (this.#closing) return;
+    this.#withheld = undefined;
     try {
       const received = this.#client.receive(bytes);
       if (received.kind === "push") this.#take(received.push);
@@ -191,7 +200,11 @@ export class Probing implements AsyncDisposable {
   }
 
   #late(): void {
-    const { timeout } = this.#options;
+    const { timeout, follow } = this.#options;
+    if (this.#withheld !== undefined) {
+      if (!follow) this.#fail(`no answer within ${duration(timeout)}: ${this.#withheld}`);
+      return;
+    }
     const { missing, absent } = this.#client.standing();
     this.#fail(`no answer within ${duration(timeout)} for ${listed([...missing, ...absent])}`);
   }

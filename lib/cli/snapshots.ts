@@ -6,10 +6,10 @@
  */
 import type { ListedSnapshot } from "../admin/http.ts";
 import type { Status } from "../admin/status.ts";
-import { AdminError, askAdmin } from "./admin_client.ts";
+import { askAdmin } from "./admin_client.ts";
+import { act, asking } from "./admin_command.ts";
 import { compare } from "./diff.ts";
-import { runningSide, SideError } from "./diff_side.ts";
-import { EXIT } from "./exit.ts";
+import { runningSide } from "./diff_side.ts";
 import type { ProbeFormat } from "./probe_flags.ts";
 import { print } from "./read_config.ts";
 import { printed } from "./render.ts";
@@ -103,24 +103,4 @@ function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: List
     ...(held === undefined ? [] : [`${held.id}  held back: ${held.message}`]),
     ...heldSources.map(({ id, source, message }) => `${id}  held back, of ${source}: ${message}`),
   ];
-}
-
-/** Asks for an action and prints what came of it; `done` where the answer has no words for that. */
-function act(flags: SnapshotFlags, path: string, done?: string): Promise<number> {
-  return asking(async () => {
-    const answer = await askAdmin(flags, `/api/v1/${path}`, { method: "POST" });
-    await print(`${visible(done ?? (answer as { message: string }).message)}\n`, Deno.stdout);
-  });
-}
-
-async function asking(ask: () => Promise<void>): Promise<number> {
-  try {
-    await ask();
-    return EXIT.ok;
-  } catch (error) {
-    if (!(error instanceof AdminError || error instanceof SideError)) throw error;
-    const lines = error.message.split("\n").map(visible);
-    await print(`error: ${lines.join("\n")}\n`, Deno.stderr);
-    return EXIT.failure;
-  }
 }

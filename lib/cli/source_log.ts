@@ -7,6 +7,7 @@ import { explain, type Log, type Logger, Throttle } from "../log.ts";
 import type { SourceEvent } from "../receive/source_events.ts";
 import type { PullObserver } from "../transport/pull_link.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "../transport/receiver_observer.ts";
+import type { Withholding } from "../transport/withholding.ts";
 import { KnownDown } from "./known_down.ts";
 import type { LatestNews } from "./latest_news.ts";
 
@@ -28,6 +29,8 @@ export function logSources(log: Log, news: LatestNews): (event: SourceEvent) => 
       case "disconnected":
       case "forgotten":
         return news.tell(`source ${source}`, (unsaid) => sayPresence(logger, event, unsaid));
+      case "synced":
+        return logger.debug("source synced", { source });
       case "pushed": {
         const { type, version, resources, removed } = event;
         const fields = { source, type, version, resources, removed };
@@ -182,5 +185,16 @@ export function logUndialable(log: Log, what: string): (all: readonly Undialable
       logger.error(`the ${what} cannot be dialled`, { [what]: name, reason });
     }
     said = new Map(all.map(({ name, reason }) => [name, reason]));
+  };
+}
+
+/** Returns a function that logs the progress of warm-up and applies it to `withholding`. */
+export function reportWarmup(
+  log: Log,
+  withholding: Withholding,
+): (reason: string | undefined) => void {
+  return (reason) => {
+    log.logger("source").info(reason ?? "warm-up finished");
+    withholding.set("warmup", reason);
   };
 }

@@ -5,7 +5,7 @@
  */
 import type { StatusSource } from "../admin/status.ts";
 import { kindByCollection } from "../model/kind.ts";
-import { isPulled } from "../receive/sources.ts";
+import { isPulled } from "../receive/source_rules.ts";
 import type { SourceStatus } from "../receive/source_events.ts";
 import type { HeldCandidate } from "../rollout/publishing.ts";
 import type { PullStatus } from "../transport/pull_link.ts";
@@ -41,6 +41,7 @@ interface FactsByName {
 function ofKnown(source: SourceStatus, { streams, pulls, held }: FactsByName): StatusSource {
   const { name, state, since, address, instance, resources, lastPushAt, refused, saveError } =
     source;
+  const { site, activeMember } = source;
   const own = streams.get(name) ?? [];
   const pull = pulls.get(name);
   const waiting = held.get(name);
@@ -49,6 +50,8 @@ function ofKnown(source: SourceStatus, { streams, pulls, held }: FactsByName): S
     via: isPulled(name) ? "pull" : "receive",
     address: own.at(-1)?.address ?? pull?.address ?? address,
     instance,
+    ...(site && { site }),
+    ...(activeMember && { activeMember }),
     state,
     since,
     resources,

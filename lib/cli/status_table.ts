@@ -200,7 +200,13 @@ const SOURCE_COLUMNS: readonly Column[] = [
   { title: "PROBLEM", least: 10 },
 ];
 
-function sourceRows({ sources }: Status, layout: StatusLayout): Cell[][] {
+/** Returns the table of sources alone. */
+export function sourceLines(status: Pick<Status, "sources">, layout: StatusLayout): string[] {
+  if (status.sources.length === 0) return ["no sources"];
+  return tableLines(SOURCE_COLUMNS, sourceRows(status, layout), layout);
+}
+
+function sourceRows({ sources }: Pick<Status, "sources">, layout: StatusLayout): Cell[][] {
   return sources.map((one) => {
     const style = one.state === "connected" ? "good" : "warn";
     const kinds = Object.entries(one.resources).filter(([, count]) => count > 0);
@@ -209,8 +215,8 @@ function sourceRows({ sources }: Status, layout: StatusLayout): Cell[][] {
       : `${one.name} (${one.instance})`;
     return [
       named,
-      one.via,
-      one.address ?? "",
+      one.site === undefined ? one.via : `site ${one.site}`,
+      one.activeMember ?? one.address ?? "",
       cell(one.state, style),
       one.since === undefined ? "" : age(one.since, layout),
       one.lastPushAt === undefined ? "" : `${age(one.lastPushAt, layout)} ago`,

@@ -8,7 +8,7 @@ import type { Log } from "../log.ts";
 import type { Finding } from "../model/finding.ts";
 import type { MergeMode, ReceiveSettings } from "../model/settings.ts";
 import { Origins } from "../receive/origins.ts";
-import { Union } from "../receive/union.ts";
+import { type Overlap, Union } from "../receive/union.ts";
 import type { Uniter } from "../rollout/parts.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { FindingLog } from "./finding_log.ts";
@@ -69,6 +69,11 @@ export class Uniting implements Disposable {
   /** Names and hosts that several sources claim. */
   findings(): readonly Finding[] {
     return this.#union?.findings() ?? [];
+  }
+
+  /** Counts those conflicts by pair of sources. */
+  overlaps(): readonly Overlap[] {
+    return this.#union?.overlaps() ?? [];
   }
 
   /** Says what is claimed twice, unless that was said before and still holds. */

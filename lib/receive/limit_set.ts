@@ -50,3 +50,10 @@ export function limitToNames(collections: Collections, others: Collections): Col
     return [kind, collection.patch([], outside)];
   }));
 }
+
+/** Whether `collections` has every name that `others` has. */
+export function coversNames(collections: Collections, others: Collections): boolean {
+  return [...others].every(([kind, other]) =>
+    (collections.get(kind)?.diff(other).removed.length ?? other.size) === 0
+  );
+}

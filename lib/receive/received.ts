@@ -76,11 +76,22 @@ export interface SourceSet {
   readonly told: ReadonlyMap<string, ReadonlyMap<string, string>>;
 }
 
+/** The stored state of a source that changes over time. */
+export interface SourceState {
+  /** The accepted set. */
+  readonly set: SourceSet;
+  /** A newer set that the guard holds until it is confirmed. */
+  readonly held?: SourceSet;
+  /** Whether the guard holds the removal of the source, which is no longer configured. */
+  readonly leaving?: boolean;
+  /** The site that the source is a member of. */
+  readonly site?: string;
+}
+
 /** A source with what it has given, as stored. */
-export interface StoredSource {
+export interface StoredSource extends SourceState {
   /** Unique: identity, token's name, instance or address of a source that dials us; `xds://host:port` of one that we pull from. */
   readonly name: string;
-  readonly set: SourceSet;
   /** When it was first heard of, in milliseconds since the epoch; who came first goes first. */
   readonly firstSeen: number;
   /** The strongest proof its name has had yet: `uri`, `dns`, `token`, `instance` or `address`; absent where we dial, or where nobody knows. */

@@ -3,47 +3,25 @@
  *
  * @module
  */
-import type { Clock } from "../rollout/clock.ts";
-import type { Judgement, SourceSet, StoredSource } from "./received.ts";
+import type { Judgement, SourceSet, SourceState, StoredSource } from "./received.ts";
 import type { SourceConnection, SourceIntroduction, Taken } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
 import type { OfferOptions } from "../rollout/publishing.ts";
 import { countOf, limitTo } from "./limit_set.ts";
-import type { SourceEvent, SourceStatus } from "./source_events.ts";
+import type { SourceStatus } from "./source_events.ts";
 import { isProof } from "./proof.ts";
 import { SetSaver } from "./set_saver.ts";
-import { applyPush, byteLengthOf, heldVersions } from "./source_set.ts";
-import type { SourcesOptions } from "./sources.ts";
-
-/** What sources share. */
-export interface SourceContext {
-  /** Saves a source. Rejects where that fails. */
-  readonly save: (source: StoredSource) => Promise<void>;
-  readonly clock: Clock;
-  readonly offer: SourcesOptions["offer"];
-  readonly onEvent: (event: SourceEvent) => void;
-  /** Aborted when the registry is closed. */
-  readonly signal: AbortSignal;
-  readonly pause: SourcesOptions["pause"];
-  /** A source may fill these namespaces from now on (patterns; empty: all). */
-  readonly allowed: (name: string, namespaces: readonly string[]) => void;
-  /** The source was away for as long as it is kept. */
-  readonly expired: (source: KnownSource) => void;
-  /** Largest set that is kept of a source. Bytes. */
-  readonly mostBytes: number;
-}
-
-/** An answer waits no longer than this for a save. Milliseconds. */
-const SAVE_BUDGET = 2000;
-
-/** Publishing waits no longer than this for a save. Milliseconds. */
-const PUBLISH_BUDGET = 250;
+import { addMissing, applyPush, byteLengthOf, heldVersions, sizeProblem } from "./source_set.ts";
+import type { SourceContext } from "./source_context.ts";
+import { SyncProgress } from "./sync_progress.ts";
 
 interface Live {
   readonly introduction: SourceIntroduction;
   readonly since: number;
   /** Whether it counts as connected, as was told. */
   connected: boolean;
+  synced?: boolean;
+  progress?: SyncProgress;
 }
 
 /** A source that was ever heard of. */
@@ -63,7 +41,10 @@ export class KnownSource {
   readonly #expiry: Expiry;
   #lastPushAt: number | undefined;
   #refused: SourceStatus["refused"];
-  #held = false;
+  #held: boolean;
+  #leaving: boolean;
+  #retired = false;
+  #site: string | undefined;
   readonly #saver: SetSaver;
 
   constructor(stored: StoredSource, context: SourceContext) {
@@ -71,18 +52,23 @@ export class KnownSource {
     this.#context = context;
     this.#firstSeen = stored.firstSeen;
     this.#namedBy = stored.namedBy;
-    this.#set = this.#effect = stored.set;
+    this.#effect = stored.set;
+    this.#set = stored.held ?? stored.set;
+    this.#held = stored.held !== undefined;
+    this.#leaving = stored.leaving ?? false;
+    this.#site = stored.site;
     this.#staleSince = context.clock.now();
     this.#expiry = new Expiry(context.clock, context.signal, () => context.expired(this));
     const { name } = this;
     this.#saver = new SetSaver({
-      saved: stored.set,
+      saved: stored,
       clock: context.clock,
       signal: context.signal,
-      save: (set) =>
-        context.save({
+      // A queued or retried save must not bring back the file of a forgotten source.
+      save: (state) =>
+        this.#retired ? Promise.resolve() : context.save({
           name,
-          set,
+          ...state,
           firstSeen: this.#firstSeen,
           ...(this.#namedBy === undefined ? {} : { namedBy: this.#namedBy }),
         }),
@@ -100,9 +86,82 @@ export class KnownSource {
     return this.#live === undefined && !this.#held && byteLengthOf(this.#set) === 0;
   }
 
-  /** Puts what it has given into effect, or has it held. */
-  offer(options: Partial<OfferOptions> = {}): void {
-    this.#give({ changedAt: this.#context.clock.now(), ...options });
+  /** The last set that passed the guard. */
+  get accepted(): SourceSet {
+    return this.#effect;
+  }
+
+  /** The site that it is a member of. */
+  get site(): string | undefined {
+    return this.#site;
+  }
+
+  /** Whether it has a stream. */
+  get isConnected(): boolean {
+    return this.#live?.connected === true;
+  }
+
+  /** Whether its current stream has delivered every requested collection. */
+  get isSynced(): boolean {
+    return this.#live?.synced === true;
+  }
+
+  /** Whether its current state is in the store. */
+  get isSaved(): boolean {
+    return this.#saver.holds(this.#state);
+  }
+
+  /** Whether the guard holds its removal. */
+  get leaving(): boolean {
+    return this.#leaving;
+  }
+
+  set leaving(leaving: boolean) {
+    if (leaving === this.#leaving) return;
+    this.#leaving = leaving;
+    void this.#save();
+  }
+
+  /** Offers the accepted set without the guard. A site member offers nothing. */
+  offerAccepted(options: Partial<OfferOptions> = {}): void {
+    const { clock, offer } = this.#context;
+    const collections = this.#site === undefined ? this.#effect.collections : undefined;
+    offer(this.name, collections, { changedAt: clock.now(), ...options, trusted: true });
+  }
+
+  /** Offers the held set, if any, so that it waits for confirmation again. */
+  offerHeld(): void {
+    if (!this.#held) return;
+    this.#give({ changedAt: this.#context.clock.now(), held: true });
+    if (!this.#held) void this.#save();
+  }
+
+  /** Makes it a member of this site, or of none. */
+  moveTo(site: string | undefined): void {
+    this.#site = site;
+    this.offerAccepted();
+    this.offerHeld();
+    void this.#saver.commit(this.#state, this.#context.pause());
+  }
+
+  /** For a site: takes over the resources that were served from a new member. */
+  absorb(collections: SourceSet["collections"]): void {
+    const merged = addMissing(this.#effect, collections);
+    if (merged === this.#effect) return;
+    this.#effect = merged;
+    if (!this.#held) this.#set = merged;
+    this.offerAccepted();
+    this.offerHeld();
+    void this.#save();
+  }
+
+  /** For a site: takes the set of its active member, subject to the guard. */
+  replace(set: SourceSet): void {
+    if (set === this.#set) return;
+    const pause = this.#context.pause();
+    this.#set = set;
+    this.#give({ changedAt: this.#context.clock.now() });
+    void this.#saver.commit(this.#state, pause);
   }
 
   /** Its set was lost, and made anew of what was served of it. */
@@ -121,8 +180,8 @@ export class KnownSource {
     const limited = limitTo(this.#set, namespaces, kinds);
     if (limited === this.#set) return;
     this.#set = limited;
-    this.#give({ changedAt: this.#context.clock.now() });
-    if (!this.#held) void this.#save();
+    this.#give({ changedAt: this.#context.clock.now(), held: this.#held });
+    void this.#save();
   }
 
   /** What named it first, or what proved its name; undefined where that is not known. */
@@ -151,7 +210,9 @@ export class KnownSource {
         return source.#namespaces;
       },
       cautious: introduction.resumes !== true,
-      held: (type) => this.#heldVersions(type),
+      requested: (types) => this.#track(live, types),
+      // Includes a set that the guard holds, because the source got an ACK for it.
+      held: (type) => heldVersions(this.#set, type),
       take: (judgement, signal) => this.#take(live, judgement, signal),
       refused: (judgement) => {
         this.#connected(live);
@@ -163,6 +224,7 @@ export class KnownSource {
 
   /** It is forgotten: it does nothing more of itself. */
   retire(reason: string): void {
+    this.#retired = true;
     this.end(reason);
     this.#expiry.stop();
     this.#keep = undefined;
@@ -186,6 +248,7 @@ export class KnownSource {
       since: this.#live?.connected === true ? this.#live.since : this.#staleSince,
       ...(address === undefined ? {} : { address }),
       ...(instance === undefined ? {} : { instance }),
+      ...(this.#site === undefined ? {} : { site: this.#site }),
       resources: countOf(this.#effect.collections),
       streams: this.#live === undefined ? 0 : 1,
       ...(this.#lastPushAt === undefined ? {} : { lastPushAt: this.#lastPushAt }),
@@ -202,14 +265,15 @@ export class KnownSource {
     void this.#save();
   }
 
-  /** Resolves when no save runs. */
-  saved(): Promise<void> {
-    return this.#saver.idle();
+  /** Resolves when no save runs, with the error of the last one if it failed. */
+  async saved(): Promise<string | undefined> {
+    await this.#saver.idle();
+    return this.#saver.error;
   }
 
   /** Saves what could not be saved before, once more. Does not reject. */
   async flush(): Promise<void> {
-    if (!this.#saver.holds(this.#effect)) void this.#save();
+    if (!this.isSaved) void this.#save();
     await this.#saver.idle();
   }
 
@@ -220,15 +284,20 @@ export class KnownSource {
   ): Promise<Taken> {
     // Of two streams of one source only the newer counts.
     if (live !== this.#live) return { ok: false, message: "another stream has taken its place" };
-    if (signal.aborted) return { ok: false, message: "the stream is over" };
+    if (signal.aborted || this.#context.signal.aborted) {
+      return { ok: false, message: "the stream is over" };
+    }
     this.#connected(live);
     const { head, resources, removed } = judgement;
     const { clock, onEvent } = this.#context;
     this.#lastPushAt = clock.now();
     this.#refused = undefined;
     const next = applyPush(this.#set, judgement);
-    if (next === this.#set && this.#saver.holds(next)) return { ok: true };
-    const tooLarge = this.#tooLarge(next);
+    if (next === this.#set && this.isSaved) {
+      live.progress?.accepted(head.type);
+      return { ok: true };
+    }
+    const tooLarge = sizeProblem(this.#set, next, this.#context.mostBytes);
     if (tooLarge !== undefined) {
       this.#noteRefusal({ kind: "refused", head, findings: [], message: tooLarge });
       return { ok: false, message: tooLarge };
@@ -237,6 +306,7 @@ export class KnownSource {
     // What is saved is published after it: a start must not serve less than was served before.
     const pause = this.#context.pause();
     this.#give({ changedAt: this.#lastPushAt });
+    this.#context.changed(this);
     onEvent({
       kind: "pushed",
       name: this.name,
@@ -246,56 +316,53 @@ export class KnownSource {
       removed: removed.length,
       held: this.#held,
     });
-    // What is held is asked for again after a restart, since what is stored is what is in effect.
-    if (!this.#held) return await this.#savedSoon(pause, signal);
-    pause[Symbol.dispose]();
-    return { ok: true };
-  }
-
-  /** Pushes are bounded; what they add up to must be, too. What gets smaller is always taken. */
-  #tooLarge(next: SourceSet): string | undefined {
-    const size = byteLengthOf(next);
-    const { mostBytes } = this.#context;
-    if (size <= mostBytes || size < byteLengthOf(this.#set)) return undefined;
-    return `what this source gives would be ${size} bytes, and at most ${mostBytes} are kept of one`;
+    const problem = await this.#saver.commit(this.#state, pause, signal);
+    live.progress?.accepted(head.type);
+    if (problem === undefined) return { ok: true };
+    return {
+      ok: false,
+      message: `it is ${this.#held ? "held" : "served"}, but not saved: ${problem}`,
+    };
   }
 
   #give(options: OfferOptions): void {
-    const offered = this.#context.offer(this.name, this.#set.collections, options);
-    this.#held = offered === "held";
+    // The set of a site member is offered, and guarded, by its site.
+    this.#held = this.#site === undefined &&
+      this.#context.offer(this.name, this.#set.collections, options) === "held";
     if (!this.#held) this.#effect = this.#set;
   }
 
-  /** Saves what is in effect: what is held is not, lest a restart let it pass. */
-  #save(): Promise<void> {
-    return this.#saver.save(this.#effect);
+  get #state(): SourceState {
+    return {
+      set: this.#effect,
+      ...(this.#held && { held: this.#set }),
+      ...(this.#leaving && { leaving: true }),
+      ...(this.#site !== undefined && { site: this.#site }),
+    };
   }
 
-  /** What is not saved is served all the same, but not acknowledged: after a restart it would be gone. */
-  async #savedSoon(pause: Disposable, signal: AbortSignal): Promise<Taken> {
-    const done = new AbortController();
-    const until = AbortSignal.any([done.signal, signal]);
-    const { clock } = this.#context;
-    const saved = this.#save().then(() => this.#saver.error);
-    void saved.then(() => pause[Symbol.dispose]());
-    void clock.sleep(PUBLISH_BUDGET, until).then(() => pause[Symbol.dispose]());
-    const late = clock.sleep(SAVE_BUDGET, until)
-      .then(() => `it is not saved within ${SAVE_BUDGET / 1000} s`);
-    const problem = await Promise.race([saved, late]);
-    done.abort();
-    if (problem === undefined) return { ok: true };
-    return { ok: false, message: `it is served, but not saved: ${problem}` };
+  #save(): Promise<void> {
+    return this.#saver.save(this.#state);
   }
 
   #noteRefusal({ head, message }: Extract<Judgement, { kind: "refused" }>): void {
     this.#lastPushAt = this.#context.clock.now();
+    this.#live?.progress?.rejected(head.type);
     this.#refused = { at: this.#lastPushAt, message };
     this.#context.onEvent({ kind: "refused", name: this.name, type: head.type, message });
   }
 
-  #heldVersions(type: string): Readonly<Record<string, string>> {
-    // What is held back by the guard is not in effect, but the source has been told that we have it.
-    return heldVersions(this.#set, type);
+  #track(live: Live, types: readonly string[]): void {
+    const { clock, signal, changed, onEvent } = this.#context;
+    const onSynced = () => {
+      live.synced = true;
+      changed(this);
+      // A source without resources has no file yet, and a restart would wait for it again.
+      if (byteLengthOf(this.#set) === 0) void this.#save();
+      onEvent({ kind: "synced", name: this.name });
+    };
+    const answersAll = live.introduction.resumes === true;
+    live.progress = new SyncProgress({ types, answersAll, clock, signal, onSynced });
   }
 
   #connected(live: Live): void {
@@ -314,10 +381,12 @@ export class KnownSource {
   #over(live: Live): void {
     if (live !== this.#live) return;
     this.#live = undefined;
+    live.progress?.[Symbol.dispose]();
     if (live.connected) {
       this.#staleSince = this.#context.clock.now();
       this.#context.onEvent({ kind: "disconnected", name: this.name });
     }
+    this.#context.changed(this);
     this.#await();
   }
 

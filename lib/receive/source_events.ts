@@ -14,6 +14,8 @@ export type SourceEvent =
     readonly namedBy?: string;
   }
   | { readonly kind: "disconnected"; readonly name: string }
+  /** Its current stream has delivered every requested collection. */
+  | { readonly kind: "synced"; readonly name: string }
   | {
     readonly kind: "pushed";
     readonly name: string;
@@ -33,7 +35,10 @@ export type SourceEvent =
   /** Its set was lost, and made anew of what was served of it. */
   | { readonly kind: "recovered"; readonly name: string; readonly resources: number }
   | { readonly kind: "saveFailed"; readonly name: string; readonly error: unknown }
-  | { readonly kind: "forgotten"; readonly name: string; readonly why: "unconfigured" | "expired" };
+  | { readonly kind: "forgotten"; readonly name: string; readonly why: ForgetReason };
+
+/** Why a source is removed: no rule admits it, it was disconnected too long, or by command. */
+export type ForgetReason = "unconfigured" | "expired" | "requested";
 
 /** Where a source stands. Times in milliseconds since the epoch. */
 export interface SourceStatus {
@@ -44,6 +49,10 @@ export interface SourceStatus {
   readonly since: number;
   readonly address?: string;
   readonly instance?: string;
+  /** The site that it is a member of. */
+  readonly site?: string;
+  /** For a site, the member whose set it follows. */
+  readonly activeMember?: string;
   /** By kind. */
   readonly resources: Readonly<Record<string, number>>;
   readonly streams: number;

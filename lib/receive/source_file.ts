@@ -11,6 +11,9 @@
  * what the source calls by another version. A record that was not finished (the process or its machine
  * died) is left out: nobody was told that it was saved. Format 1 had no seals behind its records.
  *
+ * A file with a held set (see `held_set.ts`) has format 3. All others keep format 2, which earlier
+ * releases read.
+ *
  * Sections are as `lib/snapshot/sections.ts` says. What is verified: the checksums, and each kind's
  * version after the last record, made again from names and versions.
  *
@@ -35,13 +38,17 @@ import {
   runs,
   withChecksum,
 } from "../snapshot/sections.ts";
+import { packSets, unpackSets } from "./held_set.ts";
 import type { StoredSource } from "./received.ts";
 import type { SourceDiff } from "./source_diff.ts";
 import { endOfSeal, isSealedBehind, joinRecord, recordAt, sealOf } from "./source_record.ts";
 import { ToldVersions } from "./told_versions.ts";
 
-/** Number of the format written, and the highest that is read. */
-export const SOURCE_FORMAT = 2;
+/** The highest format that is read and written. */
+export const SOURCE_FORMAT = 3;
+
+/** The format of a file without a held set. */
+const PLAIN_FORMAT = 2;
 
 const NAME = "pinnace-source";
 
@@ -54,6 +61,10 @@ interface Summary {
   readonly name: string;
   readonly firstSeen: number;
   readonly namedBy?: string;
+  readonly site?: string;
+  readonly leaving?: boolean;
+  /** Whether `kinds` includes a held set, which may be empty. */
+  readonly held?: boolean;
   readonly kinds: readonly (readonly [kind: string, summary: KindSummary])[];
   /** Sections that follow. */
   readonly runs: number;
@@ -78,20 +89,32 @@ export function encodeSource(source: StoredSource): Generator<Uint8Array, void, 
 }
 
 function* encodePieces(source: StoredSource): Generator<Uint8Array, void, void> {
-  const { collections, told } = source.set;
+  const { collections, told } = packSets(source);
   const all = [...collections].flatMap(([kind, collection]) =>
     Array.from(runs(collection), (run) => ({ kind, run }))
   );
-  yield new TextEncoder().encode(`${NAME} ${SOURCE_FORMAT} -\n`);
+  yield new TextEncoder().encode(`${NAME} ${source.held ? SOURCE_FORMAT : PLAIN_FORMAT} -\n`);
   yield encodeSection(summarise(source, all.length), []);
   for (const { kind, run } of all) yield encodeSection(indexWith(kind, run, told.get(kind)), run);
 }
 
-function summarise({ name, firstSeen, namedBy, set }: StoredSource, runs: number): Summary {
-  const kinds = [...set.collections].map(([kind, { version, size }]) =>
+function summarise(source: StoredSource, runs: number): Summary {
+  const kinds = [...packSets(source).collections].map(([kind, { version, size }]) =>
     [kind, { version, size }] as const
   );
-  return { name, firstSeen, ...(namedBy === undefined ? {} : { namedBy }), kinds, runs };
+  return { ...metadataOf(source), ...(source.held && { held: true }), kinds, runs };
+}
+
+type Metadata = Omit<StoredSource, "set" | "held">;
+
+function metadataOf({ name, firstSeen, namedBy, site, leaving }: Metadata): Metadata {
+  return {
+    name,
+    firstSeen,
+    ...(namedBy !== undefined && { namedBy }),
+    ...(site !== undefined && { site }),
+    ...(leaving && { leaving }),
+  };
 }
 
 function indexWith(
@@ -108,7 +131,7 @@ export function encodeRecord(
   diff: SourceDiff,
   before: Uint8Array,
 ): { readonly bytes: Uint8Array; readonly checksum: Uint8Array } {
-  const { told } = source.set;
+  const { told } = packSets(source);
   const sections = diff.kinds.flatMap(({ kind, changed, removed, retold }) => {
     const all = changed.length === 0 ? [[]] : [...runs(changed)];
     return all.map((run, at) =>
@@ -171,7 +194,7 @@ function decode(bytes: Uint8Array): DecodedSource {
   if (isSealedBehind(bytes, at, seal)) throw damaged("a change that was saved was changed since");
   const unfinished = bytes.length - at;
   const tail = { base, length: at - base, checksum: checksum.slice(), seal };
-  const isAppendable = unfinished === 0 && format === SOURCE_FORMAT;
+  const isAppendable = unfinished === 0 && format >= PLAIN_FORMAT;
   return { source: reading.source(), unfinished, ...(isAppendable ? { tail } : {}) };
 }
 
@@ -224,7 +247,7 @@ class Reading {
   }
 
   source(): StoredSource {
-    const { name, firstSeen, namedBy, kinds } = this.#summary!;
+    const { kinds, held } = this.#summary!;
     const collections = new Map<string, Collection>();
     const told = new Map<string, ToldVersions>();
     for (const [kind, expected] of kinds) {
@@ -235,8 +258,8 @@ class Reading {
       collections.set(kind, collection);
       told.set(kind, ToldVersions.of(this.#told.get(kind) ?? new Map()));
     }
-    const proof = namedBy === undefined ? {} : { namedBy };
-    return { name, firstSeen, ...proof, set: { collections, told } };
+    const set = { collections, told };
+    return { ...metadataOf(this.#summary!), ...(held ? unpackSets(set) : { set }) };
   }
 }
 

@@ -52,11 +52,33 @@ export function heldVersions(set: SourceSet, collection: string): Record<string,
   return Object.fromEntries(set.told.get(kind?.kind ?? "") ?? []);
 }
 
+/** Returns the set plus the resources whose names it lacks, or the set itself if there are none. */
+export function addMissing(set: SourceSet, others: SourceSet["collections"]): SourceSet {
+  let { collections } = set;
+  for (const [kind, other] of others) {
+    const own = collections.get(kind) ?? NONE;
+    const added = [...other].filter(({ name }) => own.get(name) === undefined);
+    if (added.length > 0) collections = new Map(collections).set(kind, own.patch(added, []));
+  }
+  return collections === set.collections ? set : { ...set, collections };
+}
+
 /** Bytes of all resources of all kinds. */
 export function byteLengthOf(set: SourceSet): number {
   let bytes = 0;
   for (const { byteLength } of set.collections.values()) bytes += byteLength;
   return bytes;
+}
+
+/** Returns why a set may not grow from `before` to `next`. A set may always shrink. */
+export function sizeProblem(
+  before: SourceSet,
+  next: SourceSet,
+  mostBytes: number,
+): string | undefined {
+  const size = byteLengthOf(next);
+  if (size <= mostBytes || size < byteLengthOf(before)) return undefined;
+  return `what this source gives would be ${size} bytes, and at most ${mostBytes} are kept of one`;
 }
 
 /** Names held that are not among those of a full push. */

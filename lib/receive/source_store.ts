@@ -17,6 +17,7 @@ import { probeFolder } from "../snapshot/probe_folder.ts";
 import { reasonOf, StoreError, storeError } from "../snapshot/store.ts";
 import { StoreFolder } from "../snapshot/store_folder.ts";
 import type { WatchedStore } from "../snapshot/store_watch.ts";
+import { packSets } from "./held_set.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { diffSets, type SourceDiff } from "./source_diff.ts";
 import { type DecodedSource, decodeSource } from "./source_file.ts";
@@ -141,7 +142,9 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
       throw new StoreError(`the set of ${source.name} cannot be saved: ${LIMIT}; ${LIMIT_HINT}`);
     }
     const before = held.source;
-    const diff = before && diffSets(before.set, source.set);
+    // The start and the end of a hold change the format of the file, so it is rewritten.
+    const isSameFormat = before !== undefined && !before.held === !source.held;
+    const diff = isSameFormat ? diffSets(packSets(before), packSets(source)) : undefined;
     if (diff?.kinds.length === 0 && isSameBesides(before!, source)) return;
     this.#held.delete(source.name);
     this.#held.set(source.name, held);
@@ -283,9 +286,10 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
 }
 
 const LIMIT = `there are ${MAX_SOURCES} sources, as many as are kept`;
-const LIMIT_HINT = "let sources that are away be forgotten by `receive.keep`";
+const LIMIT_HINT = "remove disconnected sources with `pinnace sources forget` or `receive.keep`";
 
 /** Whether all that is kept besides the set is the same. */
 function isSameBesides(before: StoredSource, source: StoredSource): boolean {
-  return source.firstSeen === before.firstSeen && source.namedBy === before.namedBy;
+  return source.firstSeen === before.firstSeen && source.namedBy === before.namedBy &&
+    source.site === before.site && source.leaving === before.leaving;
 }

@@ -4,20 +4,22 @@
  *
  * @module
  */
-import { sourceRule } from "../model/identity_pattern.ts";
-import type { PullSettings, ReceiveSettings } from "../model/settings.ts";
 import type { Clock } from "../rollout/clock.ts";
 import type { Collections, Offered } from "../rollout/parts.ts";
+import type { Outcome } from "../rollout/plan.ts";
 import type { OfferOptions } from "../rollout/publishing.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "./origins.ts";
-import { limitToNames } from "./limit_set.ts";
+import { countOf, limitToNames } from "./limit_set.ts";
 import type { SourceConnection, SourceIntroduction, SourceRegistry } from "./registry.ts";
 import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./source_store.ts";
 import { isProof } from "./proof.ts";
-import { KnownSource, type SourceContext } from "./source.ts";
-import type { SourceEvent, SourceStatus } from "./source_events.ts";
+import { KnownSource } from "./source.ts";
+import type { SourceContext } from "./source_context.ts";
+import type { ForgetReason, SourceEvent, SourceStatus } from "./source_events.ts";
+import { isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
+import { canReplace, Sites } from "./sites.ts";
 
 /** What the registry works with. */
 export interface SourcesOptions {
@@ -47,12 +49,6 @@ export interface Restored {
   readonly origins: Collections;
 }
 
-/** Which sources there may be. */
-export interface SourceRules {
-  readonly receive?: ReceiveSettings;
-  readonly pull: readonly PullSettings[];
-}
-
 /** What is kept of one source: some 350,000 ServiceEntries. Bytes. */
 export const MOST_BYTES = 128 * 1024 * 1024;
 
@@ -66,9 +62,8 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   readonly #sources = new Map<string, KnownSource>();
   readonly #end = new AbortController();
   /** What is under way of forgetting sources, by name: who comes back meanwhile is saved after it. */
-  readonly #removing = new Map<string, Promise<void>>();
-  /** Those that no rule admits and the guard holds. */
-  readonly #leaving = new Set<string>();
+  readonly #removing = new Map<string, Promise<boolean>>();
+  readonly #sites = new Sites(this.#sources, (name) => this.#addSite(name));
   #rules: SourceRules = { pull: [] };
   /** The latest `firstSeen` of any source. */
   #lastSeen = -Infinity;
@@ -80,17 +75,26 @@ export class Sources implements SourceRegistry, AsyncDisposable {
       ...options,
       save: async (source) => {
         await this.#removing.get(source.name);
+        // A member's push is acknowledged only when the copy that its site serves is saved too.
+        const site = this.#sites.of(source);
+        if (site !== undefined) {
+          await site.flush();
+          const error = await site.saved();
+          if (error !== undefined) throw new Error(error);
+        }
         await options.store.save(source);
       },
       signal: this.#end.signal,
-      expired: (source) => this.#expire(source),
+      expired: (source) => void this.#removeWithSite(source, "expired"),
+      changed: (source) => this.#updateSiteOf(source),
     };
   }
 
   /**
    * Takes what is stored into effect, unasked. `served` is what a restored snapshot has, and `origins`
    * who gave it: everyone goes on having what they had, and a source whose set is lost (its file is
-   * damaged, or gone) what was served of it, until it gives everything anew.
+   * damaged, or gone) what was served of it, until it gives everything anew. Stored holds are restored by
+   * the next {@link configure}, when the settings of the guard are known.
    */
   async load({ served, origins }: Restored): Promise<void> {
     const bySource = servedBySource(served, origins);
@@ -105,29 +109,47 @@ export class Sources implements SourceRegistry, AsyncDisposable {
       causes: [{ kind: "start" }],
     } as const;
     // First what each had, then what it would have: so nobody takes anything from another.
-    for (const { name, set } of this.#sources.values()) {
-      const had = limitToNames(set.collections, bySource.get(name) ?? new Map());
+    const offering = [...this.#sources.values()].filter(({ site }) => site === undefined);
+    for (const { name, accepted } of offering) {
+      const had = limitToNames(accepted.collections, bySource.get(name) ?? new Map());
       this.#options.offer(name, had, options);
     }
-    for (const source of this.#sources.values()) source.offer(options);
+    for (const source of offering) source.offerAccepted(options);
   }
 
   /** Makes these the rules. Sources that they do not allow are taken out, if the guard lets them. */
   configure(rules: SourceRules): void {
+    if (this.#end.signal.aborted) return;
     this.#rules = rules;
+    using _ = this.#options.pause(); // resources move between sources and sites in one snapshot
+    const replaced = new Set<KnownSource>();
+    const unconfigured: KnownSource[] = [];
     for (const source of this.#sources.values()) {
-      const namespaces = namespacesOf(source, rules);
-      if (namespaces === undefined) this.#takeOut(source);
-      else {
-        source.allow(namespaces, keepOf(source.name, rules), kindsOf(source, rules));
-        if (this.#leaving.delete(source.name)) source.offer(); // it was wanted no more, and is again
+      const policy = policyOf(source, rules);
+      if (policy === undefined) {
+        unconfigured.push(source);
+        continue;
       }
+      if (source.leaving) source.offerAccepted();
+      source.leaving = false;
+      source.allow(policy.namespaces, policy.keep, policy.kinds);
+      source.offerHeld();
+      const site = this.#sites.of(source);
+      if (site && policy.site !== source.site && canReplace(source, site)) replaced.add(site);
+      this.#sites.assign(source, policy.site);
     }
+    for (const source of unconfigured) {
+      if (replaced.has(source)) void this.#remove(source, "unconfigured");
+      else this.#takeOut(source);
+    }
+    for (const source of this.#sources.values()) this.#sites.update(source);
   }
 
   connect(introduction: SourceIntroduction): SourceConnection | { readonly refused: string } {
     const { name } = introduction;
-    const namespaces = introduction.namespaces ?? namespacesOf(introduction, this.#rules);
+    if (isSite(name)) return { refused: `the name ${name} is reserved for a site` };
+    const policy = policyOf(introduction, this.#rules);
+    const namespaces = introduction.namespaces ?? policy?.namespaces;
     if (namespaces === undefined) return { refused: `no rule admits the source ${name}` };
     let source = this.#sources.get(name);
     if (source === undefined) {
@@ -141,7 +163,9 @@ export class Sources implements SourceRegistry, AsyncDisposable {
         refused: `${name} has proved its name by certificate or token before, and does not now`,
       };
     }
-    source.allow(namespaces, keepOf(name, this.#rules), kindsOf(introduction, this.#rules));
+    using _ = this.#options.pause();
+    source.allow(namespaces, policy?.keep, policy?.kinds);
+    this.#sites.assign(source, policy?.site);
     return source.connect(introduction);
   }
 
@@ -149,17 +173,59 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   confirmed(name: string): void {
     const source = this.#sources.get(name);
     if (source === undefined) return;
-    if (namespacesOf(source, this.#rules) === undefined) void this.#forget(source, "unconfigured");
+    if (policyOf(source, this.#rules) === undefined) void this.#forget(source, "unconfigured");
     else source.confirmed();
   }
 
   /** Each source, in the order in which they were first seen. */
   status(): readonly SourceStatus[] {
-    return [...this.#sources.values()].map((source) => source.status());
+    return [...this.#sources.values()].map((source) => this.#sites.status(source));
+  }
+
+  /** Returns the identity of a known source. */
+  find(name: string): Pick<KnownSource, "name" | "namedBy" | "site"> | undefined {
+    return this.#sources.get(name);
+  }
+
+  /** Whether the current state of every source is in the store. */
+  get isSaved(): boolean {
+    return this.#sources.values().every(({ isSaved }) => isSaved);
+  }
+
+  /** Removes a disconnected source, or a site with its members, without asking the guard. */
+  async forget(name: string): Promise<Outcome> {
+    const source = this.#sources.get(name);
+    if (source === undefined) {
+      return {
+        ok: false,
+        message: `there is no source ${name}; \`pinnace sources list\` shows the names`,
+      };
+    }
+    const all = [source, ...this.#sites.members(source)];
+    const connected = all.find(({ isConnected }) => isConnected);
+    if (connected !== undefined) {
+      const message = `${connected.name} is connected and would send its resources again; ` +
+        "stop it first, or remove it from the configuration";
+      return { ok: false, message };
+    }
+    const count = Object.values(countOf(source.accepted.collections)).reduce((a, b) => a + b, 0);
+    const removed = await Promise.all(all.map((one) => this.#removeWithSite(one, "requested")));
+    return removed.every(Boolean)
+      ? { ok: true, message: `forgot ${name} (resources: ${count})` }
+      : {
+        ok: false,
+        message:
+          `forgot ${name}, but a restart would restore it: its file cannot be deleted (see the log)`,
+      };
+  }
+
+  /** Accepts no further change. Call it before closing streams, or each close is a failover. */
+  stop(): void {
+    this.#end.abort();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#end.abort();
+    this.stop();
     const done = new AbortController();
     const saved = Promise.all([...this.#sources.values()].map((source) => source.flush()));
     await Promise.race([saved, this.#options.clock.sleep(CLOSE_WITHIN, done.signal)]);
@@ -168,13 +234,13 @@ export class Sources implements SourceRegistry, AsyncDisposable {
 
   /** Forgets a source that is away and gave nothing: whoever tries many names must keep nobody out. */
   #makeRoom(): boolean {
-    const idle = this.#sources.values().find(({ isIdle }) => isIdle);
-    if (idle !== undefined) this.#expire(idle);
+    const idle = this.#sources.values().find(({ name, isIdle }) => isIdle && !isSite(name));
+    if (idle !== undefined) void this.#remove(idle, "expired");
     return idle !== undefined;
   }
 
   #restore(stored: StoredSource): KnownSource {
-    const namespaces = namespacesOf(stored, this.#rules);
+    const namespaces = policyOf(stored, this.#rules)?.namespaces;
     if (namespaces !== undefined) this.#options.allowed(stored.name, namespaces);
     return this.#add(stored);
   }
@@ -203,66 +269,59 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     return source;
   }
 
+  #addSite(name: string): KnownSource {
+    return this.#restore({ name, set: emptySet(), firstSeen: this.#seenNow() });
+  }
+
+  #updateSiteOf(source: KnownSource): void {
+    // The members of a site that is being removed must not fail over to each other.
+    const site = this.#sites.of(source);
+    if (site && !this.#end.signal.aborted && policyOf(site, this.#rules)) this.#sites.update(site);
+  }
+
   #takeOut(source: KnownSource): void {
-    const now = this.#options.clock.now();
-    source.end(`the source ${source.name} is no longer configured`);
-    const causes = [{ kind: "settings" }, { kind: "source", name: source.name }] as const;
-    const offered = this.#options.offer(source.name, undefined, { changedAt: now, causes });
-    if (offered === "held") this.#leaving.add(source.name);
+    const { name, leaving: held } = source;
+    const changedAt = this.#options.clock.now();
+    source.end(`the source ${name} is no longer configured`);
+    const causes = [{ kind: "settings" }, { kind: "source", name }] as const;
+    const offered = this.#options.offer(name, undefined, { changedAt, causes, held });
+    if (offered === "held") source.leaving = true;
     else void this.#forget(source, "unconfigured");
   }
 
-  #expire(source: KnownSource): void {
-    this.#options.offer(source.name, undefined, {
-      changedAt: this.#options.clock.now(),
-      trusted: true,
-    });
-    void this.#forget(source, "expired");
+  /** Like `#remove`; the last member of a site takes the site with it. */
+  async #removeWithSite(source: KnownSource, why: ForgetReason): Promise<boolean> {
+    const site = this.#sites.of(source);
+    const all = site && this.#sites.members(site).length === 1 ? [source, site] : [source];
+    return (await Promise.all(all.map((one) => this.#remove(one, why)))).every(Boolean);
   }
 
-  async #forget(source: KnownSource, why: "unconfigured" | "expired"): Promise<void> {
-    this.#sources.delete(source.name);
-    this.#leaving.delete(source.name);
-    source.retire(why === "expired" ? "it was away for too long" : "it is no longer configured");
+  /** Removes a source without asking the guard. Resolves to whether its file was deleted. */
+  #remove(source: KnownSource, why: ForgetReason): Promise<boolean> {
+    const { offer, clock } = this.#options;
+    offer(source.name, undefined, { changedAt: clock.now(), trusted: true });
+    return this.#forget(source, why);
+  }
+
+  async #forget(source: KnownSource, why: ForgetReason): Promise<boolean> {
     const { name } = source;
-    this.#options.allowed(name, []); // its limit is forgotten too
-    this.#options.onEvent({ kind: "forgotten", name, why });
-    const removing = source.saved().then(() => this.#options.store.remove(name)).catch((error) =>
-      this.#options.onEvent({ kind: "saveFailed", name, error })
+    const { allowed, onEvent, store } = this.#options;
+    this.#sources.delete(name);
+    source.retire(why === "unconfigured" ? "it is no longer configured" : "it was forgotten");
+    this.#updateSiteOf(source);
+    allowed(name, []); // its limit is forgotten too
+    onEvent({ kind: "forgotten", name, why });
+    const before = this.#removing.get(name);
+    const removing = Promise.all([before, source.saved()]).then(() => store.remove(name)).then(
+      () => true,
+      (error) => {
+        onEvent({ kind: "saveFailed", name, error });
+        return false;
+      },
     );
     this.#removing.set(name, removing);
-    await removing;
+    const removed = await removing;
     if (this.#removing.get(name) === removing) this.#removing.delete(name);
+    return removed;
   }
-}
-
-/** Whether sources of this name are those that we dial. */
-export function isPulled(name: string): boolean {
-  return name.startsWith("xds://");
-}
-
-interface Named {
-  readonly name: string;
-  readonly namedBy?: string | undefined;
-}
-
-/** Which namespaces a source may fill; undefined: no rule admits it. */
-function namespacesOf(
-  { name, namedBy }: Named,
-  { receive, pull }: SourceRules,
-): readonly string[] | undefined {
-  if (isPulled(name)) return pull.find(({ url }) => url === name)?.namespaces;
-  return receive && sourceRule(receive.from, name, namedBy)?.namespaces;
-}
-
-/** Which kinds a source may give; undefined: all. */
-function kindsOf(
-  { name, namedBy }: Named,
-  { receive }: SourceRules,
-): readonly string[] | undefined {
-  return isPulled(name) ? undefined : sourceRule(receive?.from ?? [], name, namedBy)?.kinds;
-}
-
-function keepOf(name: string, { receive }: SourceRules): number | undefined {
-  return isPulled(name) ? undefined : receive?.keep;
 }

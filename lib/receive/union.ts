@@ -28,7 +28,7 @@ import {
 import { KindUnion } from "./kind_union.ts";
 import { Limits } from "./limits.ts";
 import { MERGE_BOUNDS, type MergeBounds } from "./merge_group.ts";
-import { OWN_PART, type Part } from "./offer.ts";
+import { type Offer, OWN_PART, type Part } from "./offer.ts";
 
 /** How parts are united. */
 export interface UnionOptions {
@@ -40,6 +40,15 @@ export interface UnionOptions {
   readonly served?: ReadonlyMap<string, Collection>;
   /** How much may be merged into one entry; absent: {@link MERGE_BOUNDS}. */
   readonly bounds?: MergeBounds;
+}
+
+/** Counts the resources of one part that are not served because another has their name or host. */
+export interface Overlap {
+  readonly winner: string;
+  readonly loser: string;
+  /** Resources that the winner has with the same content. */
+  readonly equal: number;
+  readonly different: number;
 }
 
 /** Findings shown of one rule; the rest is counted. */
@@ -58,6 +67,7 @@ export class Union {
   #served: ReadonlyMap<string, Collection> | undefined;
   #collections: ReadonlyMap<string, Collection>;
   #lastOrder = 0;
+  #overlaps: readonly Overlap[] | undefined;
 
   constructor({ merge, served, bounds = MERGE_BOUNDS }: UnionOptions) {
     this.#kinds = new Map(
@@ -146,6 +156,26 @@ export class Union {
     ];
   }
 
+  /** Counts all conflicts by pair of parts. The result is cached until the union changes. */
+  overlaps(): readonly Overlap[] {
+    if (this.#overlaps !== undefined) return this.#overlaps;
+    const pairs = new Map<string, Overlap & { equal: number; different: number }>();
+    const count = (served: Offer, hidden: Offer) => {
+      const key = `${served.part.order} ${hidden.part.order}`;
+      const pair = pairs.get(key) ??
+        { winner: served.part.name, loser: hidden.part.name, equal: 0, different: 0 };
+      pair[served.resource.version === hidden.resource.version ? "equal" : "different"]++;
+      pairs.set(key, pair);
+    };
+    for (const union of this.#kinds.values()) {
+      for (const { holder, others } of union.nameContests(Infinity)) {
+        for (const other of others) count(holder, other);
+      }
+      for (const { leader, offer } of union.refusals(Infinity)) count(leader, offer);
+    }
+    return this.#overlaps = [...pairs.values()];
+  }
+
   /** The part whose resource is served under this name; undefined where none is. Of a merged entry it is the first. */
   owner(kind: string, name: string): string | undefined {
     return this.#kinds.get(kind)?.owner(name)?.name;
@@ -162,6 +192,7 @@ export class Union {
   }
 
   #renew(): void {
+    this.#overlaps = undefined;
     const isSame = [...this.#kinds].every(([kind, { collection }]) =>
       collection === this.#collections.get(kind)
     );

@@ -66,10 +66,12 @@ export class PullStream {
     this.#variant = knowledge.variant;
     this.#inbox = new PullInbox(knowledge.variant);
     this.#versions = new PullVersions(knowledge);
+    const types = knowledge.types(clock.now());
+    source.requested?.(types.map(({ typeUrl }) => typeUrl));
     this.#machine = new AdsClientMachine({
       variant: knowledge.variant,
       node: pullNode(instance),
-      types: knowledge.types(clock.now()),
+      types,
       initial: (typeUrl) => source.held(typeUrl),
       oneByOne: knowledge.oneByOne,
     });

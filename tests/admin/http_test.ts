@@ -25,6 +25,7 @@ function bench(options: Partial<AdminOptions> = {}, shown: Status = status()) {
     port: 0,
     token: { kind: "token", text: TOKEN },
     sources: {
+      forget: (name) => Promise.resolve({ ok: true, message: name }),
       health: () => ({ ok: true }),
       ready: () => ({ ok: false, reason: "there is nothing to serve yet" }),
       metrics: () => Promise.resolve("pinnace_build_info 1\n"),

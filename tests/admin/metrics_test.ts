@@ -24,6 +24,7 @@ function sources(changed: Partial<MetricSources> = {}): MetricSources {
     sources: () => statusSources().sources,
     certificates: () => statusSources().certificates,
     connections: () => 2,
+    conflicts: () => [],
     loopDelay: () => 0.25,
     ...changed,
   };

@@ -45,6 +45,7 @@ function counted(): Metrics {
     sources: () => [],
     certificates: () => [],
     connections: () => 0,
+    conflicts: () => [],
     loopDelay: () => 0,
   });
 }

@@ -155,7 +155,7 @@ Deno.test("source store: a file of a newer release is left alone, also when its 
     await store.save(stored("edge", { "a/b": "1" }));
   }
   const [name] = files.names(RECEIVED);
-  const newer = new TextEncoder().encode("pinnace-source 3 -\nwhatever");
+  const newer = new TextEncoder().encode("pinnace-source 4 -\nwhatever");
   files.corrupt(`${RECEIVED}/${name}`, () => newer);
   await using store = await open(files);
   assertEquals(await store.load(), []);

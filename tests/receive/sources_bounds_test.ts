@@ -38,7 +38,7 @@ function registry({ guard = 1, mostBytes }: { guard?: number; mostBytes?: number
     ...(mostBytes === undefined ? {} : { mostBytes }),
     offer: (name, collections, { trusted = false }) => {
       const limit = trusted ? 1 : guard;
-      const verdict = parts.offer(name, collections, { limit, since: 0 });
+      const verdict = parts.offer(name, collections, { limit, now: 0 });
       if (verdict === "accepted") offered.set(name, collections?.get("ServiceEntry")?.size ?? 0);
       return verdict;
     },

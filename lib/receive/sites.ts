@@ -1,0 +1,75 @@
+/**
+ * Sites: groups of sources that replicate the same services, such as an HA pair.
+ *
+ * Members are stored but not served. A site is a source of its own that copies the set of its
+ * active member. A failover is therefore an ordinary update: the guard checks it, and the site
+ * keeps its names and hosts.
+ *
+ * @module
+ */
+import { coversNames } from "./limit_set.ts";
+import type { KnownSource } from "./source.ts";
+import type { SourceStatus } from "./source_events.ts";
+import { isSite, siteSourceName } from "./source_rules.ts";
+
+/** Chooses the active member of each site. */
+export class Sites {
+  readonly #sources: ReadonlyMap<string, KnownSource>;
+  readonly #create: (name: string) => KnownSource;
+  /** By site. A site without an entry, as after a restart, serves its stored set. */
+  readonly #active = new WeakMap<KnownSource, KnownSource>();
+
+  /** `sources` is the live registry, sites included; `create` adds an empty site to it. */
+  constructor(sources: ReadonlyMap<string, KnownSource>, create: (name: string) => KnownSource) {
+    this.#sources = sources;
+    this.#create = create;
+  }
+
+  /** Returns the site that a source belongs to. */
+  of({ site }: { readonly site?: string | undefined }): KnownSource | undefined {
+    return site === undefined ? undefined : this.#sources.get(siteSourceName(site));
+  }
+
+  /** Returns the members of a site, oldest first. */
+  members(site: KnownSource): KnownSource[] {
+    return [...this.#sources.values()].filter((one) => this.of(one) === site);
+  }
+
+  /** Moves a source into a site, or out of any, without removing what is served from it. */
+  assign(source: KnownSource, name: string | undefined): void {
+    const site = name === undefined
+      ? undefined
+      : this.of({ site: name }) ?? this.#create(siteSourceName(name));
+    if (source.site === name) return;
+    const previous = this.of(source);
+    const isServed = previous === undefined || canReplace(source, previous);
+    if (isServed) site?.absorb(source.accepted.collections);
+    source.moveTo(name);
+  }
+
+  /** Elects the active member and serves its set. Does nothing for a source that is not a site. */
+  update(site: KnownSource | undefined): void {
+    if (site === undefined || !isSite(site.name)) return;
+    const members = this.members(site);
+    const current = members.find((one) => one === this.#active.get(site));
+    // A member that has not synced may be incomplete, so it can only take over an empty site.
+    const active = current?.isSynced ? current : members.find((one) => one.isSynced) ?? current ??
+      members.find((one) => site.isIdle && one.isConnected);
+    if (active === undefined) return void this.#active.delete(site);
+    this.#active.set(site, active);
+    site.replace(active.set);
+  }
+
+  /** Returns the status of any source. A site has the connection state of its active member. */
+  status(source: KnownSource): SourceStatus {
+    const active = this.#active.get(source);
+    if (active === undefined) return source.status();
+    const { state, since } = active.status();
+    return { ...source.status(), state, since, activeMember: active.name };
+  }
+}
+
+/** Whether a member has every resource, by name, that its site serves. */
+export function canReplace(member: KnownSource, site: KnownSource): boolean {
+  return coversNames(member.accepted.collections, site.accepted.collections);
+}

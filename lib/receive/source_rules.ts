@@ -1,0 +1,57 @@
+/**
+ * Looks up what the configuration permits a source: one that dials us, one we pull from, or a site.
+ *
+ * @module
+ */
+import { sourceRule } from "../model/identity_pattern.ts";
+import type { PullSettings, ReceiveSettings, SourceRule } from "../model/settings.ts";
+
+/** The settings that admit sources. */
+export interface SourceRules {
+  readonly receive?: ReceiveSettings;
+  readonly pull: readonly PullSettings[];
+}
+
+/** A source's name, and how it was established (`uri`, `dns`, `token` and so on). */
+export interface NamedSource {
+  readonly name: string;
+  readonly namedBy?: string | undefined;
+}
+
+/** The settings that apply to one source. */
+export interface SourcePolicy extends Omit<SourceRule, "source"> {
+  /** How long it is kept while disconnected, in milliseconds; undefined: forever. */
+  readonly keep?: number | undefined;
+}
+
+const SITE_SCHEME = "site://";
+
+/** Whether the name is that of a server we pull from. */
+export function isPulled(name: string): boolean {
+  return name.startsWith("xds://");
+}
+
+/** Whether the name is that of a site. */
+export function isSite(name: string): boolean {
+  return name.startsWith(SITE_SCHEME);
+}
+
+/** The source name under which a site's resources are served and stored. */
+export function siteSourceName(site: string): string {
+  return SITE_SCHEME + site;
+}
+
+/** Returns the policy of a source, or undefined if no rule admits it. */
+export function policyOf(
+  { name, namedBy }: NamedSource,
+  { receive, pull }: SourceRules,
+): SourcePolicy | undefined {
+  if (isPulled(name)) return pull.find(({ url }) => url === name);
+  if (receive === undefined) return undefined;
+  if (isSite(name)) {
+    const rule = receive.from.find(({ site }) => site && siteSourceName(site) === name);
+    return rule && { namespaces: rule.namespaces, ...(rule.kinds && { kinds: rule.kinds }) };
+  }
+  const rule = sourceRule(receive.from, name, namedBy);
+  return rule && { ...rule, keep: receive.keep };
+}
