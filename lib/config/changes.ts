@@ -6,13 +6,10 @@
 import type { CollectionChange } from "../model/change.ts";
 import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
-import type { LoadedManifest } from "./manifests.ts";
-import type { LoadedService } from "./services.ts";
+import { type Item, itemsOf } from "./items.ts";
 import type { Content } from "./source_file.ts";
 
 const ORDER = [...KINDS.map(({ kind }) => kind), "Service", "Manifest"];
-
-type Loaded = LoadedService | LoadedManifest;
 
 /** Remembers what was sent. What did not change is the same object from load to load, file by file and service by service. */
 export class SentState {
@@ -40,15 +37,12 @@ export class SentState {
   }
 }
 
-function loadedIn(contents: ReadonlySet<Content>): Set<Loaded> {
-  const all = new Set<Loaded>();
-  for (const { services } of contents) for (const one of services) all.add(one);
-  for (const { manifests } of contents) for (const { value } of manifests) all.add(value);
-  return all;
+function loadedIn(contents: ReadonlySet<Content>): Set<Item> {
+  return new Set(contents.values().flatMap(itemsOf));
 }
 
 /** By kind and name. */
-function byKind(loaded: Iterable<Loaded>): Map<string, Map<string, Resource>> {
+function byKind(loaded: Iterable<Item>): Map<string, Map<string, Resource>> {
   const kinds = new Map(ORDER.map((kind) => [kind, new Map<string, Resource>()]));
   const add = (kind: string, resource: Resource) => kinds.get(kind)!.set(resource.name, resource);
   for (const one of loaded) {

@@ -35,7 +35,10 @@ interface Place {
   readonly claimant: Claimant;
 }
 
-const claimantsOf = joined<Claimant>(({ services, manifests }) => [
+/** The services and objects of files, in the order that conflicts index them by. */
+export const claimantsOf: (files: readonly Choice[]) => Claimant[] = joined<Claimant>((
+  { services, manifests },
+) => [
   ...services.map(({ service }) => service),
   ...manifests.map(({ value }) => value),
 ]);

@@ -11,13 +11,15 @@ import { type Choice, findFileConflicts } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
 import type { FileSet } from "./file_set.ts";
 import { findIncluded, type Included, type Root } from "./files.ts";
+import { findOutOfReach, INCLUDE_GONE, includeSupplied } from "./missing_files.ts";
 import { type Problem, toFinding } from "./problem.ts";
 import { SETTING_KEYS, type SettingsInput } from "./schema.ts";
 import { normaliseSettings } from "./settings.ts";
 import { includedFiles } from "./settings_include.ts";
 import { checkPeerPlaces } from "./settings_peers.ts";
 import { checkReceivePlace } from "./settings_receive.ts";
-import type { SourceFile } from "./source_file.ts";
+import { isError, type SourceFile } from "./source_file.ts";
+import type { WriteTracker } from "./write_tracker.ts";
 
 /** What a decision rests on. */
 export interface Grounds {
@@ -29,6 +31,12 @@ export interface Grounds {
   readonly mainLimit: number;
   /** Settings last published, for `--config` files that are broken from the start. */
   readonly seed?: Settings;
+  /** The settings in effect or stored. */
+  readonly previous: Settings | undefined;
+  /** `include` when it last had no error; undefined if this process has not seen that. */
+  readonly goodInclude: readonly string[] | undefined;
+  /** Undefined: every file is taken to be complete. */
+  readonly writes: WriteTracker | undefined;
 }
 
 /** What is in effect, and what is wrong with the rest. */
@@ -40,6 +48,13 @@ export interface Decision {
   readonly findings: readonly Finding[];
   /** Files that are there, or may only be out of reach. */
   readonly present: readonly SourceFile[];
+  /** Files that are out of reach. */
+  readonly held: readonly SourceFile[];
+  /** Files whose present content is not used. */
+  readonly refused: readonly SourceFile[];
+  /** Refused files that may still be being written, with the milliseconds until they count as complete. */
+  readonly unfinished: ReadonlyMap<SourceFile, number>;
+  readonly includeFailed: boolean;
   /** `include`, and which files it came to. */
   readonly include: readonly string[];
   readonly included: Included;
@@ -61,6 +76,8 @@ interface Round {
   readonly included: Included;
   readonly present: readonly SourceFile[];
   readonly held: readonly SourceFile[];
+  /** Of `include`. */
+  readonly problems: readonly Problem[];
   readonly usesSeed: boolean;
 }
 
@@ -71,6 +88,7 @@ class Rounds {
   readonly #reverted = new Set<SourceFile>();
   /** Files of which even the last good content cannot be used. */
   readonly #dropped = new Set<SourceFile>();
+  readonly #unfinished = new Map<SourceFile, number>();
   readonly #notes = new Map<string, Finding>();
 
   constructor(grounds: Grounds) {
@@ -94,7 +112,7 @@ class Rounds {
 
   /** Settings of this round; undefined where there are none to be had. */
   #openRound(): Round | "again" | undefined {
-    const { root, files, hostName, seed } = this.#grounds;
+    const { root, files, hostName, seed, previous } = this.#grounds;
     for (const file of this.#main) if (!file.head().ok) this.#reverted.add(file);
     if (this.#settleSettings()) return "again";
     const inputs = this.#main.map((file) => this.#settingsOf(file));
@@ -102,19 +120,45 @@ class Rounds {
     if (!usesSeed && inputs.every((input) => input === undefined)) return undefined;
     const input: SettingsInput = Object.assign({}, ...inputs);
     const context = usesSeed ? { hostName, fallback: seed } : { hostName };
-    const settings = normaliseSettings(input, context);
+    let settings = normaliseSettings(input, context);
+    if (input.include === undefined && !usesSeed && this.#lostInclude(settings)) {
+      const owner = this.#main.find((file) => file.effective?.settings?.include !== undefined);
+      this.#note(withoutPath(toFinding(INCLUDE_GONE, (owner ?? this.#main[0]!).path, [])));
+      if (owner !== undefined) {
+        this.#reverted.add(owner);
+        return "again";
+      }
+      settings = { ...settings, include: previous!.include, pull: previous!.pull };
+    }
     const included = findIncluded(settings.include, root);
     const limit = settings.limits.file;
     const total = SIZE_FACTOR * Math.max(limit, this.#grounds.mainLimit);
     const options = { main: false, limit, total };
     const taken = included.files.map((file) => files.take(file, options));
-    return {
-      settings,
-      included,
-      present: [...this.#main, ...taken],
-      held: files.held(root.folder, included.mayBeOutOfReach),
-      usesSeed,
-    };
+    const present = [...this.#main, ...taken];
+    const missing = files.others(root.folder, present);
+    const { held, problems } = findOutOfReach(missing, included, this.#goodInclude(settings));
+    if (problems.some(isError)) {
+      // A mistyped `xds://` entry reads as a file that is not there.
+      const urls = new Set(settings.pull.map(({ url }) => url));
+      const dropped = previous?.pull.filter(({ url }) => !urls.has(url)) ?? [];
+      settings = { ...settings, pull: [...settings.pull, ...dropped] };
+    }
+    return { settings, included, present, held, problems, usesSeed };
+  }
+
+  #lostInclude({ defaults }: Settings): boolean {
+    const { root, files, previous } = this.#grounds;
+    const main = () => this.#main.map((file) => file.body(defaults).content);
+    return previous !== undefined &&
+      includeSupplied(previous, files.others(root.folder, this.#main), main);
+  }
+
+  /** If files are missing although the stored `include` is unchanged, it was stored with the mistake. */
+  #goodInclude({ include }: Settings): readonly string[] {
+    const { goodInclude, previous } = this.#grounds;
+    const stored = previous?.include ?? [];
+    return goodInclude ?? (stored.every((entry) => include.includes(entry)) ? [] : stored);
   }
 
   /** The settings that count of a `--config` file; undefined where they are not known. */
@@ -151,7 +195,11 @@ class Rounds {
   #revertBroken({ present, settings }: Round): boolean {
     let again = false;
     for (const file of present) {
-      if (this.#reverted.has(file) || file.body(settings.defaults).content !== undefined) continue;
+      if (this.#unfinished.has(file)) continue;
+      const content = this.#reverted.has(file) ? undefined : file.body(settings.defaults).content;
+      const wait = this.#grounds.writes?.remaining(file, content) ?? 0;
+      if (wait > 0) this.#unfinished.set(file, wait);
+      if (this.#reverted.has(file) || (content !== undefined && wait === 0)) continue;
       this.#reverted.add(file);
       if (file.main) again = true;
     }
@@ -160,9 +208,10 @@ class Rounds {
 
   #choices({ present, held, settings }: Round): Choice[] {
     const choices: Choice[] = [];
+    const outOfReach = new Set(held);
     for (const file of [...present, ...held]) {
       if (this.#dropped.has(file)) continue;
-      const current = !this.#reverted.has(file) && !held.includes(file);
+      const current = !this.#reverted.has(file) && !outOfReach.has(file);
       const content = current ? file.body(settings.defaults).content : file.effective;
       if (content !== undefined) choices.push({ file, content, current });
     }
@@ -183,18 +232,24 @@ class Rounds {
   }
 
   #decided(round: Round, choices: readonly Choice[]): Decision {
-    const { settings, included, present, held, usesSeed } = round;
+    const { settings, included, present, held, problems, usesSeed } = round;
+    const refused = present.filter((file) => this.#reverted.has(file));
     return {
       settings,
       choices,
       findings: [
+        ...[...refused, ...held].flatMap(({ seedFindings }) => seedFindings),
         ...[...present, ...held].flatMap(({ findings }) => findings),
-        ...this.#includeFindings(included),
+        ...this.#includeFindings(problems),
         ...this.#findings("peers", checkPeerPlaces(settings)),
         ...this.#findings("receive", checkReceivePlace(settings)),
         ...this.#notes.values(),
       ],
       present: [...present, ...held],
+      held,
+      refused,
+      unfinished: this.#unfinished,
+      includeFailed: problems.some(isError),
       include: settings.include,
       included,
       usesSeed,
@@ -206,6 +261,10 @@ class Rounds {
       choices: [],
       findings: [...this.#main.flatMap(({ findings }) => findings), ...this.#notes.values()],
       present: this.#main,
+      held: [],
+      refused: this.#main,
+      unfinished: this.#unfinished,
+      includeFailed: false,
       include: [],
       included: findIncluded([], this.#grounds.root),
       usesSeed: false,
@@ -213,7 +272,7 @@ class Rounds {
   }
 
   /** Places among the files of `include` become places among all that it names. */
-  #includeFindings({ problems }: Included): Finding[] {
+  #includeFindings(problems: readonly Problem[]): Finding[] {
     const owner = this.#ownerOf("include");
     const files = includedFiles(owner === undefined ? [] : this.#settingsOf(owner)!.include!);
     const found = problems.map((problem) => {
@@ -230,9 +289,7 @@ class Rounds {
     const isAsWritten = owner !== undefined && !this.#reverted.has(owner);
     return problems.map((found) => {
       const finding = toFinding(found, (owner ?? this.#main[0]!).path, []);
-      if (isAsWritten) return finding;
-      const { path: _, ...rest } = finding;
-      return rest;
+      return isAsWritten ? finding : withoutPath(finding);
     });
   }
 
@@ -250,4 +307,8 @@ class Rounds {
     ]);
     if (!this.#notes.has(key)) this.#notes.set(key, finding);
   }
+}
+
+function withoutPath({ path: _, ...finding }: Finding): Finding {
+  return finding;
 }

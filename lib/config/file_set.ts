@@ -67,7 +67,9 @@ export class FileSet {
 
   /** The file, as it is now. */
   take(file: ConfigFile, { main, limit, total }: TakeOptions): SourceFile {
-    const source = this.#files.get(file.name) ?? this.#add(file, main);
+    const known = this.#files.get(file.name);
+    // A stored file that was missing is assumed to be an included one until it appears.
+    const source = known?.main === main ? known : this.#add(file, main);
     if (!this.#allowances.has(source)) {
       const allowance = { file: limit, left: total - this.#taken };
       this.#allowances.set(source, allowance);
@@ -77,14 +79,12 @@ export class FileSet {
     return source;
   }
 
-  /** Files that were not taken, but may only be out of reach; with what is in effect of them. */
-  held(folder: string, mayBeOutOfReach: (name: string) => boolean): SourceFile[] {
+  /** Known or stored files that are not among `present`. */
+  others(folder: string, present: readonly SourceFile[]): SourceFile[] {
     for (const name of this.#seeds.keys()) {
       if (!this.#files.has(name)) this.#add({ name, path: resolve(folder, name) }, false);
     }
-    return [...this.#files.values()].filter((file) =>
-      !this.#allowances.has(file) && mayBeOutOfReach(file.name)
-    );
+    return [...new Set(this.#files.values()).difference(new Set(present))];
   }
 
   /** Ends a load: keeps these files, forgets the others and the seed. */

@@ -30,6 +30,15 @@ export interface Included {
   readonly problems: readonly Problem[];
   /** Whether a file that is not there now may only be out of reach, so that it is not gone. */
   readonly mayBeOutOfReach: (name: string) => boolean;
+  /** Whether a file of this name would lie in the `--config` folder, or under an entry. */
+  readonly covers: (name: string) => boolean;
+  readonly empty: readonly EmptyEntry[];
+}
+
+/** An entry of `include` that matches no file. */
+export interface EmptyEntry extends Pick<Included, "covers"> {
+  readonly entry: string;
+  readonly index: number;
 }
 
 /** Files beyond this number are refused. */
@@ -91,19 +100,23 @@ export function findIncluded(include: readonly string[], root: Root): Included {
   const watch: string[] = [];
   const problems: Problem[] = [];
   const unreachable: ((name: string) => boolean)[] = [];
+  const empty: EmptyEntry[] = [];
+  const scopes = include.map((entry) => coverage(entry, root.folder));
+  if (root.watch.includes(root.folder)) scopes.push((name) => !name.includes("/"));
   include.forEach((entry, index) => {
     const path = ["include", index];
     try {
       const expansion = expandEntry(resolve(root.folder, entry), entry, path);
       watch.push(...expansion.watch);
       problems.push(...expansion.problems);
+      if (expansion.files.length === 0) empty.push({ entry, index, covers: scopes[index]! });
       for (const file of expansion.files) {
         if (!own.has(file)) found.set(file, { path: file, name: nameIn(root.folder, file) });
       }
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       watch.push(reachable(resolve(root.folder, entry)));
-      unreachable.push(coverage(entry, root.folder));
+      unreachable.push(scopes[index]!);
       problems.push(problem("config/include", path, `${shown(entry)} ${reasonOf(error)}`));
     }
   });
@@ -118,6 +131,8 @@ export function findIncluded(include: readonly string[], root: Root): Included {
     watch,
     problems,
     mayBeOutOfReach: (name) => unreachable.some((covers) => covers(name)),
+    covers: (name) => scopes.some((covers) => covers(name)),
+    empty,
   };
 }
 
@@ -219,7 +234,7 @@ function isFolder(folder: string, entry: Deno.DirEntry): boolean {
   }
 }
 
-/** Whether a file of this name could have come from an entry that cannot be read now. */
+/** Whether a file of this name could have come from the entry. */
 function coverage(entry: string, folder: string): (name: string) => boolean {
   const absolute = resolve(folder, entry);
   const base = MAGIC.test(entry) ? splitPattern(absolute).base : absolute;

@@ -8,10 +8,11 @@ import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
 import { CauseFinder } from "./causes.ts";
 import { SentState } from "./changes.ts";
-import type { Choice } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
 import { decide, type Decision } from "./decide.ts";
 import { DEFAULTS } from "./defaults.ts";
+import { deferRemovals, describeDeferred, type InEffect } from "./deferred_removals.ts";
+import { type ConfigDigest, digestOf } from "./digest.ts";
 import { type Environment, processEnvironment } from "./expand.ts";
 import { FileSet, type Stamps } from "./file_set.ts";
 import { findIncluded, findRoot, type Included, type Root, RootError } from "./files.ts";
@@ -19,13 +20,16 @@ import { boundFindings, locateFindings } from "./findings.ts";
 import type { LoadResult, Seed } from "./messages.ts";
 import { lookTogether, pathsOf } from "./look_together.ts";
 import type { LoadedManifest } from "./manifests.ts";
+import { hasVanished } from "./missing_files.ts";
 import { decode } from "./parse.ts";
 import type { Path } from "./problem.ts";
 import { recordsOf } from "./seed.ts";
 import type { SettingsInput } from "./schema.ts";
 import type { LoadedService } from "./services.ts";
-import { isError } from "./source_file.ts";
+import { isError, type SourceFile } from "./source_file.ts";
 import { parseSize } from "./units.ts";
+import type { Writes } from "./watch_messages.ts";
+import type { WriteTracker } from "./write_tracker.ts";
 
 /** What a reader works with. */
 export interface ReaderOptions {
@@ -33,7 +37,9 @@ export interface ReaderOptions {
   /** Where `${NAME}` is looked up. Default: the environment of the process. */
   readonly environment?: Environment;
   /** `instance` where none is written. Default: the host's name. */
-  readonly hostName?: string;
+  readonly hostName?: string | undefined;
+  /** Default: every file is taken to be complete. */
+  readonly writes?: WriteTracker;
 }
 
 /** What a file says besides services. */
@@ -49,6 +55,8 @@ export interface LoadOptions {
   readonly id?: number;
   /** Forget what was given before: the result holds everything. */
   readonly full?: boolean;
+  /** File system events since the last load. */
+  readonly writes?: Writes | undefined;
 }
 
 /** Bytes of each of `--config`'s own files: they say the bound of the others, so theirs is fixed. */
@@ -67,6 +75,13 @@ export class ConfigReader {
   readonly #causes = new CauseFinder();
   /** Settings of the seed, as long as some file may need them. */
   #seed: Settings | undefined;
+  readonly #writes: WriteTracker | undefined;
+  /** The settings in effect, or those of the seed. */
+  #settings: Settings | undefined;
+  #goodInclude: readonly string[] | undefined;
+  /** The files that supplied the seed, and its `include`; until the first load without errors. */
+  #stored: { readonly files: ReadonlySet<string>; readonly include: string } | undefined;
+  #present: readonly SourceFile[] = [];
   /** For the next load alone. */
   #readAhead: Stamps | undefined;
   #readsAhead = 0;
@@ -76,7 +91,7 @@ export class ConfigReader {
   /** Whether the next result that is usable has to hold everything. */
   #owesAll = true;
   #findings: readonly Finding[] = [];
-  #choices: readonly Choice[] = [];
+  #choices: readonly InEffect[] = [];
   /** Made when first asked for. */
   #paths: ReadonlyMap<LoadedService | LoadedManifest, Path> | undefined;
   #written: readonly WrittenSettings[] = [];
@@ -87,14 +102,17 @@ export class ConfigReader {
     this.#config = config;
     this.#converter = converter;
     this.#hostName = hostName;
+    this.#writes = options.writes;
     this.#files = new FileSet({ converter, environment });
   }
 
   /** What was last published: what broken files fall back to. Counts before the first load. */
   seed(seed: Seed): void {
     if (this.#loaded) return;
-    this.#seed = seed.settings;
+    this.#seed = this.#settings = seed.settings;
     const records = recordsOf(seed);
+    const files = new Set([...records.services, ...records.manifests].map(({ file }) => file));
+    this.#stored = { files, include: seed.settings.include.join() };
     this.#files.seed(records);
     this.#causes.seed(records, seed.settings);
   }
@@ -116,7 +134,7 @@ export class ConfigReader {
   }
 
   /** Loads the configuration as it is now. */
-  load({ id = 0, full = false }: LoadOptions = {}): LoadResult {
+  load({ id = 0, full = false, writes = new Map() }: LoadOptions = {}): LoadResult {
     const start = performance.now();
     const stamps = this.#readAhead;
     this.#readAhead = undefined;
@@ -128,14 +146,20 @@ export class ConfigReader {
       return this.#unusable([root], [this.#config], { id, start });
     }
     this.#files.begin(stamps);
-    const decision = decide({
+    this.#writes?.begin(writes, !this.#loaded);
+    const decided = decide({
       root,
       files: this.#files,
       converter: this.#converter,
       hostName: this.#hostName,
       mainLimit: MAIN_FILE_LIMIT,
+      previous: this.#settings,
+      goodInclude: this.#goodInclude,
+      writes: this.#writes,
       ...(this.#seed === undefined ? {} : { seed: this.#seed }),
     });
+    const deferred = deferRemovals(() => this.#previous(), decided, this.#converter);
+    const decision = { ...decided, choices: [...deferred, ...decided.choices] };
     const parsed = performance.now();
     const { include, included } = decision;
     this.#include = include;
@@ -143,6 +167,7 @@ export class ConfigReader {
     const watch = [...new Set([...root.watch, ...included.watch])];
     const findings = [
       ...decision.findings,
+      ...deferred.map(describeDeferred),
       ...lookTogether(decision, this.#converter),
     ];
     const isEmpty = decision.choices.every(({ content: { services, manifests } }) =>
@@ -150,10 +175,16 @@ export class ConfigReader {
     );
     // Nothing but mistakes, and nothing before: that is no reason to tell sinks that there are no services.
     const hopeless = isEmpty && !this.#loaded && this.#seed === undefined && findings.some(isError);
-    if (decision.settings === undefined || hopeless) {
-      return this.#unusable(findings, watch, { id, start });
+    // At a start the stored settings must not stand in for a file that is about to be complete.
+    const waits = !this.#loaded && decision.unfinished.size > 0;
+    if (decision.settings === undefined || hopeless || waits) {
+      return { ...this.#unusable(findings, watch, { id, start }), ...unfinishedOf(decision) };
     }
-    const kept = this.#commit(decision);
+    const ok = !findings.some(isError);
+    const vanished = this.#hasVanished(decision, isEmpty);
+    if (ok && deferred.length === 0) this.#stored = undefined;
+    const lacking = lackingOf(decision);
+    this.#commit(decision);
     const contents = decision.choices.map(({ content }) => content);
     const everything = this.#owesAll;
     if (everything) this.#sent.clear();
@@ -162,11 +193,14 @@ export class ConfigReader {
     return {
       kind: "loaded",
       id,
-      ok: !findings.some(isError),
+      ok,
       usable: true,
       full: everything,
       findings: this.#findings,
-      kept,
+      kept: decided.choices.filter(({ current }) => !current).map(({ file }) => file.name),
+      ...unfinishedOf(decision),
+      ...(lacking.length > 0 && { lacking }),
+      ...(vanished && { vanished }),
       settings: decision.settings,
       changes: this.#sent.changes(contents),
       causes: this.#causes.next(decision.choices, decision.settings),
@@ -196,6 +230,11 @@ export class ConfigReader {
     if ("severity" in root) return this.#shape !== root.message;
     const shape = shapeOf(root, findIncluded(this.#include, root));
     return this.#shape !== shape || this.#files.differs();
+  }
+
+  /** Hashes the files of the last usable load, as they were read. */
+  digest(): ConfigDigest {
+    return digestOf(this.#present);
   }
 
   /** The settings in effect as they are written, each with the path of its file. */
@@ -234,8 +273,26 @@ export class ConfigReader {
     }
   }
 
-  /** Makes the decision what is in effect. Gives the names of files that are not in effect as they are. */
-  #commit({ choices, present, usesSeed }: Decision): string[] {
+  /** The content in effect before this load, or that of the seed. */
+  #previous(): readonly InEffect[] {
+    if (this.#loaded) return this.#choices;
+    return [...this.#files].flatMap((file) =>
+      file.effective === undefined ? [] : [{ file, content: file.effective, current: false }]
+    );
+  }
+
+  /** Reports each stored file once, in the load that drops it. */
+  #hasVanished({ choices, include, included }: Decision, isEmpty: boolean): boolean {
+    const stored = this.#stored;
+    if (stored === undefined) return false;
+    const gone = stored.files.difference(new Set(choices.map(({ file }) => file.name)));
+    this.#stored = { ...stored, files: stored.files.difference(gone) };
+    const includeChanged = stored.include !== include.join();
+    return hasVanished({ gone: [...gone], included, includeChanged, isEmpty });
+  }
+
+  /** Puts the decision into effect. */
+  #commit({ choices, present, usesSeed, settings, include, includeFailed }: Decision): void {
     for (const { file, content, current } of choices) if (current) file.commit(content);
     this.#files.end(present);
     this.#loaded = true;
@@ -245,7 +302,9 @@ export class ConfigReader {
     this.#written = choices.flatMap(({ file, content: { settings } }) =>
       settings === undefined ? [] : [{ file: file.path, settings }]
     );
-    return choices.filter(({ current }) => !current).map(({ file }) => file.name);
+    this.#present = present;
+    this.#settings = settings;
+    if (!includeFailed) this.#goodInclude = include;
   }
 
   #unusable(
@@ -286,6 +345,17 @@ export class ConfigReader {
     }
     return parses;
   }
+}
+
+function unfinishedOf({ unfinished }: Decision): Pick<LoadResult, "unfinished"> {
+  if (unfinished.size === 0) return {};
+  const files = Array.from(unfinished.keys(), ({ name }) => name);
+  return { unfinished: { files, wait: Math.ceil(Math.min(...unfinished.values())) } };
+}
+
+function lackingOf({ refused, includeFailed }: Decision): string[] {
+  const files = refused.filter(({ effective }) => effective === undefined).map(({ name }) => name);
+  return includeFailed ? [...files, "`include`"] : files;
 }
 
 /** Which files there are, and what of `include` is amiss. */

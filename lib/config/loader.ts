@@ -5,6 +5,8 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type {
+  DigestRequest,
+  DigestResult,
   LoadRequest,
   LoadResult,
   PositionsResult,
@@ -12,7 +14,9 @@ import type {
   ProbeResult,
   Seed,
   WorkerReply,
+  WorkerRequest,
 } from "./messages.ts";
+import type { Writes } from "./watch_messages.ts";
 
 /** How configurations are loaded. */
 export interface LoaderOptions {
@@ -22,6 +26,10 @@ export interface LoaderOptions {
   readonly createWorker: () => Worker;
   /** What is published now. Asked whenever a worker is new; broken files fall back to it. */
   readonly seed?: () => Seed | undefined;
+  /** `instance` where none is written. Default: the host name. */
+  readonly hostName?: () => string;
+  /** The file system events since the last call. */
+  readonly writes?: () => Writes;
   /** Called when the findings of the last load have got their lines and columns. */
   readonly onPositions?: (result: PositionsResult) => void;
   /** A worker that takes longer than this for an answer is replaced. Milliseconds; default 120 s. */
@@ -39,7 +47,9 @@ export interface LoadCallOptions {
 const RETRY_MIN = 10_000;
 const RETRY_MAX = 600_000;
 
-type Reply<R> = R extends LoadRequest ? LoadResult : ProbeResult;
+type Reply<R> = R extends LoadRequest ? LoadResult
+  : R extends DigestRequest ? DigestResult
+  : ProbeResult;
 
 /** Loads a configuration in a worker. Calls are answered one after the other. */
 export class ConfigLoader implements AsyncDisposable {
@@ -107,6 +117,17 @@ export class ConfigLoader implements AsyncDisposable {
     }, undefined);
   }
 
+  /**
+   * Hashes the files as they were last loaded; undefined if the worker has failed since.
+   * @throws an AbortError once the loader is disposed.
+   */
+  digest(): Promise<DigestResult | undefined> {
+    return this.#enqueue(async () => {
+      if (this.#worker === undefined || this.#missed) return undefined;
+      return await this.#tryAsk<DigestRequest>({ kind: "digest", id: ++this.#lastId }, undefined);
+    }, undefined);
+  }
+
   /** Ends the worker. */
   [Symbol.asyncDispose](): Promise<void> {
     this.#closed.abort(new DOMException("the loader is closed", "AbortError"));
@@ -117,12 +138,19 @@ export class ConfigLoader implements AsyncDisposable {
   async #probe(ahead: boolean, signal: AbortSignal | undefined): Promise<boolean> {
     if (this.#worker === undefined || this.#missed) return this.#mayRetry();
     const request: ProbeRequest = { kind: "probe", id: ++this.#lastId, ahead };
+    return (await this.#tryAsk(request, signal))?.changed ?? false;
+  }
+
+  async #tryAsk<R extends WorkerRequest>(
+    request: R,
+    signal: AbortSignal | undefined,
+  ): Promise<Reply<R> | undefined> {
     try {
-      return (await this.#ask(request, signal)).changed;
+      return await this.#ask(request, signal);
     } catch (error) {
       if (!(error instanceof WorkerError)) throw error;
       this.#failed(error);
-      return false;
+      return undefined;
     }
   }
 
@@ -133,6 +161,8 @@ export class ConfigLoader implements AsyncDisposable {
       id: ++this.#lastId,
       config: this.#options.config,
       full: full || this.#isNew || this.#missed,
+      hostName: this.#options.hostName?.(),
+      writes: this.#options.writes?.(),
       ...(seed === undefined ? {} : { seed }),
     };
   }
@@ -147,7 +177,7 @@ export class ConfigLoader implements AsyncDisposable {
     return run;
   }
 
-  #ask<R extends LoadRequest | ProbeRequest>(
+  #ask<R extends WorkerRequest>(
     request: R,
     signal: AbortSignal | undefined,
   ): Promise<Reply<R>> {

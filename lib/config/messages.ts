@@ -8,11 +8,13 @@ import type { Cause } from "../model/cause.ts";
 import type { CollectionChange } from "../model/change.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
+import type { ConfigDigest } from "./digest.ts";
+import type { Writes } from "./watch_messages.ts";
 
 export type { CollectionChange };
 
 /** To the worker. */
-export type WorkerRequest = LoadRequest | ProbeRequest;
+export type WorkerRequest = LoadRequest | ProbeRequest | DigestRequest;
 
 /** Load the configuration. */
 export interface LoadRequest {
@@ -24,6 +26,25 @@ export interface LoadRequest {
   readonly full: boolean;
   /** What was last published: the last good content of files that are broken. Counts in a worker's first load only. */
   readonly seed?: Seed;
+  /** `instance` where none is written; counts in a worker's first load only. Default: the host name. */
+  readonly hostName?: string | undefined;
+  /** File system events since the last load. */
+  readonly writes?: Writes | undefined;
+}
+
+/** Asks for the hashes of the files as they were last loaded. */
+export interface DigestRequest {
+  readonly kind: "digest";
+  readonly id: number;
+}
+
+/** The answer to a {@link DigestRequest}. */
+export interface DigestResult {
+  readonly kind: "digest";
+  readonly id: number;
+  /** Id of the load that read the files. */
+  readonly load: number;
+  readonly digest: ConfigDigest;
 }
 
 /** Does anything differ from what was last loaded? */
@@ -51,7 +72,7 @@ export interface PackedRecords {
 }
 
 /** From the worker. */
-export type WorkerReply = LoadResult | PositionsResult | LoadFailure | ProbeResult;
+export type WorkerReply = LoadResult | PositionsResult | LoadFailure | ProbeResult | DigestResult;
 
 /** What one load came to. */
 export interface LoadResult {
@@ -67,6 +88,12 @@ export interface LoadResult {
   readonly findings: readonly Finding[];
   /** Names of files of which not the present but the last good content is in effect. */
   readonly kept: readonly string[];
+  /** Files that may still be being written, and the milliseconds after which to load again. */
+  readonly unfinished?: { readonly files: readonly string[]; readonly wait: number };
+  /** Inputs that could not be loaded and have no last good content; absent: none. */
+  readonly lacking?: readonly string[];
+  /** Whether a start found nothing where the store had services. */
+  readonly vanished?: boolean;
   /** Absent where `usable` is false. */
   readonly settings?: Settings;
   /** Changes since the last result sent, by kind (`ServiceEntry`), of the services (`Service`, each body the JSON of a ServiceRecord) and of manifests (`Manifest`, each body the JSON of a ManifestRecord). */

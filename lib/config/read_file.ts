@@ -20,6 +20,15 @@ export interface Allowance {
 export interface FileBytes {
   readonly bytes?: Uint8Array;
   readonly failure?: Problem;
+  readonly info?: FileInfo;
+}
+
+/** Evidence of how a file was changed. */
+export interface FileInfo {
+  /** Stays the same when the file is written in place. */
+  readonly inode: string;
+  /** Time of the last write (ms since the epoch); undefined if it was renamed or chmod-ed afterwards. */
+  readonly writtenAt: number | undefined;
 }
 
 /** Values that a file may hold; a parser's memory goes by values more than by bytes. */
@@ -34,11 +43,19 @@ export function readBounded(path: string, allowance: Allowance): FileBytes {
     if (refused !== undefined) return { failure: refused };
     const bytes = Deno.readFileSync(path);
     const grown = refuse(bytes.length, allowance) ?? tooDense(bytes);
-    return grown === undefined ? { bytes } : { failure: grown };
+    return grown === undefined ? { bytes, info: infoOf(info) } : { failure: grown };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     return { failure: problem("config/read", [], `the file ${reasonOf(error)}`) };
   }
+}
+
+function infoOf({ dev, ino, birthtime, mtime, ctime }: Deno.FileInfo): FileInfo {
+  const writtenAt = mtime?.getTime();
+  const isLastChange = writtenAt !== undefined && (ctime?.getTime() ?? 0) <= writtenAt;
+  // File systems reuse inode numbers at once.
+  const inode = `${dev} ${ino} ${birthtime?.getTime()}`;
+  return { inode, writtenAt: isLastChange ? writtenAt : undefined };
 }
 
 /** What the file system says of a file, which any write changes where it keeps times well; undefined: nothing. */

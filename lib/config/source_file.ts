@@ -26,6 +26,7 @@ import {
   type Allowance,
   equal,
   type FileBytes,
+  type FileInfo,
   isBeginning,
   isUnended,
   readBounded,
@@ -85,6 +86,8 @@ export class SourceFile implements ConfigFile {
   readonly main: boolean;
   /** How often it was parsed. */
   parses = 0;
+  /** As of the last read. */
+  info: FileInfo | undefined;
 
   readonly #context: ReadContext;
   #bytes: Uint8Array | undefined;
@@ -132,6 +135,21 @@ export class SourceFile implements ConfigFile {
     return content !== undefined && this.#effective === content;
   }
 
+  /** Whether the content in effect was read from these very bytes. */
+  isInEffect(bytes: Uint8Array | undefined): boolean {
+    return this.#effective?.bytes === bytes;
+  }
+
+  /** Whether any service or object of it is in effect. */
+  get hasItems(): boolean {
+    return countOf(this.#effective ?? this.#seed) > 0;
+  }
+
+  /** Errors in its stored content; they matter only while that content is in use. */
+  get seedFindings(): readonly Finding[] {
+    return this.#seedFindings;
+  }
+
   /** The bytes last read. */
   get bytes(): Uint8Array | undefined {
     return this.#bytes;
@@ -142,6 +160,7 @@ export class SourceFile implements ConfigFile {
     const isAllowed = this.#bytes !== undefined && !refuse(this.#bytes.length, allowance);
     if (isAllowed && stamp !== undefined && stamp === stampOf(this.path)) return;
     const now = readBounded(this.path, allowance);
+    this.info = now.info;
     if (this.#isSame(now)) return;
     this.#bytes = now.bytes;
     this.#failure = now.failure;
@@ -178,7 +197,7 @@ export class SourceFile implements ConfigFile {
   get findings(): readonly Finding[] {
     const head = this.#head?.findings ?? [];
     const body = this.#head?.ok === true ? this.#body?.findings ?? [] : [];
-    return [...this.#seedFindings, ...head, ...body];
+    return [...head, ...body];
   }
 
   /** Lets go of what is only needed during a load. */
@@ -334,7 +353,7 @@ export function isError({ severity }: { readonly severity: string }): boolean {
   return severity === "error";
 }
 
-function countOf({ services, manifests }: FileSeed): number {
+function countOf({ services, manifests }: FileSeed | Content): number {
   return services.length + manifests.length;
 }
 

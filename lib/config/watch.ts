@@ -5,10 +5,12 @@
  * @module
  */
 import { steadyNow } from "../model/steady_time.ts";
+import { MAX_FILES } from "./files.ts";
+import type { FsEvent, Writes, WriteState } from "./watch_messages.ts";
 import { findWatchTargets, type WatchTargets } from "./watch_targets.ts";
 
 /** What is used of a `Deno.FsWatcher`. */
-export interface FsEvents extends AsyncIterable<{ readonly paths: readonly string[] }> {
+export interface FsEvents extends AsyncIterable<FsEvent> {
   close(): void;
   /** Whether events come from now on; false once it is clear that none will. Absent: they do at once. */
   readonly ready?: Promise<boolean>;
@@ -53,6 +55,7 @@ export class ConfigWatcher implements AsyncDisposable {
   #times: WatchTimes;
   #paths: readonly string[] = [];
   #events: FsEvents | undefined;
+  #writes = new Map<string, WriteState>();
   #identity = "";
   #error = "";
   /** How often events failed since any came; the next attempt has to wait the longer. */
@@ -81,6 +84,13 @@ export class ConfigWatcher implements AsyncDisposable {
     if (times !== undefined) this.#times = times;
     this.#schedulePoll();
     this.#arm();
+  }
+
+  /** The last event of each file since the previous call. */
+  takeWrites(): Writes {
+    const writes = this.#writes;
+    this.#writes = new Map();
+    return writes;
   }
 
   /** Ends watching; waits for a call of `onChange` that is under way. */
@@ -147,10 +157,12 @@ export class ConfigWatcher implements AsyncDisposable {
 
   async #follow(events: FsEvents, concerns: WatchTargets["concerns"]): Promise<void> {
     try {
-      for await (const { paths } of events) {
+      for await (const { paths, writes = [] } of events) {
         if (this.#events !== events) return;
         this.#failures = 0;
         // An event without a path says that events were lost.
+        if (paths.length === 0 || this.#writes.size > MAX_FILES) this.#writes.clear();
+        for (const [path, state] of writes) if (concerns(path)) this.#writes.set(path, state);
         if (paths.length === 0 || paths.some(concerns)) this.#notice();
       }
     } catch (error) {

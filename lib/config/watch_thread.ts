@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { WatchReply, WatchRequest } from "./watch_messages.ts";
+import type { FsEvent, WatchReply, WatchRequest, WriteState } from "./watch_messages.ts";
 
 /** What is used of a worker's global scope. */
 export interface WatchScope {
@@ -16,6 +16,12 @@ const GATHER = 5;
 
 /** Paths of one message; where there were more, it says none: somewhere. */
 const MAX_PATHS = 1000;
+
+/** Deno reports inotify's IN_CLOSE_WRITE as `access`, and does not report reads. */
+const WRITE_STATES: Partial<Record<Deno.FsEvent["kind"], WriteState>> = {
+  access: "closed",
+  rename: "replaced",
+};
 
 /**
  * Answers the {@link WatchRequest}s that come to this worker's scope, for ever; other messages are
@@ -30,11 +36,11 @@ export function startWatching(scope: WatchScope): void {
 }
 
 async function watch(scope: WatchScope, folders: readonly string[]): Promise<void> {
-  const told = new Gathered((paths) => scope.postMessage({ kind: "event", paths }, []));
+  const told = new Gathered((event) => scope.postMessage({ kind: "event", ...event }, []));
   try {
     const events = Deno.watchFs([...folders], { recursive: false });
     scope.postMessage({ kind: "watching" }, []);
-    for await (const { paths } of events) told.add(paths);
+    for await (const { paths, kind } of events) told.add(paths, WRITE_STATES[kind] ?? "open");
     scope.postMessage({ kind: "failed", message: "events have ended" }, []);
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
@@ -44,19 +50,19 @@ async function watch(scope: WatchScope, folders: readonly string[]): Promise<voi
 
 /** A folder in which very much happens must not flood the main thread. */
 class Gathered {
-  readonly #paths = new Set<string>();
-  readonly #tell: (paths: readonly string[]) => void;
+  readonly #paths = new Map<string, WriteState>();
+  readonly #tell: (event: FsEvent) => void;
   #isWaiting = false;
   #isSomewhere = false;
   #toldAt = -Infinity;
 
-  constructor(tell: (paths: readonly string[]) => void) {
+  constructor(tell: (event: FsEvent) => void) {
     this.#tell = tell;
   }
 
-  add(paths: readonly string[]): void {
+  add(paths: readonly string[], state: WriteState): void {
     if (paths.length === 0) this.#isSomewhere = true; // so events were lost
-    for (const path of paths) if (!this.#isSomewhere) this.#paths.add(path);
+    for (const path of paths) if (!this.#isSomewhere) this.#paths.set(path, state);
     if (this.#paths.size > MAX_PATHS) this.#isSomewhere = true;
     if (this.#isWaiting) return;
     this.#isWaiting = true;
@@ -64,10 +70,10 @@ class Gathered {
   }
 
   #flush(): void {
-    const paths = this.#isSomewhere ? [] : [...this.#paths];
+    const writes = new Map(this.#isSomewhere ? [] : this.#paths);
     this.#isWaiting = this.#isSomewhere = false;
     this.#paths.clear();
     this.#toldAt = performance.now();
-    this.#tell(paths);
+    this.#tell({ paths: [...writes.keys()], writes });
   }
 }

@@ -6,7 +6,7 @@
  * @module
  */
 import type { FsEvents } from "./watch.ts";
-import type { WatchReply, WatchRequest } from "./watch_messages.ts";
+import type { FsEvent, WatchReply, WatchRequest } from "./watch_messages.ts";
 
 /** How workers watch. */
 export interface WatchWorkerOptions {
@@ -28,10 +28,6 @@ const MAX_WAITING = 100;
 /** What `WatcherOptions.watchFs` wants: each call is a worker of its own, which ends with `close`. */
 export function watchInWorker(options: WatchWorkerOptions): (folders: string[]) => FsEvents {
   return (folders) => new WorkerEvents(folders, options);
-}
-
-interface FsEvent {
-  readonly paths: readonly string[];
 }
 
 class WorkerEvents implements FsEvents {
@@ -81,7 +77,8 @@ class WorkerEvents implements FsEvents {
     if (reply.kind === "watching") this.#isReady(true);
     else if (reply.kind === "failed") this.#finish(new Error(reply.message));
     else if (reply.kind === "event") {
-      if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ paths: reply.paths });
+      const { kind: _, ...event } = reply;
+      if (this.#waiting.length < MAX_WAITING) this.#waiting.push(event);
       else this.#waiting = [{ paths: [] }];
       this.#wake();
     }

@@ -7,6 +7,7 @@ import type { Converter } from "./converter.ts";
 import type { Environment } from "./expand.ts";
 import { ConfigReader } from "./load.ts";
 import type { LoadRequest, ProbeRequest, WorkerReply, WorkerRequest } from "./messages.ts";
+import { WriteTracker } from "./write_tracker.ts";
 
 /** What is used of a worker's global scope. */
 export interface WorkerScope {
@@ -27,8 +28,7 @@ export interface WorkerOptions {
 export function startWorker(scope: WorkerScope, options: WorkerOptions): void {
   const worker = new LoadWorker(scope, options);
   scope.addEventListener("message", ({ data }: MessageEvent<{ readonly kind: string }>) => {
-    if (data.kind === "load") worker.answer(data as LoadRequest);
-    else if (data.kind === "probe") worker.answer(data as ProbeRequest);
+    if (["load", "probe", "digest"].includes(data.kind)) worker.answer(data as WorkerRequest);
   });
 }
 
@@ -46,21 +46,26 @@ class LoadWorker {
   answer(request: WorkerRequest): void {
     try {
       if (request.kind === "load") this.#load(request);
-      else this.#probe(request);
+      else if (request.kind === "probe") this.#probe(request);
+      else {
+        const digest = this.#reader!.digest();
+        this.#scope.postMessage({ ...request, load: this.#latest, digest }, []);
+      }
     } catch (error) {
       const message = error instanceof Error ? error.stack ?? error.message : String(error);
       this.#scope.postMessage({ kind: "failed", id: request.id, message }, []);
     }
   }
 
-  #load({ id, config, full, seed }: LoadRequest): void {
+  #load({ id, config, full, seed, hostName, writes }: LoadRequest): void {
     this.#latest = id;
     let reader = this.#reader;
     if (reader === undefined) {
-      reader = this.#reader = new ConfigReader(config, this.#options);
+      const writes = new WriteTracker(() => performance.now());
+      reader = this.#reader = new ConfigReader(config, { ...this.#options, hostName, writes });
       if (seed !== undefined) reader.seed(seed);
     }
-    const result = reader.load({ id, full });
+    const result = reader.load({ id, full, writes });
     this.#scope.postMessage(result, result.changes.map(({ bytes }) => bytes.buffer as ArrayBuffer));
     const isPlaced = result.findings.every(({ path, position }) =>
       path === undefined || position?.line !== undefined

@@ -1,0 +1,52 @@
+/**
+ * Content hashes of a configuration's files, to recognise it without parsing it.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { type ConfigFile, findIncluded, findRoot, RootError } from "./files.ts";
+import { readBounded } from "./read_file.ts";
+
+/** SHA-256 hashes in hex. */
+export interface ConfigDigest {
+  /** Of the content of the `--config` files, whatever their names. */
+  readonly main: string;
+  /** Of the names and content of all files. */
+  readonly all: string;
+}
+
+/** A file to hash; without bytes if it cannot be read. */
+export interface DigestInput {
+  readonly name: string;
+  readonly main: boolean;
+  readonly bytes: Uint8Array | undefined;
+}
+
+/** The most that is read of one file, as `limits.file` allows. Bytes. */
+const LARGEST = 256 * 1024 * 1024;
+
+/** Hashes files in the order given. */
+export function digestOf(files: Iterable<DigestInput>): ConfigDigest {
+  const [main, all] = [createHash("sha256"), createHash("sha256")];
+  for (const file of files) {
+    const hash = file.bytes ? createHash("sha256").update(file.bytes).digest("hex") : "";
+    if (file.main) main.update(hash);
+    all.update(`${file.name}\0${hash}\0`);
+  }
+  return { main: main.digest("hex"), all: all.digest("hex") };
+}
+
+/** Hashes `config` and the files of `include` as they are now; undefined if `config` cannot be read. */
+export function readDigest(config: string, include: readonly string[]): ConfigDigest | undefined {
+  try {
+    const root = findRoot(config);
+    const read = ({ name, path }: ConfigFile, index: number): DigestInput => {
+      const { bytes } = readBounded(path, { file: LARGEST, left: LARGEST });
+      return { name, bytes, main: index < root.files.length };
+    };
+    return digestOf([...root.files, ...findIncluded(include, root).files].values().map(read));
+  } catch (error) {
+    if (!(error instanceof RootError)) throw error;
+    return undefined;
+  }
+}
