@@ -1,6 +1,6 @@
 /**
- * The running program: every part, put together. Serves what the store has before any configuration is
- * read, then keeps in step with the files.
+ * The running program: every part, put together. Starts from the store if the files are unchanged or
+ * broken, otherwise from the files, and then keeps in step with them.
  *
  * @module
  */
@@ -27,6 +27,7 @@ import { Alerting } from "./alerting.ts";
 import { ClientCertificates, clientUses } from "./client_certificates.ts";
 import { collectionsFor } from "./collections.ts";
 import { ConfigFollower } from "./config_follower.ts";
+import { ConfigState, type ConfigStateOptions } from "./config_state.ts";
 import { dialWith, resolveHost } from "./dialling.ts";
 import { Front } from "./front.ts";
 import { Intake } from "./intake.ts";
@@ -44,9 +45,7 @@ import { Uniting } from "./uniting.ts";
 import { openOnes, refuseIdle } from "./waiting_port.ts";
 
 /** What the program is started with. */
-export interface AppOptions {
-  /** File or folder, absolute. */
-  readonly config: string;
+export interface AppOptions extends Pick<ConfigStateOptions, "config" | "record" | "records"> {
   readonly store: SnapshotStore;
   /** Where the sets of other sources are kept. */
   readonly sources: SourceStore;
@@ -73,8 +72,13 @@ export class App implements AsyncDisposable {
   readonly #publisher: Publisher;
   readonly #staging: Staging;
   readonly #alerting: Alerting;
-  readonly #alerts = () => [...this.#publisher.status().alerts, ...this.#staging.alerts()];
+  readonly #alerts = () => [
+    ...this.#publisher.status().alerts,
+    ...this.#staging.alerts(),
+    ...this.#configState.alerts(),
+  ];
   readonly #files: ConfigFollower;
+  readonly #configState: ConfigState;
   /** Of all ports that peers and sources dial. */
   readonly #room = new ConnectionRoom();
   readonly #sender = new Sender({ now: () => performance.now() });
@@ -110,6 +114,14 @@ export class App implements AsyncDisposable {
     this.#publisher = this.#makePublisher();
     this.#staging = this.#makeStaging();
     this.#alerting = new Alerting({ log, folder: this.#folder, alerts: this.#alerts });
+    this.#configState = new ConfigState({
+      ...options,
+      hub: this.#hub,
+      publisher: this.#publisher,
+      digest: () => this.#files.digest(),
+      withhold: (reason) => this.#front.sessions.withholding.set("config", reason),
+      warn: (message) => log.logger("store").warn(message),
+    });
     this.#files = new ConfigFollower({
       ...options,
       publisher: this.#publisher,
@@ -119,7 +131,11 @@ export class App implements AsyncDisposable {
       },
       settings: () => this.#settings,
       serving: () => this.#hub.current !== undefined,
-      loaded: (ok) => this.#office.metrics.reloaded(ok),
+      hostName: () => this.#configState.defaultInstance,
+      loaded: (result) => {
+        this.#office.metrics.reloaded(result.ok);
+        this.#configState.loaded(result);
+      },
       read: (settings) => this.#read(settings),
     });
     this.#front = new Front({
@@ -173,6 +189,7 @@ export class App implements AsyncDisposable {
       this.#staging[Symbol.asyncDispose](),
       this.#alerting[Symbol.asyncDispose](),
       this.#files[Symbol.asyncDispose](),
+      this.#configState[Symbol.asyncDispose](),
       this.#outlet[Symbol.asyncDispose](),
       this.#front.drain(DRAIN),
       this.#intake[Symbol.asyncDispose](),
@@ -193,6 +210,7 @@ export class App implements AsyncDisposable {
   async start(): Promise<void> {
     await this.#restore();
     await this.#files.first();
+    await this.#configState.flush();
     await this.#publisher.idle();
     const current = this.#hub.current;
     if (current === undefined) {
@@ -206,10 +224,11 @@ export class App implements AsyncDisposable {
     this.#reconfigure(this.#hub.current!.snapshot.settings); // what came while ports were opened
   }
 
-  /** Serves what the store has, and takes into effect what it has of other sources. */
+  /** Restores the store. Its ports, sinks and credentials are used only if the files are unchanged. */
   async #restore(): Promise<void> {
     await this.#staging.rollout.restore();
-    const stored = await this.#publisher.restore();
+    const stored = await this.#publisher.restore({ held: this.#options.record?.held ?? false });
+    await this.#configState.begin(stored?.snapshot);
     {
       using _ = this.#publisher.pause(); // all sources go out as one
       await this.#intake.load(stored?.snapshot);
@@ -217,8 +236,8 @@ export class App implements AsyncDisposable {
     }
     // A source may have been told that something is kept before a snapshot had it: nobody is to see less.
     await this.#publisher.idle();
-    if (stored === undefined) return;
-    // The configuration may name other ports by now: then these need not be had.
+    if (stored === undefined || !this.#configState.isUnchanged(stored.snapshot)) return;
+    // A port that cannot be had is tried again after the first load.
     try {
       await this.#apply(stored.snapshot.settings);
     } catch (error) {
@@ -332,6 +351,7 @@ export class App implements AsyncDisposable {
       if (event.kind === "released" && event.why === "confirmed" && event.part !== undefined) {
         this.#intake.sources.confirmed(event.part);
       }
+      this.#configState.observe(event);
       this.#observing.publisher(event);
       if (event.kind === "published") this.#uniting.say();
     };

@@ -5,7 +5,7 @@
  * @module
  */
 import { ConfigLoader } from "../config/loader.ts";
-import type { LoadResult, Seed } from "../config/messages.ts";
+import type { DigestResult, LoadResult, Seed } from "../config/messages.ts";
 import { ConfigWatcher, type WatchTimes } from "../config/watch.ts";
 import { watchInWorker } from "../config/watch_worker.ts";
 import { explain, type Log } from "../log.ts";
@@ -13,7 +13,7 @@ import type { Settings } from "../model/settings.ts";
 import { steadyClock } from "../rollout/clock.ts";
 import type { Publisher } from "../rollout/publisher.ts";
 import { FindingLog } from "./finding_log.ts";
-import { logLoad } from "./load_log.ts";
+import { logLoad, logUnfinished } from "./load_log.ts";
 import { Reloader, type ReloadState } from "./reloader.ts";
 import type { WorkerRole } from "./worker.ts";
 
@@ -30,8 +30,10 @@ export interface ConfigFollowerOptions {
   readonly settings: () => Settings | undefined;
   /** Whether anything is published. */
   readonly serving: () => boolean;
+  /** `instance` where none is written. */
+  readonly hostName: () => string;
   /** Told of each load. Must not throw. */
-  readonly loaded: (ok: boolean) => void;
+  readonly loaded: (result: LoadResult) => void;
   /** Told the settings of each load, whether or not it gets published. Must not throw. */
   readonly read: (settings: Settings) => void;
 }
@@ -46,15 +48,22 @@ export class ConfigFollower implements AsyncDisposable {
   readonly #reloader: Reloader;
   readonly #watcher: ConfigWatcher;
   readonly #findings: FindingLog;
+  /** Cancels the wait for unfinished files. */
+  #waiting = new AbortController();
+  /** Milliseconds until the unfinished files of the last load count as complete. */
+  #wait: number | undefined;
+  #started = false;
 
   constructor(options: ConfigFollowerOptions) {
     this.#options = options;
-    const { config, log, publisher, seed } = options;
+    const { config, log, publisher, seed, hostName } = options;
     this.#findings = new FindingLog(log);
     this.#loader = new ConfigLoader({
       config,
       createWorker: () => this.#worker("load"),
       seed,
+      hostName,
+      writes: () => this.#watcher.takeWrites(),
       onPositions: ({ id, findings }) => {
         if (this.#reloader.place(id, findings)) this.#findings.say(findings);
       },
@@ -83,9 +92,17 @@ export class ConfigFollower implements AsyncDisposable {
     return this.#reloader.state;
   }
 
-  /** The first load. Rejects with an AbortError when disposed meanwhile. */
-  first(): Promise<void> {
-    return this.#reloader.reload(steadyClock.now());
+  /** The first load; it waits for files that are being written. Rejects with an AbortError when disposed meanwhile. */
+  async first(): Promise<void> {
+    do {
+      if (this.#wait !== undefined) await steadyClock.sleep(this.#wait, this.#waiting.signal);
+      await this.#reloader.reload(steadyClock.now());
+    } while (!this.#started);
+  }
+
+  /** Hashes the files as they were last loaded; undefined if the loader has failed or stopped. */
+  digest(): Promise<DigestResult | undefined> {
+    return this.#loader.digest().catch(() => undefined);
   }
 
   /** Loads, whether or not a file seems to have changed; `changedAt`: milliseconds since the epoch. Does not reject. */
@@ -104,6 +121,7 @@ export class ConfigFollower implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#waiting.abort();
     const watcher = this.#watcher[Symbol.asyncDispose](); // waits for a load, which the loader ends
     await this.#loader[Symbol.asyncDispose]();
     await watcher;
@@ -116,7 +134,18 @@ export class ConfigFollower implements AsyncDisposable {
     if (inEffect === undefined && result.settings !== undefined) {
       log.configure(result.settings.log); // the first lines are in the form asked for, too
     }
-    loaded(result.ok);
+    this.#waiting.abort();
+    const { signal } = this.#waiting = new AbortController();
+    const wait = this.#wait = result.unfinished?.wait;
+    if (wait !== undefined) logUnfinished(log, result.unfinished!);
+    this.#started ||= result.usable || wait === undefined;
+    if (!this.#started) return;
+    if (wait !== undefined) {
+      void steadyClock.sleep(wait, signal).then(async () => {
+        if (!signal.aborted) await this.reload(steadyClock.now());
+      });
+    }
+    loaded(result);
     if (result.settings !== undefined) this.#options.read(result.settings);
     logLoad(log, result, state, serving());
     const { push, watch } = result.settings ?? inEffect ?? {};

@@ -24,6 +24,18 @@ export function logLoad(log: Log, result: LoadResult, state: ReloadState, servin
   logger.warn(`loaded with errors; ${consequence(result, serving)}`, { ...fields, ...held });
 }
 
+/** Logs which files are not used yet because they may still be being written. */
+export function logUnfinished(
+  log: Log,
+  { files, wait }: NonNullable<LoadResult["unfinished"]>,
+): void {
+  log.logger("config").info("waiting for files that may still be being written", {
+    files: files.join(" "),
+    ms: wait,
+    hint: "replace a file by renaming to apply removals at once",
+  });
+}
+
 function consequence({ usable, kept }: LoadResult, serving: boolean): string {
   if (usable && kept.length > 0) return "the last good content of these files stays";
   if (usable) return "what is refused is not served";

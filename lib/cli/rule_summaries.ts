@@ -21,11 +21,14 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/environment": "A variable of the environment (${NAME}) is not set, or its name is none",
   "config/files": "A certificate, key or token that a setting names cannot be used as it is now",
   "config/include": "What include names is not there, cannot be read, or is too much",
+  "config/include-gone": "The configuration has lost its key include, which supplied services",
   "config/manifests-gone": "A file that had manifests holds none any more",
   "config/missing": "A key is missing that has to be there",
   "config/never": "A rule is never reached, or fits nothing that could come",
   "config/port-offset": "With envoy.portOffset a listener's port would be above 65535",
   "config/read": "The file or folder is not there, or cannot be read",
+  "config/removal-deferred":
+    "A removal waits, because the service or object may have moved to a file that cannot be loaded",
   "config/security":
     "A setting leaves open what should not be: plaintext off loopback, a secret in the file",
   "config/services-gone":

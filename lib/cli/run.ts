@@ -12,6 +12,7 @@ import { openSourceStore } from "../receive/open_source_store.ts";
 import type { SourceStore } from "../receive/received.ts";
 import { steadyClock } from "../rollout/clock.ts";
 import { RolloutStore } from "../rollout/rollout_store.ts";
+import { type ConfigRecord, ConfigRecordStore } from "../snapshot/config_record.ts";
 import { disk } from "../snapshot/file_layer.ts";
 import { resourceCount } from "../snapshot/snapshot.ts";
 import { type OpenedStore, openStore } from "../snapshot/open_store.ts";
@@ -22,12 +23,10 @@ import { TimedLayer } from "../snapshot/timed_layer.ts";
 import { ListenError } from "../transport/listener.ts";
 import { App, NothingToServeError } from "./app.ts";
 import { EXIT } from "./exit.ts";
-import { defaultStore } from "./store_place.ts";
+import { chooseStore, type StoreFlags } from "./store_choice.ts";
 
 /** Options of {@link run}. */
-export interface RunOptions {
-  readonly config: string;
-  readonly store?: string;
+export interface RunOptions extends StoreFlags {
   readonly workerUrl: string;
 }
 
@@ -53,10 +52,9 @@ async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
   // First of all: a runtime that is out of files when it first wants a signal panics.
   const running: { app?: App } = {};
   using signals = new Signals(() => void running.app?.reload());
-  const { config } = options;
-  await using stores = await openStores(resolve(options.store ?? defaultStore(config)), log);
-  const { snapshots: store, sources, rollouts } = stores;
-  await using app = new App({ ...options, store, sources, rollouts, log });
+  await using stores = await openStores(options, log);
+  const { snapshots: store, sources, rollouts, record, records } = stores;
+  await using app = new App({ ...options, store, sources, rollouts, record, records, log });
   running.app = app;
   const started = app.start();
   const signal = await Promise.race([signals.stop, started]);
@@ -70,14 +68,17 @@ interface Stores extends AsyncDisposable {
   readonly snapshots: SnapshotStore;
   readonly sources: SourceStore;
   readonly rollouts: RolloutStore;
+  readonly record: ConfigRecord | undefined;
+  readonly records: ConfigRecordStore;
 }
 
-async function openStores(place: string, log: Log): Promise<Stores> {
+async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const logger = log.logger("pinnace");
   const onFinding = ({ message, hint }: Finding) =>
     logger.warn(message, hint === undefined ? {} : { hint });
   await using opening = new AsyncDisposableStack();
   const files = new TimedLayer(disk, steadyClock);
+  const { place, record } = await chooseStore(flags, files, (message) => logger.warn(message));
   const snapshots = opening.use(
     await openStore(place, {
       files,
@@ -97,12 +98,15 @@ async function openStores(place: string, log: Log): Promise<Stores> {
     await openSourceStore(place, { files, durable, onFinding, mayWrite }),
   );
   const rollouts = new RolloutStore(place, { files, now: Date.now, onFinding, mayWrite });
-  opening.use(watch(place, { snapshots, others: [sources, rollouts], log }));
+  const records = new ConfigRecordStore(place, files, mayWrite);
+  opening.use(watch(place, { snapshots, others: [sources, records, rollouts], log }));
   const opened = opening.move();
   return {
     snapshots: snapshots.store,
     sources,
     rollouts,
+    record,
+    records,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   };
 }

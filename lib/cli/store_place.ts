@@ -3,11 +3,17 @@
  *
  * @module
  */
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 
-/** `data/` beside the configuration file, or in the configuration folder. `config` is absolute. */
+/** `data/` in the configuration's folder, unless it has a {@link separateStore}. `config` is absolute. */
 export function defaultStore(config: string): string {
-  return join(folderOf(config), "data");
+  const separate = separateStore(config);
+  return isFolder(separate) ? separate : dirname(separate);
+}
+
+/** The default store of a configuration whose `data/` belongs to another one. */
+export function separateStore(config: string): string {
+  return join(folderOf(config), "data", `${basename(config)}.store`);
 }
 
 /** The folder that relative paths of the configuration start from. `config` is absolute. */

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { checksumOf, damaged, parseIndex, readFirstLine } from "../snapshot/sections.ts";
+import { decodeJsonFile, encodeJsonFile } from "../snapshot/json_file.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { RolloutState } from "./plan.ts";
 
@@ -50,17 +50,10 @@ export function recordOf(state: RolloutState): StateRecord {
 
 /** The file's bytes, in pieces. */
 export function encodeState({ id: json }: StateRecord): Uint8Array[] {
-  const encoder = new TextEncoder();
-  const body = encoder.encode(json);
-  return [encoder.encode(`${NAME} ${FORMAT} ${checksumOf(body).toHex()}\n`), body];
+  return encodeJsonFile(NAME, FORMAT, json);
 }
 
 /** The state in a file, verified. Throws `StoredFileError`. */
 export function decodeState(bytes: Uint8Array): RolloutState<string> {
-  const { text, end } = readFirstLine(bytes, NAME, FORMAT);
-  const body = bytes.subarray(end);
-  if (checksumOf(body).toHex() !== text) {
-    throw damaged("its checksum does not match: it was cut off or changed");
-  }
-  return parseIndex(new TextDecoder().decode(body));
+  return decodeJsonFile(NAME, FORMAT, bytes);
 }
