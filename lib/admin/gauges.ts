@@ -24,6 +24,7 @@ export interface MeteredSink {
   readonly name: string;
   /** Why the name does not resolve, while it does not. */
   readonly unresolved?: string;
+  readonly behind?: { readonly since: number };
   readonly links: readonly { readonly state: { readonly kind: string } }[];
 }
 
@@ -137,6 +138,15 @@ function addPeers(meters: Meters, { streams, sinks, connections, now }: MetricSo
         return countBy(states, "state", LINK_STATES)
           .map(({ value, labels }) => ({ value, labels: { sink: name, ...labels } }));
       }),
+  );
+  meters.gauge(
+    "pinnace_sink_behind_seconds",
+    "How long a sink has lacked the current data; 0 if it has it.",
+    () =>
+      sinks().map(({ name, behind }) => ({
+        value: behind === undefined ? 0 : Math.max(0, now() - behind.since) / 1000,
+        labels: { sink: name },
+      })),
   );
   meters.gauge(
     "pinnace_sink_unresolved",

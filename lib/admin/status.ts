@@ -50,6 +50,7 @@ export interface StatusSink {
   readonly name: string;
   readonly address: string;
   readonly unresolved?: string;
+  readonly behind?: { readonly since: number; readonly reason: string };
   readonly links: readonly {
     readonly address: string;
     readonly state:
@@ -57,6 +58,7 @@ export interface StatusSink {
       | { readonly kind: "waiting"; readonly retryAt: number };
     readonly attempts: number;
     readonly lastError?: string;
+    readonly standbyFor?: string;
   }[];
 }
 
@@ -237,17 +239,20 @@ function describePeer(one: StatusPeer, now: number): Status["peers"][number] {
   };
 }
 
-function describeSink({ name, address, unresolved, links }: StatusSink): Status["sinks"][number] {
+function describeSink(
+  { name, address, unresolved, behind, links }: StatusSink,
+): Status["sinks"][number] {
   return {
     name,
     address,
     ...given({ unresolved }),
-    links: links.map(({ address, state, attempts, lastError }) => ({
+    ...(behind && { behind: { since: iso(behind.since), reason: behind.reason.slice(0, REASON) } }),
+    links: links.map(({ address, state, attempts, lastError, standbyFor }) => ({
       address,
       state: state.kind,
       ...(state.kind === "waiting" ? { retryAt: iso(state.retryAt) } : { since: iso(state.since) }),
       attempts,
-      ...given({ lastError }),
+      ...given({ lastError, standbyFor }),
     })),
   };
 }

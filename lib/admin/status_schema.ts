@@ -63,7 +63,10 @@ const link = z.object({
   state: z.enum(["dialling", "up", "waiting"]),
   since: time.optional(),
   retryAt: time.optional(),
-  attempts: z.int().describe("since it was last up"),
+  attempts: z.int().describe("failures since a stream last stayed up; 0 while it is up"),
+  standbyFor: z.string().optional().describe(
+    "the address through which the same receiver is connected",
+  ),
   lastError: z.string().optional(),
 });
 
@@ -149,6 +152,9 @@ export const statusSchema = z.object({
     name: z.string(),
     address: z.string(),
     unresolved: z.string().optional(),
+    behind: z.object({ since: time, reason: z.string() }).optional().describe(
+      "it has not confirmed the current data",
+    ),
     links: z.array(link),
   })),
   sources: z.array(source),

@@ -164,7 +164,7 @@ const SINK_COLUMNS: readonly Column[] = [
 ];
 
 function sinkRows({ sinks }: Status, layout: StatusLayout): Cell[][] {
-  return sinks.flatMap(({ name, address, unresolved, links }) => {
+  return sinks.flatMap(({ name, address, unresolved, behind, links }) => {
     const rows: Cell[][] = [];
     if (unresolved !== undefined || links.length === 0) {
       const state = unresolved === undefined
@@ -172,16 +172,28 @@ function sinkRows({ sinks }: Status, layout: StatusLayout): Cell[][] {
         : cell("unresolved", "bad");
       rows.push([name, address, state, "", "", "", unresolved ?? ""]);
     }
+    // Without a link that is up, the other rows already show the cause.
+    if (behind !== undefined && links.some(({ state }) => state === "up")) {
+      rows.push([
+        name,
+        address,
+        cell("behind", "warn"),
+        age(behind.since, layout),
+        "",
+        "",
+        behind.reason,
+      ]);
+    }
     return [...rows, ...links.map((link) => [name, ...linkCells(link, layout)])];
   });
 }
 
 function linkCells(link: Status["sinks"][number]["links"][number], layout: StatusLayout): Cell[] {
-  const { address, state, since, retryAt, attempts, lastError } = link;
+  const { address, state, since, retryAt, attempts, lastError, standbyFor } = link;
   const style = state === "up" ? "good" : state === "waiting" ? "bad" : "warn";
   return [
     address,
-    cell(state, style),
+    cell(standbyFor === undefined ? state : "standby", style),
     since === undefined ? "" : age(since, layout),
     attempts === 0 ? "" : String(attempts),
     retryAt === undefined ? "" : `in ${duration(Date.parse(retryAt) - layout.now)}`,

@@ -12,12 +12,14 @@ import type { Clock } from "../rollout/clock.ts";
 import type { Message } from "../wire/compose.ts";
 import { type DiscoveryHead, readDiscoveryHead } from "../wire/discovery_head.ts";
 import { deltaDiscoveryRequestCodec, discoveryRequestCodec } from "../wire/messages.ts";
+import { answerDeadline } from "./answer_deadline.ts";
 import { PullInbox, type UnjudgedResponse } from "./pull_inbox.ts";
 import { circleWith, pullNode, type Serves } from "./pull_node.ts";
 import { PullVersions } from "./pull_versions.ts";
 import type { PullKnowledge, StreamEnd } from "./pull_knowledge.ts";
 import { type PushStream, STATUS_CODES, type StatusName } from "./push_stream.ts";
 import type { Attachment, Sender } from "./sender.ts";
+import { WITHHELD_HEADER } from "./withholding.ts";
 
 /** What a stream works with. */
 export interface PullStreamParts {
@@ -232,7 +234,13 @@ export class PullStream {
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
-    await this.#parts.clock.sleep(FIRST_ANSWER, signal);
+    const { stream, clock } = this.#parts;
+    await answerDeadline(stream, clock, FIRST_ANSWER);
+    if (stream.responseHeaders?.[WITHHELD_HEADER] !== undefined) {
+      // The server is warming up, so the deadline starts over once it has answered.
+      while (!this.#answered && !signal.aborted) await clock.sleep(FIRST_ANSWER, signal);
+      await answerDeadline(stream, clock, FIRST_ANSWER);
+    }
     if (signal.aborted) return;
     if (this.#answered) {
       this.#overdue = true;
@@ -244,7 +252,7 @@ export class PullStream {
 
   async #goOn(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && this.#parts.knowledge.oneByOne) {
-      await this.#parts.clock.sleep(ONE_BY_ONE, signal);
+      await answerDeadline(this.#parts.stream, this.#parts.clock, ONE_BY_ONE);
       this.#machine.goOn();
       this.#attachment.wake();
     }

@@ -8,6 +8,7 @@ import type { Grant } from "../model/access.ts";
 import type { LimitName } from "../model/bounds.ts";
 import type { Message } from "../wire/compose.ts";
 import type { PeerIdentity } from "./gate.ts";
+import type { Traffic } from "./traffic.ts";
 
 /** gRPC status codes, by name. */
 export const STATUS_CODES = {
@@ -59,7 +60,7 @@ export interface Peer {
 export interface Progress {
   /** Bytes of messages that the transport took, over the life of the stream. */
   readonly taken: number;
-  /** When it last took any, or a write began. Milliseconds of the transport's clock. */
+  /** When a write last began or made progress. Milliseconds of the transport's clock. */
   readonly at: number;
 }
 
@@ -70,11 +71,15 @@ export interface PushStream {
   readonly peer: Peer;
   /** What the caller sent along; binary values as base64. */
   readonly metadata: Readonly<Record<string, readonly string[]>>;
+  /** The response headers of a stream that we dialled, once they have arrived. */
+  readonly responseHeaders?: PushStream["metadata"];
   /** Aborted when the stream is over, whatever the cause. */
   readonly signal: AbortSignal;
   /** Why the stream is over; absent while it lives and where the peer simply left. */
   readonly failure: string | undefined;
   readonly progress: Progress;
+  /** Bytes that have moved on the network, for liveness timers. */
+  readonly traffic: Traffic;
   /** Takes each message of the peer from here on. Until then they are held back. Set once. */
   onRequest(callback: (bytes: Uint8Array) => void): void;
   /**

@@ -15,6 +15,7 @@ import type { PushStream } from "./push_stream.ts";
 import type { Sender } from "./sender.ts";
 import { type Sibling, Siblings } from "./siblings.ts";
 import { Session, type SessionCodec, type SessionInfo, type SessionObserver } from "./session.ts";
+import type { Traffic } from "./traffic.ts";
 import { UnackedWatch } from "./unacked_watch.ts";
 import { type Targets, WaveAssignments } from "./wave_assignments.ts";
 import { WITHHELD_HEADER, Withholding } from "./withholding.ts";
@@ -38,6 +39,7 @@ export interface PeerView {
 
 /** A live session, and what may be asked of it. */
 interface Live extends Sibling {
+  readonly traffic: Traffic;
   readonly retarget: () => void;
   readonly expire: (reason: string) => void;
 }
@@ -107,6 +109,7 @@ export class Sessions implements Disposable {
     if (stream.signal.aborted) return session;
     this.#live.set(key, {
       info: session,
+      traffic: stream.traffic,
       expire: (reason) => session.end("DEADLINE_EXCEEDED", reason),
       retarget: () => session.retarget(),
       renew: (type, names) => {
@@ -138,8 +141,8 @@ export class Sessions implements Disposable {
     const watch = new UnackedWatch(limit);
     const timer = setInterval(() => {
       const now = performance.now();
-      for (const { info, expire } of this.#live.values()) {
-        if (!watch.overdue(info, now)) continue;
+      for (const { info, expire, traffic } of this.#live.values()) {
+        if (!watch.overdue(info, now, traffic.delivered)) continue;
         ended(info);
         expire(`a push got neither ACK nor NACK within ${limit / 1000} s (limits.unacked)`);
       }
