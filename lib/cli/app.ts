@@ -11,6 +11,7 @@ import { boundsOf } from "../model/bounds.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Resolver } from "../protocol/resolve.ts";
 import type { SourceStore } from "../receive/received.ts";
+import type { WarmupMarker } from "../receive/warmup_marker.ts";
 import { steadyClock, systemClock } from "../rollout/clock.ts";
 import { Publisher, type PublisherEvent } from "../rollout/publisher.ts";
 import type { RolloutStore } from "../rollout/rollout_store.ts";
@@ -38,7 +39,7 @@ import { Office } from "./office.ts";
 import { Outlet } from "./outlet.ts";
 import { logPorts } from "./port_log.ts";
 import { RestartNeeds } from "./restart_needs.ts";
-import { logTokenProblems, logUndialable } from "./source_log.ts";
+import { logTokenProblems, logUndialable, reportWarmup } from "./source_log.ts";
 import { Staging } from "./staging.ts";
 import { folderOf } from "./store_place.ts";
 import { Uniting } from "./uniting.ts";
@@ -49,6 +50,7 @@ export interface AppOptions extends Pick<ConfigStateOptions, "config" | "record"
   readonly store: SnapshotStore;
   /** Where the sets of other sources are kept. */
   readonly sources: SourceStore;
+  readonly warmup: WarmupMarker;
   /** Where it is kept which wave has what. */
   readonly rollouts: RolloutStore;
   readonly workerUrl: string;
@@ -76,6 +78,7 @@ export class App implements AsyncDisposable {
     ...this.#publisher.status().alerts,
     ...this.#staging.alerts(),
     ...this.#configState.alerts(),
+    ...this.#intake.alerts(() => this.#uniting.overlaps()),
   ];
   readonly #files: ConfigFollower;
   readonly #configState: ConfigState;
@@ -325,6 +328,7 @@ export class App implements AsyncDisposable {
       ports: () => ({ listen: this.#front.ports, receive: this.#intake.ports }),
       clientCertificates: () => this.#clientCertificates.list(),
       sources: () => this.#intake.statuses(this.#publisher.status().heldParts ?? []),
+      forget: (name) => this.#intake.sources.forget(name),
       events: () => this.#observing.events,
       findings: () => [
         ...this.#uniting.findings(),
@@ -374,6 +378,11 @@ export class App implements AsyncDisposable {
     return new Intake({
       ...this.#portOptions("receive"),
       store: sources,
+      warmup: {
+        marker: this.#options.warmup,
+        flushed: () => this.#publisher.flushed(),
+        withhold: reportWarmup(this.#log, this.#front.sessions.withholding),
+      },
       workerUrl,
       sender: this.#sender,
       offer: (name, collections, options) => this.#publisher.offer(name, collections, options),

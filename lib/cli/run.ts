@@ -10,6 +10,7 @@ import { Log, StreamSink } from "../log.ts";
 import type { Finding } from "../model/finding.ts";
 import { openSourceStore } from "../receive/open_source_store.ts";
 import type { SourceStore } from "../receive/received.ts";
+import { WarmupMarker } from "../receive/warmup_marker.ts";
 import { steadyClock } from "../rollout/clock.ts";
 import { RolloutStore } from "../rollout/rollout_store.ts";
 import { type ConfigRecord, ConfigRecordStore } from "../snapshot/config_record.ts";
@@ -53,8 +54,8 @@ async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
   const running: { app?: App } = {};
   using signals = new Signals(() => void running.app?.reload());
   await using stores = await openStores(options, log);
-  const { snapshots: store, sources, rollouts, record, records } = stores;
-  await using app = new App({ ...options, store, sources, rollouts, record, records, log });
+  const store = stores.snapshots;
+  await using app = new App({ ...options, ...stores, store, log });
   running.app = app;
   const started = app.start();
   const signal = await Promise.race([signals.stop, started]);
@@ -70,6 +71,7 @@ interface Stores extends AsyncDisposable {
   readonly rollouts: RolloutStore;
   readonly record: ConfigRecord | undefined;
   readonly records: ConfigRecordStore;
+  readonly warmup: WarmupMarker;
 }
 
 async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
@@ -99,7 +101,8 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   );
   const rollouts = new RolloutStore(place, { files, now: Date.now, onFinding, mayWrite });
   const records = new ConfigRecordStore(place, files, mayWrite);
-  opening.use(watch(place, { snapshots, others: [sources, records, rollouts], log }));
+  const warmup = new WarmupMarker(place, { files, onFinding, mayWrite });
+  opening.use(watch(place, { snapshots, others: [sources, records, rollouts, warmup], log }));
   const opened = opening.move();
   return {
     snapshots: snapshots.store,
@@ -107,6 +110,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
     rollouts,
     record,
     records,
+    warmup,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   };
 }
