@@ -38,8 +38,11 @@ export interface SourceConnection extends Disposable {
   readonly namespaces: readonly string[];
   /** Whether one collection is to be asked for at a time, since it may end the stream at one it does not have. */
   readonly cautious: boolean;
-  /** Declares the MCP collections or type URLs that the source must answer to count as synced. */
-  requested?(types: readonly string[]): void;
+  /**
+   * Declares the MCP collections or type URLs that the source must answer to count as synced.
+   * `isReceiving` tells a slow transfer from silence.
+   */
+  requested?(types: readonly string[], isReceiving?: () => boolean): void;
   /** The source's own versions of what is held, by MCP collection or type URL: `initial_resource_versions`. */
   held(type: string): Readonly<Record<string, string>>;
   /** Keeps what it pushed; resolves when that is saved, or will not be for now. Does not reject. */

@@ -210,7 +210,7 @@ export class KnownSource {
         return source.#namespaces;
       },
       cautious: introduction.resumes !== true,
-      requested: (types) => this.#track(live, types),
+      requested: (types, isReceiving) => this.#track(live, types, isReceiving),
       // Includes a set that the guard holds, because the source got an ACK for it.
       held: (type) => heldVersions(this.#set, type),
       take: (judgement, signal) => this.#take(live, judgement, signal),
@@ -352,7 +352,7 @@ export class KnownSource {
     this.#context.onEvent({ kind: "refused", name: this.name, type: head.type, message });
   }
 
-  #track(live: Live, types: readonly string[]): void {
+  #track(live: Live, types: readonly string[], isReceiving?: () => boolean): void {
     const { clock, signal, changed, onEvent } = this.#context;
     const onSynced = () => {
       live.synced = true;
@@ -362,7 +362,7 @@ export class KnownSource {
       onEvent({ kind: "synced", name: this.name });
     };
     const answersAll = live.introduction.resumes === true;
-    live.progress = new SyncProgress({ types, answersAll, clock, signal, onSynced });
+    live.progress = new SyncProgress({ types, answersAll, isReceiving, clock, signal, onSynced });
   }
 
   #connected(live: Live): void {

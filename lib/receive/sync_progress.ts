@@ -16,6 +16,8 @@ export interface SyncProgressOptions {
   readonly types: readonly string[];
   /** Whether the source is known to answer every request. Some servers ignore kinds they lack. */
   readonly answersAll: boolean;
+  /** Whether a message is arriving right now. */
+  readonly isReceiving?: (() => boolean) | undefined;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Called at most once. Must not throw. */
@@ -32,7 +34,11 @@ export class SyncProgress implements Disposable {
   constructor(options: SyncProgressOptions) {
     this.#options = options;
     this.#missing = new Map(options.types.map((type) => [kindOf(type), "unanswered"]));
-    this.#silence = new Expiry(options.clock, options.signal, () => this.#finish());
+    const { clock, signal, isReceiving } = options;
+    this.#silence = new Expiry(clock, signal, () => {
+      if (isReceiving?.()) this.#silence.start(clock.now() + SYNC_SILENCE);
+      else this.#finish();
+    });
   }
 
   /** Records an accepted push. */

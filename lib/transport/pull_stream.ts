@@ -69,7 +69,7 @@ export class PullStream {
     this.#inbox = new PullInbox(knowledge.variant);
     this.#versions = new PullVersions(knowledge);
     const types = knowledge.types(clock.now());
-    source.requested?.(types.map(({ typeUrl }) => typeUrl));
+    source.requested?.(types.map(({ typeUrl }) => typeUrl), () => stream.traffic.midMessage);
     this.#machine = new AdsClientMachine({
       variant: knowledge.variant,
       node: pullNode(instance),

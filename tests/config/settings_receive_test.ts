@@ -153,3 +153,22 @@ Deno.test("receive: it has an address of its own", () => {
   assertEquals(places('receive: "127.0.0.1:9901"'), []);
   assertEquals(places("{}"), []);
 });
+
+Deno.test("receive: warmup is a duration or unlimited", () => {
+  const warmup = (text: string) => normalise(at(`warmup: ${text}`)).receive!.warmup;
+  assertEquals(["90s", "0s", "unlimited"].map(warmup), [90_000, 0, "unlimited"]);
+  for (const text of ["60", "forever", "-1s"]) {
+    assertEquals(malformed(at(`warmup: ${text}`)).length, 1);
+  }
+});
+
+Deno.test("receive: reports an expected source that cannot connect, and unequal members of a site", () => {
+  const local = (more: string) => at(more, "127.0.0.1:9901");
+  const from = 'from: [{ source: "e-*", site: fra }]';
+  assertEquals(wrong(local(`${from}, expect: [e-1, fra, "e*"]`)), []);
+  assertEquals(hints(local(`${from}, expect: [typo]`)), ["correct the name, or add it to `from`"]);
+  assertEquals(
+    hints(local("from: [{ source: a, site: fra }, { source: b, site: fra, namespaces: [x] }]")),
+    ["use the same `namespaces` and `kinds` for every member of a site"],
+  );
+});

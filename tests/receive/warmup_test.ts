@@ -150,21 +150,23 @@ Deno.test("warm-up marker: a failed write is retried, and a damaged file still c
   assertEquals(await marker.load(), undefined);
 });
 
-Deno.test("sync progress: silence excuses neither services, a rejected kind nor a Pinnace edge", async () => {
+Deno.test("sync progress: silence excuses only unanswered minor kinds of an idle third-party source", async () => {
   const other = "networking.istio.io/v1/Gateway";
   const cases = [
     { accepted: [TYPE, other], answersAll: true, expected: [1, 1] },
     { accepted: [TYPE], expected: [0, 1] },
     { accepted: [TYPE], answersAll: true, expected: [0, 0] },
+    { accepted: [TYPE], isReceiving: () => true, expected: [0, 0] },
     { accepted: [other], expected: [0, 0] },
     { accepted: [TYPE], rejected: other, expected: [0, 0] },
   ];
-  for (const { accepted, rejected, answersAll = false, expected } of cases) {
+  for (const { accepted, rejected, answersAll = false, isReceiving, expected } of cases) {
     const clock = new FakeClock();
     let calls = 0;
     using progress = new SyncProgress({
       types: [TYPE, other],
       answersAll,
+      isReceiving,
       clock,
       signal: SIGNAL,
       onSynced: () => calls++,
