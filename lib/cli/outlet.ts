@@ -8,6 +8,7 @@ import type { Settings } from "../model/settings.ts";
 import { limitedResolver } from "../protocol/limited_resolver.ts";
 import type { Resolver } from "../protocol/resolve.ts";
 import { steadyClock } from "../rollout/clock.ts";
+import type { Alert } from "../rollout/publishing.ts";
 import type { Sessions } from "../transport/sessions.ts";
 import { SinkDialer, type SinkStatus } from "../transport/sink_dialer.ts";
 import type { Dial, LinkObserver } from "../transport/sink_link.ts";
@@ -15,6 +16,18 @@ import { sinkTargets } from "./dial_targets.ts";
 import { resolveHost } from "./dialling.ts";
 import { logUnresolved } from "./peer_log.ts";
 import { logUndialable } from "./source_log.ts";
+
+/** How long a sink may lack the current data before it raises an alert. Milliseconds. */
+const ALERT_AFTER = 60_000;
+
+/** Returns an alert for each sink that has been behind for a minute at `now`. */
+export function sinkAlerts(sinks: readonly SinkStatus[], now: number): Alert[] {
+  return sinks.flatMap(({ name, behind }) => {
+    if (behind === undefined || now - behind.since < ALERT_AFTER) return [];
+    const message = `sink ${name} has not confirmed the current data: ${behind.reason}`;
+    return [{ kind: "sinkBehind", subject: name, since: behind.since, message }];
+  });
+}
 
 /** What the outlet works with. */
 export interface OutletOptions {
@@ -57,6 +70,11 @@ export class Outlet implements AsyncDisposable {
   /** Where each dial-out stands. */
   status(): readonly SinkStatus[] {
     return this.#dialer.status();
+  }
+
+  /** Returns the `sinkBehind` alerts that are firing. */
+  alerts(): readonly Alert[] {
+    return sinkAlerts(this.status(), steadyClock.now());
   }
 
   /** Dials these sinks from now on, and no others. */

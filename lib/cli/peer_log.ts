@@ -9,6 +9,7 @@ import { type Fields, type Log, type Logger, Throttle } from "../log.ts";
 import type { Summary } from "./ack_summary.ts";
 import { KnownDown } from "./known_down.ts";
 import { Budget } from "./listener_log.ts";
+import { keptStream } from "../transport/duplicate_streams.ts";
 import type { SessionInfo, SessionObserver } from "../transport/session.ts";
 import type { LinkObserver } from "../transport/sink_link.ts";
 
@@ -57,7 +58,8 @@ export function logSessions(
     cut: (session) => logger.warn("ended: the peer takes nothing", fieldsOf(session)),
     closed: (session, reason) => {
       const fields = fieldsOf(session);
-      if (reason === undefined) return logger.debug("stream closed", fields);
+      const standby = session.sink !== undefined && keptStream(reason ?? "") !== undefined;
+      if (reason === undefined || standby) return logger.debug("stream closed", fields);
       ends.run(whoIs(session), (unsaid) => {
         if (!fits("ended streams", session)) return;
         logger.info("stream ended", { ...fields, reason, ...(unsaid > 0 ? { unsaid } : {}) });
@@ -146,9 +148,14 @@ export function logSummaries(log: Log): (summary: Summary) => void {
 export function logLinks(log: Log, down: KnownDown = new KnownDown()): LinkObserver {
   const logger = log.logger("sink");
   return {
-    up: (sink, address) => {
+    up: (sink, address, standbyFor) => {
       down.up(`${sink} ${address}`);
-      logger.info("sink connected", { sink, address });
+      if (standbyFor === undefined) logger.info("sink connected", { sink, address });
+      else {logger.info("address leads to a connected receiver; standing by", {
+          sink,
+          address,
+          standbyFor,
+        });}
     },
     down: (sink, address, reason, retryInMs) => {
       const fields = { sink, address, reason, retryInMs: Math.round(retryInMs) };

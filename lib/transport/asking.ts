@@ -8,7 +8,9 @@ import type { McpSinkMachine } from "../protocol/mcp_sink.ts";
 import type { SinkWatchStatus } from "../protocol/sink_watch.ts";
 import type { Clock } from "../rollout/clock.ts";
 import { readResourcesHead } from "../wire/resources_head.ts";
+import { answerDeadline } from "./answer_deadline.ts";
 import type { StreamEnd } from "./source_memory.ts";
+import type { Traffic } from "./traffic.ts";
 
 /** What {@link Asking} works with. */
 export interface AskingOptions {
@@ -20,6 +22,7 @@ export interface AskingOptions {
   readonly clock: Clock;
   /** Aborted when the stream is over. */
   readonly signal: AbortSignal;
+  readonly traffic: Traffic;
   /** The machine may have something to send. */
   readonly wake: () => void;
 }
@@ -58,7 +61,9 @@ export class Asking {
 
   /** How the stream ended, where the source ended it. */
   howEnded(): StreamEnd {
-    const { machine, clock } = this.#options;
+    const { machine, clock, traffic } = this.#options;
+    // A push that was cut off points to the network or a proxy, not to an unsupported collection.
+    if (traffic.midMessage) return { abrupt: false };
     const abrupt = machine.status().some((one) => one.requested && one.lastPushAt === undefined);
     const late = clock.now() - this.#askedAt > AT_ONCE;
     const unanswered = late ? undefined : machine.unanswered();
@@ -80,7 +85,7 @@ export class Asking {
     if (!cautious) return;
     while (machine.asking && !signal.aborted) {
       const before = machine.unanswered();
-      await clock.sleep(PATIENCE, signal);
+      await answerDeadline(this.#options, clock, PATIENCE);
       if (signal.aborted || before === undefined) continue;
       if (machine.unanswered() !== before) continue;
       machine.goOn();

@@ -223,6 +223,12 @@ class DialledCall {
   }
 
   #failureOf(status: grpc.StatusObject): string | undefined {
+    // grpc-js reports the write that was cancelled instead of what cancelled it.
+    if (status.details.startsWith("Write error")) {
+      return this.#gate?.readable
+        ? "the peer reset the stream (RST_STREAM)"
+        : "UNAVAILABLE: Connection dropped";
+    }
     const failure = failureOf(status);
     const unreached = this.#options.proxy !== undefined && !this.#reached;
     return failure !== undefined && unreached ? `the proxy is not reached: ${failure}` : failure;

@@ -24,6 +24,8 @@ import type { StreamEnd } from "./source_memory.ts";
 import type { AcceptedPush, RefusedPush } from "./source_registry.ts";
 import { tooLarge } from "./too_large.ts";
 import { Unsaved } from "./unsaved.ts";
+import { UploadReports } from "./upload_reports.ts";
+import { WITHHELD_HEADER } from "./withholding.ts";
 
 /** Pace of answers to what was not asked for: a heartbeat is answered at once, a storm of them is not. */
 const UNASKED_PACE = { first: 50, most: 2000 };
@@ -51,6 +53,7 @@ export class Receiving implements ReceivedStreamInfo {
   readonly #answers: PushAnswers;
   readonly #unasked = new Pace(UNASKED_PACE);
   readonly #unsaved: Unsaved;
+  readonly #reports = new UploadReports();
   #bytesReceived = 0;
   #triggers = 0;
   #reason: string | undefined;
@@ -64,7 +67,8 @@ export class Receiving implements ReceivedStreamInfo {
     this.#machine = machineOf(parts);
     const wake = () => this.#attachment.wake();
     const shared = { machine: this.#machine, clock, signal: stream.signal, wake };
-    this.#asking = new Asking({ ...shared, cautious: parts.cautious, skip: parts.skip });
+    const { traffic } = stream;
+    this.#asking = new Asking({ ...shared, traffic, cautious: parts.cautious, skip: parts.skip });
     this.#answers = new PushAnswers({ ...shared, failed: (error) => this.#fail(error) });
     this.#unsaved = new Unsaved({
       clock,
@@ -75,6 +79,8 @@ export class Receiving implements ReceivedStreamInfo {
     this.#attachment = sender.attach(stream, () => this.#next(), {
       onCut: (reason) => this.#reason ??= reason,
     });
+    // Other sources do not expect an answer to a heartbeat that they never sent.
+    if (parts.resumes) traffic.onData = () => this.#reports.arriving(clock.now()) && wake();
     parts.observer.opened(this);
     stream.signal.addEventListener("abort", () => this.#closed(), { once: true });
     stream.onRequest((bytes) => this.#receive(bytes));
@@ -112,7 +118,11 @@ export class Receiving implements ReceivedStreamInfo {
   howEnded(): StreamEnd {
     // Whatever ended it on our side, a limit of ours included, says nothing about the source.
     const by = this.#endedBy ?? (this.#parts.stream.failure === undefined ? "source" : "us");
-    return by === "us" ? { abrupt: false } : this.#asking.howEnded();
+    // Nor does the silence of a source that is warming up.
+    const warmingUp = WITHHELD_HEADER in this.#parts.stream.metadata;
+    // Pinnace cancels a stream that it rejects, so one that had to be replaced lost its link.
+    const linkLost = by === "successor" && this.#parts.resumes;
+    return by === "us" || warmingUp || linkLost ? { abrupt: false } : this.#asking.howEnded();
   }
 
   /** The source has opened another stream: this one is ended. */
@@ -141,14 +151,14 @@ export class Receiving implements ReceivedStreamInfo {
 
   #next() {
     const request = this.#machine.next();
-    if (request === undefined) return undefined;
-    if (request.responseNonce === "") this.#asking.asked();
-    const bytes = requestResourcesCodec.encode(request);
-    return { pieces: [bytes], length: bytes.length };
+    if (request?.responseNonce === "") this.#asking.asked();
+    const bytes = request ? requestResourcesCodec.encode(request) : this.#reports.next();
+    return bytes && { pieces: [bytes], length: bytes.length };
   }
 
   #receive(bytes: Uint8Array): void {
     this.#bytesReceived += bytes.length;
+    this.#reports.arrived();
     const trigger = readTrigger(bytes);
     if (trigger !== undefined) return this.#decline(trigger);
     this.#asking.heard(bytes);
@@ -158,6 +168,8 @@ export class Receiving implements ReceivedStreamInfo {
 
   /** Whoever asks whether we are there does not wait for long, so neither does the answer: for no judge. */
   #decline(trigger: PushHead): void {
+    // Heartbeats that were queued behind a slow push arrive together.
+    if (this.#triggers > 0 && this.#reports.matchHeartbeat()) return;
     if (++this.#triggers > MOST_TRIGGERS) {
       return this.end({ code: "RESOURCE_EXHAUSTED", message: "too many triggers" });
     }

@@ -4,10 +4,18 @@
  *
  * @module
  */
+import { isIP } from "node:net";
 import { formatHostPort } from "../model/host_port.ts";
 import { NameLookUp } from "./name_look_up.ts";
 import { sameTarget } from "./same_target.ts";
-import { type LinkContext, type LinkStatus, SinkLink, type SinkTarget } from "./sink_link.ts";
+import type { Lag } from "./sink_lag.ts";
+import {
+  type LinkContext,
+  type LinkGroup,
+  type LinkStatus,
+  SinkLink,
+  type SinkTarget,
+} from "./sink_link.ts";
 
 /** How often a sink's name is looked up again. Milliseconds. */
 const LOOK_UP_EVERY = 30_000;
@@ -31,6 +39,8 @@ export interface SinkStatus {
   readonly address: string;
   /** Why the name does not resolve, while it does not. */
   readonly unresolved?: string;
+  /** Set while the sink, or one of its replicas, lacks the current data. */
+  readonly behind?: Lag;
   readonly links: readonly LinkStatus[];
 }
 
@@ -38,6 +48,7 @@ export interface SinkStatus {
 export class SinkDialer implements AsyncDisposable {
   readonly #options: DialerOptions;
   readonly #sinks = new Map<string, Sink>();
+  readonly #group: LinkGroup = { process: crypto.randomUUID(), streams: new Map() };
   #closing: Promise<void>[] = [];
 
   constructor(options: DialerOptions) {
@@ -55,7 +66,7 @@ export class SinkDialer implements AsyncDisposable {
     }
     for (const target of targets) {
       if (!this.#sinks.has(target.name)) {
-        this.#sinks.set(target.name, new Sink(target, this.#options));
+        this.#sinks.set(target.name, new Sink(target, this.#options, this.#group));
       }
     }
   }
@@ -82,6 +93,8 @@ export class SinkDialer implements AsyncDisposable {
 class Sink implements AsyncDisposable {
   readonly target: SinkTarget;
   readonly #options: DialerOptions;
+  readonly #group: LinkGroup;
+  readonly #createdAt: number;
   readonly #abort = new AbortController();
   /** By address; of a sink behind a proxy, the one by its name. */
   readonly #links = new Map<string, SinkLink>();
@@ -90,7 +103,9 @@ class Sink implements AsyncDisposable {
   readonly #done: Promise<void>;
   #unresolved: string | undefined;
 
-  constructor(target: SinkTarget, options: DialerOptions) {
+  constructor(target: SinkTarget, options: DialerOptions, group: LinkGroup) {
+    this.#group = group;
+    this.#createdAt = options.clock.now();
     this.target = target;
     this.#options = options;
     this.#done = this.#run(this.#abort.signal);
@@ -98,10 +113,12 @@ class Sink implements AsyncDisposable {
 
   status(): SinkStatus {
     const { name, host, port } = this.target;
+    const behind = this.#lag();
     return {
       name,
       address: formatHostPort(host, port),
       ...(this.#unresolved === undefined ? {} : { unresolved: this.#unresolved }),
+      ...(behind === undefined ? {} : { behind }),
       links: [...this.#links.values()].map((link) => link.status()),
     };
   }
@@ -113,10 +130,32 @@ class Sink implements AsyncDisposable {
     await Promise.all(this.#ending);
   }
 
+  /** Returns the longest lag, ignoring addresses that are only another route to a connected receiver. */
+  #lag(): Lag | undefined {
+    const links = [...this.#links];
+    if (links.length === 0) {
+      const reason = `the name is not resolved: ${this.#unresolved ?? "no answer yet"}`;
+      return { since: this.#createdAt, reason };
+    }
+    const isUp = (link: SinkLink) => link.status().state.kind === "up";
+    const up = links.filter(([, link]) => isUp(link));
+    const isSpare = (host: string, { receiver }: SinkLink) =>
+      receiver === undefined
+        // A dual-stack name on a network that routes only the other address family.
+        ? up.length > 0 && up.every(([other]) => isIP(other) !== isIP(host))
+        : up.some(([, other]) => other.receiver === receiver);
+    const lags = links.flatMap(([host, link]) => {
+      if (isUp(link) || !isSpare(host, link)) return link.lag() ?? [];
+      link.resetLag();
+      return [];
+    });
+    return lags.sort((a, b) => a.since - b.since)[0];
+  }
+
   async #run(signal: AbortSignal): Promise<void> {
     const { target } = this;
     if (target.proxy !== undefined) { // which looks the name up itself
-      this.#links.set(target.host, new SinkLink(target, undefined, this.#options));
+      this.#links.set(target.host, new SinkLink(target, undefined, this.#options, this.#group));
       return;
     }
     const { resolve, clock } = this.#options;
@@ -150,7 +189,7 @@ class Sink implements AsyncDisposable {
     }
     for (const address of addresses) {
       if (!this.#links.has(address)) {
-        this.#links.set(address, new SinkLink(this.target, address, this.#options));
+        this.#links.set(address, new SinkLink(this.target, address, this.#options, this.#group));
       }
     }
   }

@@ -1,7 +1,5 @@
 /**
- * One address of a remote ResourceSink: dialled, kept, dialled again for ever. A stream that falls
- * silent is told from one that is merely idle by the trigger message, which any sink answers
- * (protocols.md section 1); HTTP/2 pings would get us thrown out by Go servers.
+ * Keeps a stream open to one address of a remote ResourceSink, and redials it when it fails.
  *
  * @module
  */
@@ -9,21 +7,25 @@ import { formatHostPort } from "../model/host_port.ts";
 import type { Clock } from "../rollout/clock.ts";
 import { McpSourceMachine } from "../protocol/mcp_source.ts";
 import type { Resolver } from "../protocol/resolve.ts";
-import type { RequestResources } from "../wire/messages.ts";
-import { backoffDelay, DIAL_BACKOFF } from "./backoff.ts";
+import { Redial } from "./backoff.ts";
 import { mcpCodec, triggerMessage } from "./codecs.ts";
 import { dialInTime } from "./dial_in_time.ts";
 import type { DialTarget } from "./dial_target.ts";
+import { formatLabel, keptStream, STREAM_HEADER } from "./duplicate_streams.ts";
 import type { PushStream } from "./push_stream.ts";
-import type { Session } from "./session.ts";
+import type { SessionInfo } from "./session.ts";
 import type { Sessions } from "./sessions.ts";
+import { explainSinkEnd } from "./sink_failure.ts";
+import { ANSWER_DEADLINE, watchHeartbeat } from "./sink_heartbeat.ts";
+import { type Lag, LagTracker } from "./sink_lag.ts";
 import { INSTANCE_HEADER, RESUMES_HEADER } from "./source_name.ts";
+import { WITHHELD_HEADER } from "./withholding.ts";
 
 /** The method that a ResourceSink serves. */
 export const RESOURCE_SINK_PATH = "/istio.mcp.v1alpha1.ResourceSink/EstablishResourceStream";
 
-/** How long a sink may take to answer a trigger, or to accept a stream. Milliseconds. */
-const ANSWER_DEADLINE = 5000;
+/** How often a standby address is redialled, as it may lead to another replica by then. Milliseconds. */
+const STANDBY_CHECK = 30_000;
 
 /** A sink, how it is dialled and what it gets; nothing is left to expand. */
 export interface SinkTarget extends DialTarget {
@@ -63,7 +65,8 @@ export interface LinkContext {
 
 /** Told how links fare. Must not throw. */
 export interface LinkObserver {
-  up(sink: string, address: string): void;
+  /** `standbyFor`: see {@link LinkStatus.standbyFor}. */
+  up(sink: string, address: string, standbyFor?: string): void;
   down(sink: string, address: string, reason: string, retryInMs: number): void;
 }
 
@@ -83,29 +86,67 @@ export interface LinkStatus {
   /** `host:port` of the address dialled. */
   readonly address: string;
   readonly state: LinkState;
-  /** Attempts since the link was last up. */
+  /** Failures since a stream last stayed up; 0 while the link is up. */
   readonly attempts: number;
   readonly lastError?: string;
+  /** Set while this address leads to a receiver that is connected through the named address. */
+  readonly standbyFor?: string;
+}
+
+/** An open stream of a link. */
+interface OpenStream {
+  readonly address: string;
+  /** See {@link SinkLink.receiver}. */
+  receiver: string;
+  readonly session: SessionInfo;
+  /** Aborted when the stream is over. */
+  readonly signal: AbortSignal;
+}
+
+/** What the links of one process know of each other. */
+export interface LinkGroup {
+  /** A UUID. */
+  readonly process: string;
+  /** By stream id. */
+  readonly streams: Map<string, OpenStream>;
 }
 
 /** Keeps one stream to one address of a sink. Disposing it ends the stream. */
 export class SinkLink implements AsyncDisposable {
   readonly #context: LinkContext;
+  readonly #group: LinkGroup;
   readonly #target: SinkTarget;
   readonly #host: string | undefined;
   readonly #abort = new AbortController();
+  readonly #redial = new Redial();
+  readonly #lag: LagTracker;
   readonly #done: Promise<void>;
   #state: LinkState;
-  #attempts = 0;
   #lastError: string | undefined;
+  /** The stream that carries this link's data while it is up: its own, or another link's. */
+  #carrier: OpenStream | undefined;
+  #standbyFor: string | undefined;
+  #receiver: string | undefined;
 
-  /** `host` is one of the addresses behind the target's name; absent: whoever we dial through finds them. */
-  constructor(target: SinkTarget, host: string | undefined, context: LinkContext) {
+  /** `host` is one of the addresses behind the target's name; absent if a proxy resolves it. */
+  constructor(
+    target: SinkTarget,
+    host: string | undefined,
+    context: LinkContext,
+    group: LinkGroup,
+  ) {
     this.#target = target;
     this.#host = host;
     this.#context = context;
+    this.#group = group;
+    this.#lag = new LagTracker(target.collections, context.clock.now());
     this.#state = { kind: "dialling", since: context.clock.now() };
     this.#done = this.#run(this.#abort.signal);
+  }
+
+  /** Equal for links that were last seen to share a receiver; undefined if it never answered. */
+  get receiver(): string | undefined {
+    return this.#receiver;
   }
 
   /** Where this link stands. */
@@ -113,9 +154,24 @@ export class SinkLink implements AsyncDisposable {
     return {
       address: this.#address,
       state: this.#state,
-      attempts: this.#attempts,
+      attempts: this.#state.kind === "up" ? 0 : this.#redial.attempts,
       ...(this.#lastError === undefined ? {} : { lastError: this.#lastError }),
+      ...(this.#standbyFor === undefined ? {} : { standbyFor: this.#standbyFor }),
     };
+  }
+
+  /** Returns how the sink at this address is behind, or undefined if it is current. */
+  lag(): Lag | undefined {
+    const now = this.#context.clock.now();
+    const lag = this.#carrier === undefined
+      ? this.#lag.disconnected(this.#lastError, now)
+      : this.#lag.connected(this.#carrier.session, now);
+    return lag && { since: lag.since, reason: `${this.#address}: ${lag.reason}` };
+  }
+
+  /** Forgets the lag, because another link reaches the same receiver. */
+  resetLag(): void {
+    this.#lag.reset();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -131,31 +187,63 @@ export class SinkLink implements AsyncDisposable {
     const { clock, random, observer } = this.#context;
     while (!signal.aborted) {
       this.#state = { kind: "dialling", since: clock.now() };
-      const reason = await this.#once(signal);
+      const reason = await this.#connect(signal);
       if (signal.aborted) return;
-      this.#attempts++;
+      this.#leave();
       this.#lastError = reason;
-      const delay = backoffDelay(this.#attempts, random(), DIAL_BACKOFF);
+      const delay = this.#redial.failed(random());
       this.#state = { kind: "waiting", retryAt: clock.now() + delay };
       observer.down(this.#target.name, this.#address, reason, delay);
       await clock.sleep(delay, signal);
     }
   }
 
+  /** Streams or stands by until that fails. Returns the reason. */
+  async #connect(signal: AbortSignal): Promise<string> {
+    let replaces: string | undefined;
+    while (true) {
+      const reason = await this.#once(replaces, signal);
+      const id = keptStream(reason);
+      if (id === undefined) return reason;
+      const kept = this.#group.streams.get(id);
+      // One immediate retry replaces a stream that we abandoned. More would bypass the backoff.
+      if (kept === undefined && replaces !== undefined) return reason;
+      if (kept !== undefined) await this.#standBy(kept, signal);
+      if (signal.aborted) return reason;
+      replaces = kept?.signal.aborted === false ? undefined : id;
+    }
+  }
+
+  /** Waits until it is time to check the address again, or to take over from `kept`. */
+  async #standBy(kept: OpenStream, signal: AbortSignal): Promise<void> {
+    const { clock, random } = this.#context;
+    this.#up(kept, kept.address);
+    await clock.sleep(STANDBY_CHECK, AbortSignal.any([signal, kept.signal]));
+    if (!kept.signal.aborted) return;
+    this.#leave();
+    const delay = this.#redial.failed(random());
+    this.#state = { kind: "waiting", retryAt: clock.now() + delay };
+    await clock.sleep(delay, signal);
+    this.#state = { kind: "dialling", since: clock.now() };
+  }
+
   /** Dials and stays until the stream is over; gives the reason. */
-  async #once(signal: AbortSignal): Promise<string> {
+  async #once(replaces: string | undefined, signal: AbortSignal): Promise<string> {
+    const id = crypto.randomUUID();
+    const label = formatLabel({ process: this.#group.process, id, replaces });
     try {
-      return await this.#stay(await this.#dial(signal), signal);
+      return await this.#stay(id, await this.#dial(label, signal), signal);
     } catch (error) {
       return error instanceof Error ? error.message : String(error);
     }
   }
 
-  async #dial(signal: AbortSignal): Promise<PushStream> {
-    const { clock, dial, instance } = this.#context;
-    const { headers } = this.#target;
-    const said = { [INSTANCE_HEADER]: instance(), [RESUMES_HEADER]: "1" };
-    const target = { ...this.#target, headers: { ...said, ...headers } };
+  async #dial(label: string, signal: AbortSignal): Promise<PushStream> {
+    const { clock, dial, instance, sessions } = this.#context;
+    const own = { [INSTANCE_HEADER]: instance(), [RESUMES_HEADER]: "1" };
+    const withheld = sessions.withholding.active ? { [WITHHELD_HEADER]: "1" } : {};
+    const headers = { ...own, ...withheld, ...this.#target.headers, [STREAM_HEADER]: label };
+    const target = { ...this.#target, headers };
     const address = this.#host === undefined ? {} : { host: this.#host };
     return await dialInTime((signal) => dial(target, address, RESOURCE_SINK_PATH, { signal }), {
       deadline: ANSWER_DEADLINE,
@@ -164,51 +252,58 @@ export class SinkLink implements AsyncDisposable {
     });
   }
 
-  async #stay(stream: PushStream, signal: AbortSignal): Promise<string> {
+  async #stay(id: string, stream: PushStream, signal: AbortSignal): Promise<string> {
     const { sessions, resolver } = this.#context;
+    const { name: sink, wave, heartbeat } = this.#target;
     const machine = (prefix: string) =>
       new McpSourceMachine({ prefix, resolver: resolver(this.#target), dialOut: true });
-    const session = sessions.open(stream, machine, mcpCodec("mcp-sink"), {
-      sink: this.#target.name,
-      wave: this.#target.wave,
-      opening: triggerMessage(),
-    });
+    const opening = triggerMessage();
+    const session = sessions.open(stream, machine, mcpCodec("mcp-sink"), { sink, wave, opening });
+    const receiver = this.#receiver ?? id;
+    const open = { address: this.#address, receiver, session, signal: stream.signal };
     const end = () => session.end("CANCELLED", "Pinnace ends this dial-out");
     signal.addEventListener("abort", end, { once: true });
+    this.#group.streams.set(id, open);
     try {
       if (signal.aborted) end();
-      const reason = await this.#watch(session);
-      return reason ?? stream.failure ?? "the sink ended the stream";
+      const timeout = await watchHeartbeat(
+        session,
+        stream.traffic,
+        heartbeat,
+        () => this.#up(open),
+      );
+      return timeout ?? explainSinkEnd({
+        failure: stream.failure,
+        answered: this.#carrier === open,
+        pushing: session.oldestUnacked !== undefined,
+        bytesSent: session.bytesSent,
+      });
     } finally {
+      this.#group.streams.delete(id);
       signal.removeEventListener("abort", end);
     }
   }
 
-  /** Asks for a sign of life whenever nothing came for a heartbeat; returns when the stream is over. */
-  async #watch(session: Session<RequestResources>): Promise<string | undefined> {
-    let asked = true; // the opening message is the first question
-    while (true) {
-      const heard = await session.hears(asked ? ANSWER_DEADLINE : this.#target.heartbeat);
-      if (heard === "over") return undefined;
-      if (heard === "request") {
-        this.#up();
-        asked = false;
-      } else if (!asked) {
-        session.trigger();
-        asked = true;
-      } else {
-        const reason = `no answer within ${ANSWER_DEADLINE / 1000} s`;
-        session.end("DEADLINE_EXCEEDED", reason);
-        return reason;
-      }
-    }
+  #up(carrier: OpenStream, standbyFor?: string): void {
+    if (this.#carrier === carrier) return;
+    this.#carrier = carrier;
+    this.#standbyFor = standbyFor;
+    // Two streams that are accepted side by side no longer share a receiver.
+    const split = standbyFor === undefined &&
+      this.#group.streams.values().some((other) =>
+        other !== carrier && other.receiver === carrier.receiver && other.session.goal !== undefined
+      );
+    if (split) carrier.receiver = crypto.randomUUID();
+    this.#receiver = carrier.receiver;
+    this.#state = { kind: "up", since: this.#context.clock.now() };
+    this.#lastError = undefined;
+    this.#context.observer.up(this.#target.name, this.#address, standbyFor);
   }
 
-  #up(): void {
-    if (this.#state.kind === "up") return;
-    this.#state = { kind: "up", since: this.#context.clock.now() };
-    this.#attempts = 0;
-    this.#lastError = undefined;
-    this.#context.observer.up(this.#target.name, this.#address);
+  #leave(): void {
+    const now = this.#context.clock.now();
+    this.#redial.wasUp(upFor(this.#state, now));
+    if (this.#carrier !== undefined) this.#lag.ended(this.#carrier.session, now);
+    this.#carrier = this.#standbyFor = undefined;
   }
 }

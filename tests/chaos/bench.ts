@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { backoffDelay, DIAL_BACKOFF } from "../../lib/transport/backoff.ts";
 import { Pinnace, type PinnaceOptions } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { type JsonLine, Process } from "../interop/lib/process.ts";
@@ -58,7 +59,7 @@ const P99 = { long: 1000, short: 3000 };
 const SINKS = 6;
 /** Of the sinks dialled here; the shortest that a test can wait for. Seconds. */
 const HEARTBEAT = 3;
-/** How soon a dial-out must be back. Milliseconds. */
+/** How soon a dial-out must be back, not counting its backoff. Milliseconds. */
 const BACK = { visible: 10_000, silent: HEARTBEAT * 1000 + 10_000 };
 const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
 
@@ -132,7 +133,7 @@ export class Bench implements AsyncDisposable {
       objects.map(({ opened }) => opened).filter((at) => typeof at === "number")
     );
     const late = sessions.flatMap((of, i) =>
-      of.flatMap((one) => lateReturn(one, openings[i]!.find((at) => at > one.openedAt), end))
+      of.flatMap((one) => lateReturn(one, openings[i]!, end))
     );
     const failures = sessions.flat().filter(({ failedAt }) => failedAt !== undefined);
     const ways = new Set(failures.map(({ how }) => how));
@@ -213,10 +214,14 @@ export class Bench implements AsyncDisposable {
 }
 
 /** `end`: when looking ended. A link that was not back by then is late as well, if its time was over. */
-function lateReturn(session: SinkSession, next: number | undefined, end: number): string[] {
+function lateReturn(session: SinkSession, openings: readonly number[], end: number): string[] {
   if (session.failedAt === undefined) return [];
+  const next = openings.find((at) => at > session.openedAt);
+  // No session lasts long enough to reset the backoff. Two dials may precede the sink's start.
+  const failures = openings.filter((at) => at <= session.openedAt).length + 2;
+  const backoff = backoffDelay(failures, 0, DIAL_BACKOFF);
   const took = (next ?? end) - session.failedAt;
-  const inTime = took <= (session.visible ? BACK.visible : BACK.silent);
+  const inTime = took <= backoff + (session.visible ? BACK.visible : BACK.silent);
   return inTime ? [] : [`${session.how}: ${next === undefined ? "never back in" : ""} ${took} ms`];
 }
 

@@ -8,6 +8,7 @@ import { assert } from "@std/assert";
 import { DataFrames } from "../../lib/transport/data_frames.ts";
 import { FRAME_LIMITS, type Violation } from "../../lib/transport/frame_rules.ts";
 import { FrameScanner } from "../../lib/transport/frame_scanner.ts";
+import { ConnectionTraffic } from "../../lib/transport/traffic.ts";
 import { concat, FrameFlag, FrameType, PREFACE } from "../transport/frames.ts";
 import type { Frame, Log } from "./frame_log.ts";
 
@@ -18,7 +19,8 @@ const batch = Buffer.alloc(40_000);
 /** Fails where DATA goes to a stream that is not open, or beyond the connection's window. */
 export class SendingScanner {
   readonly #data = new DataFrames();
-  readonly #scanner = new FrameScanner("server", FRAME_LIMITS, this.#data);
+  readonly #traffic = new ConnectionTraffic(() => 0);
+  readonly #scanner = new FrameScanner("server", FRAME_LIMITS, this.#data, this.#traffic);
   readonly #passed: Uint8Array[] = [];
   readonly #open = new Set<number>();
   readonly #log: Log;
@@ -55,6 +57,10 @@ export class SendingScanner {
       this.#next++;
     }
     while (this.#data.ready) this.#send();
+    for (const id of this.#open) {
+      const { sent, delivered } = this.#traffic.of(id);
+      assert(delivered >= 0 && delivered <= sent, "no more is confirmed than was sent");
+    }
   }
 
   #answer({ type, flags, stream, judged }: Frame): void {
@@ -67,6 +73,7 @@ export class SendingScanner {
     }
     if (type !== FrameType.headers || this.#open.has(stream)) return;
     this.#open.add(stream);
+    this.#traffic.of(stream);
     this.#data.sent({ type, flags: FrameFlag.endHeaders, stream, length: 0 });
     this.#data.send(stream, ANSWER);
   }
@@ -77,6 +84,7 @@ export class SendingScanner {
     for (const frame of framesIn(batch.subarray(0, length))) {
       assert(frame.length > 9 && frame.length <= 9 + 16_384, "DATA has a size that is allowed");
       assert(this.#open.has(frame.readUInt32BE(5)), "DATA goes to an open stream");
+      this.#traffic.sent(frame.readUInt32BE(5), frame.length - 9);
       this.#window -= frame.length - 9;
       assert(this.#window >= 0, "the connection's window is not overdrawn");
     }

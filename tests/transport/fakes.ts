@@ -66,6 +66,7 @@ export class FakeStream implements PushStream {
     sendIdle: Infinity,
   };
   readonly written: Uint8Array[] = [];
+  responseHeaders: PushStream["metadata"] = {};
   ended: EndStatus | undefined;
   failure: string | undefined;
   readonly #over = new AbortController();

@@ -15,7 +15,7 @@ import { dialTarget } from "../../lib/transport/dial_target.ts";
 import { Receiver, type ReceiverOptions } from "../../lib/transport/receiver.ts";
 import { Sender } from "../../lib/transport/sender.ts";
 import { Sessions } from "../../lib/transport/sessions.ts";
-import { SinkDialer } from "../../lib/transport/sink_dialer.ts";
+import { SinkDialer, type SinkStatus } from "../../lib/transport/sink_dialer.ts";
 import { RESOURCE_SINK_PATH } from "../../lib/transport/sink_link.ts";
 import { TokenIndex } from "../../lib/transport/token_index.ts";
 import type { SourceIntroduction, SourceRegistry } from "../../lib/receive/registry.ts";
@@ -237,7 +237,9 @@ export class OwnSource implements AsyncDisposable {
   readonly #dialer: SinkDialer;
   readonly events: string[] = [];
 
-  constructor(port: number, instance: string) {
+  /** With several ports, the sink's name has one address for each. */
+  constructor(ports: number | readonly number[], instance: string) {
+    const routes = new Map([ports].flat().map((port, i) => [`192.0.2.${i + 1}`, port]));
     this.#sessions = new Sessions({
       targets: this.#hub,
       sender: this.#sender,
@@ -260,16 +262,24 @@ export class OwnSource implements AsyncDisposable {
       clock: systemClock,
       random: () => 1, // the shortest back-off
       resolver: () => collectionResolver({ unknownCollection: "empty" }),
-      resolve: () => Promise.resolve(["127.0.0.1"]),
+      resolve: () => Promise.resolve([...routes.keys()]),
       instance: () => instance,
       dial: (target, address, path, options) =>
-        dialTarget(target, address, path, { ...options, now }),
+        dialTarget({ ...target, port: routes.get(address.host!)! }, { host: "127.0.0.1" }, path, {
+          ...options,
+          now,
+        }),
       observer: { up() {}, down() {} },
       unresolved() {},
     });
-    const at = { name: "hub", host: "receiver.example", port, headers: {} };
+    const at = { name: "hub", host: "receiver.example", port: 9901, headers: {} };
     const target = { ...at, heartbeat: 30_000, collections: [], wave: 1 };
     this.#dialer.configure([target]);
+  }
+
+  /** The status of its only sink. */
+  get sink(): SinkStatus {
+    return this.#dialer.status()[0]!;
   }
 
   /** Makes these the service entries. */

@@ -1,90 +1,23 @@
 import { assertEquals, assertExists, assertMatch } from "@std/assert";
-import { limitedResolver } from "../../lib/protocol/limited_resolver.ts";
-import { collectionResolver } from "../../lib/protocol/resolve.ts";
-import { Hub } from "../../lib/snapshot/hub.ts";
-import { Sender } from "../../lib/transport/sender.ts";
-import { Sessions } from "../../lib/transport/sessions.ts";
-import { SinkDialer } from "../../lib/transport/sink_dialer.ts";
-import type { Dial, SinkTarget } from "../../lib/transport/sink_link.ts";
+import type { SinkTarget } from "../../lib/transport/sink_link.ts";
 import { requestResourcesCodec, resourcesCodec } from "../../lib/wire/messages.ts";
-import { FakeClock, FakeStream, settle } from "./fakes.ts";
-import { quietObserver } from "./quiet_observer.ts";
-
-const SINK: SinkTarget = {
-  name: "mesh-a",
-  host: "sink.example",
-  port: 9901,
-  headers: { "x-site": "fra" },
-  heartbeat: 30_000,
-  collections: [],
-  wave: 1,
-};
-const COLLECTION = "istio/networking/v1alpha3/serviceentries";
-
-/** A dialer whose sinks, addresses and streams are the test's. */
-class Bench implements AsyncDisposable {
-  readonly clock = new FakeClock();
-  readonly dialled: { host: string | undefined; headers: Readonly<Record<string, string>> }[] = [];
-  readonly streams: FakeStream[] = [];
-  readonly log: string[] = [];
-  addresses: string[] | Error = ["192.0.2.1"];
-  refuse: Error | undefined;
-  looked = 0;
-  resolve = (_host: string): Promise<readonly string[]> => {
-    this.looked++;
-    const { addresses } = this;
-    return addresses instanceof Error ? Promise.reject(addresses) : Promise.resolve(addresses);
-  };
-  dial: Dial = ({ headers }, { host }, _path, { signal }) => {
-    this.dialled.push({ host, headers });
-    if (this.refuse !== undefined) return Promise.reject(this.refuse);
-    const stream = new FakeStream();
-    signal.addEventListener("abort", () => stream.leave());
-    this.streams.push(stream);
-    return Promise.resolve(stream);
-  };
-  readonly sender = new Sender({ now: () => this.clock.now() });
-  readonly sessions = new Sessions({
-    targets: new Hub(),
-    sender: this.sender,
-    observer: quietObserver,
-    clock: this.clock,
-  });
-  readonly dialer = new SinkDialer({
-    sessions: this.sessions,
-    clock: this.clock,
-    random: () => 0,
-    resolver: ({ collections }) =>
-      limitedResolver(collectionResolver({ unknownCollection: "error" }), collections),
-    resolve: (host) => this.resolve(host),
-    instance: () => "edge-1",
-    dial: (...args) => this.dial(...args),
-    observer: {
-      up: (sink, address) => void this.log.push(`up ${sink} ${address}`),
-      down: (sink, address, reason) => void this.log.push(`down ${sink} ${address}: ${reason}`),
-    },
-    unresolved: (sink, host, reason) => void this.log.push(`unresolved ${sink} ${host}: ${reason}`),
-  });
-
-  /** The newest stream's sink asks for its collection. */
-  ask(stream = this.streams.at(-1)!): void {
-    stream.request(requestResourcesCodec.encode({ collection: COLLECTION }));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.dialer[Symbol.asyncDispose]();
-    this.sender[Symbol.dispose]();
-    this.sessions[Symbol.dispose]();
-  }
-}
+import { settle } from "./fakes.ts";
+import { Bench, COLLECTION, SINK } from "./sink_bench.ts";
 
 Deno.test("dial-out: the first message is the trigger, without a nonce, and headers go along", async () => {
   await using bench = new Bench();
   bench.dialer.configure([SINK]);
   await settle();
+  const label = bench.dialled[0]!.headers["x-pinnace-stream"]!;
+  assertMatch(label, /^[0-9a-f-]{36} [0-9a-f-]{36}$/);
   assertEquals(bench.dialled, [{
     host: "192.0.2.1",
-    headers: { "x-pinnace-instance": "edge-1", "x-pinnace-resumes": "1", "x-site": "fra" },
+    headers: {
+      "x-pinnace-instance": "edge-1",
+      "x-pinnace-resumes": "1",
+      "x-pinnace-stream": label,
+      "x-site": "fra",
+    },
   }]);
   const first = resourcesCodec.decode(bench.streams[0]!.written[0]!);
   assertEquals([first.collection, first.nonce], ["$triggerCollection", ""]);
@@ -126,20 +59,36 @@ Deno.test("dial-out: a sink that is down is dialled for ever, ever slower up to 
   assertEquals([link.state.kind, link.lastError], ["waiting", "connection refused"]);
 });
 
-Deno.test("dial-out: the first request received resets the back-off", async () => {
+Deno.test("dial-out: the backoff resets only after a stream has stayed up for 30 s", async () => {
   await using bench = new Bench();
-  bench.refuse = new Error("connection refused");
   bench.dialer.configure([SINK]);
-  await bench.clock.pass(100_000);
-  bench.refuse = undefined;
-  while (bench.streams.length === 0) await bench.clock.pass(1000);
-  bench.ask();
   await settle();
-  const before = bench.dialled.length;
-  bench.streams.at(-1)!.leave();
-  await bench.clock.pass(1000);
-  assertEquals(bench.dialled.length, before + 1);
+  for (const [up, delay] of [[0, 1000], [0, 2000], [29_999, 4000], [30_000, 1000]] as const) {
+    bench.ask();
+    await bench.clock.pass(up);
+    bench.streams.at(-1)!.leave();
+    await settle();
+    const { state } = bench.dialer.status()[0]!.links[0]!;
+    assertEquals(state, { kind: "waiting", retryAt: bench.clock.now() + delay });
+    await bench.clock.pass(delay);
+  }
 });
+
+for (const direction of ["sendIdle", "receiveIdle"] as const) {
+  Deno.test(`dial-out: a transfer keeps the stream until 35 s after it stops (${direction})`, async () => {
+    await using bench = new Bench();
+    bench.dialer.configure([SINK]);
+    await settle();
+    const stream = bench.streams[0]!;
+    const stop = bench.clock.now() + 200_000;
+    const get = () => Math.max(0, bench.clock.now() - stop);
+    Object.defineProperty(stream.traffic, direction, { get });
+    await bench.clock.pass(234_999);
+    assertEquals([stream.signal.aborted, stream.written.length], [false, 1]);
+    await bench.clock.pass(1);
+    assertEquals(stream.ended?.code, "DEADLINE_EXCEEDED");
+  });
+}
 
 Deno.test("dial-out: a sink that never answers the trigger gets a new connection", async () => {
   await using bench = new Bench();

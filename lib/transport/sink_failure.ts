@@ -1,0 +1,37 @@
+/**
+ * Adds the likely cause and the remedy to the error with which a sink's stream ended.
+ *
+ * @module
+ */
+
+/** What is known about a stream that the other side ended. */
+export interface SinkEnd {
+  /** Absent if the stream ended with status OK. */
+  readonly failure: string | undefined;
+  /** Whether the sink had sent a message. */
+  readonly answered: boolean;
+  /** Whether a push was unanswered. */
+  readonly pushing: boolean;
+  /** Size of all pushes on the stream. Bytes. */
+  readonly bytesSent: number;
+}
+
+/** The default `client_max_body_size` of nginx, which counts the whole stream. Bytes. */
+const PROXY_BODY_LIMIT = 1_048_576;
+
+/** Returns the error for the log and the status. */
+export function explainSinkEnd(end: SinkEnd): string {
+  const { failure = "the sink ended the stream", answered, pushing, bytesSent } = end;
+  if (!answered && failure.startsWith("UNIMPLEMENTED")) {
+    return "the port does not serve ResourceSink; it may be an xDS port (istiod, or `listen` of a " +
+      `Pinnace). Use the \`receive\` address of a receiver (${failure})`;
+  }
+  if (/^RESOURCE_EXHAUSTED.*(larger than|exceeds maximum size)/.test(failure)) {
+    return `${failure}; raise the message size limit of the receiving side (limits.message in Pinnace)`;
+  }
+  if (pushing && bytesSent >= PROXY_BODY_LIMIT && /RST_STREAM|status code 413/.test(failure)) {
+    return `${failure}; a push was in progress, so a proxy may limit the request ` +
+      "body (nginx: set client_max_body_size 0)";
+  }
+  return failure;
+}
