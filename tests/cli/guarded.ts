@@ -113,7 +113,7 @@ export class Guarded implements AsyncDisposable {
       services: [service("shop", "orders"), ...vaults],
       peers: [{ match: { id: "greedy" }, namespaces: ["shop", "bank"] }],
       listen: [{ address: this.pinnace.address, ...BEARERS, allow }],
-      receive: { address: `127.0.0.1:${this.receive}`, ...BEARERS, from },
+      receive: { address: `127.0.0.1:${this.receive}`, ...BEARERS, from, warmup: "0s" },
       admin: {
         ...{ address: `127.0.0.1:${new URL(this.admin).port}`, tls: ".", ...BEARERS },
         allow: [...allow, { identity: "edge.example", act: true }],
