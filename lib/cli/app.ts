@@ -78,6 +78,7 @@ export class App implements AsyncDisposable {
     ...this.#publisher.status().alerts,
     ...this.#staging.alerts(),
     ...this.#configState.alerts(),
+    ...this.#outlet.alerts(),
     ...this.#intake.alerts(() => this.#uniting.overlaps()),
   ];
   readonly #files: ConfigFollower;
@@ -123,6 +124,7 @@ export class App implements AsyncDisposable {
       publisher: this.#publisher,
       digest: () => this.#files.digest(),
       withhold: (reason) => this.#front.sessions.withholding.set("config", reason),
+      onMayDial: () => this.#settings && this.#outlet.configure(this.#settings),
       warn: (message) => log.logger("store").warn(message),
     });
     this.#files = new ConfigFollower({
@@ -299,7 +301,7 @@ export class App implements AsyncDisposable {
     this.#log.configure(settings.log);
     this.#staging.configure(settings);
     this.#alerting.configure(settings);
-    this.#outlet.configure(settings);
+    if (this.#configState.mayDial) this.#outlet.configure(settings);
     this.#clientCertificates.configure(clientUses(settings, this.#folder));
     this.#intake.configure(settings);
     if (this.#uniting.configure(settings.receive)) this.#publisher.reunited();

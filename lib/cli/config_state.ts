@@ -20,6 +20,7 @@ import {
   CONFIG_RECORD,
   type ConfigRecord,
   type ConfigRecordStore,
+  type StoredConfigRecord,
 } from "../snapshot/config_record.ts";
 import type { Hub } from "../snapshot/hub.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -28,18 +29,23 @@ import { contentHash } from "../wire/hash.ts";
 /** Hashes only speed up the next start, so they are recorded once edits pause. Milliseconds. */
 const HASH_AFTER = 1000;
 
+const OUTDATED = "the store is a copy and may be older than what the sinks have, so they are not " +
+  "dialled until the configuration loads without errors and nothing is held";
+
 /** Dependencies of {@link ConfigState}. */
 export interface ConfigStateOptions {
   /** `--config`, absolute. */
   readonly config: string;
   /** The record found at the start. */
-  readonly record: ConfigRecord | undefined;
+  readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
   readonly hub: Hub;
   readonly publisher: Publisher;
   readonly digest: () => Promise<DigestResult | undefined>;
   /** Sets or clears the reason to withhold responses and pushes. */
   readonly withhold: (reason: string | undefined) => void;
+  /** Called when {@link ConfigState.mayDial} becomes true. */
+  readonly onMayDial: () => void;
   readonly warn: (message: string) => void;
 }
 
@@ -50,15 +56,23 @@ export class ConfigState implements AsyncDisposable {
   #record: ConfigRecord;
   /** Whether a load has had content for every file, in this process or an earlier one. */
   #complete = false;
-  #alert: Alert | undefined;
+  /** Why responses are withheld. */
+  #lacking: string | undefined;
+  #hasLoaded = false;
+  readonly #since = steadyClock.now();
   /** Id of the last load, if it used every file as read. */
   #cleanLoad: number | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(options: ConfigStateOptions) {
     const { config, record, records, warn } = this.#options = options;
+    const { instance = Deno.hostname(), incomplete = false, held = false, loaded } = record ?? {};
     this.#record = {
-      ...record ?? { instance: Deno.hostname(), incomplete: false, held: false },
+      instance,
+      incomplete,
+      held,
+      ...(loaded && { loaded }),
+      outdated: record !== undefined && (record.outdated || record.copied),
       config: { absolute: config, relative: relative(records.place, config) },
     };
     this.#saver = new Saver(records, steadyClock, {
@@ -74,9 +88,17 @@ export class ConfigState implements AsyncDisposable {
     return this.#record.instance;
   }
 
-  /** Fires while responses are withheld for an incomplete configuration. */
+  /** False while a restored store stands in for files: sinks may have newer data than that. */
+  get mayDial(): boolean {
+    return !this.#record.outdated;
+  }
+
+  /** Fires while responses are withheld, or sinks not dialled, because of the configuration. */
   alerts(): readonly Alert[] {
-    return this.#alert === undefined ? [] : [this.#alert];
+    const hasSinks = (this.#options.hub.current?.snapshot.settings.sinks.length ?? 0) > 0;
+    const isPaused = this.#hasLoaded && hasSinks && !this.mayDial;
+    const message = this.#lacking ?? (isPaused ? OUTDATED : undefined);
+    return message === undefined ? [] : [{ kind: "configIncomplete", since: this.#since, message }];
   }
 
   /** Binds the store to this configuration. `stored`: the snapshot that was restored. */
@@ -107,11 +129,9 @@ export class ConfigState implements AsyncDisposable {
     if (this.#complete) return void this.#updateFlags();
     const [first = "the configuration", ...others] = lacking ?? [];
     const what = others.length === 0 ? first : `${first} (and ${others.length} more)`;
-    const message = `${what} cannot be loaded and the store has no copy, so nothing is served or ` +
+    this.#lacking = `${what} cannot be loaded and the store has no copy, so nothing is served or ` +
       "pushed; fix or remove it (`pinnace validate` shows the errors)";
-    const since = this.#alert?.since ?? steadyClock.now();
-    this.#alert = { kind: "configIncomplete", since, message };
-    this.#options.withhold(message);
+    this.#options.withhold(this.#lacking);
   }
 
   /** Follows holds and saves of the publisher. */
@@ -138,20 +158,25 @@ export class ConfigState implements AsyncDisposable {
   }
 
   async #updateFlags(): Promise<void> {
-    const { publisher, withhold } = this.#options;
-    const complete = this.#complete;
+    const { publisher, withhold, onMayDial } = this.#options;
+    const [complete, isClean] = [this.#complete, this.#cleanLoad !== undefined];
     await publisher.flushed();
     const { held, published } = publisher.status();
     const isServed = complete && held === undefined;
     if (isServed) {
-      this.#alert = undefined;
+      this.#lacking = undefined;
       withhold(undefined);
     }
-    await this.#update({
+    const isUpdated = this.#record.outdated && isClean && isServed;
+    const saving = this.#update({
+      ...(isUpdated && { outdated: false }),
       // A load with errors may hide the change that was held.
-      held: held !== undefined || (this.#record.held && this.#cleanLoad === undefined),
+      held: held !== undefined || (this.#record.held && !isClean),
       incomplete: this.#record.incomplete && !(isServed && published?.saved),
     });
+    this.#hasLoaded = true;
+    if (isUpdated) onMayDial();
+    await saving;
   }
 
   async #update(change: Partial<ConfigRecord>): Promise<void> {

@@ -13,7 +13,7 @@ import type { SourceStore } from "../receive/received.ts";
 import { WarmupMarker } from "../receive/warmup_marker.ts";
 import { steadyClock } from "../rollout/clock.ts";
 import { RolloutStore } from "../rollout/rollout_store.ts";
-import { type ConfigRecord, ConfigRecordStore } from "../snapshot/config_record.ts";
+import { ConfigRecordStore, type StoredConfigRecord } from "../snapshot/config_record.ts";
 import { disk } from "../snapshot/file_layer.ts";
 import { resourceCount } from "../snapshot/snapshot.ts";
 import { type OpenedStore, openStore } from "../snapshot/open_store.ts";
@@ -69,7 +69,7 @@ interface Stores extends AsyncDisposable {
   readonly snapshots: SnapshotStore;
   readonly sources: SourceStore;
   readonly rollouts: RolloutStore;
-  readonly record: ConfigRecord | undefined;
+  readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
   readonly warmup: WarmupMarker;
 }
@@ -102,6 +102,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const rollouts = new RolloutStore(place, { files, now: Date.now, onFinding, mayWrite });
   const records = new ConfigRecordStore(place, files, mayWrite);
   const warmup = new WarmupMarker(place, { files, onFinding, mayWrite });
+  if (record?.copied) await warmup.save([]); // peers may have newer data than a backup
   opening.use(watch(place, { snapshots, others: [sources, records, rollouts, warmup], log }));
   const opened = opening.move();
   return {

@@ -9,7 +9,12 @@ import { basename, dirname, resolve } from "node:path";
 import { readDigest } from "../config/digest.ts";
 import { findIncluded } from "../config/files.ts";
 import { makeSeed, recordsOf } from "../config/seed.ts";
-import { CONFIG_RECORD, type ConfigRecord, readConfigRecord } from "../snapshot/config_record.ts";
+import {
+  CONFIG_RECORD,
+  type ConfigRecord,
+  readConfigRecord,
+  type StoredConfigRecord,
+} from "../snapshot/config_record.ts";
 import type { FileLayer } from "../snapshot/file_layer.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { reasonOf, StoreError } from "../snapshot/store.ts";
@@ -27,7 +32,7 @@ export interface StoreFlags {
 /** A store's folder, and its record if it has a readable one. */
 export interface ChosenStore {
   readonly place: string;
-  readonly record: ConfigRecord | undefined;
+  readonly record: StoredConfigRecord | undefined;
 }
 
 /** `config` is absolute. Throws {@link StoreError} if `--store` names the store of another configuration. */

@@ -26,19 +26,34 @@ export interface ConfigRecord {
   readonly instance: string;
   /** The stored snapshot may lack files that were broken from the first start. */
   readonly incomplete: boolean;
+  /** The store is a copy, such as a restored backup, and no load without errors has updated it yet. */
+  readonly outdated: boolean;
   /** The guard is holding a change of the configuration. */
   readonly held: boolean;
   /** Hashes of the last load without errors: of the main files, all files, and what was then published. */
   readonly loaded?: { readonly main: string; readonly all: string; readonly published: string };
 }
 
+/** A record as it was read. */
+export interface StoredConfigRecord extends ConfigRecord {
+  /** The file is not the one that was written: the store was copied or restored. */
+  readonly copied: boolean;
+}
+
 /** The record of the store at `place`, if any. Throws `StoredFileError` or the file system's error. */
 export async function readConfigRecord(
   place: string,
   files: FileLayer,
-): Promise<ConfigRecord | undefined> {
+): Promise<StoredConfigRecord | undefined> {
   try {
-    return decodeJsonFile(NAME, FORMAT, await files.read(join(place, CONFIG_RECORD), MAX_BYTES));
+    const path = join(place, CONFIG_RECORD);
+    const bytes = await files.read(path, MAX_BYTES);
+    const { file, ...record } = decodeJsonFile<ConfigRecord & { file: string }>(
+      NAME,
+      FORMAT,
+      bytes,
+    );
+    return { ...record, copied: file !== identityOf(path) };
   } catch (error) {
     const { NotFound, NotADirectory } = Deno.errors;
     if (error instanceof NotFound || error instanceof NotADirectory) return undefined;
@@ -67,7 +82,7 @@ export class ConfigRecordStore implements WatchedStore {
     return this.#folder.inTurn(async () => {
       await mayWrite();
       await this.#folder.removeQuietly(`${CONFIG_RECORD}.tmp`);
-      const pieces = encodeJsonFile(NAME, FORMAT, id);
+      const pieces = encode(id, this.#folder.at(`${CONFIG_RECORD}.tmp`));
       const bytes = await this.#folder.put(CONFIG_RECORD, pieces, { signal, mayWrite });
       await this.#files.syncFolder(this.place);
       return { written: true, bytes };
@@ -84,4 +99,19 @@ export class ConfigRecordStore implements WatchedStore {
   async reopen(options: SaveOptions): Promise<void> {
     if (this.#last !== undefined) await this.save({ id: this.#last }, options);
   }
+}
+
+/** A generator, because the file at `path` exists only once its content is asked for. */
+function* encode(json: string, path: string): Generator<Uint8Array, void, void> {
+  yield* encodeJsonFile(
+    NAME,
+    FORMAT,
+    JSON.stringify({ ...JSON.parse(json), file: identityOf(path) }),
+  );
+}
+
+/** Survives renames and remounts, but not a copy. */
+function identityOf(path: string): string {
+  const { ino, birthtime } = Deno.statSync(path);
+  return `${ino} ${birthtime?.getTime()}`;
 }

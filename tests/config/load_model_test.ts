@@ -69,6 +69,7 @@ Deno.test("load: whatever happens to files, each has in effect what it holds or 
       });
       const now = new Map<string, Holding>();
       const sent = new Map<string, string>();
+      let deferring = false;
       for (const edits of steps) {
         const before = effectiveOf(reader);
         for (const { file, holding } of edits) {
@@ -79,7 +80,12 @@ Deno.test("load: whatever happens to files, each has in effect what it holds or 
         }
         const result = reader.load();
         if (result.usable) apply(sent, result);
-        checkFiles(now, before, effectiveOf(reader));
+        const wasDeferring = deferring;
+        deferring = result.findings.some(({ rule }) => rule === "config/removal-deferred");
+        if (deferring) assert(!result.ok, "only an error defers a removal");
+        // A deferred service is in effect beside the content of its former file.
+        if (result.ok || !(deferring || wasDeferring)) checkFiles(now, before, effectiveOf(reader));
+        checkNoLoss(now, before, effectiveOf(reader));
         const loaded = reader.services.map(({ record }) => `${record.name} ${record.version}`);
         assertEquals(
           [...sent].map(([name, version]) => `${name} ${version}`).sort(),
@@ -89,7 +95,7 @@ Deno.test("load: whatever happens to files, each has in effect what it holds or 
         assertEquals(reader.hasChanged(), false);
       }
     }),
-    { numRuns: 80 },
+    { numRuns: 150, seed: 1 },
   );
 });
 
@@ -98,6 +104,17 @@ function apply(sent: Map<string, string>, { changes, full }: LoadResult): void {
   const change = changes.find(({ kind }) => kind === "Service");
   change?.removed.forEach((name) => assert(sent.delete(name), `${name} was never there`));
   change?.names.forEach((name, index) => sent.set(name, change.versions[index]!));
+}
+
+/** A service that was in effect stays so while any file still defines it. */
+function checkNoLoss(
+  now: ReadonlyMap<string, Holding>,
+  before: ReadonlyMap<string, Content>,
+  after: ReadonlyMap<string, Content>,
+): void {
+  const namesIn = (files: typeof after) => new Set(files.values().flatMap((one) => one.keys()));
+  const defined = new Set(now.values().flatMap((one) => one.kind === "services" ? one.names : []));
+  assertEquals([...namesIn(before).intersection(defined).difference(namesIn(after))], []);
 }
 
 function checkFiles(

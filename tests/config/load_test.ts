@@ -1,71 +1,8 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { ConfigReader } from "../../lib/config/load.ts";
-import type { LoadResult, Seed } from "../../lib/config/messages.ts";
-import { makeSeed } from "../../lib/config/seed.ts";
-import { formatFinding } from "../../lib/model/finding.ts";
-import type { Service } from "../../lib/model/service.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
-
-const service = (name: string, more = "") =>
-  `  - { name: ${name}, ports: [80], endpoints: [10.0.0.1]${more} }\n`;
-const services = (...names: string[]) =>
-  names.length === 0
-    ? "services: []\n"
-    : `services:\n${names.map((name) => service(name)).join("")}`;
-
-/** A configuration in a folder of its own. */
-class Case implements Disposable {
-  readonly folder = new TempFolder();
-  readonly reader: ConfigReader;
-  last: LoadResult | undefined;
-
-  constructor(
-    files: Readonly<Record<string, string | Uint8Array>>,
-    config = "c.yaml",
-    seed?: Seed,
-  ) {
-    for (const [name, content] of Object.entries(files)) this.folder.write(name, content);
-    this.reader = new ConfigReader(this.folder.at(config), {
-      converter: PLAIN_CONVERTER,
-      hostName: "test",
-      environment: (name) => name === "SET" ? "value" : undefined,
-    });
-    if (seed !== undefined) this.reader.seed(seed);
-  }
-
-  load(): LoadResult {
-    return this.last = this.reader.load();
-  }
-
-  /** Loads and gives the services in effect. */
-  names(): string[] {
-    this.load();
-    return this.reader.services.map(({ service }) => service.name).sort();
-  }
-
-  /** What the last load had to say, with paths shortened. */
-  said(): string[] {
-    return this.reader.locate().map((finding) =>
-      formatFinding(finding).replaceAll(`${this.folder.path}/`, "")
-    );
-  }
-
-  [Symbol.dispose](): void {
-    this.folder[Symbol.dispose]();
-  }
-}
-
-/** The seed that a snapshot of this case's last load would give. */
-function seedOf({ reader, last }: Case, change = (service: Service) => service): Seed {
-  const records = reader.services.map(({ file, service }) => ({ file, service: change(service) }));
-  const resources = records.map((record, index) => ({
-    name: String(index),
-    version: "",
-    bytes: new TextEncoder().encode(JSON.stringify(record)),
-  }));
-  return makeSeed({ services: resources }, last!.settings!);
-}
+import { Case, seedOf, service, services } from "./testdata/load_case.ts";
 
 Deno.test("load: nothing at the path is a finding, and nothing is usable", () => {
   using none = new Case({});
@@ -341,7 +278,7 @@ Deno.test("load: with a broken --config file settings and include come from the 
   after.folder.write("services/a.yaml", services("a"));
   assertEquals(after.names(), ["a", "main"], "still so in the loads after the first");
   assertEquals(after.last?.settings, before.last?.settings);
-  after.folder.write("c.yaml", "instance: new\nservices: []\n");
+  after.folder.write("c.yaml", "instance: new\ninclude: []\nservices: []\n");
   assertEquals(after.names(), []);
   assertEquals(after.last?.settings?.instance, "new");
 });
@@ -419,7 +356,7 @@ Deno.test("load: a file that is gone takes its services along; a folder or file 
     "c.yaml:1:35: error: teams/*/s.yaml is not there [config/include]",
   ]);
   assertEquals(conf.reader.hasChanged(), false, "what is out of reach is no change at each poll");
-  conf.folder.write("c.yaml", services());
+  conf.folder.write("c.yaml", `include: []\n${services()}`);
   assertEquals(conf.names(), [], "taken out of `include` they go");
 });
 

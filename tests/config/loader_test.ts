@@ -115,7 +115,7 @@ Deno.test("loader: an aborted load rejects with the reason, and the next load ho
   const load = loader.load({ signal: stop.signal });
   stop.abort(new Error("changed my mind"));
   await assertRejects(() => load, Error, "changed my mind");
-  folder.write("c.yaml", ONE.replace("orders", "bills"));
+  folder.replace("c.yaml", ONE.replace("orders", "bills"));
   const aborting = new AbortController();
   const running = loader.load({ signal: aborting.signal });
   await new Promise((resolve) => setTimeout(resolve, 0)); // it is on its way to the worker

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Guard } from "../../lib/rollout/guard.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
+import { entries, entry } from "../receive/entries.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 
 function guard(published: Snapshot | undefined, { collections, settings }: Snapshot) {
@@ -54,4 +55,52 @@ Deno.test("guard: changed resources are not removed ones", () => {
   const before = snapshotOf(Object.fromEntries(names.map((name) => [name, "before"])));
   const after = snapshotOf(Object.fromEntries(names.map((name) => [name, "after"])));
   assertEquals(guard(before, after).removed, 0);
+});
+
+/** Offers each `[seconds, number of services]` to one guard, starting from 100; returns what is served. */
+function served(steps: readonly (readonly [number, number])[], strict = false): number[] {
+  const guard = new Guard();
+  let size = 100;
+  return steps.map(([seconds, next], index) => {
+    const options = { limit: 0.5, now: seconds * 1000, strict: strict && index === 0 };
+    const { pass } = guard.check(
+      services(0, size).collections,
+      services(0, next).collections,
+      options,
+    );
+    return size = pass ? next : size;
+  });
+}
+
+Deno.test("guard: removals add up over 60 s", () => {
+  assertEquals(served([[0, 80], [30, 60], [59, 50]]), [80, 60, 60]);
+  assertEquals(served([[0, 80], [30, 60], [60, 50]]), [80, 60, 50]);
+  assertEquals(served([[0, 80], [30, 60], [60, 40]]), [80, 60, 60]);
+});
+
+Deno.test("guard: restored resources no longer count, and newly added ones do", () => {
+  assertEquals(served([[0, 60], [1, 100], [2, 60]]), [60, 100, 60]);
+  assertEquals(served([[0, 99], [1, 400], [2, 300], [3, 200]]), [99, 400, 300, 300]);
+});
+
+Deno.test("guard: a hold does not expire", () => {
+  assertEquals(served([[0, 60], [1, 50], [600, 49], [601, 55]]), [60, 60, 60, 55]);
+});
+
+Deno.test("guard: a strict hold lasts until the loss is undone", () => {
+  assertEquals(served([[0, 99], [1, 98], [2, 100], [3, 99]], true), [100, 100, 100, 99]);
+});
+
+Deno.test("guard: a service that loses all its endpoints counts, however many rules there are", () => {
+  const rules = services(0, 200).collections.get("ServiceEntry")!;
+  const set = (spec: Parameters<typeof entry>[1]) =>
+    entries(...Array.from({ length: 30 }, (_, i) => entry(`a/s${i}`, spec))).set(
+      "VirtualService",
+      rules,
+    );
+  const before = set({ endpoints: [{ address: "10.0.0.1" }, { address: "10.0.0.2" }] });
+  const check = (after: typeof before) => new Guard().check(before, after, { limit: 0.5, now: 0 });
+  assertEquals(check(set({})), { pass: false, removed: 30, of: 30, limit: 0.5 });
+  assertEquals(check(set({ endpoints: [{ address: "10.0.0.3" }] })).removed, 0);
+  assertEquals(check(set({ workloadSelector: { labels: { app: "a" } } })).removed, 0);
 });

@@ -18,6 +18,18 @@ export class TempFolder implements Disposable {
     return path;
   }
 
+  /** Replaces a file atomically. */
+  replace(name: string, content: string): void {
+    this.write(".new", content);
+    this.move(".new", name);
+  }
+
+  /** Renames a file or folder. */
+  move(from: string, to: string): void {
+    Deno.mkdirSync(dirname(this.at(to)), { recursive: true });
+    Deno.renameSync(this.at(from), this.at(to));
+  }
+
   /** The path of a name in the folder. */
   at(name: string): string {
     return join(this.path, name);
