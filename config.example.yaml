@@ -85,6 +85,9 @@ services:
 #   from:                          # default: every source, every namespace
 #     - "spiffe://example.org/edge/*"
 #     - { source: edge-lab, namespaces: [lab, "test-*"], kinds: [ServiceEntry] }
+#     - { source: "edge-fra-*", site: fra } # an HA pair: one connected member is served
+#   expect: [edge-lab, fra]        # awaited after a start without stored state; default: the names in from and tokens
+#   warmup: 60s                    # how long they are awaited; 0s or unlimited
 #   jwt: { jwks: jwks.json, issuer: "https://issuer.example", audience: pinnace } # names a source jwt:SUBJECT; default: none
 #   tokens: { edge-lab: tokens/edge-lab } # files with bearer tokens, by the source's name; default: {}
 #   merge: refuse                  # equal hosts from two sources; or endpoints

@@ -16,9 +16,12 @@ import type { Content } from "./source_file.ts";
 
 /** Content in effect; with `waitsFor`, items that are gone from their file. */
 export interface InEffect extends Choice {
-  /** The input that may hold the items now. */
+  /** The input that may hold the items now; {@link ANY_INPUT} for stored content. */
   readonly waitsFor?: string;
 }
+
+/** The store does not record which removals were deferred, so at a start any error defers them. */
+export const ANY_INPUT = "";
 
 /** A file or `include` that could not be loaded. */
 interface FailedInput {
@@ -45,9 +48,12 @@ export function deferRemovals(
   const present = new Set(decision.present);
   const deferred = changed.flatMap(({ file, content, waitsFor }) => {
     const known = inputs.find(({ name }) => name === waitsFor);
+    // The input that they waited for may have been renamed.
+    const fileGone = !present.has(file) || waitsFor !== undefined;
+    const fallback = waitsFor === ANY_INPUT ? inputs[0] : undefined;
     const byInput = Map.groupBy(
       itemsOf(content).filter((item) => !keys.has(keyOf(item))),
-      (item) => known ?? inputs.find(({ mayHold }) => mayHold(item, !present.has(file))),
+      (item) => known ?? inputs.find(({ mayHold }) => mayHold(item, fileGone)) ?? fallback,
     );
     return [...byInput].flatMap(([input, items]) =>
       input ? [{ file, content: subset(content, items), current: false, waitsFor: input.name }] : []

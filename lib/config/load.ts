@@ -11,7 +11,7 @@ import { SentState } from "./changes.ts";
 import type { Converter } from "./converter.ts";
 import { decide, type Decision } from "./decide.ts";
 import { DEFAULTS } from "./defaults.ts";
-import { deferRemovals, describeDeferred, type InEffect } from "./deferred_removals.ts";
+import { ANY_INPUT, deferRemovals, describeDeferred, type InEffect } from "./deferred_removals.ts";
 import { type ConfigDigest, digestOf } from "./digest.ts";
 import { type Environment, processEnvironment } from "./expand.ts";
 import { FileSet, type Stamps } from "./file_set.ts";
@@ -277,7 +277,9 @@ export class ConfigReader {
   #previous(): readonly InEffect[] {
     if (this.#loaded) return this.#choices;
     return [...this.#files].flatMap((file) =>
-      file.effective === undefined ? [] : [{ file, content: file.effective, current: false }]
+      file.effective === undefined
+        ? []
+        : [{ file, content: file.effective, current: false, waitsFor: ANY_INPUT }]
     );
   }
 

@@ -77,17 +77,15 @@ for (const [name, edits] of Object.entries(MISTAKES)) {
   });
 }
 
-Deno.test("load: a removal that no error explains takes effect", () => {
+Deno.test("load: a removal that no error explains takes effect, unless a start finds it", () => {
   for (const error of [{ "shop/b.yaml": "services: [" }, MISTAKES["a mistyped folder"]]) {
-    for (const site of edited({ ...error, "core/a.yaml": services("auth") })) {
-      assertEquals(site.names(), ["auth", "cart", "orders"]);
-    }
+    const sites = edited({ ...error, "core/a.yaml": services("auth") });
+    assertEquals(Array.from(sites, (site) => site.names().includes("dns")), [false, false, true]);
   }
 });
 
 Deno.test("load: a deferred removal is reported, and takes effect when the error is fixed", () => {
   for (const site of edited(MISTAKES["a move into a broken file"]!)) {
-    site.load();
     site.folder.write("shop/b.yaml", "");
     assertEquals([site.names(), rules(site).at(-1)], [ALL, "config/removal-deferred"]);
     site.folder.write("shop/b.yaml", SITE["shop/b.yaml"]);
