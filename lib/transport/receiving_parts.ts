@@ -46,7 +46,10 @@ export interface ReceivingParts {
 export function machineOf(parts: ReceivingParts): McpSinkMachine {
   const { nodeId, collections, resumes, cautious, skip, connection } = parts;
   // Pinnace serves every collection, so a skipped one means that its data is still missing.
-  connection.requested?.(collections.filter((one) => resumes || !skip.has(one)));
+  connection.requested?.(
+    collections.filter((one) => resumes || !skip.has(one)),
+    () => parts.stream.traffic.midMessage,
+  );
   return new McpSinkMachine({
     ...{ nodeId, collections, resumes, cautious },
     incremental: true,
