@@ -40,7 +40,11 @@ Deno.test("two addresses: an edge may replace its own stream any number of times
   await using bench = await Bench.start();
   await using stack = new AsyncDisposableStack();
   const open = (label: string) => {
-    const headers = { "x-pinnace-instance": "edge-1", "x-pinnace-stream": label };
+    const headers = {
+      "x-pinnace-instance": "edge-1",
+      "x-pinnace-resumes": "1",
+      "x-pinnace-stream": label,
+    };
     return stack.use(new RawSource(bench.serving.port, headers)).hears(`? ${ENTRIES}`);
   };
   const [process, ...ids] = Array.from({ length: 10 }, uuid);
