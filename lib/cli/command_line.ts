@@ -26,6 +26,7 @@ export interface CommandContext {
 interface Options extends AdminTlsFlags {
   readonly config?: string;
   readonly store?: string;
+  readonly adoptStore?: boolean;
   readonly admin?: string;
   readonly tokenFile?: string;
   readonly format?: string;
@@ -73,13 +74,13 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
   program.configureOutput({
     outputError: (text, write) => write(`${text.trimEnd()}\n${SEE_HELP}`),
   });
-  withConfig(program).addOption(STORE).argument("[command]").action(
+  withConfig(program).addOption(STORE).addOption(ADOPT_STORE).argument("[command]").action(
     (name: string | undefined, options: Partial<Options>) =>
       name === undefined
         ? act(program, run as AskingAction, options, [], { exit, needs: "config" })
         : unknownCommand(program, name),
   );
-  offer(program.command("run"), run, exit).addOption(STORE)
+  offer(program.command("run"), run, exit).addOption(STORE).addOption(ADOPT_STORE)
     .description("serve the services of a configuration (what pinnace does without a command)");
   offer(
     program.command("validate"),
@@ -106,6 +107,11 @@ const SEE_HELP = "(pinnace --help lists commands and options)\n";
 const STORE = new Option(
   "--store <dir>",
   "where snapshots are kept (default: data/ beside the configuration)",
+);
+
+const ADOPT_STORE = new Option(
+  "--adopt-store",
+  "use the store even if it belongs to another configuration",
 );
 
 const ADMIN = new Option(

@@ -280,7 +280,9 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   }
 
   #takeOut(source: KnownSource): void {
-    const { name, leaving: held } = source;
+    const { name, leaving } = source;
+    // A missing `receive` key may be a truncated file, so it needs confirmation at any size.
+    const held = leaving || (this.#rules.receive === undefined && !isPulled(name));
     const changedAt = this.#options.clock.now();
     source.end(`the source ${name} is no longer configured`);
     const causes = [{ kind: "settings" }, { kind: "source", name }] as const;

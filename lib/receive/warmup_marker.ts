@@ -1,15 +1,18 @@
 /**
  * The file `<store>/warmup`. It exists while the stored snapshot may lack an expected source, and
- * holds a JSON array with the names of the sources that have synced so far.
+ * lists the sources that have synced so far.
  *
  * @module
  */
+import { decodeJsonFile, encodeJsonFile } from "../snapshot/json_file.ts";
 import { reasonOf, storeError } from "../snapshot/store.ts";
 import { StoreFolder } from "../snapshot/store_folder.ts";
 import type { WatchedStore } from "../snapshot/store_watch.ts";
 import type { SourceStoreOptions } from "./source_store.ts";
 
 const FILE = "warmup";
+const NAME = "pinnace-warmup";
+const FORMAT = 1;
 
 /** Records an unfinished warm-up across restarts. */
 export class WarmupMarker implements WatchedStore {
@@ -34,9 +37,8 @@ export class WarmupMarker implements WatchedStore {
     // The snapshot store reports a directory that cannot be listed.
     if (!await this.#exists().catch(() => false)) return undefined;
     try {
-      const names: unknown = JSON.parse(new TextDecoder().decode(await this.#folder.read(FILE)));
-      if (!Array.isArray(names)) throw new TypeError("expected a list of names");
-      return names.map(String);
+      return decodeJsonFile<{ synced: string[] }>(NAME, FORMAT, await this.#folder.read(FILE))
+        .synced;
     } catch (error) {
       const message = `cannot read the warm-up marker: ${reasonOf(error)}`;
       this.#folder.warn("store/unreadable", FILE, message, "warm-up starts over");
@@ -79,8 +81,8 @@ export class WarmupMarker implements WatchedStore {
     const names = await files.list(this.#folder.path);
     if (names.includes(`${FILE}.tmp`)) await this.#folder.removeQuietly(`${FILE}.tmp`);
     if (this.#synced !== undefined) {
-      const bytes = new TextEncoder().encode(JSON.stringify(this.#synced));
-      await this.#folder.put(FILE, [bytes], { signal, mayWrite });
+      const pieces = encodeJsonFile(NAME, FORMAT, JSON.stringify({ synced: this.#synced }));
+      await this.#folder.put(FILE, pieces, { signal, mayWrite });
     } else if (names.includes(FILE)) await files.remove(this.#folder.at(FILE));
     await files.syncFolder(this.#folder.path);
   }

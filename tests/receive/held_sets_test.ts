@@ -71,3 +71,12 @@ Deno.test("held sets: the file keeps both sets, and has format 3 only during a h
     assertEquals(text.split("\n")[0], `pinnace-source ${source.held ? 3 : 2} -`);
   }
 });
+
+Deno.test("held sets: losing the receive key holds the removal of a source of any size", async () => {
+  await using b = bench();
+  await sync(b, "edge", "a/only");
+  b.sources.configure({ pull: [] });
+  assertEquals([b.names("edge"), b.parts.held.length], [["a/only"], 1]);
+  b.sources.configure({ receive: RECEIVE, pull: [] });
+  assertEquals([b.names("edge"), b.parts.held.length], [["a/only"], 0]);
+});
