@@ -108,7 +108,10 @@ Deno.test("sources: what no rule admits is taken out, if the guard lets it; and 
   await using b = bench({ pull: [PULL] });
   await take(b.connect("small"), "a/x");
   await take(b.connect(PULL.url), ...many(40));
-  b.sources.configure({ pull: [] });
+  b.sources.configure({
+    receive: { ...RECEIVE, from: [{ source: "other", namespaces: [] }] },
+    pull: [],
+  });
   await settle();
   assertEquals(b.names("small"), [], "few are taken at a word");
   assertEquals(b.names(PULL.url).length, 40, "many wait for a person");
