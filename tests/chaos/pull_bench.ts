@@ -44,7 +44,11 @@ export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Fi
       services: [],
       include: [
         `xds://${edge.address}`,
-        ...ports.map((port) => ({ xds: `127.0.0.1:${port}`, namespaces: ["hostile"] })),
+        ...ports.map((port) => ({
+          xds: `127.0.0.1:${port}`,
+          namespaces: ["hostile"],
+          warmup: "0s",
+        })),
       ],
       log: { level: "error", format: "json" },
     }),

@@ -197,6 +197,7 @@ function receivePlain(port: number, papers: Papers) {
   return {
     address: `127.0.0.1:${port}`,
     tokens: { "edge-1": papers.tokenOf(1), "edge-2": papers.tokenOf(2) },
+    expect: ["edge-1"],
     from: ["edge-1", "edge-2", { source: "*", namespaces: ["hostile"] }],
   };
 }
@@ -205,6 +206,7 @@ function receiveTls(port: number, papers: Papers) {
   return {
     address: `127.0.0.1:${port}`,
     tls: papers.folderOf("receiver"),
+    expect: ["spiffe://example.org/edge-1"],
     from: [
       "spiffe://example.org/edge-1",
       "spiffe://example.org/edge-2",

@@ -64,7 +64,8 @@ export async function receiverCrashScenario(
   await using pinnace = await Pinnace.prepare({
     instance: "receiver",
     services: [],
-    receive: { address },
+    // The sources answer only one collection, and some lives must serve before they connect.
+    receive: { address, warmup: "0s" },
     admin: false,
     log: { level: "info", format: "json" },
   });

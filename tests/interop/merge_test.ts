@@ -135,7 +135,11 @@ interopTest(
   ["istiod"],
   async () => {
     const from = [{ source: "edge-b", namespaces: ["b"] }, "edge-a"];
-    const { config, dialled } = receiving("127.0.0.1", { merge: "endpoints", from });
+    const { config, dialled } = receiving("127.0.0.1", {
+      merge: "endpoints",
+      from,
+      expect: ["edge-b"],
+    });
     await using receiver = await Pinnace.start(config);
     await using b = await Pinnace.start(edge("edge-b", dialled, [orders("b", "10.6.6.6")]));
     await using istiod = await Istiod.start(receiver.address);

@@ -126,3 +126,35 @@ interopTest(
     await holds(fresh, ["a/orders", "a/returns", "b/billing"]);
   },
 );
+
+interopTest("receiver: istiod keeps every service while a receiver that lost its store warms up", [
+  "istiod",
+], async () => {
+  const { config, dialled } = receiving("127.0.0.1", { from: ["a", "b"], warmup: "unlimited" });
+  const services = (name: string) => Array.from({ length: 15 }, (_, n) => of(name, `s${n}`));
+  await using receiver = await Pinnace.start(config);
+  await using a = await Pinnace.start(edge("a", dialled, services("a")));
+  await using b = await Pinnace.start(edge("b", dialled, services("b")));
+  await using istiod = await Istiod.start(receiver.address);
+  const all = namesOf([...services("a"), ...services("b")]);
+  await holds(istiod, all);
+
+  await Promise.all([a.stop(), b.stop(), receiver.kill()]);
+  await Deno.remove(`${receiver.folder}/store`, { recursive: true });
+  await receiver.run();
+  const peers = async () => (await receiver.status()).peers as { bytesSent: number }[];
+  await receiver.process.expect("istiod is back", async () => (await peers()).length > 0, {
+    deadline: 70_000,
+  });
+  await a.run();
+  await receiver.process.expect(
+    "only b is awaited",
+    async () => JSON.stringify((await receiver.status()).withheld).includes("waiting for b "),
+  );
+  assertEquals((await peers()).map(({ bytesSent }) => bytesSent), [0]);
+  assertEquals((await istiod.objects()).size, 30);
+
+  await b.write(edge("b", dialled, [...services("b"), of("b", "new")]));
+  await b.run();
+  await holds(istiod, [...all, "b/new"]);
+});
