@@ -29,7 +29,7 @@ import { ReceiverDoor, type ReceiverDoorOptions } from "./receiver_door.ts";
 /** What the intake works with. */
 export interface IntakeOptions extends Omit<ReceiverDoorOptions, "registry" | "judge"> {
   readonly store: SourceStore;
-  readonly warmup?: Omit<WarmupOptions, "clock" | "sources">;
+  readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
   /** Puts what a source gives into effect; `Publisher.offer` does. */
   readonly offer: SourcesOptions["offer"];
   readonly pause: SourcesOptions["pause"];
@@ -51,7 +51,7 @@ export interface IntakeOptions extends Omit<ReceiverDoorOptions, "registry" | "j
 export class Intake implements AsyncDisposable {
   readonly sources: Sources;
   readonly #options: IntakeOptions;
-  readonly #warmup: Warmup | undefined;
+  readonly #warmup: Warmup;
   readonly #judge: JudgeWorker;
   readonly #door: ReceiverDoor;
   #pulls: { readonly instance: string; readonly pulls: Pulls } | undefined;
@@ -68,12 +68,11 @@ export class Intake implements AsyncDisposable {
       allowed: options.allowed,
       onEvent: (event) => {
         options.onEvent(event);
-        if (event.kind === "synced") this.#warmup?.synced(event.name);
-        if (event.kind === "forgotten") this.#warmup?.forgotten(event.name);
+        if (event.kind === "synced") this.#warmup.synced(event.name);
+        if (event.kind === "forgotten") this.#warmup.forgotten(event.name);
       },
     });
-    this.#warmup = options.warmup &&
-      new Warmup({ ...options.warmup, clock: steadyClock, sources: this.sources });
+    this.#warmup = new Warmup({ ...options.warmup, clock: steadyClock, sources: this.sources });
     const { workerUrl } = options;
     this.#judge = new JudgeWorker({
       createWorker: () => new Worker(workerUrl, { type: "module", name: "judge" }),
@@ -100,7 +99,7 @@ export class Intake implements AsyncDisposable {
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
     const stale = staleSourceAlerts(this.sources.status(), overlaps, steadyClock.now());
-    return [...this.#warmup?.alerts() ?? [], ...stale];
+    return [...this.#warmup.alerts(), ...stale];
   }
 
   /** Puts into effect what is stored of sources. `restored` is what is served meanwhile. */
@@ -108,14 +107,14 @@ export class Intake implements AsyncDisposable {
     if (restored !== undefined) this.sources.configure(rulesOf(restored.settings));
     const { collections = NOTHING, origins = NOTHING } = restored ?? {};
     await this.sources.load({ served: collections, origins });
-    await this.#warmup?.load(restored === undefined ? 0 : resourceCount(restored));
+    await this.#warmup.load(restored === undefined ? 0 : resourceCount(restored));
   }
 
   /** Puts settings into effect that may change at any time: whom to pull from, and who may fill what. */
   configure(settings: Settings): void {
     const { pull } = settings;
     this.sources.configure(rulesOf(settings));
-    this.#warmup?.configure(rulesOf(settings));
+    this.#warmup.configure(rulesOf(settings));
     this.#configured = pull;
     const { targets, unusable } = pullTargets(pull, this.#options.folder);
     this.#options.undialable(unusable);
@@ -134,7 +133,7 @@ export class Intake implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.sources.stop();
-    this.#warmup?.[Symbol.dispose]();
+    this.#warmup[Symbol.dispose]();
     await Promise.all([
       this.#pulls?.pulls[Symbol.asyncDispose](),
       this.#door[Symbol.asyncDispose](),

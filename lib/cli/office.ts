@@ -42,7 +42,7 @@ export interface OfficeSources {
   readonly publisher: () => Publisher;
   readonly rollout: () => Rollout;
   /** Why discovery responses and pushes are withheld. */
-  readonly withheld?: () => readonly WithholdingReason[];
+  readonly withheld: () => readonly WithholdingReason[];
   /** All that are firing. */
   readonly alerts: () => readonly Alert[];
   /** What came of notices to the webhook, counted. */
@@ -59,7 +59,7 @@ export interface OfficeSources {
   readonly clientCertificates: () => readonly StatusCertificate[];
   /** What gives us resources besides our own configuration. */
   readonly sources: () => readonly StatusSource[];
-  readonly forget?: AdminSources["forget"];
+  readonly forget: AdminSources["forget"];
   readonly events: () => EventLog;
   /** What is to be said besides what loading and the store have to say. */
   readonly findings: () => readonly Finding[];
@@ -161,7 +161,7 @@ export class Office implements AsyncDisposable {
           rollout: this.#sources.rollout(),
           confirm: (id) => publisher().confirm(id),
           forget: async (name) => {
-            const outcome = await this.#sources.forget!(name);
+            const outcome = await this.#sources.forget(name);
             await publisher().flushed();
             return outcome;
           },
@@ -208,7 +208,7 @@ export class Office implements AsyncDisposable {
       listen: [...listen.map(shown("peers")), ...receive.map(shown("sources"))],
       snapshot: hub.current?.snapshot,
       publisher: publishing,
-      withheld: this.#sources.withheld?.(),
+      withheld: this.#sources.withheld(),
       rollout: this.#sources.rollout().status(),
       alerts: this.#sources.alerts(),
       reload: reload(),

@@ -4,8 +4,9 @@
  * @module
  */
 import { formatHostPort } from "../model/host_port.ts";
-import { DialError } from "../transport/dial.ts";
+import { DialError, type DialOptions } from "../transport/dial.ts";
 import { dialTarget } from "../transport/dial_target.ts";
+import { WITHHELD_HEADER } from "../transport/withholding.ts";
 import { EXIT } from "./exit.ts";
 import { probeClient } from "./probe_client.ts";
 import type { ProbeOptions } from "./probe_options.ts";
@@ -95,12 +96,15 @@ async function run(
   const began = performance.now();
   tell({ kind: "progress", text: `connecting to ${at}` });
   let probing: Probing;
+  const withheld = Promise.withResolvers<string | undefined>();
   try {
-    const stream = await dialTarget(target, {}, client.path, {
+    const dialOptions = {
       signal: AbortSignal.any([signal, attempt.signal]),
       now: () => performance.now(),
       maxReceive: maxMessage,
-    });
+      onHeaders: (headers) => withheld.resolve(headers[WITHHELD_HEADER]?.join(", ")),
+    } satisfies Partial<DialOptions>;
+    const stream = await dialTarget(target, {}, client.path, dialOptions);
     probing = new Probing(stream, client, options, tell);
   } catch (error) {
     if (signal.aborted) return { kind: "failed", message: "stopped before there was an answer" };
@@ -110,6 +114,7 @@ async function run(
     clearTimeout(late);
   }
   await using _ = probing;
+  void withheld.promise.then((reason) => reason && probing.withheld(reason));
   const left = Math.max(0, timeout - (performance.now() - began));
   const end = await probing.run(left, signal);
   return end.kind === "failed" ? { ...end, message: `${at}: ${end.message}` } : end;

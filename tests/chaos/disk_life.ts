@@ -190,16 +190,16 @@ export class DiskLife {
     const source = sourceAt(revision);
     this.#numbers.set(source.set, revision);
     this.#saver ??= new SetSaver({
-      saved: { ...source.set },
+      saved: { set: { ...source.set } },
       clock: this.clock,
       signal: this.#end.signal,
-      save: async (set) => {
+      save: async ({ set }) => {
         await this.#sources.save({ ...source, set });
         if (this.#sources.durable) this.progress.sets.saved = this.#numbers.get(set)!;
       },
       failed: () => {},
     });
-    void this.#saver.save(source.set);
+    void this.#saver.save({ set: source.set });
   }
 
   #revisionOf(id: string): number {

@@ -34,6 +34,8 @@ class Bench implements AsyncDisposable {
       store,
       publisher: () => this.#publisher,
       rollout: () => this.#rollout,
+      withheld: () => [],
+      forget: (name) => Promise.resolve({ ok: true, message: name }),
       alerts: () => this.#publisher.status().alerts,
       notices: () => ({}),
       reload: () => undefined,
