@@ -57,7 +57,9 @@ export class Meters implements AsyncDisposable {
       throw new AggregateError(errors, errors.map((one) => messageOf(one)).join("; "));
     }
     const scopeMetrics = results.flatMap(({ resourceMetrics }) => resourceMetrics.scopeMetrics);
-    return this.#serializer.serialize({ ...results[0].resourceMetrics, scopeMetrics });
+    return escapeControls(
+      this.#serializer.serialize({ ...results[0].resourceMetrics, scopeMetrics }),
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -78,6 +80,18 @@ export class Meters implements AsyncDisposable {
       await provider.shutdown();
     }
   }
+}
+
+/**
+ * Peers choose some label values, and the serializer escapes only quotes, backslashes and line feeds.
+ * The format has no escape for other control characters, so they become the literal text `\u{1b}`.
+ * A backslash that already starts such a text is replaced too, which keeps distinct labels distinct.
+ */
+function escapeControls(text: string): string {
+  return text.replace(
+    /[^\P{Cc}\n]|[\p{Cf}\p{Cs}\p{Zl}\p{Zp}]|\\\\(?=u\{)/gu,
+    (match) => `\\\\u{${match.codePointAt(0)!.toString(16)}}`,
+  );
 }
 
 function observe(name: string, instrument: Observable, read: Read): void {
