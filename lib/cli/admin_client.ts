@@ -7,21 +7,25 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { TOKEN_FILE } from "../admin/token.ts";
 import { parseHostPort } from "../config/address.ts";
+import { requestProxy } from "../config/environment_proxy.ts";
 import { expand } from "../config/expand.ts";
 import { expandTlsFiles } from "../config/expand_files.ts";
 import { explain } from "../log.ts";
-import type { Settings } from "../model/settings.ts";
+import type { ClientTlsSettings, Settings } from "../model/settings.ts";
 import { readSnapshotFile, storedFiles } from "../snapshot/stored_file.ts";
+import { readClientFiles } from "../transport/client_tls.ts";
 import {
-  checkAuthorities,
-  checkPair,
-  readTlsFiles,
-  TlsFilesError,
-  tlsPaths,
-} from "../transport/tls_files.ts";
+  type HttpRequest,
+  type HttpResponse,
+  readJson,
+  sendRequest,
+} from "../transport/http_client.ts";
+import type { HttpRoute } from "../transport/http_route.ts";
+import { TlsFilesError, tlsPaths } from "../transport/tls_files.ts";
 import type { AdminTlsFlags } from "./admin_tls_flags.ts";
 import { describeFindings, readConfig } from "./read_config.ts";
 import { defaultStore, folderOf } from "./store_place.ts";
+import { visible } from "./terminal.ts";
 
 /** Which Pinnace is meant. */
 export interface AdminOptions extends AdminTlsFlags {
@@ -60,11 +64,9 @@ export async function askAdmin(
 ): Promise<unknown> {
   const late = AbortSignal.timeout(DEADLINE);
   const signal = ended === undefined ? late : AbortSignal.any([late, ended]);
-  using target = await targetOf(options);
-  const { address, response, refusal } = await request(target, path, { method, signal });
-  const body = await said(address, response.json()) as { error?: string } | undefined;
-  if (!response.ok) throw refusal(body);
-  return body;
+  const target = await targetOf(options, path);
+  using response = await request(target, { method, signal });
+  return await said(target.address, readJson(response));
 }
 
 /** Asks the admin listener for lines, and gives each as it comes. Throws {@link AdminError}. */
@@ -73,13 +75,11 @@ export async function* askAdminForLines(
   path: string,
 ): AsyncGenerator<string, void, void> {
   const signal = AbortSignal.timeout(LISTING_DEADLINE);
-  using target = await targetOf(options);
-  const { address, response, refusal } = await request(target, path, { method: "GET", signal });
-  if (!response.ok) throw refusal(await said(address, response.json()) as { error?: string });
-  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
+  const target = await targetOf(options, path);
+  using response = await request(target, { method: "GET", signal });
   let rest = "";
   while (true) {
-    const { done, value } = await said(address, reader.read());
+    const { done, value } = await said(target.address, response.body.next());
     if (done) break;
     const lines = (rest + value).split("\n");
     rest = lines.pop()!;
@@ -88,29 +88,21 @@ export async function* askAdminForLines(
   if (rest !== "") yield rest;
 }
 
-interface Answered {
-  readonly address: string;
-  readonly response: Response;
-  /** The error of an answer that says no. */
-  readonly refusal: (body: { readonly error?: string } | undefined) => AdminError;
-}
-
+/** Returns a successful response, and throws the listener's error for any other. */
 async function request(
-  { address, client, found }: Target,
-  path: string,
-  { method, signal }: { readonly method: string; readonly signal: AbortSignal },
-): Promise<Answered> {
-  const headers = "token" in found ? { authorization: `Bearer ${found.token}` } : {};
-  const url = `${client === undefined ? "http" : "https"}://${address}${path}`;
+  { address, route, found }: Target,
+  options: HttpRequest,
+): Promise<HttpResponse> {
   const response = await said(
     address,
-    fetch(url, { method, headers, signal, redirect: "error", ...(client && { client }) }),
+    sendRequest(route, { ...options, ...("token" in found && found) }),
   );
-  const refusal = (body: { readonly error?: string } | undefined) => {
-    const why = response.status === 401 && "missing" in found ? ` (${found.missing})` : "";
-    return new AdminError((body?.error ?? `${address} answers ${response.status}`) + why);
-  };
-  return { address, response, refusal };
+  if (response.ok) return response;
+  using refusal = response;
+  // A proxy's error page is not JSON; its status is then the best explanation.
+  const body = await readJson(refusal).catch(() => undefined) as { error?: string } | undefined;
+  const why = refusal.status === 401 && "missing" in found ? ` (${found.missing})` : "";
+  throw new AdminError((body?.error ?? `${address} answers ${refusal.status}`) + why);
 }
 
 /** What is answered; where nothing is, the error says who was asked. */
@@ -118,39 +110,47 @@ async function said<T>(address: string, answer: Promise<T>): Promise<T> {
   try {
     return await answer;
   } catch (cause) {
-    throw new AdminError(`no Pinnace answers on ${address}: ${explain(cause)}`, { cause });
+    throw new AdminError(`no Pinnace answers on ${address}: ${visible(explain(cause))}`, { cause });
   }
 }
 
 /** Whom to ask, and with what. */
-interface Target extends Disposable {
+interface Target {
   /** `host:port`. */
   readonly address: string;
-  /** Undefined: plaintext. */
-  readonly client: Deno.HttpClient | undefined;
+  readonly route: HttpRoute;
   readonly found: Awaited<ReturnType<typeof readToken>>;
 }
 
-async function targetOf(options: AdminOptions): Promise<Target> {
+async function targetOf(options: AdminOptions, path: string): Promise<Target> {
   const given = options.admin === undefined ? { ...configuredAdmin(options), ...options } : options;
   const [, scheme, address = ""] = /^(?:(https?):\/\/)?(.*?)\/?$/is.exec(given.admin!)!;
-  if (parseHostPort(address) === undefined) throw new AdminError(`${address} is not host:port`);
-  const files = (given.ca ?? given.cert ?? given.key) !== undefined;
+  const files = (given.ca ?? given.cert ?? given.key ?? given.serverName) !== undefined;
   const secure = scheme === undefined ? files : scheme.toLowerCase() === "https";
-  if (files && !secure) throw new AdminError(`--ca, --cert and --key are for https://${address}`);
+  const url = URL.parse(`${secure ? "https" : "http"}://${address}${path}`);
+  if (url === null || parseHostPort(address) === undefined) {
+    throw new AdminError(`${address} is not host:port`);
+  }
+  if (files && !secure) {
+    throw new AdminError(`--server-name, --ca, --cert and --key are for https://${address}`);
+  }
   const found = await readToken(options);
-  const client = secure ? await secureClient(given) : undefined;
-  return { address, client, found, [Symbol.dispose]: () => client?.close() };
+  const choice = requestProxy(url);
+  if (!choice.ok) throw new AdminError(`${choice.message}; ${choice.hint}`);
+  const route = {
+    url,
+    ...(choice.proxy && { proxy: choice.proxy }),
+    // A `ca` from the configuration is meant for clients; a public CA may have signed the listener.
+    ...(secure && { tls: await checkedTls(given), defaultCas: options.ca === undefined }),
+  };
+  return { address, route, found };
 }
 
-async function secureClient(flags: AdminTlsFlags): Promise<Deno.HttpClient> {
+async function checkedTls({ serverName, ...flags }: AdminTlsFlags): Promise<ClientTlsSettings> {
   const files = { ...flags, kind: "files" } as const;
   try {
-    const material = await readTlsFiles(files);
-    checkPair(material, files);
-    checkAuthorities(material, files);
-    const { ca, ...pair } = material;
-    return Deno.createHttpClient({ caCerts: ca === undefined ? [] : [ca], ...pair });
+    await readClientFiles(files, AbortSignal.timeout(DEADLINE));
+    return { files, ...(serverName !== undefined && { serverName }) };
   } catch (cause) {
     if (!(cause instanceof TlsFilesError)) throw cause;
     throw new AdminError(`${cause.message}; ${cause.hint}`, { cause });

@@ -5,11 +5,12 @@
  */
 import type { Command } from "commander";
 
-/** Paths of PEM files. Any of them means TLS. */
+/** Paths of PEM files, and the server's name. Any of them means TLS. */
 export interface AdminTlsFlags {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
+  readonly serverName?: string;
 }
 
 /** Gives a command these options. */
@@ -17,5 +18,6 @@ export function addAdminTlsOptions(command: Command): Command {
   return command
     .option("--ca <file>", "authorities of the admin listener's certificate")
     .option("--cert <file>", "our certificate, for an admin listener with TLS")
-    .option("--key <file>", "its key");
+    .option("--key <file>", "its key")
+    .option("--server-name <name>", "name expected in the listener's certificate");
 }

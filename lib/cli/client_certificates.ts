@@ -5,27 +5,39 @@
  * @module
  */
 import type { StatusCertificate } from "../admin/status.ts";
+import { expandTls } from "../config/expand_dial.ts";
+import type { HttpSettings } from "../model/rollout_settings.ts";
 import type { Settings, TlsFiles } from "../model/settings.ts";
 import type { Clock } from "../rollout/clock.ts";
 import { readClientFiles } from "../transport/client_tls.ts";
+import { dateOf } from "../transport/date_of.ts";
 import type { DialTarget } from "../transport/dial_target.ts";
-import { dateOf, type OwnCertificate } from "../transport/tls_files.ts";
+import type { OwnCertificate } from "../transport/tls_files.ts";
 import { pullTargets, sinkTargets } from "./dial_targets.ts";
 
 /** Where a certificate of ours is shown, and the files that it is in, by absolute paths. */
 export interface ClientUse {
-  /** `sink NAME` or `pull URL`. */
+  /** `sink NAME`, `pull URL`, `verify N` or `webhook`. */
   readonly use: string;
   readonly files: TlsFiles;
 }
 
 /** Who is shown a certificate of ours, as far as it is known without a look at the files; `folder`, absolute, is where relative paths start. */
-export function clientUses({ sinks, pull }: Settings, folder: string): ClientUse[] {
-  const of = (use: string, { tls }: DialTarget): ClientUse[] =>
+export function clientUses(
+  { sinks, pull, verify = [], webhook }: Settings,
+  folder: string,
+): ClientUse[] {
+  const of = (use: string, { tls }: Pick<DialTarget, "tls">): ClientUse[] =>
     tls === undefined || !mayHoldOurs(tls.files) ? [] : [{ use, files: tls.files }];
+  const ofCall = (use: string, call: HttpSettings | undefined): ClientUse[] => {
+    const expanded = call?.tls && expandTls(call.tls, { folder });
+    return expanded?.ok ? of(use, expanded) : [];
+  };
   return [
     ...sinkTargets(sinks, folder).targets.flatMap((sink) => of(`sink ${sink.name}`, sink)),
     ...pullTargets(pull, folder).targets.flatMap((one) => of(`pull ${one.url}`, one)),
+    ...verify.flatMap((one, index) => ofCall(`verify ${index + 1}`, one)),
+    ...ofCall("webhook", webhook),
   ];
 }
 

@@ -40,7 +40,7 @@ export async function diffWith(
   if (admin === undefined && two === undefined) {
     return "name two to compare, or --admin host:port and one";
   }
-  const scheme = (where.ca ?? where.cert) === undefined ? "http" : "https";
+  const scheme = (where.ca ?? where.cert ?? where.serverName) === undefined ? "http" : "https";
   const sides = admin === undefined
     ? { old: one!, new: two! }
     : { old: admin.includes("://") ? admin : `${scheme}://${admin}`, new: one! };

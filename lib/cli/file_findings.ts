@@ -11,7 +11,7 @@ import { normaliseAdminAccess } from "../config/settings_access.ts";
 import { includedServers } from "../config/settings_include.ts";
 import { normaliseListener } from "../config/settings_listen.ts";
 import { normaliseReceive } from "../config/settings_receive.ts";
-import { normaliseSink } from "../config/settings_dial.ts";
+import { normaliseDial, normaliseSink } from "../config/settings_dial.ts";
 import { type Access, type BearerSettings, longRule } from "../model/access.ts";
 import type { Finding } from "../model/finding.ts";
 import type { DialSettings, ReceiveSettings, TlsFiles } from "../model/settings.ts";
@@ -52,7 +52,8 @@ export async function fileFindings(
 }
 
 async function faultsOf(
-  { listen = [], sinks = [], include = [], receive, admin }: WrittenSettings["settings"],
+  { listen = [], sinks = [], include = [], receive, admin, verify = [], alerts }:
+    WrittenSettings["settings"],
   folder: string,
 ): Promise<Fault[]> {
   const faults: Fault[] = [];
@@ -68,6 +69,15 @@ async function faultsOf(
     ),
   ];
   for (const [path, dial] of dialled) faults.push(...await dialFaults(dial, path, folder));
+  const calls = [
+    ...[verify].flat().map((one, index) =>
+      [Array.isArray(verify) ? ["verify", index] : ["verify"], one] as const
+    ),
+    ...(alerts === undefined ? [] : [[["alerts"], alerts] as const]),
+  ];
+  for (const [path, { tls }] of calls) {
+    faults.push(...await dialFaults(normaliseDial("", { tls }), path, folder));
+  }
   if (receive === undefined) return faults;
   return [...faults, ...await receiveFaults(normaliseReceive(receive), folder)];
 }

@@ -3,17 +3,29 @@
  *
  * @module
  */
-import { expandFile } from "../config/expand_files.ts";
+import { requestProxy } from "../config/environment_proxy.ts";
+import { expandTls } from "../config/expand_dial.ts";
+import { expandFile, type Unexpandable } from "../config/expand_files.ts";
 import { expandUrl } from "../config/expand_url.ts";
 import type { HttpSettings } from "../model/rollout_settings.ts";
 import { HttpCallError, type HttpTarget } from "../transport/http_call.ts";
 
 /** Throws `HttpCallError`: stored settings may name a variable that this process lacks. `folder`: the configuration's. */
-export function httpTarget({ url, tokenFile }: HttpSettings, folder: string): HttpTarget {
-  const expanded = expandUrl(url, "its address");
-  if (!expanded.ok) throw new HttpCallError(expanded.message);
-  if (tokenFile === undefined) return { url: expanded.url };
-  const file = expandFile(tokenFile, { folder });
-  if (!file.ok) throw new HttpCallError(file.message);
-  return { url: expanded.url, tokenFile: file.path };
+export function httpTarget(settings: HttpSettings, folder: string): HttpTarget {
+  const { tls, tokenFile } = settings;
+  const { url } = orThrow(expandUrl(settings.url, "its address"));
+  const { proxy } = orThrow(requestProxy(url));
+  return {
+    url,
+    ...(proxy && { proxy }),
+    ...(tls && { tls: orThrow(expandTls(tls, { folder })).tls }),
+    ...(tokenFile !== undefined && { tokenFile: orThrow(expandFile(tokenFile, { folder })).path }),
+  };
+}
+
+function orThrow<T extends { readonly ok: true } | Unexpandable>(
+  result: T,
+): Extract<T, { ok: true }> {
+  if (result.ok) return result as Extract<T, { ok: true }>;
+  throw new HttpCallError(`${result.message}; ${result.hint}`);
 }

@@ -77,7 +77,7 @@ export function addProbeOptions(command: Command): Command {
     .option("--cert <file>", "our certificate")
     .option("--key <file>", "its key")
     .option("--server-name <name>", "whom the server's certificate must name (default: the host)")
-    .option("--proxy <url>", "HTTP CONNECT proxy, http://[user:password@]host:port")
+    .option("--proxy <url>", "HTTP CONNECT proxy, http://[user:password@]host:port, or env")
     .addOption(
       new Option("--format <format>", "how resources are printed")
         .choices(["text", "names", "yaml", "json"]).default("text"),

@@ -6,7 +6,7 @@
 import { resolve } from "node:path";
 import { type HostPort, parseHostPort } from "../config/address.ts";
 import { ownHeader } from "../config/own_headers.ts";
-import { parseProxy } from "../config/proxy.ts";
+import { selectProxy } from "../config/proxy.ts";
 import { parseDuration, parseSize } from "../config/units.ts";
 import type { ClientTlsSettings } from "../model/settings.ts";
 import type { DialTarget } from "../transport/dial_target.ts";
@@ -87,14 +87,14 @@ function readTarget(place: HostPort, flags: ProbeFlags): DialTarget | string {
   if (typeof headers === "string") return headers;
   const tls = readTls(flags);
   if (typeof tls === "string") return tls;
-  const proxy = flags.proxy === undefined ? undefined : parseProxy(flags.proxy);
+  const proxy = flags.proxy === undefined ? undefined : selectProxy(flags.proxy, place);
   if (proxy?.ok === false) return `--proxy: ${proxy.message.replaceAll("`", "")}; ${proxy.hint}`;
   return {
     ...place,
     headers,
     ...(tls === undefined ? {} : { tls }),
     ...(flags.tokenFile === undefined ? {} : { tokenFile: resolve(flags.tokenFile) }),
-    ...(proxy === undefined ? {} : { proxy: proxyOf(proxy.proxy) }),
+    ...(proxy?.proxy === undefined ? {} : { proxy: proxyOf(proxy.proxy) }),
   };
 }
 

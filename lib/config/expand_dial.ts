@@ -40,7 +40,7 @@ export function expandDial(
   const token = tokenFile === undefined ? undefined : expandFile(tokenFile, options);
   if (token?.ok === false) return token;
   const { proxy } = settings;
-  const through = proxy === undefined ? undefined : expandProxy(proxy, environment);
+  const through = proxy === undefined ? undefined : expandProxy(proxy, at, environment);
   if (through?.ok === false) return through;
   const headers: [string, string][] = [];
   for (const [name, value] of Object.entries(settings.headers)) {
@@ -53,13 +53,14 @@ export function expandDial(
     port: at.port,
     ...(tls === undefined ? {} : { tls: tls.tls }),
     ...(token === undefined ? {} : { tokenFile: token.path }),
-    ...(through === undefined ? {} : { proxy: through.proxy }),
+    ...(through?.proxy === undefined ? {} : { proxy: through.proxy }),
     headers: Object.fromEntries(headers),
   };
   return { ok: true, dial };
 }
 
-function expandTls(
+/** Expands the paths in a client's TLS settings. */
+export function expandTls(
   { files, serverName }: ClientTlsSettings,
   options: ExpandOptions,
 ): { readonly ok: true; readonly tls: ClientTlsSettings } | Unexpandable {

@@ -3,17 +3,13 @@
  *
  * @module
  */
-import { parseHostPort } from "./address.ts";
+import type { ProxyServer } from "../model/proxy_server.ts";
+import { type HostPort, parseHostPort } from "./address.ts";
+import { streamProxy } from "./environment_proxy.ts";
 import { type Environment, expand, processEnvironment, withoutSecret } from "./expand.ts";
 
 /** A proxy taken apart. */
-export interface Proxy {
-  /** A name or an IP address; IPv6 without brackets. */
-  readonly host: string;
-  readonly port: number;
-  /** Absent: the proxy is asked without credentials. */
-  readonly credentials?: { readonly user: string; readonly password: string };
-}
+export type Proxy = Omit<ProxyServer, "scheme">;
 
 /** What a proxy's URL came to, or what is wrong with it. No message repeats any of it: it may hold a password. */
 export type ParsedProxy =
@@ -26,13 +22,27 @@ export type ParsedProxy =
     readonly unset?: string;
   };
 
-/** Fills in the variables of a configured proxy and takes it apart. */
+/** A {@link ParsedProxy}, or a direct connection. */
+export type SelectedProxy = ParsedProxy | { readonly ok: true; readonly proxy?: Proxy };
+
+/** Expands the variables in a `proxy` setting and selects the proxy for the target. */
 export function expandProxy(
   text: string,
-  environment: Environment = processEnvironment,
-): ParsedProxy {
+  target: HostPort,
+  environment: Environment,
+): SelectedProxy {
   const expansion = expand(text, environment);
-  return expansion.ok ? parseProxy(expansion.text) : withoutSecret(expansion, "`proxy`");
+  if (!expansion.ok) return withoutSecret(expansion, "`proxy`");
+  return selectProxy(expansion.text, target, environment);
+}
+
+/** Selects the proxy for the target. `text` is `env`, or a URL that applies to every target. */
+export function selectProxy(
+  text: string,
+  target: HostPort,
+  environment: Environment = processEnvironment,
+): SelectedProxy {
+  return text === "env" ? streamProxy(target, environment) : parseProxy(text);
 }
 
 const FORM = "write http://host:port or http://user:password@host:port";
@@ -40,7 +50,9 @@ const FORM = "write http://host:port or http://user:password@host:port";
 /** Takes `http://[user:password@]host:port` apart, variables filled in already; user and password are percent-decoded. */
 export function parseProxy(url: string): ParsedProxy {
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\//.exec(url)?.[1]?.toLowerCase();
-  if (scheme === undefined) return wrong("`proxy` does not begin with http://");
+  if (scheme === undefined) {
+    return wrong("`proxy` does not begin with http://", `${FORM}, or env to use HTTPS_PROXY`);
+  }
   if (scheme !== "http") {
     return wrong("`proxy` is no http:// proxy; CONNECT over plain HTTP is the only kind there is");
   }

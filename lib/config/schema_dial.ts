@@ -8,7 +8,8 @@ import { DEFAULTS } from "./defaults.ts";
 import { duration, mapping, text } from "./schema_parts.ts";
 import { address, collections, namespacePatterns, path, wave } from "./schema_shared.ts";
 
-const clientTls = z.union([
+/** The `tls` key of every client. */
+export const clientTls = z.union([
   path("Folder: ca.crt, if there, says whom to trust; tls.crt and tls.key are shown, if there."),
   z.literal(true).describe("Trust the system's CAs."),
   mapping({
@@ -27,7 +28,7 @@ const dialShape = {
   tls: clientTls.optional(),
   tokenFile: path("File whose content is sent as a bearer token; read at each attempt.").optional(),
   proxy: text(
-    "HTTP CONNECT proxy, http://[user:password@]host:port. ${NAME} is an environment variable.",
+    "HTTP CONNECT proxy, http://[user:password@]host:port, or env for HTTPS_PROXY and NO_PROXY. ${NAME} is an environment variable.",
   ).optional(),
   headers: z.record(
     z.string().regex(/^[0-9a-z_.-]+$/, "must be lower-case letters, digits, _ . and -"),

@@ -5,6 +5,7 @@
  */
 import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
+import { clientTls } from "./schema_dial.ts";
 import { duration, mapping, text } from "./schema_parts.ts";
 import { path, rules } from "./schema_shared.ts";
 
@@ -29,12 +30,16 @@ export const rolloutShape = {
 
 const url = (what: string) => text(`${what} \${NAME} is an environment variable.`);
 const tokenFile = path("File with a bearer token; read at each call.").optional();
+const tls = clientTls.describe(
+  "CA, client certificate and server name for an https:// URL, as in `sinks`.",
+).optional();
 
 const istiodSchema = mapping({
   istiod: url("URL of its monitoring port.").meta({ examples: ["http://127.0.0.1:15014"] }),
   node: text("Node id under which it dials us; * stands for any text.").meta({ default: "*" })
     .optional(),
   tokenFile,
+  tls,
   every: duration("How often it is asked while nothing changes.", DEFAULTS.verifyEvery, {
     min: "1s",
     max: "24h",
@@ -53,4 +58,5 @@ export const verifySchema = z.union([istiodSchema, rules(istiodSchema)])
 export const alertsSchema = mapping({
   webhook: url("URL that each alert is posted to as JSON, when it begins and when it ends."),
   tokenFile,
+  tls,
 }).describe("Who is told of alerts, besides log, metrics and status.");

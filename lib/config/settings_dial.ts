@@ -8,10 +8,11 @@ import { isLoopback } from "../model/loopback.ts";
 import type { ClientTlsSettings, DialSettings, SinkSettings } from "../model/settings.ts";
 import { DEFAULTS } from "./defaults.ts";
 import { type Environment, expand, withoutSecret } from "./expand.ts";
+import { expandAddress } from "./expand_address.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import { checkLiteralHeader, checkLiteralPassword, looksSecret } from "./literal_secrets.ts";
 import { ownHeader } from "./own_headers.ts";
-import { expandProxy } from "./proxy.ts";
+import { expandProxy, type SelectedProxy } from "./proxy.ts";
 import type { SettingsInput } from "./schema.ts";
 import {
   addressPath,
@@ -56,7 +57,8 @@ export function normaliseDial(address: string, input: DialInput): DialSettings {
   };
 }
 
-function normaliseClientTls(input: ClientTlsInput): ClientTlsSettings {
+/** Converts a client's `tls` key to settings. */
+export function normaliseClientTls(input: ClientTlsInput): ClientTlsSettings {
   if (input === true) return { files: { kind: "files" } };
   if (typeof input === "string") return { files: normaliseTlsFiles(input) };
   const { folder, serverName, ...files } = input;
@@ -112,14 +114,21 @@ export function checkDial(
   return [
     ...(tls === undefined ? [] : checkClientTls(tls, [...path, "tls"], environment)),
     ...(tokenFile === undefined ? [] : checkPath(tokenFile, [...path, "tokenFile"], environment)),
-    ...(proxy === undefined ? [] : checkProxy(proxy, [...path, "proxy"], environment)),
+    ...(proxy === undefined
+      ? []
+      : checkProxy(proxy, dialled.address, [...path, "proxy"], environment)),
     ...checkHeaders(headers, [...path, "headers"], environment),
     ...checkToken(input, dialled, path, environment),
     ...checkPlainSecrets(input, dialled, path, environment),
   ];
 }
 
-function checkClientTls(tls: ClientTlsInput, path: Path, environment: Environment): Problem[] {
+/** Validates a client's `tls` key. */
+export function checkClientTls(
+  tls: ClientTlsInput,
+  path: Path,
+  environment: Environment,
+): Problem[] {
   if (tls === true) return [];
   if (typeof tls === "string") return checkTlsFiles(tls, path, environment);
   const { folder, serverName: _, ...files } = tls;
@@ -142,10 +151,17 @@ function checkClientTls(tls: ClientTlsInput, path: Path, environment: Environmen
 }
 
 /** No message repeats any of the proxy: it may hold a password. */
-function checkProxy(proxy: string, path: Path, environment: Environment): Problem[] {
-  const expanded = expandProxy(proxy, environment);
+function checkProxy(
+  proxy: string,
+  address: string,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  const expanded = proxyFor(proxy, address, environment);
   if (expanded.ok) return checkLiteralPassword(proxy, path);
-  const rule = expanded.unset === undefined ? "config/value" : "config/environment";
+  const rule = expanded.unset === undefined && proxy !== "env"
+    ? "config/value"
+    : "config/environment";
   return [problem(rule, path, expanded.message, expanded.hint)];
 }
 
@@ -233,11 +249,21 @@ function leavesInPlaintext(
   environment: Environment,
 ): boolean {
   if (tls !== undefined) return false;
-  return isOffLoopback(address, environment) || isProxyElsewhere(proxy, environment);
+  return isOffLoopback(address, environment) || isProxyElsewhere(proxy, address, environment);
 }
 
-function isProxyElsewhere(proxy: string | undefined, environment: Environment): boolean {
+function isProxyElsewhere(
+  proxy: string | undefined,
+  address: string,
+  environment: Environment,
+): boolean {
   if (proxy === undefined) return false;
-  const expanded = expandProxy(proxy, environment);
-  return expanded.ok && !isLoopback(expanded.proxy.host);
+  const expanded = proxyFor(proxy, address, environment);
+  return expanded.ok && expanded.proxy !== undefined && !isLoopback(expanded.proxy.host);
+}
+
+function proxyFor(proxy: string, address: string, environment: Environment): SelectedProxy {
+  const target = expandAddress(address, environment);
+  // An invalid address has its own error; the proxy is still checked.
+  return expandProxy(proxy, target.ok ? target : { host: address, port: 0 }, environment);
 }

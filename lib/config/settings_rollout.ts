@@ -6,12 +6,14 @@
 import { isLoopback } from "../model/loopback.ts";
 import type { HttpSettings, VerifySettings } from "../model/rollout_settings.ts";
 import type { PushSettings, Settings } from "../model/settings.ts";
+import { urlAddress } from "../model/url_address.ts";
 import { DEFAULTS } from "./defaults.ts";
 import type { Environment } from "./expand.ts";
 import { expandUrl } from "./expand_url.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { SettingsInput } from "./schema.ts";
 import { checkPath, warning } from "./settings_checks.ts";
+import { checkClientTls, normaliseClientTls } from "./settings_dial.ts";
 import { parseDuration } from "./units.ts";
 
 /** What `push` says of rollouts. */
@@ -31,19 +33,25 @@ export function normaliseCalls(
   fallback: Settings | undefined,
 ): Pick<Settings, "verify" | "webhook"> {
   const verify = written === undefined ? fallback?.verify : [written].flat().map((
-    { istiod, tokenFile, node = "*", every, within },
+    { istiod, node = "*", every, within, ...call },
   ): VerifySettings => ({
-    ...httpOf(istiod, tokenFile),
+    ...httpOf(istiod, call),
     node,
     every: parseDuration(every ?? DEFAULTS.verifyEvery)!,
     within: parseDuration(within ?? DEFAULTS.verifyWithin)!,
   }));
-  const webhook = alerts ? httpOf(alerts.webhook, alerts.tokenFile) : fallback?.webhook;
+  const webhook = alerts ? httpOf(alerts.webhook, alerts) : fallback?.webhook;
   return { ...(verify && { verify }), ...(webhook && { webhook }) };
 }
 
-function httpOf(url: string, tokenFile: string | undefined): HttpSettings {
-  return { url, ...(tokenFile !== undefined && { tokenFile }) };
+type CallInput = Pick<NonNullable<SettingsInput["alerts"]>, "tokenFile" | "tls">;
+
+function httpOf(url: string, { tokenFile, tls }: CallInput): HttpSettings {
+  return {
+    url,
+    ...(tokenFile !== undefined && { tokenFile }),
+    ...(tls !== undefined && { tls: normaliseClientTls(tls) }),
+  };
 }
 
 /** What is wrong with `verify` and `alerts`. No message repeats a URL. */
@@ -51,17 +59,17 @@ export function checkCalls(
   { verify = [], alerts }: SettingsInput,
   environment: Environment,
 ): Problem[] {
-  const ofVerify = [verify].flat().flatMap(({ istiod, tokenFile }, index) => {
+  const ofVerify = [verify].flat().flatMap(({ istiod, ...call }, index) => {
     const path = ["verify", ...(Array.isArray(verify) ? [index] : []), "istiod"];
-    return checkCall(httpOf(istiod, tokenFile), path, environment);
+    return checkCall(istiod, call, path, environment);
   });
   if (alerts === undefined) return ofVerify;
-  const webhook = httpOf(alerts.webhook, alerts.tokenFile);
-  return [...ofVerify, ...checkCall(webhook, ["alerts", "webhook"], environment)];
+  return [...ofVerify, ...checkCall(alerts.webhook, alerts, ["alerts", "webhook"], environment)];
 }
 
 function checkCall(
-  { url, tokenFile }: HttpSettings,
+  url: string,
+  { tokenFile, tls }: CallInput,
   path: Path,
   environment: Environment,
 ): Problem[] {
@@ -77,11 +85,17 @@ function checkCall(
     const hint = "write ${NAME}, with the URL or its secret part in the variable NAME";
     return [problem("config/security", path, message, hint)];
   }
-  if (tokenFile === undefined) return [];
+  const isHttps = expanded.url.protocol === "https:";
+  const tlsPath = path.with(-1, "tls");
+  if (tls !== undefined && !isHttps) {
+    const message = `\`tls\` is set, but ${what} is an http:// URL`;
+    return [problem("config/value", tlsPath, message, "use https://, or remove `tls`")];
+  }
+  const problems = tls === undefined ? [] : checkClientTls(tls, tlsPath, environment);
+  if (tokenFile === undefined) return problems;
   const at = path.with(-1, "tokenFile");
-  const problems = checkPath(tokenFile, at, environment);
-  const { protocol, hostname } = expanded.url;
-  if (protocol === "https:" || isLoopback(hostname.replace(/^\[|\]$/g, ""))) return problems;
+  problems.push(...checkPath(tokenFile, at, environment));
+  if (isHttps || isLoopback(urlAddress(expanded.url).host)) return problems;
   const message = "the token leaves this machine in plaintext";
   return [...problems, warning("config/security", at, message, "use https://, or a tunnel")];
 }

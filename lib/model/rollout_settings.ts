@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { ClientTlsSettings } from "./settings.ts";
 
 /** How a change goes from one wave to the next. */
 export interface WaveSettings {
@@ -21,6 +22,8 @@ export interface HttpSettings {
   readonly url: string;
   /** File whose content goes along as `authorization: Bearer`; read at each call. */
   readonly tokenFile?: string;
+  /** For an https URL. Absent: the default CAs, and no client certificate. */
+  readonly tls?: ClientTlsSettings;
 }
 
 /** An istiod that is asked what it holds. Durations in milliseconds. */

@@ -53,7 +53,7 @@ export class AdmittedClients {
       const { secured, at } = client;
       const fresh = Math.abs(now - at) < RECHECK_EVERY; // the clock may have been set back
       if (secured.destroyed || (fresh && client.ca === ca && client.policy === policy)) continue;
-      const why = judgeAgain(secured, { ca, sameCa: client.ca === ca }, policy);
+      const why = await judgeAgain(secured, ca, policy);
       if (why === undefined) this.#clients.set(raw, { secured, ca, policy, at: now });
       else {
         this.#onPutOut(raw.remoteAddress ?? "", why);

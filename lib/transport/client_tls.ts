@@ -7,14 +7,14 @@
 import net, { type Socket } from "node:net";
 import tls from "node:tls";
 import type { ClientTlsSettings, TlsFiles } from "../model/settings.ts";
+import { dateOf } from "./date_of.ts";
 import { holdBack } from "./hold_back.ts";
-import { certificateNames, isFor, namesHost } from "./identity.ts";
-import { peerChain, staleIssuer, unknownIssuer } from "./peer_chain.ts";
+import { loadX509 } from "./load_x509.ts";
+import { peerChain } from "./peer_chain.ts";
 import { systemAuthorities } from "./system_authorities.ts";
 import {
   checkAuthorities,
   checkPair,
-  dateOf,
   type OwnCertificate,
   readTlsFiles,
   TlsFilesError,
@@ -26,8 +26,12 @@ import { untilAborted } from "./until_aborted.ts";
 export interface ClientTlsMaterial extends TlsMaterial {
   /** Whom the server's certificate must name: a DNS name or an IP address. */
   readonly serverName: string;
-  /** Whom this machine trusts; counts where there is no `ca`. Absent: whom the runtime does. */
+  /** The default CAs, used if there is no `ca`. */
   readonly system?: string;
+  /** Also trust the roots built into the runtime. */
+  readonly runtimeRoots?: boolean;
+  /** The ALPN protocol. Default h2. */
+  readonly protocol?: "h2" | "http/1.1";
 }
 
 /** The handshake failed. The message says what is in the way. */
@@ -40,9 +44,6 @@ const ATTEMPTS = 3;
 
 /** How long after the last time. Milliseconds. */
 const APART = 50;
-
-/** What a certificate without the right name is called by {@link whyUnauthorized}. */
-const WRONG_NAME = "wrong name";
 
 /** So many names of a certificate are told. */
 const MOST_NAMES = 8;
@@ -61,11 +62,13 @@ export async function readClientTls(
     const message = `our certificate ${own.subject} expired on ${dateOf(own.notAfter)}`;
     throw new TlsFilesError(message, "renew it");
   }
+  await loadX509(); // before connecting, so that no socket event is missed while it loads
   const system = material.ca === undefined ? await systemAuthorities() : undefined;
   return {
     ...material,
     serverName: serverName ?? host,
     ...(system === undefined ? {} : { system }),
+    runtimeRoots: (material.ca ?? system) === undefined,
   };
 }
 
@@ -81,8 +84,8 @@ export async function readClientFiles(
   for (let attempt = 1;; attempt++) {
     try {
       const material = await readTlsFiles(files);
-      const own = checkPair(material, files);
-      checkAuthorities(material, files);
+      const own = await checkPair(material, files);
+      await checkAuthorities(material, files);
       return { material, own };
     } catch (error) {
       if (attempt === ATTEMPTS) throw error;
@@ -100,26 +103,24 @@ export async function secureClient(
   material: ClientTlsMaterial,
   signal: AbortSignal,
 ): Promise<Socket> {
-  const { cert, key, serverName } = material;
-  const ca = material.ca ?? material.system;
+  const { serverName, protocol = "h2" } = material;
   const before = socket.bytesRead; // of a proxy
-  const own = cert === undefined || key === undefined ? {} : { cert, key };
   const secured = tls.connect({
     socket,
-    ...own,
-    ...(ca === undefined ? {} : { ca }),
+    secureContext: contextFor(material),
     // An IP address is not told to the server, but its certificate must name it all the same.
     ...(net.isIP(serverName) === 0 ? { servername: serverName } : {}),
     host: serverName,
-    ALPNProtocols: ["h2"],
-    minVersion: "TLSv1.2",
-    rejectUnauthorized: false, // so that we can say why
-    checkServerIdentity: (_host, { raw }) =>
-      namesHost(certificateNames(raw), serverName) ? undefined : new Error(WRONG_NAME),
+    ALPNProtocols: [protocol],
+    rejectUnauthorized: false, // `serverFault` verifies the chain and the name
+    checkServerIdentity: () => undefined,
   });
+  // The runtime's own name check would call this outside any error handler; see `peerChain`.
+  secured.getPeerCertificate = () => ({} as tls.DetailedPeerCertificate);
   try {
     await untilAborted(handshake(secured), signal);
-    if (!secured.authorized) throw new ClientTlsError(whyUnauthorized(secured, material));
+    const fault = await serverFault(secured, material);
+    if (fault !== undefined) throw new ClientTlsError(`the server's certificate ${fault}`);
     holdBack(secured, socket);
     return secured;
   } catch (error) {
@@ -135,13 +136,18 @@ export async function secureClient(
 }
 
 /** What an error of a secured connection means; some servers refuse us only after the handshake. */
-export function explainTls(error: unknown, { cert, serverName }: ClientTlsMaterial): string {
+export function explainTls(error: unknown, material: ClientTlsMaterial): string {
   const { message, code } = error as NodeJS.ErrnoException;
   const alert = /received fatal alert: (\w+)/.exec(message)?.[1];
-  if (alert !== undefined) return explainAlert(alert, cert !== undefined, serverName);
+  if (alert !== undefined) return explainAlert(alert, material);
   if (code === "ERR_SSL_WRONG_VERSION_NUMBER") return "the server does not speak TLS";
+  // The runtime aborts only if it cannot check the handshake signature, but reports a chain error.
+  if (/^UNABLE_TO_|SELF_SIGNED_/.test(code ?? "")) {
+    return "the server's certificate has an unsupported critical extension, a repeated extension " +
+      "or an unsupported key, or the server does not hold its private key";
+  }
   if (isReset(error)) {
-    return cert === undefined
+    return material.cert === undefined
       ? `${CLOSED}; it may want a client certificate`
       : `${CLOSED}; it may not accept our certificate`;
   }
@@ -154,7 +160,8 @@ function isReset(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === "ECONNRESET";
 }
 
-function explainAlert(alert: string, ownShown: boolean, serverName: string): string {
+function explainAlert(alert: string, { cert, serverName, protocol }: ClientTlsMaterial): string {
+  const ownShown = cert !== undefined;
   switch (alert) {
     case "CertificateRequired":
     case "BadCertificate":
@@ -172,7 +179,7 @@ function explainAlert(alert: string, ownShown: boolean, serverName: string): str
         ? "the server refused the TLS handshake"
         : "the server refused the TLS handshake; it may want a client certificate";
     case "NoApplicationProtocol":
-      return "the server speaks TLS, but not HTTP/2";
+      return `the server speaks TLS, but not ${protocol === "http/1.1" ? "HTTP/1.1" : "HTTP/2"}`;
     case "ProtocolVersion":
       return "the server speaks neither TLS 1.2 nor 1.3";
     case "UnrecognisedName":
@@ -180,6 +187,18 @@ function explainAlert(alert: string, ownShown: boolean, serverName: string): str
     default:
       return `the server broke the TLS handshake off (${alert})`;
   }
+}
+
+/**
+ * The runtime is never given our CAs, because it matches those by name alone if a chain has a v1
+ * certificate. It does verify chains to its built-in roots, which we have no permission to read.
+ */
+function contextFor({ cert, key }: ClientTlsMaterial): tls.SecureContext {
+  const own = cert === undefined || key === undefined ? {} : { cert, key };
+  const secureContext = tls.createSecureContext({ ...own, minVersion: "TLSv1.2" });
+  // Contexts without added CA text share their sessions and their verification result.
+  secureContext.context.addCACert("no certificates");
+  return secureContext;
 }
 
 function handshake(secured: tls.TLSSocket): Promise<void> {
@@ -192,24 +211,27 @@ function handshake(secured: tls.TLSSocket): Promise<void> {
   });
 }
 
-function whyUnauthorized(secured: tls.TLSSocket, { ca, serverName }: ClientTlsMaterial): string {
-  const { raw, valid_from, valid_to } = secured.getPeerCertificate();
-  if (String(secured.authorizationError).includes(WRONG_NAME)) {
-    const { dnsNames, addresses, uris } = certificateNames(raw);
-    const names = [...dnsNames, ...addresses, ...uris].slice(0, MOST_NAMES).join(", ") || "nobody";
-    return `the server's certificate is for ${names}, not for ${serverName}`;
-  }
-  const [from, to] = [Date.parse(valid_from), Date.parse(valid_to)];
-  if (to < Date.now()) return `the server's certificate expired on ${dateOf(to)}`;
-  if (from > Date.now()) return `the server's certificate is not valid before ${dateOf(from)}`;
-  if (!isFor(raw, "server")) {
-    return "the server's certificate is none for servers: its extended key usage has no serverAuth";
-  }
+/** Returns why the server is not trusted, continuing "the server's certificate". */
+async function serverFault(
+  secured: tls.TLSSocket,
+  { ca, system = "", runtimeRoots = false, serverName }: ClientTlsMaterial,
+): Promise<string | undefined> {
   const chain = peerChain(secured);
-  const stale = staleIssuer(chain, Date.now());
-  if (stale !== undefined) return `the server's certificate does not count: ${stale}`;
-  const by = unknownIssuer(chain, "server");
-  return ca === undefined
-    ? `the server's certificate is signed by an authority that this system does not know${by}; give it as ca`
-    : `the server's certificate is signed by an authority that is not among ca${by}`;
+  const { certificateNames, namesHost, verifyChain } = await loadX509();
+  const fault = verifyChain(chain, {
+    ca: ca ?? system,
+    role: "server",
+    now: Date.now(),
+    hasRuntimeRoot: runtimeRoots && secured.authorized,
+  });
+  if (fault?.kind === "invalid") return fault.detail;
+  if (fault !== undefined) {
+    return ca === undefined
+      ? `is signed by an authority that this system does not know ${fault.detail}; give it as ca`
+      : `is signed by an authority that is not among ca ${fault.detail}`;
+  }
+  const names = certificateNames(chain[0]!);
+  if (namesHost(names, serverName)) return undefined;
+  const listed = [...names.dnsNames, ...names.addresses, ...names.uris].slice(0, MOST_NAMES);
+  return `is for ${listed.join(", ") || "nobody"}, not for ${serverName}`;
 }

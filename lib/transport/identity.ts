@@ -2,10 +2,13 @@
  * The names in a certificate, out of its own bytes (RFC 5280, section 4.2.1.6). The runtime gives them
  * as one text that a certificate can forge: a URI may hold `, DNS:` and so pass for a further name.
  * Nor may a name of one type pass for one of another: what says to be a DNS name is one, or is left out.
+ * Import this module through `loadX509`.
  *
  * @module
  */
+import { isIP } from "node:net";
 import ipaddr from "ipaddr.js";
+import { allowsRole, displayName, parseCertificate, type Role } from "./x509/certificate.ts";
 
 /** The alternative names of a certificate, by type. */
 export interface CertificateNames {
@@ -17,28 +20,6 @@ export interface CertificateNames {
   readonly addresses: readonly string[];
 }
 
-/** A DER value. */
-interface Value {
-  readonly tag: number;
-  readonly content: Uint8Array;
-}
-
-const SEQUENCE = 0x30;
-const OCTET_STRING = 0x04;
-/** `[3] EXPLICIT Extensions` of a TBSCertificate. */
-const EXTENSIONS = 0xa3;
-/** Tag and bytes of an object identifier: 2.5.29.17. */
-const SUBJECT_ALT_NAME = "6,85,29,17";
-/** 2.5.29.37. */
-const EXTENDED_KEY_USAGE = "6,85,29,37";
-/** What a certificate may be used for: 1.3.6.1.5.5.7.3.1 and .2, 2.5.29.37.0. */
-const PURPOSES: Readonly<Record<string, string>> = {
-  "6,43,6,1,5,5,7,3,1": "server",
-  "6,43,6,1,5,5,7,3,2": "client",
-  "6,85,29,37,0": "any",
-};
-const [DNS, URI, IP] = [0x82, 0x86, 0x87];
-
 /**
  * Reads the alternative names of a certificate (DER). One that cannot be read has none; a name that is
  * not what its type says, as a DNS name `spiffe://…`, is left out. Whoever needs to know what a DNS name
@@ -48,20 +29,31 @@ export function certificateNames(certificate: Uint8Array): CertificateNames {
   const uris: string[] = [];
   const dnsNames: string[] = [];
   const addresses: string[] = [];
-  for (const { tag, content } of extensionOf(certificate, SUBJECT_ALT_NAME)) {
-    if (tag === URI && isUri(textOf(content))) uris.push(textOf(content));
-    if (tag === DNS && isDnsName(textOf(content))) dnsNames.push(textOf(content).toLowerCase());
-    if (tag === IP) addresses.push(addressOf(content));
+  const parsed = parseCertificate(certificate);
+  for (const name of typeof parsed === "string" ? [] : parsed.altNames ?? []) {
+    const { uniformResourceIdentifier: uri = "", dNSName = "", iPAddress = "" } = name;
+    if (isUri(uri)) uris.push(uri);
+    if (isDnsName(dNSName)) dnsNames.push(dNSName.toLowerCase());
+    if (isIP(iPAddress) !== 0) addresses.push(canonicalAddress(iPAddress)!);
   }
   return { uris, dnsNames, addresses };
 }
 
-/** Whether a certificate (DER) may be that of a server or of a client: one that limits its use to nothing may be both. */
-export function isFor(certificate: Uint8Array, side: "server" | "client"): boolean {
-  const purposes = extensionOf(certificate, EXTENDED_KEY_USAGE)
-    .map(({ tag, content }) => PURPOSES[[tag, ...content].join()]);
-  return purposes.length === 0 || purposes.includes(side) || purposes.includes("any");
+/** Returns the subject of a DER certificate for use in messages. */
+export function certificateSubject(certificate: Uint8Array): string {
+  const parsed = parseCertificate(certificate);
+  return typeof parsed === "string" ? "unreadable" : displayName(parsed.fields.subject);
 }
+
+/** False only if a DER certificate has a readable extended key usage that excludes the role. */
+export function isFor(certificate: Uint8Array, role: Role): boolean {
+  const parsed = parseCertificate(certificate);
+  if (typeof parsed === "string") return true;
+  return allowsRole(parsed, role) || parsed.extendedKeyUsage!.includes(ANY_PURPOSE);
+}
+
+/** Go clients accept this purpose, so a listener may present it. Our own verification does not. */
+const ANY_PURPOSE = "2.5.29.37.0";
 
 /**
  * Whether the names include a host: an IP address, or a DNS name, of which the first label of the
@@ -77,41 +69,6 @@ export function namesHost({ dnsNames, addresses }: CertificateNames, host: strin
   );
 }
 
-/** The values in an extension that is a sequence; none where the certificate has it not. */
-function extensionOf(certificate: Uint8Array, wanted: string): readonly Value[] {
-  const [tbs] = children(children(certificate)[0]?.content);
-  const extensions = children(tbs?.content).find(({ tag }) => tag === EXTENSIONS);
-  for (const extension of children(children(extensions?.content)[0]?.content)) {
-    const parts = children(extension.content);
-    const [id, value] = [parts[0], parts.at(-1)];
-    if (id === undefined || value?.tag !== OCTET_STRING) continue;
-    if ([id.tag, ...id.content].join() !== wanted) continue;
-    const [values] = children(value.content);
-    return values?.tag === SEQUENCE ? children(values.content) : [];
-  }
-  return [];
-}
-
-/** The values that follow one another in `bytes`; none where they are no DER. */
-function children(bytes: Uint8Array | undefined): readonly Value[] {
-  const values: Value[] = [];
-  for (let at = 0; bytes !== undefined && at < bytes.length;) {
-    const tag = bytes[at]!;
-    let length = bytes[at + 1] ?? Infinity;
-    at += 2;
-    if (length > 127) {
-      const count = length & 127;
-      if (count === 0 || count > 4) return [];
-      length = bytes.subarray(at, at + count).reduce((sum, byte) => sum * 256 + byte, 0);
-      at += count;
-    }
-    if (at + length > bytes.length) return [];
-    values.push({ tag, content: bytes.subarray(at, at + length) });
-    at += length;
-  }
-  return values;
-}
-
 /** A URI with a scheme and more (RFC 5280 wants no other), without white space and control characters. */
 function isUri(text: string): boolean {
   return /^[A-Za-z][A-Za-z\d+.-]*:[\x21-\x7e]+$/.test(text);
@@ -123,17 +80,6 @@ function isDnsName(text: string): boolean {
   const labels = text.replace(/^\*\./, "").split(".");
   return labels.every((label) => /^\w(?:[\w-]{0,61}\w)?$/.test(label)) &&
     !/^(?:\d+|0x[\da-f]*)$/i.test(labels.at(-1)!);
-}
-
-function textOf(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes);
-}
-
-function addressOf(bytes: Uint8Array): string {
-  if (bytes.length === 4) return bytes.join(".");
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const groups = Array.from({ length: bytes.length >> 1 }, (_, i) => view.getUint16(2 * i));
-  return groups.map((group) => group.toString(16)).join(":");
 }
 
 function canonicalAddress(host: string): string | undefined {

@@ -3,17 +3,16 @@
  *
  * @module
  */
-import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import tls from "node:tls";
 import { fitsIdentity } from "../model/identity_pattern.ts";
 import { farewell, farewellHttp1 } from "./farewell.ts";
 import type { PeerIdentity } from "./gate.ts";
 import { holdBack } from "./hold_back.ts";
-import { certificateNames, isFor } from "./identity.ts";
 import type { Secured } from "./listener.ts";
-import { peerChain, staleIssuer, unknownIssuer } from "./peer_chain.ts";
-import { dateOf, pemCertificates, type TlsMaterial } from "./tls_files.ts";
+import { loadX509 } from "./load_x509.ts";
+import { peerChain } from "./peer_chain.ts";
+import type { TlsMaterial } from "./tls_files.ts";
 
 /** Which clients may come in. */
 export interface ClientPolicy {
@@ -63,7 +62,7 @@ export async function shakeHands(
 ): Promise<Secured & { readonly socket: tls.TLSSocket }> {
   const { protocol = "h2" } = policy;
   const secured = await handshake(socket, material, protocol);
-  const verdict = material.ca === undefined ? {} : judge(secured, material.ca, policy);
+  const verdict = material.ca === undefined ? {} : await judge(secured, material.ca, policy);
   if (!("reason" in verdict)) return { socket: secured, ...verdict };
   await (protocol === "h2" ? farewell : farewellHttp1)(secured, verdict.said);
   secured.destroy();
@@ -71,14 +70,13 @@ export async function shakeHands(
   throw new HandshakeError(verdict.reason, verdict.message);
 }
 
-/** Why an open connection may not stay, if it may not. `sameCa`: it was judged by these authorities before. */
-export function judgeAgain(
+/** Returns why an open connection no longer passes verification, if it does not. */
+export async function judgeAgain(
   secured: tls.TLSSocket,
-  { ca, sameCa }: { readonly ca: string; readonly sameCa: boolean },
+  ca: string,
   policy: ClientPolicy,
-): string | undefined {
-  const doubted = !sameCa || staleIssuer(peerChain(secured), policy.now()) !== undefined;
-  const verdict = judge(secured, ca, policy, doubted);
+): Promise<string | undefined> {
+  const verdict = await judge(secured, ca, policy);
   return "reason" in verdict ? verdict.message : undefined;
 }
 
@@ -93,7 +91,7 @@ function handshake(
     ...(key === undefined ? {} : { key }),
     ...(ca === undefined ? {} : { ca }),
     requestCert: ca !== undefined,
-    rejectUnauthorized: false, // so that we can say why
+    rejectUnauthorized: false, // `judge` verifies the chain
     ALPNProtocols: [protocol],
     minVersion: "TLSv1.2",
   });
@@ -117,20 +115,23 @@ function handshake(
   });
 }
 
-/** `doubted`: what the runtime said of the chain may be outdated. It keeps sessions beyond a change of certificates, and then asks for none again. */
-function judge(
+/** Verifies the whole chain each time, so a resumed session gets the result of a full handshake. */
+async function judge(
   secured: tls.TLSSocket,
   ca: string,
   policy: ClientPolicy,
-  doubted = secured.isSessionReused(),
-): Verdict | { readonly identity?: PeerIdentity } {
-  const { raw } = secured.getPeerCertificate() as { raw?: Uint8Array };
-  if (raw === undefined || raw.length === 0) return withoutCertificate(policy);
-  const certificate = new X509Certificate(raw);
-  const { uris, dnsNames } = certificateNames(raw);
-  const who = [...uris, ...dnsNames].join(", ") || `${certificate.subject}`.replaceAll("\n", ", ");
-  const fault = faultOf(secured, certificate, { ca, doubted }, policy.now());
-  if (fault !== undefined) {
+): Promise<Verdict | { readonly identity?: PeerIdentity }> {
+  const chain = peerChain(secured);
+  const [leaf] = chain;
+  if (leaf === undefined) return withoutCertificate(policy);
+  const { certificateNames, certificateSubject, verifyChain } = await loadX509();
+  const { uris, dnsNames } = certificateNames(leaf);
+  const who = [...uris, ...dnsNames].join(", ") || certificateSubject(leaf);
+  const refusal = verifyChain(chain, { ca, role: "client", now: policy.now() });
+  if (refusal !== undefined) {
+    const fault = refusal.kind === "untrusted"
+      ? `is not signed by an authority that is trusted here ${refusal.detail}`
+      : refusal.detail;
     const message = `the client's certificate (${who}) ${fault}`;
     return { reason: "handshake", message, said: `your certificate ${fault}` };
   }
@@ -153,61 +154,14 @@ function withoutCertificate({ certificate, allow }: ClientPolicy): Verdict | Rec
   return { reason: "handshake", message: "the client showed no certificate", said };
 }
 
-/** What is wrong with a client's certificate, to go on after its name. */
-function faultOf(
-  secured: tls.TLSSocket,
-  certificate: X509Certificate,
-  { ca, doubted }: { readonly ca: string; readonly doubted: boolean },
-  now: number,
-): string | undefined {
-  const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
-  if (!(to >= now)) return `expired on ${dateOf(to)}`;
-  if (!(from <= now)) return `is not valid before ${dateOf(from)}`;
-  const vouched = secured.authorized && (!doubted || isVouchedFor(secured, ca, now));
-  if (vouched) return undefined;
-  if (!isFor(certificate.raw, "client")) {
-    return "is none for clients: its extended key usage has no clientAuth";
-  }
-  const chain = peerChain(secured);
-  const stale = staleIssuer(chain, now);
-  if (stale !== undefined) return `does not count: ${stale}`;
-  const issuer = unknownIssuer(chain, "client");
-  return `is not signed by an authority that is trusted here${issuer}`;
-}
-
-/**
- * Whether the authorities in use now vouch for a client whose session is an older one. What it sent
- * with its certificate may come in any order, and its certificate twice, as in a full handshake.
- */
-function isVouchedFor(secured: tls.TLSSocket, ca: string, now: number): boolean {
-  const authorities = pemCertificates(ca);
-  const [own, ...others] = peerChain(secured);
-  const unreached = new Set(others.filter((one) => isValid(one, now)));
-  const reached = own === undefined ? [] : [own];
-  for (const certificate of reached) {
-    if (authorities.some((authority) => isIssuedBy(certificate, authority))) return true;
-    for (const one of unreached) {
-      if (isIssuedBy(certificate, one) && unreached.delete(one)) reached.push(one);
-    }
-  }
-  return false;
-}
-
-function isValid({ validFrom, validTo }: X509Certificate, now: number): boolean {
-  return Date.parse(validFrom) <= now && now <= Date.parse(validTo);
-}
-
-/** A certificate that signs itself may be trusted as what it is, though it is no authority. */
-function isIssuedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
-  const may = authority.ca || authority.fingerprint256 === certificate.fingerprint256;
-  return may && certificate.checkIssued(authority) &&
-    certificate.verify(authority.publicKey);
-}
-
 function explain(error: NodeJS.ErrnoException): string {
   const alert = /received fatal alert: (\w+)/.exec(error.message)?.[1];
   if (alert !== undefined) return `the client does not accept our certificate or offer (${alert})`;
   if (error.code === "ERR_SSL_WRONG_VERSION_NUMBER") return "the client does not speak TLS";
   if (error.code === "ECONNRESET") return "the client closed the connection during the handshake";
+  if (error.message.includes("UnsupportedCriticalExtension")) {
+    return "the client's certificate has an unsupported critical extension";
+  }
+  if (error.message.includes("BadEncoding")) return "the client's certificate is malformed";
   return error.message;
 }

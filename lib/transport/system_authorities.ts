@@ -39,6 +39,15 @@ export async function systemAuthorities(
   return undefined;
 }
 
+/** The CAs that `DENO_CERT` adds to the runtime's, PEM. Rejects with a {@link TlsFilesError}. */
+export async function extraAuthorities(): Promise<string | undefined> {
+  const path = Deno.env.get("DENO_CERT");
+  if (!path) return undefined;
+  const read = await readSmallFile(path, LARGEST);
+  if (read.ok) return read.text;
+  throw new TlsFilesError(`DENO_CERT: ${path} ${read.reason}`, "unset it, or name a PEM file");
+}
+
 /** A file that was read. */
 interface Known {
   /** Of the file as it was: while it is the same, so is the text. */

@@ -8,7 +8,8 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import tls from "node:tls";
 import type { TlsFiles } from "../model/settings.ts";
-import { certificateNames, isFor } from "./identity.ts";
+import { dateOf } from "./date_of.ts";
+import { loadX509 } from "./load_x509.ts";
 import { readSmallFile } from "./small_file.ts";
 
 /** Contents of the files, PEM. Each is absent where no such file is configured, or the folder has none. */
@@ -89,7 +90,10 @@ export interface OwnCertificate {
  * Whether certificate and key go together and are what they should be. Gives what there is to know of
  * the certificate, or undefined where there is neither it nor a key. Throws a {@link TlsFilesError}.
  */
-export function checkPair({ cert, key }: TlsMaterial, files: TlsFiles): OwnCertificate | undefined {
+export async function checkPair(
+  { cert, key }: TlsMaterial,
+  files: TlsFiles,
+): Promise<OwnCertificate | undefined> {
   if (cert === undefined && key === undefined) return undefined;
   const paths = tlsPaths(files);
   if (cert === undefined) throw onlyOne(`the key ${paths.key}`, "certificate");
@@ -104,7 +108,7 @@ export function checkPair({ cert, key }: TlsMaterial, files: TlsFiles): OwnCerti
   }
   checkStrength(privateKey, { cert, key }, paths.key!);
   return {
-    subject: nameOf(certificate),
+    subject: await nameOf(certificate),
     notBefore: Date.parse(certificate.validFrom),
     notAfter: Date.parse(certificate.validTo),
   };
@@ -134,7 +138,8 @@ function checkStrength(
 }
 
 /** Whether our certificate may be a server's. Throws a {@link TlsFilesError}. */
-export function checkServerUse({ cert }: TlsMaterial, files: TlsFiles): void {
+export async function checkServerUse({ cert }: TlsMaterial, files: TlsFiles): Promise<void> {
+  const { isFor } = await loadX509();
   const path = tlsPaths(files).cert!;
   if (cert === undefined || isFor(certificatesOf(cert, path)[0]!.raw, "server")) return;
   throw new TlsFilesError(
@@ -144,13 +149,13 @@ export function checkServerUse({ cert }: TlsMaterial, files: TlsFiles): void {
 }
 
 /** Whether the authorities are certificates, and one at least that of an authority. Throws a {@link TlsFilesError}. */
-export function checkAuthorities({ ca }: TlsMaterial, files: TlsFiles): void {
+export async function checkAuthorities({ ca }: TlsMaterial, files: TlsFiles): Promise<void> {
   if (ca === undefined) return;
   const path = tlsPaths(files).ca!;
   const certificates = certificatesOf(ca, path);
   if (certificates.some((one) => one.ca || one.checkIssued(one))) return;
   throw new TlsFilesError(
-    `${path} holds no authority: ${nameOf(certificates[0]!)} may not issue certificates`,
+    `${path} holds no authority: ${await nameOf(certificates[0]!)} may not issue certificates`,
     "it must hold the certificate of the authority that issued, not one that was issued",
   );
 }
@@ -180,11 +185,6 @@ export function missingIssuer({ cert = "", ca }: TlsMaterial): string | undefine
       last.checkIssued(one) || last.fingerprint256 === one.fingerprint256
     );
   return known ? undefined : last.issuer.replaceAll("\n", ", ");
-}
-
-/** The time as people write it, to the second. */
-export function dateOf(milliseconds: number): string {
-  return new Date(milliseconds).toISOString().replace(/\.\d+Z$/, "Z");
 }
 
 function onlyOne(there: string, missing: string): TlsFilesError {
@@ -227,7 +227,8 @@ function privateKeyOf(pem: string, path: string): KeyObject {
 }
 
 /** Its first URI or DNS name, else its subject. */
-function nameOf(certificate: X509Certificate): string {
+async function nameOf(certificate: X509Certificate): Promise<string> {
+  const { certificateNames } = await loadX509();
   const { uris, dnsNames } = certificateNames(certificate.raw);
   return uris[0] ?? dnsNames[0] ?? certificate.subject ?? "";
 }

@@ -10,6 +10,7 @@ import type { TlsFiles } from "../model/settings.ts";
 import { systemClock } from "../rollout/clock.ts";
 import { AdmittedClients, type Terms } from "./admitted_clients.ts";
 import { ContentWatch } from "./content_watch.ts";
+import { dateOf } from "./date_of.ts";
 import type { Secured } from "./listener.ts";
 import { type ClientPolicy, shakeHands } from "./server_handshake.ts";
 import {
@@ -17,7 +18,6 @@ import {
   checkAuthorities,
   checkPair,
   checkServerUse,
-  dateOf,
   missingIssuer,
   type OwnCertificate,
   readTlsFiles,
@@ -105,7 +105,7 @@ export class TlsServer implements AsyncDisposable {
   /** Reads the files, once, and watches them. Rejects with a {@link TlsFilesError} where there is nothing good to begin with. */
   static async open(options: TlsServerOptions): Promise<TlsServer> {
     const material = await readTlsFiles(options.files);
-    const inUse = usable(material, options);
+    const inUse = await usable(material, options);
     return new TlsServer(options, inUse);
   }
 
@@ -176,15 +176,15 @@ export class TlsServer implements AsyncDisposable {
   async #refresh(): Promise<TlsProblem | undefined> {
     try {
       const material = await readTlsFiles(this.#options.files);
-      if (!same(material, this.#inUse.material)) this.#take(material);
+      if (!same(material, this.#inUse.material)) await this.#take(material);
       return undefined;
     } catch (error) {
       return asProblem(error);
     }
   }
 
-  #take(material: TlsMaterial): void {
-    const next = usable(material, this.#options);
+  async #take(material: TlsMaterial): Promise<void> {
+    const next = await usable(material, this.#options);
     const { own } = next;
     const fault = this.#datesFault(next);
     if (fault !== undefined && this.#datesFault(this.#inUse) === undefined) {
@@ -248,10 +248,13 @@ const RENEW = "renew it; the files are read again when they change";
 
 const KEPT = "the last good ones stay in use; put files there that are valid now";
 
-function usable(material: TlsMaterial, { files, allow = [] }: TlsServerOptions): InUse {
-  const own = checkPair(material, files);
-  checkServerUse(material, files);
-  checkAuthorities(material, files);
+async function usable(
+  material: TlsMaterial,
+  { files, allow = [] }: TlsServerOptions,
+): Promise<InUse> {
+  const own = await checkPair(material, files);
+  await checkServerUse(material, files);
+  await checkAuthorities(material, files);
   const { cert, key, ca } = material;
   if (own === undefined || cert === undefined || key === undefined) {
     const { cert: path } = tlsPaths(files);

@@ -147,7 +147,8 @@ export const DAY = 24 * 3_600_000;
 
 const NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
 
-function caConfig(folder: string): string {
+/** Returns an `openssl ca` configuration for a folder. */
+export function caConfig(folder: string): string {
   return `[ca]
 default_ca=authority
 [authority]
@@ -164,7 +165,8 @@ commonName=supplied
 `;
 }
 
-async function openssl(...args: string[]): Promise<void> {
+/** Runs openssl; throws its output if it fails. */
+export async function openssl(...args: string[]): Promise<void> {
   const command = new Deno.Command("openssl", { args, stdout: "null", stderr: "piped" });
   const { success, stderr } = await command.output();
   if (!success) throw new Error(`openssl ${args[0]}: ${new TextDecoder().decode(stderr)}`);

@@ -1,0 +1,10 @@
+/**
+ * Dates in messages about certificates.
+ *
+ * @module
+ */
+
+/** Formats milliseconds since the epoch as RFC 3339, to the second. */
+export function dateOf(milliseconds: number): string {
+  return new Date(milliseconds).toISOString().replace(/\.\d+Z$/, "Z");
+}

@@ -1,0 +1,13 @@
+/**
+ * Loads the X.509 code on first use, so that a process without TLS does not pay for its libraries.
+ *
+ * @module
+ */
+import type * as x509 from "./x509/mod.ts";
+
+let loading: Promise<typeof x509> | undefined;
+
+/** Returns the X.509 module. Once it is loaded, no socket event can run while this is awaited. */
+export function loadX509(): Promise<typeof x509> {
+  return loading ??= import("./x509/mod.ts");
+}

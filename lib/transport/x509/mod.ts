@@ -1,0 +1,7 @@
+/**
+ * Certificate parsing and verification. Import it through `loadX509`.
+ *
+ * @module
+ */
+export { certificateNames, certificateSubject, isFor, namesHost } from "../identity.ts";
+export { verifyChain } from "./verify_chain.ts";
