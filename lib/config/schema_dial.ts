@@ -6,6 +6,7 @@
 import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
 import { duration, mapping, text } from "./schema_parts.ts";
+import { warmupSchema } from "./schema_receive.ts";
 import { address, collections, namespacePatterns, path, wave } from "./schema_shared.ts";
 
 /** The `tls` key of every client. */
@@ -66,5 +67,6 @@ export const includeSchema = z.union([
     xds: address("MCP-over-xDS server whose resources are served along with our own."),
     ...dialShape,
     namespaces: namespacePatterns("Namespaces that it may fill. Default: all."),
+    warmup: warmupSchema.optional(),
   }),
 ]);
