@@ -51,7 +51,7 @@ const FORM = "write http://host:port or http://user:password@host:port";
 export function parseProxy(url: string): ParsedProxy {
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\//.exec(url)?.[1]?.toLowerCase();
   if (scheme === undefined) {
-    return wrong("`proxy` does not begin with http://", `${FORM}, or env to use HTTPS_PROXY`);
+    return wrong("`proxy` does not begin with http://");
   }
   if (scheme !== "http") {
     return wrong("`proxy` is no http:// proxy; CONNECT over plain HTTP is the only kind there is");

@@ -159,9 +159,10 @@ function explain(error: NodeJS.ErrnoException): string {
   if (alert !== undefined) return `the client does not accept our certificate or offer (${alert})`;
   if (error.code === "ERR_SSL_WRONG_VERSION_NUMBER") return "the client does not speak TLS";
   if (error.code === "ECONNRESET") return "the client closed the connection during the handshake";
-  if (error.message.includes("UnsupportedCriticalExtension")) {
-    return "the client's certificate has an unsupported critical extension";
+  // The runtime aborts only if it cannot check the handshake signature, but reports a chain error.
+  if (/^UNABLE_TO_|SELF_SIGNED_/.test(error.code ?? "")) {
+    return "the client's certificate is malformed, has an unsupported critical extension " +
+      "or an unsupported key, or the client does not hold its private key";
   }
-  if (error.message.includes("BadEncoding")) return "the client's certificate is malformed";
   return error.message;
 }
