@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { runtimeProblem } from "./lib/cli/runtime_version.ts";
 import type { WorkerThread } from "./lib/cli/worker.ts";
 
 if ("WorkerGlobalScope" in globalThis) {
@@ -17,6 +18,11 @@ if ("WorkerGlobalScope" in globalThis) {
   start(thread);
   for (const { data } of early) thread.dispatchEvent(new MessageEvent("message", { data }));
 } else if (import.meta.main) {
+  const problem = runtimeProblem(Deno.version.deno);
+  if (problem !== undefined) {
+    Deno.stderr.writeSync(new TextEncoder().encode(`error: ${problem}\n`));
+    Deno.exit(1);
+  }
   const { runCommandLine } = await import("./lib/cli/command_line.ts");
   Deno.exit(await runCommandLine(Deno.args, { workerUrl: import.meta.url }));
 }
