@@ -235,6 +235,7 @@ export const CHAINS: Cases = {
   ),
   "Ed25519": valid({ ...ca(), key: "ed25519" }, { ...leaf(), key: "ed25519" }),
   "P-521 leaf": valid(ca(), { ...leaf(), key: "P-521" }),
+  "RSA issuer over 4096 bits": valid(...signedWith("rsa:4160", "sha256")),
   "RSA leaf": valid(ca(), { ...leaf(), key: "rsa:2048" }),
   "root that signed itself with SHA-1": valid({ ...ca(), signing: ["-md", "sha1"] }, leaf()),
   "SHA-1": stricter(/weak or unsupported signature/, ...signedWith("P-256", "sha1")),

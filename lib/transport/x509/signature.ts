@@ -9,10 +9,11 @@ import * as rsa from "@peculiar/asn1-rsa";
 import { AsnConvert } from "@peculiar/asn1-schema";
 import { AlgorithmIdentifier } from "@peculiar/asn1-x509";
 import { type Certificate, displayName } from "./certificate.ts";
+import { verifyLargeRsa } from "./large_rsa.ts";
 
 interface Scheme {
   readonly keyType: "rsa" | "ec" | "ed25519";
-  readonly hash: string | null;
+  readonly hash: "sha256" | "sha384" | "sha512" | null;
   readonly pss?: { readonly padding: number; readonly saltLength: number };
 }
 
@@ -26,7 +27,7 @@ const SCHEMES: Readonly<Record<string, Scheme>> = {
   "1.3.101.112": { keyType: "ed25519", hash: null },
 };
 
-const PSS_HASHES: Readonly<Record<string, string>> = {
+const PSS_HASHES: Readonly<Record<string, Scheme["hash"]>> = {
   [rsa.id_sha256]: "sha256",
   [rsa.id_sha384]: "sha384",
   [rsa.id_sha512]: "sha512",
@@ -47,10 +48,14 @@ export function signatureFault(certificate: Certificate, issuer: Certificate): s
     if (scheme === undefined) {
       return `uses a weak or unsupported signature algorithm (${fields.signature.algorithm}); reissue it with SHA-256`;
     }
-    const key = createPublicKey({ key: issuer.publicKeyDer, format: "der", type: "spki" });
-    if (!isSupported(key)) return `is signed by ${name} with a weak or unsupported key`;
-    const isValid = key.asymmetricKeyType === scheme.keyType &&
-      matches(certificate, issuer, key, scheme);
+    const isPkcs1 = scheme.keyType === "rsa" && scheme.pss === undefined;
+    let isValid = isPkcs1 ? verifyLargeRsa(certificate, issuer, scheme.hash!) : undefined;
+    if (isValid === undefined) {
+      const key = createPublicKey({ key: issuer.publicKeyDer, format: "der", type: "spki" });
+      if (!isSupported(key)) return `is signed by ${name} with a weak or unsupported key`;
+      isValid = key.asymmetricKeyType === scheme.keyType &&
+        matches(certificate, issuer, key, scheme);
+    }
     if (!isValid) return `has a signature that does not match the key of ${name}`;
     verified.set(certificate, new WeakRef(issuer));
     return undefined;
@@ -76,7 +81,7 @@ function matches(
 
 function isSupported({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObject): boolean {
   const { modulusLength = 0, namedCurve = "" } = asymmetricKeyDetails ?? {};
-  if (type === "rsa") return modulusLength >= 2048 && modulusLength <= 8192;
+  if (type === "rsa") return modulusLength >= 2048;
   return type === "ed25519" || CURVES.includes(namedCurve);
 }
 
