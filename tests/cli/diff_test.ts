@@ -66,6 +66,7 @@ function running(snapshot: Snapshot | undefined): Promise<AdminServer> {
       published: () => snapshot && { snapshot, instance: "edge" },
       snapshots: () => Promise.resolve([]),
       confirm: () => ({ ok: true }),
+      forget: (name) => Promise.resolve({ ok: true, message: name }),
     },
   });
 }

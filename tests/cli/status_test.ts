@@ -26,6 +26,7 @@ function admin(shown: () => Status, host = "127.0.0.1", port = 0): Promise<Admin
       snapshots: () => Promise.resolve([]),
       published: () => undefined,
       confirm: () => ({ ok: true }),
+      forget: (name) => Promise.resolve({ ok: true, message: name }),
     },
   });
 }

@@ -83,7 +83,8 @@ Deno.test("include: a server is dialled by the rules of sinks", () => {
     ],
   );
   assertEquals(malformed("include: [{ xds: 'a:1', wave: 1 }]"), [
-    "include.0.wave: unknown key `wave`; known here: xds, tls, tokenFile, proxy, headers, namespaces",
+    "include.0.wave: unknown key `wave`; known here: xds, tls, tokenFile, proxy, headers, " +
+    "namespaces, warmup",
   ]);
   assertEquals(malformed("include: [{ xds: 'a:1', namespaces: [] }]"), [
     "include.0.namespaces: `namespaces` must not be empty; leave it out for every namespace, or " +

@@ -9,7 +9,7 @@ import { resource, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock, settle } from "./fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
 
-const LIMIT = { limit: 0.5, since: 0 };
+const LIMIT = { limit: 0.5, now: 0 };
 
 function entries(from: number, to: number, text = "x"): Collections {
   const all = names(from, to).map((name) => resource(name, text));

@@ -65,7 +65,7 @@ Deno.test("call limits: where it is we who ask, the peer may be silent", async (
 Deno.test("unacked watch: each push has the whole time, whatever the wall clock says", () => {
   const watch = new UnackedWatch(100);
   const status = { type: "t", pending: true, acks: 0, nacks: 0, parked: 0 };
-  const session = { oldestUnacked: -1e9, subscriptions: () => [status] };
+  const session = { oldestUnacked: -1e9, bytesSent: 0, subscriptions: () => [status] };
   assertEquals([0, 99].map((now) => watch.overdue(session, now)), [false, false]);
   session.oldestUnacked = 1e9;
   assertEquals([100, 199, 200].map((now) => watch.overdue(session, now)), [false, false, true]);
