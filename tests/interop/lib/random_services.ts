@@ -25,8 +25,11 @@ export function below(random: Random, end: number): number {
   return Math.floor(random() * end);
 }
 
-/** How many there are at least, and at most: so many that the guard counts, and that one change is few. */
-const BOUNDS = { least: 30, most: 80 };
+/**
+ * The first `permanent` services change but are never removed. The guard adds up removals over a
+ * minute, in which all others may be replaced, so they must stay below half.
+ */
+const BOUNDS = { permanent: 41, most: 80 };
 
 /** The services of one edge, in a namespace of their own. */
 export class RandomServices {
@@ -36,11 +39,11 @@ export class RandomServices {
   #made = 0;
   #changes = 0;
 
-  /** With as many as there are at least. */
+  /** Starts with the permanent services. */
   constructor(namespace: string, random: Random) {
     this.#namespace = namespace;
     this.#random = random;
-    while (this.#services.size < BOUNDS.least) this.#add();
+    while (this.#services.size < BOUNDS.permanent) this.#add();
   }
 
   /** As they are written. */
@@ -60,17 +63,17 @@ export class RandomServices {
   step(): void {
     const { size } = this.#services;
     const chance = this.#random();
-    if (size <= BOUNDS.least || (chance < 0.3 && size < BOUNDS.most)) this.#add();
+    if (size <= BOUNDS.permanent || (chance < 0.3 && size < BOUNDS.most)) this.#add();
     else if (chance < 0.7) this.#put(this.#any());
-    else this.#services.delete(this.#any());
+    else this.#services.delete(this.#any(BOUNDS.permanent));
   }
 
   #add(): void {
     this.#put(`s${++this.#made}`);
   }
 
-  #any(): string {
-    return [...this.#services.keys()][below(this.#random, this.#services.size)]!;
+  #any(from = 0): string {
+    return [...this.#services.keys()][from + below(this.#random, this.#services.size - from)]!;
   }
 
   #put(name: string): void {
