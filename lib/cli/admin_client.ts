@@ -15,6 +15,7 @@ import type { ClientTlsSettings, Settings } from "../model/settings.ts";
 import { readSnapshotFile, storedFiles } from "../snapshot/stored_file.ts";
 import { readClientFiles } from "../transport/client_tls.ts";
 import {
+  describeStatus,
   type HttpRequest,
   type HttpResponse,
   readJson,
@@ -101,8 +102,11 @@ async function request(
   using refusal = response;
   // A proxy's error page is not JSON; its status is then the best explanation.
   const body = await readJson(refusal).catch(() => undefined) as { error?: string } | undefined;
-  const why = refusal.status === 401 && "missing" in found ? ` (${found.missing})` : "";
-  throw new AdminError((body?.error ?? `${address} answers ${refusal.status}`) + why);
+  const error = String(body?.error ?? describeStatus(address, route, refusal));
+  const remedy = error.startsWith("a client certificate")
+    ? "use --cert and --key"
+    : refusal.status === 401 && "missing" in found && found.missing;
+  throw new AdminError(remedy ? `${visible(error)} (${remedy})` : visible(error));
 }
 
 /** What is answered; where nothing is, the error says who was asked. */
@@ -140,8 +144,8 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
   const route = {
     url,
     ...(choice.proxy && { proxy: choice.proxy }),
-    // A `ca` from the configuration is meant for clients; a public CA may have signed the listener.
-    ...(secure && { tls: await checkedTls(given), defaultCas: options.ca === undefined }),
+    // `ca` may be the CA of clients only, while a public CA has signed the listener's certificate.
+    ...(secure && { tls: await checkedTls(given), defaultCas: true }),
   };
   return { address, route, found };
 }

@@ -16,7 +16,7 @@ export interface AdminTlsFlags {
 /** Gives a command these options. */
 export function addAdminTlsOptions(command: Command): Command {
   return command
-    .option("--ca <file>", "authorities of the admin listener's certificate")
+    .option("--ca <file>", "CAs to trust for the admin listener, besides the system's")
     .option("--cert <file>", "our certificate, for an admin listener with TLS")
     .option("--key <file>", "its key")
     .option("--server-name <name>", "name expected in the listener's certificate");

@@ -22,14 +22,20 @@ import {
 } from "./tls_files.ts";
 import { untilAborted } from "./until_aborted.ts";
 
-/** What a handshake needs. Contents are PEM. */
-export interface ClientTlsMaterial extends TlsMaterial {
-  /** Whom the server's certificate must name: a DNS name or an IP address. */
-  readonly serverName: string;
-  /** The default CAs, used if there is no `ca`. */
+/** CAs that are trusted in addition to `ca`. */
+export interface DefaultCas {
+  /** PEM. */
   readonly system?: string;
+  /** Why some default CAs could not be read; added to the error for an unknown CA. */
+  readonly systemProblem?: string;
   /** Also trust the roots built into the runtime. */
   readonly runtimeRoots?: boolean;
+}
+
+/** What a handshake needs. Contents are PEM. */
+export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
+  /** Whom the server's certificate must name: a DNS name or an IP address. */
+  readonly serverName: string;
   /** The ALPN protocol. Default h2. */
   readonly protocol?: "h2" | "http/1.1";
 }
@@ -56,6 +62,7 @@ export async function readClientTls(
   { files, serverName }: ClientTlsSettings,
   host: string,
   signal: AbortSignal,
+  defaultCas: (material: TlsMaterial) => Promise<DefaultCas> = systemUnlessCa,
 ): Promise<ClientTlsMaterial> {
   const { material, own } = await readClientFiles(files, signal);
   if (own !== undefined && own.notAfter < Date.now()) {
@@ -63,13 +70,13 @@ export async function readClientTls(
     throw new TlsFilesError(message, "renew it");
   }
   await loadX509(); // before connecting, so that no socket event is missed while it loads
-  const system = material.ca === undefined ? await systemAuthorities() : undefined;
-  return {
-    ...material,
-    serverName: serverName ?? host,
-    ...(system === undefined ? {} : { system }),
-    runtimeRoots: (material.ca ?? system) === undefined,
-  };
+  return { ...material, ...await defaultCas(material), serverName: serverName ?? host };
+}
+
+async function systemUnlessCa({ ca }: TlsMaterial): Promise<DefaultCas> {
+  if (ca !== undefined) return { runtimeRoots: false };
+  const system = await systemAuthorities();
+  return system === undefined ? { runtimeRoots: true } : { system, runtimeRoots: false };
 }
 
 /**
@@ -176,8 +183,9 @@ function explainAlert(alert: string, { cert, serverName, protocol }: ClientTlsMa
         : "the server wants a client certificate, and none is configured";
     case "HandshakeFailure":
       return ownShown
-        ? "the server refused the TLS handshake"
-        : "the server refused the TLS handshake; it may want a client certificate";
+        ? "the server refused the TLS handshake; its key type may be unsupported"
+        : "the server refused the TLS handshake; it may want a client certificate, or its key " +
+          "type may be unsupported";
     case "NoApplicationProtocol":
       return `the server speaks TLS, but not ${protocol === "http/1.1" ? "HTTP/1.1" : "HTTP/2"}`;
     case "ProtocolVersion":
@@ -214,24 +222,27 @@ function handshake(secured: tls.TLSSocket): Promise<void> {
 /** Returns why the server is not trusted, continuing "the server's certificate". */
 async function serverFault(
   secured: tls.TLSSocket,
-  { ca, system = "", runtimeRoots = false, serverName }: ClientTlsMaterial,
+  { ca, system, systemProblem, runtimeRoots = false, serverName }: ClientTlsMaterial,
 ): Promise<string | undefined> {
   const chain = peerChain(secured);
   const { certificateNames, namesHost, verifyChain } = await loadX509();
   const fault = verifyChain(chain, {
-    ca: ca ?? system,
+    ca: [ca, system].join("\n"),
     role: "server",
     now: Date.now(),
     hasRuntimeRoot: runtimeRoots && secured.authorized,
   });
   if (fault?.kind === "invalid") return fault.detail;
   if (fault !== undefined) {
-    return ca === undefined
+    const unknown = ca === undefined
       ? `is signed by an authority that this system does not know ${fault.detail}; give it as ca`
       : `is signed by an authority that is not among ca ${fault.detail}`;
+    return systemProblem === undefined ? unknown : `${unknown} (${systemProblem})`;
   }
   const names = certificateNames(chain[0]!);
   if (namesHost(names, serverName)) return undefined;
   const listed = [...names.dnsNames, ...names.addresses, ...names.uris].slice(0, MOST_NAMES);
-  return `is for ${listed.join(", ") || "nobody"}, not for ${serverName}`;
+  if (listed.length > 0) return `is for ${listed.join(", ")}, not for ${serverName}`;
+  const name = `${net.isIP(serverName) === 0 ? "DNS" : "IP"}:${serverName}`;
+  return `has no usable subject alternative name, and its common name is ignored; reissue it with subjectAltName=${name}`;
 }

@@ -52,7 +52,7 @@ export interface Scanned {
 }
 
 /** How much of the debug data of a GOAWAY is kept. Bytes. */
-export const DEBUG_BYTES = 128;
+export const DEBUG_BYTES = 512;
 
 /** Scans one connection. */
 export class FrameScanner {

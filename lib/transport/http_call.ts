@@ -4,7 +4,13 @@
  *
  * @module
  */
-import { type HttpRequest, type HttpResponse, readJson, sendRequest } from "./http_client.ts";
+import {
+  describeStatus,
+  type HttpRequest,
+  type HttpResponse,
+  readJson,
+  sendRequest,
+} from "./http_client.ts";
 import type { HttpRoute } from "./http_route.ts";
 import { readToken, TokenFileError } from "./token_file.ts";
 
@@ -48,7 +54,7 @@ async function call<T>(
     const token = tokenFile === undefined ? {} : { token: await readToken(tokenFile) };
     using response = await sendRequest(target, { ...request, ...token, signal });
     if (response.ok) return await read(response);
-    throw new HttpCallError(`${url.origin} answers ${response.status}`, response.status);
+    throw new HttpCallError(describeStatus(url.origin, target, response), response.status);
   } catch (error) {
     if (error instanceof HttpCallError) throw error;
     if (error instanceof TokenFileError) throw new HttpCallError(error.message);

@@ -6,6 +6,7 @@
  * @module
  */
 import http from "node:http";
+import { formatHostPort } from "../model/host_port.ts";
 import { explainTls } from "./client_tls.ts";
 import { type HttpConnection, type HttpRoute, openRoute } from "./http_route.ts";
 import { TlsFilesError } from "./tls_files.ts";
@@ -58,6 +59,17 @@ export async function sendRequest(route: HttpRoute, request: HttpRequest): Promi
   }
 }
 
+/** Describes an error status of `server`. A proxy that forwards the request may have sent it. */
+export function describeStatus(
+  server: string,
+  { url, proxy }: HttpRoute,
+  { status }: HttpResponse,
+): string {
+  const isForwarded = url.protocol === "http:" && proxy?.scheme.startsWith("http");
+  const via = isForwarded ? `, or the proxy ${formatHostPort(proxy!.host, proxy!.port)},` : "";
+  return `${server}${via} answers ${status}`;
+}
+
 /** Reads and parses a JSON body of bounded size. */
 export async function readJson({ body }: HttpResponse): Promise<unknown> {
   let text = "";
@@ -99,7 +111,10 @@ function exchange(
 function describe(error: NodeJS.ErrnoException, tls: HttpConnection["tls"]): string {
   // With TLS 1.3, a server refuses our certificate only after our handshake has completed.
   if (tls !== undefined && error.message.includes("fatal alert")) return explainTls(error, tls);
-  if (error.code?.startsWith("HPE_")) return `the response is not valid HTTP/1.1 (${error.code})`;
+  if (error.code?.startsWith("HPE_")) {
+    const hint = tls === undefined ? "; if the port uses TLS, write https://" : "";
+    return `the response is not valid HTTP/1.1 (${error.code})${hint}`;
+  }
   return error.code === "ECONNRESET" ? "the connection closed without a response" : error.message;
 }
 

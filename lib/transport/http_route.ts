@@ -7,7 +7,12 @@ import type { Socket } from "node:net";
 import type { ProxyServer } from "../model/proxy_server.ts";
 import type { ClientTlsSettings } from "../model/settings.ts";
 import { urlAddress } from "../model/url_address.ts";
-import { type ClientTlsMaterial, readClientTls, secureClient } from "./client_tls.ts";
+import {
+  type ClientTlsMaterial,
+  type DefaultCas,
+  readClientTls,
+  secureClient,
+} from "./client_tls.ts";
 import { basicAuthorization, connectThrough, ProxyError } from "./connect_proxy.ts";
 import { extraAuthorities, systemAuthorities } from "./system_authorities.ts";
 import { connectTcp } from "./tcp.ts";
@@ -59,11 +64,22 @@ async function readTls(
   { tls, defaultCas = tls === undefined }: Omit<HttpRoute, "url">,
   signal: AbortSignal,
 ): Promise<ClientTlsMaterial> {
-  const material = await readClientTls(tls ?? { files: { kind: "files" } }, host, signal);
-  if (!defaultCas) return { ...material, protocol: "http/1.1" };
-  const { ca, ...rest } = material;
-  const system = [ca, await systemAuthorities(), await extraAuthorities()].join("\n");
-  return { ...rest, system, runtimeRoots: true, protocol: "http/1.1" };
+  const settings = tls ?? { files: { kind: "files" } };
+  const material = await readClientTls(
+    settings,
+    host,
+    signal,
+    defaultCas ? allDefaultCas : undefined,
+  );
+  return { ...material, protocol: "http/1.1" };
+}
+
+/** The system's CAs, `DENO_CERT` and the built-in roots. One unreadable file does not disable the rest. */
+async function allDefaultCas(): Promise<DefaultCas> {
+  const results = await Promise.allSettled([systemAuthorities(), extraAuthorities()]);
+  const system = results.map((one) => one.status === "fulfilled" ? one.value : "").join("\n");
+  const failed = results.find((one) => one.status === "rejected");
+  return { system, runtimeRoots: true, ...(failed && { systemProblem: failed.reason.message }) };
 }
 
 type Address = ReturnType<typeof urlAddress>;

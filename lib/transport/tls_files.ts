@@ -10,6 +10,7 @@ import tls from "node:tls";
 import type { TlsFiles } from "../model/settings.ts";
 import { dateOf } from "./date_of.ts";
 import { loadX509 } from "./load_x509.ts";
+import { pemBlocks } from "./pem.ts";
 import { readSmallFile } from "./small_file.ts";
 
 /** Contents of the files, PEM. Each is absent where no such file is configured, or the folder has none. */
@@ -148,12 +149,12 @@ export async function checkServerUse({ cert }: TlsMaterial, files: TlsFiles): Pr
   );
 }
 
-/** Whether the authorities are certificates, and one at least that of an authority. Throws a {@link TlsFilesError}. */
+/** Throws a {@link TlsFilesError} unless `ca` holds a CA or a self-signed certificate. */
 export async function checkAuthorities({ ca }: TlsMaterial, files: TlsFiles): Promise<void> {
   if (ca === undefined) return;
   const path = tlsPaths(files).ca!;
   const certificates = certificatesOf(ca, path);
-  if (certificates.some((one) => one.ca || one.checkIssued(one))) return;
+  if (certificates.some((one) => one.ca || one.subject === one.issuer)) return;
   throw new TlsFilesError(
     `${path} holds no authority: ${await nameOf(certificates[0]!)} may not issue certificates`,
     "it must hold the certificate of the authority that issued, not one that was issued",
@@ -192,13 +193,12 @@ function onlyOne(there: string, missing: string): TlsFilesError {
 }
 
 /** The certificates in a text; what is between them is skipped. Throws where one cannot be read. */
-export function pemCertificates(pem: string): readonly X509Certificate[] {
-  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
-  return blocks.map((block) => new X509Certificate(block));
+function pemCertificates(pem: string): readonly X509Certificate[] {
+  return pemBlocks(pem, /^CERTIFICATE$/).map(({ text }) => new X509Certificate(text));
 }
 
 function certificatesOf(pem: string, path: string): readonly X509Certificate[] {
-  const hint = "it must hold certificates as PEM, from BEGIN CERTIFICATE to END CERTIFICATE";
+  const hint = "it must hold certificates as PEM, with BEGIN and END at the start of their lines";
   let certificates: readonly X509Certificate[];
   try {
     certificates = pemCertificates(pem);
@@ -209,15 +209,13 @@ function certificatesOf(pem: string, path: string): readonly X509Certificate[] {
   return certificates;
 }
 
-const KEY = /-----BEGIN ([A-Z ]*PRIVATE KEY)-----[^-]*-----END \1-----/;
-
 function privateKeyOf(pem: string, path: string): KeyObject {
   if (/ENCRYPTED/.test(pem)) {
     throw new TlsFilesError(`the key ${path} is encrypted`, "a key without a passphrase is needed");
   }
   try {
     // Parameters of a curve, or the certificate, may come before it.
-    return createPrivateKey(KEY.exec(pem)?.[0] ?? pem);
+    return createPrivateKey(pemBlocks(pem, /PRIVATE KEY$/)[0]?.text ?? pem);
   } catch {
     throw new TlsFilesError(
       `${path} holds no private key that can be read`,

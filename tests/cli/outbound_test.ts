@@ -66,10 +66,11 @@ for (
     if (!isValid) return assertEquals(peer.received, "");
     assertMatch(await run(status), /this system does not know/);
     const other = await folder.write("other.crt", stranger.cert);
-    assertMatch(
-      await run([...status, "--ca", other], { SSL_CERT_FILE: ca, DENO_CERT: ca }),
-      /not among ca/,
-    );
+    assertMatch(await run([...status, "--ca", other]), /not among ca/);
+    assertMatch(await run([...status, "--ca", other], { DENO_CERT: ca }), REACHED);
+    const missing = { SSL_CERT_FILE: folder.at("missing.crt") };
+    assertMatch(await run(status, { ...missing, DENO_CERT: ca }), REACHED);
+    assertMatch(await run(status, missing), /does not know.*SSL_CERT_FILE: .*missing.crt/);
   });
 }
 
@@ -79,7 +80,10 @@ Deno.test("admin commands: HTTP_PROXY applies to every host but loopback", async
   const env = { HTTP_PROXY: `http://127.0.0.1:${proxy.port}` };
   assertMatch(await run(["status", "--admin", `127.0.0.1:${peer.port}`], env), REACHED);
   assertEquals(proxy.received, "");
-  assertMatch(await run(["status", "--admin", "a.invalid:1"], env), REACHED);
+  assertMatch(
+    await run(["status", "--admin", "a.invalid:1"], env),
+    /a.invalid:1, or the proxy 127.0.0.1:\d+, answers 418/,
+  );
   assertMatch(proxy.received, /^GET http:\/\/a.invalid:1\/api\/v1\/status/);
 });
 

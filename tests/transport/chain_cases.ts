@@ -88,6 +88,17 @@ export const CHAINS: Cases = {
     ...valid({ ...ca(), ...EXPIRED }, { ...IMPOSTOR, keyOf: 0 }, leaf()),
     trust: [0, 1],
   },
+  "renewed intermediate beside an expired trusted one": {
+    ...refused(
+      /cert1 expired/,
+      ca(),
+      { ...ca(), ...EXPIRED },
+      { ...ca(), subject: "/CN=cert1", keyOf: 1, issuer: 0 },
+      leaf(),
+    ),
+    trust: [0, 1],
+    send: [2],
+  },
   "two trusted roots of one name": { ...valid(ca(), IMPOSTOR, leaf()), trust: [0, 1] },
   "expired cross-signature of a trusted root": {
     ...valid(
@@ -239,5 +250,8 @@ export const CHAINS: Cases = {
   "RSA leaf": valid(ca(), { ...leaf(), key: "rsa:2048" }),
   "root that signed itself with SHA-1": valid({ ...ca(), signing: ["-md", "sha1"] }, leaf()),
   "SHA-1": stricter(/weak or unsupported signature/, ...signedWith("P-256", "sha1")),
-  "RSA-1024 issuer": stricter(/weak or unsupported key/, ...signedWith("rsa:1024", "sha256")),
+  "RSA-1024 issuer": stricter(
+    /weak or unsupported key \(rsa 1024\)/,
+    ...signedWith("rsa:1024", "sha256"),
+  ),
 };

@@ -79,7 +79,7 @@ Deno.test("dial target: a server's certificate that is not right is said to be w
       await authority.issue({
         extensions: ["subjectAltName=@n\n[n]\nURI.1=spiffe://example.org/x, DNS:sink.example"],
       }),
-      /^the server's certificate is for nobody, not for sink.example$/,
+      /^the server's certificate has no usable subject alternative name.*=DNS:sink.example$/,
     ],
   ];
   const { folder, tls } = await files({ ca: authority.cert });

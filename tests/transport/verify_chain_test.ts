@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { sign } from "node:crypto";
 import * as asn1 from "asn1js";
 import { systemAuthorities } from "../../lib/transport/system_authorities.ts";
+import { checkAuthorities } from "../../lib/transport/tls_files.ts";
 import { parseCertificate } from "../../lib/transport/x509/certificate.ts";
 import { bytesOf, decodeDer, elementsOf } from "../../lib/transport/x509/der.ts";
 import { signatureFault } from "../../lib/transport/x509/signature.ts";
@@ -10,6 +11,7 @@ import { trustStore } from "../../lib/transport/x509/trust_store.ts";
 import { verifyChain } from "../../lib/transport/x509/verify_chain.ts";
 import { buildChain, materialOf, opensslAccepts } from "./chain_builder.ts";
 import { CHAINS } from "./chain_cases.ts";
+import { stranger } from "./tls_bench.ts";
 
 function faultOf(
   chain: readonly Buffer[],
@@ -36,6 +38,7 @@ for (const [name, one] of Object.entries(CHAINS)) {
       if (!one.stricter) assertEquals(accepted, refusal === undefined, `openssl, as ${role}`);
     }
     if (one.refusal !== undefined) return;
+    await checkAuthorities({ ca }, { kind: "folder", folder: folder.path });
     const tampered = chain.with(0, flipped(chain[0]!, chain[0]!.length - 9, 1));
     assertMatch(faultOf(tampered, ca), /signature|self-signed/);
   });
@@ -49,6 +52,28 @@ Deno.test("chain verification: refuses a leaf with any one bit changed", async (
   }
   assertEquals(faultOf([leaf!, Buffer.from("not a certificate")], ca), "");
   assertEquals(faultOf([], ca), "is missing");
+});
+
+Deno.test("chain verification: reads a CA file as OpenSSL does", async () => {
+  await using folder = await buildChain(CHAINS["signed by the root"]!);
+  const { ca, chain } = materialOf(folder);
+  const commented = (pem: string) => pem.replace(/^(?=.)/gm, "# ");
+  const files: Record<string, [text: string, isTrusted: boolean]> = {
+    "CRLF": [ca.replaceAll("\n", "\r\n"), true],
+    "byte order mark": ["\uFEFF" + ca, true],
+    "no final newline": [ca.trimEnd(), true],
+    "text around it": [`# root - 2026\nsubject=x\n${ca}the end\n`, true],
+    "after a commented block": [commented(stranger.cert) + ca, true],
+    "after a block with a commented BEGIN": [`#${stranger.cert}${ca}`, true],
+    "commented out": [stranger.cert + commented(ca), false],
+    "BEGIN commented out": [`${stranger.cert}#${ca}`, false],
+    "indented": [stranger.cert + ca.replace(/^(?=.)/gm, "  "), false],
+  };
+  for (const [name, [text, isTrusted]] of Object.entries(files)) {
+    await checkAuthorities({ ca: text }, { kind: "files", ca: await folder.write("ca.crt", text) });
+    assertEquals(await opensslAccepts(folder, "server"), isTrusted, `openssl: ${name}`);
+    assertEquals(faultOf(chain, text) === "", isTrusted, name);
+  }
 });
 
 const hex = (text: string): Buffer => Buffer.from(text, "hex");

@@ -46,13 +46,15 @@ export function signatureFault(certificate: Certificate, issuer: Certificate): s
   try {
     const scheme = schemeOf(fields.signature);
     if (scheme === undefined) {
-      return `uses a weak or unsupported signature algorithm (${fields.signature.algorithm}); reissue it with SHA-256`;
+      return `uses a weak or unsupported signature algorithm (${fields.signature.algorithm}); sign it with RSA or ECDSA and SHA-256`;
     }
     const isPkcs1 = scheme.keyType === "rsa" && scheme.pss === undefined;
     let isValid = isPkcs1 ? verifyLargeRsa(certificate, issuer, scheme.hash!) : undefined;
     if (isValid === undefined) {
       const key = createPublicKey({ key: issuer.publicKeyDer, format: "der", type: "spki" });
-      if (!isSupported(key)) return `is signed by ${name} with a weak or unsupported key`;
+      if (!isSupported(key)) {
+        return `is signed by ${name} with a weak or unsupported key (${describeKey(key)})`;
+      }
       isValid = key.asymmetricKeyType === scheme.keyType &&
         matches(certificate, issuer, key, scheme);
     }
@@ -77,6 +79,11 @@ function matches(
   const point = new Uint8Array(issuer.fields.subjectPublicKeyInfo.subjectPublicKey);
   const digest = createHash(hash).update(signedBytes).digest();
   return p521.verify(signature, digest, point, { format: "der", prehash: false, lowS: false });
+}
+
+function describeKey({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObject): string {
+  const { modulusLength, namedCurve } = asymmetricKeyDetails ?? {};
+  return [type, modulusLength ?? namedCurve].filter(Boolean).join(" ");
 }
 
 function isSupported({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObject): boolean {

@@ -3,19 +3,18 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
+import { pemBlocks } from "../pem.ts";
 
 /** Number of decoded bundles that are kept. */
 const CACHE_SIZE = 16;
 
 const cache = new Map<string, readonly Buffer[]>();
 
-const BLOCK = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----([^-]*)-----END/g;
-
 /** Returns the DER certificates in a PEM bundle. */
 export function trustStore(pem: string): readonly Buffer[] {
   const store = cache.get(pem) ??
-    Array.from(pem.matchAll(BLOCK), ([, base64]) => Buffer.from(base64!, "base64"));
+    pemBlocks(pem, /^(?:TRUSTED |X509 )?CERTIFICATE$/).map(({ der }) => der);
   cache.set(pem, store);
   if (cache.size > CACHE_SIZE) cache.delete(cache.keys().next().value!);
   return store;

@@ -71,11 +71,13 @@ class PathSearch {
     const last = path.at(-1)!;
     const { trusted } = this.#usage(last);
     if (looksSelfSigned(last)) return trusted ? undefined : this.#withoutAnchor(path);
+    const fits = (one: Certificate | string): one is Certificate =>
+      typeof one !== "string" && matchesKeyId(last, one);
+    const found = this.#issuers(this.#store, path);
+    // As in OpenSSL, the peer's copy of an issuer cannot replace a trusted one.
+    if (!trusted && !found.some(fits)) found.push(...this.#issuers(this.#presented, path));
+    const issuers = found.filter(fits);
     // A trusted intermediate ends the path, unless its root is trusted too and may constrain it.
-    const found = this.#issuers(trusted ? this.#store : [...this.#store, ...this.#presented], path);
-    const issuers = found.filter((one) => typeof one !== "string").filter((one) =>
-      matchesKeyId(last, one)
-    );
     if (trusted && issuers.length === 0) return undefined;
     let first: ChainFault | undefined;
     for (const issuer of issuers) {
