@@ -211,7 +211,8 @@ async function readToken(
       ? "is not there"
       : `cannot be read: ${error instanceof Error ? error.message : error}`;
     if (options.tokenFile !== undefined) throw new AdminError(`${file} ${why}`, { cause: error });
-    return { missing: `${file} ${why}` };
+    const hint = options.store === undefined ? "; pass the --store that Pinnace runs with" : "";
+    return { missing: `${file} ${why}${hint}` };
   }
 }
 

@@ -233,7 +233,7 @@ export class App implements AsyncDisposable {
   async #restore(): Promise<void> {
     await this.#staging.rollout.restore();
     const stored = await this.#publisher.restore({ held: this.#options.record?.held ?? false });
-    await this.#configState.begin(stored?.snapshot);
+    await this.#configState.begin(stored);
     {
       using _ = this.#publisher.pause(); // all sources go out as one
       await this.#intake.load(stored?.snapshot);

@@ -24,13 +24,15 @@ import {
 } from "../snapshot/config_record.ts";
 import type { Hub } from "../snapshot/hub.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
+import type { StoredSnapshot } from "../snapshot/store.ts";
 import { contentHash } from "../wire/hash.ts";
 
 /** Hashes only speed up the next start, so they are recorded once edits pause. Milliseconds. */
 const HASH_AFTER = 1000;
 
-const OUTDATED = "the store is a copy and may be older than what the sinks have, so they are not " +
-  "dialled until the configuration loads without errors and nothing is held";
+const OUTDATED =
+  "the store was restored or lost its newest snapshot, so sinks may have newer data; " +
+  "they are not dialled until the configuration loads without errors and nothing is held";
 
 /** Dependencies of {@link ConfigState}. */
 export interface ConfigStateOptions {
@@ -101,14 +103,16 @@ export class ConfigState implements AsyncDisposable {
     return message === undefined ? [] : [{ kind: "configIncomplete", since: this.#since, message }];
   }
 
-  /** Binds the store to this configuration. `stored`: the snapshot that was restored. */
-  async begin(stored: Snapshot | undefined): Promise<void> {
+  /** Binds the store to this configuration. */
+  async begin(restored: StoredSnapshot | undefined): Promise<void> {
+    const { snapshot: stored, superseded = false } = restored ?? {};
     const { record, withhold } = this.#options;
     const instance = record?.instance ?? stored?.settings.instance ?? this.defaultInstance;
     const incomplete = stored === undefined || this.#record.incomplete;
     this.#complete = !incomplete;
     if (stored !== undefined && incomplete) withhold("the stored configuration is incomplete");
-    this.#record = { ...this.#record, instance, incomplete };
+    const outdated = this.#record.outdated || superseded;
+    this.#record = { ...this.#record, instance, incomplete, outdated };
     const saving = this.#save();
     if (incomplete) await saving; // before a partial snapshot can be saved
   }

@@ -19,7 +19,8 @@ export function logLoad(log: Log, result: LoadResult, state: ReloadState, servin
     ms: Math.round(state.durationMs),
   };
   if (result.ok) return logger.info("loaded", fields);
-  const { kept } = result;
+  const { kept, unfinished, findings } = result;
+  if (unfinished && !findings.some(({ severity }) => severity === "error")) return;
   const held = kept.length === 0 ? {} : { kept: kept.join(" ") };
   logger.warn(`loaded with errors; ${consequence(result, serving)}`, { ...fields, ...held });
 }
@@ -29,10 +30,9 @@ export function logUnfinished(
   log: Log,
   { files, wait }: NonNullable<LoadResult["unfinished"]>,
 ): void {
-  log.logger("config").info("waiting for files that may still be being written", {
+  log.logger("config").info("waiting for files that may still be being written or replaced", {
     files: files.join(" "),
     ms: wait,
-    hint: "replace a file by renaming to apply removals at once",
   });
 }
 

@@ -50,6 +50,9 @@ export async function chooseStore(
   if (adoptStore || place === separate) return { place, record };
   const owner = record ? await recordedOwner(config, place, record) : inferredOwner(config, place);
   if (owner === undefined) return { place, record };
+  if (!existsSync(config)) {
+    throw new StoreError(`${config} is not there; check what --config names`);
+  }
   const conflict = `the store ${place} belongs to ${owner}, not to ${config}`;
   if (store !== undefined) {
     const remedy = "give each configuration its own --store, or add --adopt-store to take it over";
@@ -72,14 +75,15 @@ async function recordedOwner(
   if (stored === undefined) return undefined;
   const existing = paths.find((path) => existsSync(path));
   if (existing !== undefined && folderOf(existing) === folderOf(config)) return existing;
-  if (existing === undefined && basename(absolute) === basename(config)) return undefined;
   if (loaded !== undefined && loaded.main === readDigest(config, [])?.main) return undefined;
   const { readConfig } = await import("./read_config.ts");
   const { written } = readConfig(config);
-  const isNamedAlike = written.some(({ settings }) =>
-    settings.instance === stored.settings.instance
-  );
-  return isNamedAlike ? undefined : existing ?? absolute;
+  const instance = written.map(({ settings }) => settings.instance).find(Boolean);
+  // A file name proves little, so it counts only for a file that is readable and names no instance.
+  const isSame = instance === undefined
+    ? written.length > 0 && existing === undefined && basename(absolute) === basename(config)
+    : instance === stored.settings.instance;
+  return isSame ? undefined : existing ?? absolute;
 }
 
 /** For a store without a record: the main file of its services, if that is another file beside `config`. */

@@ -29,10 +29,10 @@ export interface Grounds {
   readonly hostName: string;
   /** Bytes that are read of each of `--config`'s own files. */
   readonly mainLimit: number;
-  /** Settings last published, for `--config` files that are broken from the start. */
-  readonly seed?: Settings;
-  /** The settings in effect or stored. */
+  /** The settings in effect or stored. They supply every missing key while a main file is broken. */
   readonly previous: Settings | undefined;
+  /** {@link Decision.settingKeys} of the last load. */
+  readonly previousKeys: ReadonlySet<string>;
   /** `include` when it last had no error; undefined if this process has not seen that. */
   readonly goodInclude: readonly string[] | undefined;
   /** Undefined: every file is taken to be complete. */
@@ -58,8 +58,8 @@ export interface Decision {
   /** `include`, and which files it came to. */
   readonly include: readonly string[];
   readonly included: Included;
-  /** Whether settings of the seed are still in use. */
-  readonly usesSeed: boolean;
+  /** The top-level settings that are written, or whose removal is deferred. */
+  readonly settingKeys: ReadonlySet<string>;
 }
 
 /** All files together may be this many times as large as one. */
@@ -78,7 +78,9 @@ interface Round {
   readonly held: readonly SourceFile[];
   /** Of `include`. */
   readonly problems: readonly Problem[];
-  readonly usesSeed: boolean;
+  readonly writtenKeys: ReadonlySet<string>;
+  /** Settings that are no longer written, and may have moved to a broken file. */
+  readonly deferredKeys: ReadonlySet<string>;
 }
 
 class Rounds {
@@ -112,16 +114,15 @@ class Rounds {
 
   /** Settings of this round; undefined where there are none to be had. */
   #openRound(): Round | "again" | undefined {
-    const { root, files, hostName, seed, previous } = this.#grounds;
+    const { root, files, hostName, previous, previousKeys } = this.#grounds;
     for (const file of this.#main) if (!file.head().ok) this.#reverted.add(file);
     if (this.#settleSettings()) return "again";
     const inputs = this.#main.map((file) => this.#settingsOf(file));
-    const usesSeed = seed !== undefined && inputs.includes(undefined);
-    if (!usesSeed && inputs.every((input) => input === undefined)) return undefined;
+    const fallback = this.#main.some((file) => this.#reverted.has(file)) ? previous : undefined;
+    if (!fallback && inputs.every((input) => input === undefined)) return undefined;
     const input: SettingsInput = Object.assign({}, ...inputs);
-    const context = usesSeed ? { hostName, fallback: seed } : { hostName };
-    let settings = normaliseSettings(input, context);
-    if (input.include === undefined && !usesSeed && this.#lostInclude(settings)) {
+    let settings = normaliseSettings(input, { hostName, ...(fallback && { fallback }) });
+    if (input.include === undefined && !fallback && this.#lostInclude(settings)) {
       const owner = this.#main.find((file) => file.effective?.settings?.include !== undefined);
       this.#note(withoutPath(toFinding(INCLUDE_GONE, (owner ?? this.#main[0]!).path, [])));
       if (owner !== undefined) {
@@ -144,7 +145,9 @@ class Rounds {
       const dropped = previous?.pull.filter(({ url }) => !urls.has(url)) ?? [];
       settings = { ...settings, pull: [...settings.pull, ...dropped] };
     }
-    return { settings, included, present, held, problems, usesSeed };
+    const writtenKeys = new Set(Object.keys(input));
+    const deferredKeys = fallback ? previousKeys.difference(writtenKeys) : new Set<string>();
+    return { settings, included, present, held, problems, writtenKeys, deferredKeys };
   }
 
   #lostInclude({ defaults }: Settings): boolean {
@@ -193,11 +196,13 @@ class Rounds {
 
   /** Gives whether a file was sent back whose settings other files depend on. */
   #revertBroken({ present, settings }: Round): boolean {
+    const { writes, previous } = this.#grounds;
+    const isBlind = previous === undefined && settings.sinks.length > 0;
     let again = false;
     for (const file of present) {
       if (this.#unfinished.has(file)) continue;
       const content = this.#reverted.has(file) ? undefined : file.body(settings.defaults).content;
-      const wait = this.#grounds.writes?.remaining(file, content) ?? 0;
+      const wait = writes?.remaining(file, content, isBlind) ?? 0;
       if (wait > 0) this.#unfinished.set(file, wait);
       if (this.#reverted.has(file) || (content !== undefined && wait === 0)) continue;
       this.#reverted.add(file);
@@ -232,7 +237,7 @@ class Rounds {
   }
 
   #decided(round: Round, choices: readonly Choice[]): Decision {
-    const { settings, included, present, held, problems, usesSeed } = round;
+    const { settings, included, present, held, problems, writtenKeys, deferredKeys } = round;
     const refused = present.filter((file) => this.#reverted.has(file));
     return {
       settings,
@@ -244,6 +249,7 @@ class Rounds {
         ...this.#findings("peers", checkPeerPlaces(settings)),
         ...this.#findings("receive", checkReceivePlace(settings)),
         ...this.#notes.values(),
+        ...Array.from(deferredKeys, (key) => describeDeferredKey(key, refused[0]!)),
       ],
       present: [...present, ...held],
       held,
@@ -252,7 +258,7 @@ class Rounds {
       includeFailed: problems.some(isError),
       include: settings.include,
       included,
-      usesSeed,
+      settingKeys: writtenKeys.union(deferredKeys),
     };
   }
 
@@ -267,7 +273,7 @@ class Rounds {
       includeFailed: false,
       include: [],
       included: findIncluded([], this.#grounds.root),
-      usesSeed: false,
+      settingKeys: new Set(),
     };
   }
 
@@ -307,6 +313,16 @@ class Rounds {
     ]);
     if (!this.#notes.has(key)) this.#notes.set(key, finding);
   }
+}
+
+function describeDeferredKey(key: string, { name, path }: SourceFile): Finding {
+  return {
+    severity: "warning",
+    rule: "config/removal-deferred",
+    message: `still using \`${key}\`, which may have moved to this file`,
+    hint: `the removal takes effect once ${name} can be loaded`,
+    position: { file: path },
+  };
 }
 
 function withoutPath({ path: _, ...finding }: Finding): Finding {

@@ -12,7 +12,7 @@ import type { Decision } from "./decide.ts";
 import { findRoot, RootError } from "./files.ts";
 import { type Item, itemsOf, keyOf } from "./items.ts";
 import { readBounded } from "./read_file.ts";
-import type { Content } from "./source_file.ts";
+import type { Content, SourceFile } from "./source_file.ts";
 
 /** Content in effect; with `waitsFor`, items that are gone from their file. */
 export interface InEffect extends Choice {
@@ -33,14 +33,18 @@ interface FailedInput {
 /** The most that is read of folders that a mistyped `include` no longer names. Bytes. */
 const SEARCH_LIMIT = 32 * 1024 * 1024;
 
-/** The items of `previous` that stay in effect although the decision lacks them. */
+/**
+ * The items of `previous` that stay in effect although the decision lacks them. Those of the `deleted`
+ * files stay without an error, and have no `waitsFor`.
+ */
 export function deferRemovals(
   previous: () => readonly InEffect[],
   decision: Decision,
+  deleted: ReadonlyMap<SourceFile, unknown>,
   converter: Converter,
 ): InEffect[] {
   const inputs = failedInputs(decision);
-  if (inputs.length === 0) return [];
+  if (inputs.length + deleted.size === 0) return [];
   const contents = new Set(decision.choices.map(({ content }) => content));
   const changed = previous().filter(({ content }) => !contents.has(content));
   if (changed.length === 0) return [];
@@ -55,9 +59,11 @@ export function deferRemovals(
       itemsOf(content).filter((item) => !keys.has(keyOf(item))),
       (item) => known ?? inputs.find(({ mayHold }) => mayHold(item, fileGone)) ?? fallback,
     );
-    return [...byInput].flatMap(([input, items]) =>
-      input ? [{ file, content: subset(content, items), current: false, waitsFor: input.name }] : []
-    );
+    return [...byInput].flatMap(([input, items]) => {
+      if (input === undefined && !deleted.has(file)) return [];
+      const stays = { file, content: subset(content, items), current: false };
+      return [{ ...stays, ...(input && { waitsFor: input.name }) }];
+    });
   });
   return deferred.length === 0 ? [] : withoutConflicts(deferred, decision.choices, converter);
 }

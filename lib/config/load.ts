@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
 import { CauseFinder } from "./causes.ts";
@@ -73,11 +74,10 @@ export class ConfigReader {
   readonly #files: FileSet;
   readonly #sent = new SentState();
   readonly #causes = new CauseFinder();
-  /** Settings of the seed, as long as some file may need them. */
-  #seed: Settings | undefined;
   readonly #writes: WriteTracker | undefined;
   /** The settings in effect, or those of the seed. */
   #settings: Settings | undefined;
+  #settingKeys: ReadonlySet<string> = new Set();
   #goodInclude: readonly string[] | undefined;
   /** The files that supplied the seed, and its `include`; until the first load without errors. */
   #stored: { readonly files: ReadonlySet<string>; readonly include: string } | undefined;
@@ -109,7 +109,7 @@ export class ConfigReader {
   /** What was last published: what broken files fall back to. Counts before the first load. */
   seed(seed: Seed): void {
     if (this.#loaded) return;
-    this.#seed = this.#settings = seed.settings;
+    this.#settings = seed.settings;
     const records = recordsOf(seed);
     const files = new Set([...records.services, ...records.manifests].map(({ file }) => file));
     this.#stored = { files, include: seed.settings.include.join() };
@@ -154,12 +154,20 @@ export class ConfigReader {
       hostName: this.#hostName,
       mainLimit: MAIN_FILE_LIMIT,
       previous: this.#settings,
+      previousKeys: this.#settingKeys,
       goodInclude: this.#goodInclude,
       writes: this.#writes,
-      ...(this.#seed === undefined ? {} : { seed: this.#seed }),
     });
-    const deferred = deferRemovals(() => this.#previous(), decided, this.#converter);
-    const decision = { ...decided, choices: [...deferred, ...decided.choices] };
+    const deleted = this.#justDeleted(decided);
+    const deferred = deferRemovals(() => this.#previous(), decided, deleted, this.#converter);
+    const awaited = deferred.flatMap(({ file }) =>
+      deleted.has(file) ? [[file, deleted.get(file)!] as const] : []
+    );
+    const decision = {
+      ...decided,
+      choices: [...deferred, ...decided.choices],
+      unfinished: new Map([...decided.unfinished, ...awaited]),
+    };
     const parsed = performance.now();
     const { include, included } = decision;
     this.#include = include;
@@ -167,14 +175,14 @@ export class ConfigReader {
     const watch = [...new Set([...root.watch, ...included.watch])];
     const findings = [
       ...decision.findings,
-      ...deferred.map(describeDeferred),
+      ...deferred.filter(({ waitsFor }) => waitsFor !== undefined).map(describeDeferred),
       ...lookTogether(decision, this.#converter),
     ];
     const isEmpty = decision.choices.every(({ content: { services, manifests } }) =>
       services.length + manifests.length === 0
     );
     // Nothing but mistakes, and nothing before: that is no reason to tell sinks that there are no services.
-    const hopeless = isEmpty && !this.#loaded && this.#seed === undefined && findings.some(isError);
+    const hopeless = isEmpty && this.#settings === undefined && findings.some(isError);
     // At a start the stored settings must not stand in for a file that is about to be complete.
     const waits = !this.#loaded && decision.unfinished.size > 0;
     if (decision.settings === undefined || hopeless || waits) {
@@ -283,6 +291,18 @@ export class ConfigReader {
     );
   }
 
+  /** Deleted files that may be about to be written again, with the milliseconds left for that. */
+  #justDeleted({ present, included }: Decision): ReadonlyMap<SourceFile, number> {
+    const missing = new Set(this.#choices.map(({ file }) => file)).difference(new Set(present));
+    const deleted = missing.values().filter(({ name, path }) =>
+      included.covers(name) && !existsSync(path)
+    );
+    return new Map(
+      deleted.map((file) => [file, this.#writes?.remainingDeleted(file) ?? 0] as const)
+        .filter(([, wait]) => wait > 0),
+    );
+  }
+
   /** Reports each stored file once, in the load that drops it. */
   #hasVanished({ choices, include, included }: Decision, isEmpty: boolean): boolean {
     const stored = this.#stored;
@@ -294,11 +314,11 @@ export class ConfigReader {
   }
 
   /** Puts the decision into effect. */
-  #commit({ choices, present, usesSeed, settings, include, includeFailed }: Decision): void {
+  #commit({ choices, present, settingKeys, settings, include, includeFailed }: Decision): void {
     for (const { file, content, current } of choices) if (current) file.commit(content);
     this.#files.end(present);
     this.#loaded = true;
-    if (!usesSeed) this.#seed = undefined;
+    this.#settingKeys = settingKeys;
     this.#choices = choices;
     this.#paths = undefined;
     this.#written = choices.flatMap(({ file, content: { settings } }) =>

@@ -65,7 +65,11 @@ class TargetFinder {
     return {
       folders: folders.filter((_, index) => infos[index] !== undefined),
       identity: JSON.stringify(
-        folders.map((folder, index) => [folder, infos[index]?.dev, infos[index]?.ino]),
+        // A folder that is removed and made again often gets the same inode.
+        folders.map((folder, index) => {
+          const { dev, ino, birthtime } = infos[index] ?? {};
+          return [folder, dev, ino, birthtime];
+        }),
       ),
       concerns: (path) => {
         const name = basename(path);

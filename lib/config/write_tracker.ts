@@ -12,6 +12,12 @@ import type { Writes } from "./watch_messages.ts";
 /** A file that has not changed for this long is complete. Milliseconds. */
 export const STILLNESS = 5000;
 
+/** The time that a deleted file has to come back, as in `rm` followed by `cp`. Milliseconds. */
+const DELETION_GRACE = 2000;
+
+/** Stillness that a start without a store asks of a file, to notice a running generator. Milliseconds. */
+const FIRST_STILLNESS = 1000;
+
 /** Bounds the wait at a start, and for a file that is rewritten and closed again and again. Milliseconds. */
 export const LONGEST_WAIT = 60_000;
 
@@ -23,7 +29,7 @@ interface Change {
   /** When the series of changes without stillness began. */
   readonly since: number;
   readonly inPlace: boolean;
-  /** Whether the file was read for the first time. */
+  /** Whether the file was read for the first time, with no sign that it is still open. */
   readonly first: boolean;
   closed: boolean;
 }
@@ -32,6 +38,7 @@ interface Change {
 export class WriteTracker {
   readonly #now: () => number;
   readonly #changes = new WeakMap<SourceFile, Change>();
+  readonly #deletedAt = new WeakMap<SourceFile, number>();
   #writes: Writes = new Map();
   #starting = false;
 
@@ -46,8 +53,11 @@ export class WriteTracker {
     this.#starting = starting;
   }
 
-  /** Milliseconds until the file counts as complete, or 0. `content` is undefined if it has errors. */
-  remaining(file: SourceFile, content: Content | undefined): number {
+  /**
+   * Milliseconds until the file counts as complete, or 0. `content` is undefined if it has errors.
+   * `isBlind`: the content will be pushed to sinks, and there is nothing to compare it with.
+   */
+  remaining(file: SourceFile, content: Content | undefined, isBlind = false): number {
     const now = this.#now();
     const change = this.#observe(file, now);
     const left = change.at + STILLNESS - now;
@@ -56,11 +66,19 @@ export class WriteTracker {
     const { closed, first, since } = change;
     if ((closed || this.#starting) && now - since >= LONGEST_WAIT) return 0;
     const before = content && file.effective;
+    if (first && isBlind) return Math.max(0, change.at + FIRST_STILLNESS - now);
     if (content === undefined || before === undefined) return closed || first ? 0 : left;
     const loss = lossBetween(before, content);
     // A script that appends item by item closes the file each time, so closing proves nothing
     // while the end of the file is missing.
     return loss === "end" || (loss === "middle" && !closed) ? left : 0;
+  }
+
+  /** Milliseconds until a deleted file counts as gone, or 0. The first call starts that time. */
+  remainingDeleted(file: SourceFile): number {
+    const now = this.#now();
+    if (!this.#deletedAt.has(file)) this.#deletedAt.set(file, now);
+    return Math.max(0, this.#deletedAt.get(file)! + DELETION_GRACE - now);
   }
 
   #observe(file: SourceFile, now: number): Change {
@@ -73,7 +91,8 @@ export class WriteTracker {
       const age = Date.now() - (writtenAt ?? 0);
       const inPlace = Math.abs(age) < STILLNESS;
       const at = now - Math.max(0, age);
-      change = { bytes, inode, at, since: now, inPlace, first: true, closed: false };
+      const first = this.#writeOf(file) !== "open";
+      change = { bytes, inode, at, since: now, inPlace, first, closed: false };
     } else {
       const write = this.#writeOf(file);
       const inPlace = bytes !== undefined &&

@@ -26,7 +26,7 @@ export interface ConfigRecord {
   readonly instance: string;
   /** The stored snapshot may lack files that were broken from the first start. */
   readonly incomplete: boolean;
-  /** The store is a copy, such as a restored backup, and no load without errors has updated it yet. */
+  /** The store is a copy or lost its newest snapshot, and no load without errors has updated it yet. */
   readonly outdated: boolean;
   /** The guard is holding a change of the configuration. */
   readonly held: boolean;

@@ -71,6 +71,8 @@ export class FileStore implements SnapshotStore, WatchedStore {
   #entries: Entry[] = [];
   /** Highest sequence number ever seen here, damaged and unfinished files included. */
   #sequence = 0;
+  /** Highest sequence number of a finished file at the last listing, usable or not. */
+  #finished = 0;
   /** Id of the newest, once it was verified or written by us. */
   #newest: string | undefined;
   /** The newest, where its name could not be flushed. */
@@ -125,6 +127,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
       const [, sequence, suffix] = SNAPSHOT_NAME.exec(name)!;
       this.#sequence = Math.max(this.#sequence, Number(sequence));
       if (suffix === ".tmp") await this.#folder.removeQuietly(name);
+      else this.#finished = Math.max(this.#finished, Number(sequence));
       if (suffix !== undefined) continue;
       const head = await this.#folder.readOrSetAside(name, async () => {
         return decodeHead(await this.#files.read(this.#folder.at(name), MAX_HEAD));
@@ -142,7 +145,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
       if (this.#hasItsBases(entry)) this.#newest = stored.snapshot.id;
       this.#last ??= stored.snapshot;
       this.#previous = { ...entry, snapshot: stored.snapshot };
-      return stored;
+      return entry.sequence < this.#finished ? { ...stored, superseded: true } : stored;
     }
     return undefined;
   }

@@ -3,30 +3,96 @@
  *
  * @module
  */
-import { hasEndpoints } from "../wire/entry_head.ts";
+import type { Resource } from "../model/resource.ts";
+import { type Labels, readEndpointSource, readWorkloadLabels } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
 
 /** Removals this close together count as one loss. Milliseconds. */
 export const LOSS_WINDOW = 60_000;
 
+type Collections = ReadonlyMap<string, Collection>;
+
 /**
  * The number of lost resources by kind; kinds without a loss are left out. A resource is lost when it is
- * removed, and a ServiceEntry also when it loses all its endpoints.
+ * removed, and a ServiceEntry also when it loses all its endpoints, listed or selected.
  */
-export function countLosses(
-  before: ReadonlyMap<string, Collection>,
-  after: ReadonlyMap<string, Collection>,
-): ReadonlyMap<string, number> {
+export function countLosses(before: Collections, after: Collections): ReadonlyMap<string, number> {
   const losses = new Map<string, number>();
   for (const [kind, old] of before) {
     if (old.size === 0) continue;
-    const diff = after.get(kind)?.diff(old);
-    let lost = diff?.removed.length ?? old.size;
-    for (const { name, bytes } of kind === "ServiceEntry" ? diff?.changed ?? [] : []) {
-      const previous = old.get(name);
-      if (previous !== undefined && !hasEndpoints(bytes) && hasEndpoints(previous.bytes)) lost++;
-    }
+    let lost = after.get(kind)?.diff(old).removed.length ?? old.size;
+    if (kind === "ServiceEntry") lost += countEmptied(before, after);
     if (lost > 0) losses.set(kind, lost);
   }
   return losses;
+}
+
+function countEmptied(before: Collections, after: Collections): number {
+  const [old, entries] = [before.get("ServiceEntry")!, after.get("ServiceEntry")];
+  if (entries === undefined) return 0;
+  const [had, has] = [new Workloads(before), new Workloads(after)];
+  let count = 0;
+  for (const entry of has.dropsLabelsOf(had) ? entries : entries.diff(old).changed) {
+    const previous = old.get(entry.name);
+    if (previous === undefined) continue;
+    const { inline, selector } = readEndpointSource(entry.bytes);
+    if (inline || has.includes(entry, selector)) continue;
+    const was = readEndpointSource(previous.bytes);
+    // A selector without WorkloadEntries may select pods, so removing it is a loss too.
+    const hadEndpoints = was.selector && (!selector || had.includes(previous, was.selector));
+    if (was.inline || hadEndpoints) count++;
+  }
+  return count;
+}
+
+/** The WorkloadEntries of a set. They are indexed on first use, which most changes avoid. */
+class Workloads {
+  readonly #entries: Collection | undefined;
+  /** By namespace and label. */
+  #index: Map<string, Labels[]> | undefined;
+
+  constructor(collections: Collections) {
+    this.#entries = collections.get("WorkloadEntry");
+  }
+
+  /** Whether an entry of `before` is gone or lacks one of its labels. */
+  dropsLabelsOf(before: Workloads): boolean {
+    const old = before.#entries;
+    if (old === undefined || old.size === 0) return false;
+    const diff = this.#entries?.diff(old);
+    return diff === undefined || diff.removed.length > 0 || diff.changed.some(({ name, bytes }) => {
+      const previous = old.get(name);
+      return previous && !matches(readWorkloadLabels(previous.bytes), readWorkloadLabels(bytes));
+    });
+  }
+
+  /** Whether the selector of `service` matches an entry in its namespace. An empty one matches none. */
+  includes(service: Resource, selector: Labels | undefined): boolean {
+    if (!selector?.size) return false;
+    const index = this.#index ??= this.#buildIndex();
+    const fewest = keysOf(service, selector).map((key) => index.get(key) ?? [])
+      .reduce((a, b) => (b.length < a.length ? b : a));
+    return fewest.some((labels) => matches(selector, labels));
+  }
+
+  #buildIndex(): Map<string, Labels[]> {
+    const index = new Map<string, Labels[]>();
+    for (const entry of this.#entries ?? []) {
+      const labels = readWorkloadLabels(entry.bytes);
+      for (const key of keysOf(entry, labels)) {
+        if (!index.has(key)) index.set(key, []);
+        index.get(key)!.push(labels);
+      }
+    }
+    return index;
+  }
+}
+
+function keysOf({ name }: Resource, labels: Labels): string[] {
+  const namespace = name.slice(0, name.indexOf("/") + 1);
+  return Array.from(labels, ([key, value]) => `${namespace}${key}=${value}`);
+}
+
+function matches(selector: Labels, labels: Labels): boolean {
+  return selector.entries().every(([key, value]) => labels.get(key) === value);
 }

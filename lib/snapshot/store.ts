@@ -14,6 +14,8 @@ export interface StoredSnapshot {
   readonly savedAt: number;
   /** Counts what was saved; the highest is the newest, whatever the clock said. */
   readonly sequence: number;
+  /** Set by `load` if a newer snapshot was saved, and cannot be used. */
+  readonly superseded?: true;
 }
 
 /** What a store holds, without its content. */

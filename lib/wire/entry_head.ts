@@ -1,6 +1,6 @@
 /**
- * What a ServiceEntry says of who may see which hosts, read without reading the rest, of which there may
- * be a hundred times as much.
+ * Reads single fields of a ServiceEntry or WorkloadEntry without decoding the rest, which may be a
+ * hundred times as large.
  *
  * @module
  */
@@ -22,6 +22,12 @@ const HOSTS = 1;
 const ENDPOINTS = 6;
 const EXPORT_TO = 7;
 const WORKLOAD_SELECTOR = 9;
+const METADATA = 1;
+
+/** The number of `labels` in WorkloadSelector, WorkloadEntry and `istio.mcp.v1alpha1.Metadata`. */
+const SELECTOR_LABELS = 1;
+const WORKLOAD_LABELS = 3;
+const METADATA_LABELS = 4;
 
 /** Wire type of texts, bytes and messages. */
 const DELIMITED = 2;
@@ -44,18 +50,48 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
   return { hosts, exportTo };
 }
 
-/** Whether a resource is a ServiceEntry that lists or selects endpoints. */
-export function hasEndpoints(bytes: Uint8Array): boolean {
-  let found = false;
+/** Labels by key. */
+export type Labels = ReadonlyMap<string, string>;
+
+/** Where a ServiceEntry gets its endpoints. */
+export interface EndpointSource {
+  readonly inline: boolean;
+  readonly selector?: Labels;
+}
+
+/** Reads where a resource gets its endpoints. One that is no ServiceEntry has none. */
+export function readEndpointSource(bytes: Uint8Array): EndpointSource {
   try {
-    each(specOf(bytes), (field) => {
-      found ||= field === ENDPOINTS || field === WORKLOAD_SELECTOR;
-      return false;
-    });
+    const spec = specOf(bytes);
+    const selector = within(spec, WORKLOAD_SELECTOR).at(-1);
+    return {
+      inline: within(spec, ENDPOINTS).length > 0,
+      ...(selector && { selector: new Map(mapEntries(selector, SELECTOR_LABELS)) }),
+    };
   } catch {
-    return false; // not a ServiceEntry
+    return { inline: false };
   }
-  return found;
+}
+
+/** Reads the labels of a WorkloadEntry. As in Istio, those of its metadata override the spec's. */
+export function readWorkloadLabels(bytes: Uint8Array): Labels {
+  try {
+    const metadata = within(bytes, METADATA).at(-1) ?? NOTHING;
+    return new Map([
+      ...mapEntries(specOf(bytes), WORKLOAD_LABELS),
+      ...mapEntries(metadata, METADATA_LABELS),
+    ]);
+  } catch {
+    return new Map(); // not a WorkloadEntry
+  }
+}
+
+const decoder = new TextDecoder();
+
+/** The entries of a `map<string, string>` field. */
+function mapEntries(bytes: Uint8Array, number: number): [string, string][] {
+  const text = (entry: Uint8Array, field: number) => decoder.decode(within(entry, field).at(-1));
+  return within(bytes, number).map((entry) => [text(entry, 1), text(entry, 2)]);
 }
 
 const NOTHING = new Uint8Array();

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cpSync } from "node:fs";
 import { ConfigRecordStore, readConfigRecord } from "../../lib/snapshot/config_record.ts";
 import { disk } from "../../lib/snapshot/file_layer.ts";
+import { storedFiles } from "../../lib/snapshot/stored_file.ts";
 import { services } from "../config/testdata/load_case.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
@@ -88,19 +89,34 @@ Deno.test("restart: without a copy of a broken file nothing is served, also afte
   await reaches(edge, 2, []);
 });
 
-Deno.test("restart: a restored store is not pushed while a file is broken", async () => {
-  await using edge = await withFolder({ "a.yaml": many(1) }, `sinks: [127.0.0.1:${freePort()}]\n`);
-  await edge.end("SIGTERM");
-  await Deno.rename(edge.store, `${edge.store}.backup`);
-  cpSync(`${edge.store}.backup`, edge.store, { recursive: true });
-  put(edge, "a.yaml", "services: [");
-  await edge.run();
-  await reaches(edge, 1, ["configIncomplete"]);
-  assertEquals((await edge.status()).sinks, []);
-  put(edge, "a.yaml", many(2));
-  await reaches(edge, 2, []);
-  await until("the sink is dialled", async () => (await edge.status()).sinks.length === 1);
-});
+const OUTDATING: Record<string, (store: string) => void> = {
+  "a restored store": (store) => {
+    Deno.renameSync(store, `${store}.backup`);
+    cpSync(`${store}.backup`, store, { recursive: true });
+  },
+  "the snapshot before a damaged one": (store) => Deno.truncateSync(storedFiles(store)[0]!, 50),
+};
+
+for (const [name, outdate] of Object.entries(OUTDATING)) {
+  Deno.test(`restart: ${name} is not pushed while a file is broken`, async () => {
+    await using edge = await withFolder(
+      { "a.yaml": services("a") },
+      `sinks: [127.0.0.1:${freePort()}]\n`,
+    );
+    const first = (await edge.status()).snapshot.id;
+    put(edge, "a.yaml", services("a").replace("10.0.0.1", "10.0.0.2"));
+    await until("a second snapshot", async () => (await edge.status()).snapshot.id !== first);
+    await edge.end("SIGTERM");
+    outdate(edge.store);
+    put(edge, "a.yaml", "services: [");
+    await edge.run();
+    await reaches(edge, 1, ["configIncomplete"]);
+    assertEquals((await edge.status()).sinks, []);
+    put(edge, "a.yaml", services("a", "b"));
+    await reaches(edge, 2, []);
+    await until("the sink is dialled", async () => (await edge.status()).sinks.length === 1);
+  });
+}
 
 Deno.test("store: one in memory never reports a snapshot as saved, and names --store", async () => {
   await using edge = await Running.prepare(launch);

@@ -72,3 +72,16 @@ Deno.test("store choice: a config in a new release folder is recognised by its i
   folder.write("b/staging.yaml", `instance: other\n${services("t")}`);
   await assertRejects(() => folder.choose("b/staging.yaml", "a/data"), StoreError, "belongs to");
 });
+
+Deno.test("store choice: the file name alone identifies only a readable config without an instance", async () => {
+  using folder = await site();
+  folder.remove("a/staging.yaml");
+  const choose = () => folder.choose("b/staging.yaml", "a/data");
+  await assertRejects(choose, StoreError, "is not there");
+  for (const text of [`instance: other\n${services("t")}`, "instance: other\nx: [\n"]) {
+    folder.write("b/staging.yaml", text);
+    await assertRejects(choose, StoreError, "belongs to");
+  }
+  folder.write("b/staging.yaml", services("t"));
+  assertEquals(await choose(), "a/data");
+});

@@ -114,6 +114,26 @@ Deno.test("load: a mistyped or lost xds entry keeps its pull", () => {
   }
 });
 
+Deno.test("load: a setting that may have moved to a broken file stays until that file loads", () => {
+  const settings = "defaults: { namespace: shop }\nsinks: [127.0.0.1:1]\n";
+  const files = { "a.yaml": settings + services("a"), "b.yaml": "instance: edge\n" };
+  for (const target of ["b.yaml", "new.yaml"]) {
+    using site = new Case(files, ".");
+    const before = site.load().settings;
+    site.folder.write("a.yaml", services("a"));
+    site.folder.write(target, `${settings}x: [\n`);
+    for (const _ of [1, 2]) {
+      const { settings, changes } = site.load();
+      assertEquals([settings, changes], [before, []]);
+      assertEquals(rules(site).filter((rule) => rule === "config/removal-deferred").length, 2);
+    }
+    site.folder.write("a.yaml", `sinks: []\n${services("a")}`);
+    assertEquals(site.load().settings!.sinks, []);
+    site.folder.write(target, "log: { level: warn }\n");
+    assertEquals([site.load().settings!.defaults.namespace, rules(site)], ["default", []]);
+  }
+});
+
 Deno.test("load: only a start reports an emptied folder as vanished", () => {
   const vanished = (edits: Edits) =>
     Array.from(edited(edits), (site) => site.load().vanished ?? false);

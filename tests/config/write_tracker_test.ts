@@ -7,7 +7,10 @@ import { Case, seedOf, services } from "./testdata/load_case.ts";
 function tracked(files: Record<string, string> = { "c.yaml": services("a", "b", "c") }) {
   const clock = { now: 0 };
   const site = new Case(files, "c.yaml", undefined, { writes: new WriteTracker(() => clock.now) });
-  site.load();
+  if (!site.load().usable) { // a start with sinks waits briefly
+    clock.now += 1000;
+    site.load();
+  }
   const after = (state: WriteState) =>
     site.names({ writes: new Map([[site.folder.at("c.yaml"), state]]) });
   return Object.assign(site, { clock, after });
@@ -92,4 +95,57 @@ Deno.test("in-place writes: a start waits for a file that is being written", () 
   assertEquals([site.load().usable, site.last!.unfinished?.files], [false, ["c.yaml"]]);
   site.folder.write("c.yaml", services("a", "b", "c"));
   assertEquals([site.names(), site.last!.ok], [["a", "b", "c"], true]);
+});
+
+const FOLDER = {
+  "c.yaml": "include: [s/]\n",
+  "s/a.yaml": services("a"),
+  "s/b.yaml": services("b"),
+};
+
+Deno.test("deleted files: their services stay for 2 s, in which the files can come back", () => {
+  using site = tracked(FOLDER);
+  site.folder.remove("s/a.yaml");
+  site.folder.remove("s/b.yaml");
+  assertEquals([site.names(), site.last!.ok, site.last!.unfinished?.wait], [
+    ["a", "b"],
+    true,
+    2000,
+  ]);
+  site.clock.now = 1999;
+  site.folder.write("s/a.yaml", services("a"));
+  assertEquals([site.load().changes, site.last!.findings], [[], []]);
+  site.clock.now = 2000;
+  assertEquals([site.names(), site.last!.unfinished], [["a"], undefined]);
+});
+
+Deno.test("deleted files: a rename or a change of include does not wait", () => {
+  using site = tracked(FOLDER);
+  site.folder.move("s/a.yaml", "s/c.yaml");
+  assertEquals([site.names(), site.last!.ok, site.last!.unfinished], [["a", "b"], true, undefined]);
+  site.folder.replace("c.yaml", "include: [s/b*.yaml]\n");
+  assertEquals(site.names(), ["b"]);
+});
+
+Deno.test("new files: one that is still open waits for its writer", () => {
+  using site = tracked(FOLDER);
+  const path = site.folder.write("s/c.yaml", services("c"));
+  assertEquals(site.names({ writes: new Map([[path, "open"]]) }), ["a", "b"]);
+  assertEquals(site.names(), ["a", "b"]);
+  assertEquals(site.names({ writes: new Map([[path, "closed"]]) }), ["a", "b", "c"]);
+});
+
+Deno.test("in-place writes: a start with sinks and no store notices a running generator", () => {
+  const clock = { now: 0 };
+  const writes = new WriteTracker(() => clock.now);
+  using site = new Case({ "c.yaml": "sinks: [127.0.0.1:1]\n" }, "c.yaml", undefined, { writes });
+  const path = site.folder.write("c.yaml", `sinks: [127.0.0.1:1]\n${services("a")}`);
+  // A time just ahead keeps the file fresh however slowly the test runs.
+  Deno.utimeSync(path, new Date(), new Date(Date.now() + 4000));
+  assertEquals([site.load().usable, site.last!.unfinished?.wait], [false, 1000]);
+  clock.now = 1000;
+  site.folder.write("c.yaml", `sinks: [127.0.0.1:1]\n${services("a", "b")}`);
+  assertEquals([site.load().usable, site.last!.unfinished?.wait], [false, 5000]);
+  clock.now = 6000;
+  assertEquals(site.names(), ["a", "b"]);
 });

@@ -1,6 +1,12 @@
 import { assertEquals } from "@std/assert";
+import { encodeResource } from "../../lib/convert/encode_resource.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
+import type { Resource } from "../../lib/model/resource.ts";
 import { Guard } from "../../lib/rollout/guard.ts";
+import { Collection } from "../../lib/snapshot/collection.ts";
+import { countLosses } from "../../lib/snapshot/loss.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
+import { workloadEntryCodec } from "../../lib/wire/messages.ts";
 import { entries, entry } from "../receive/entries.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 
@@ -102,5 +108,41 @@ Deno.test("guard: a service that loses all its endpoints counts, however many ru
   const check = (after: typeof before) => new Guard().check(before, after, { limit: 0.5, now: 0 });
   assertEquals(check(set({})), { pass: false, removed: 30, of: 30, limit: 0.5 });
   assertEquals(check(set({ endpoints: [{ address: "10.0.0.3" }] })).removed, 0);
-  assertEquals(check(set({ workloadSelector: { labels: { app: "a" } } })).removed, 0);
+});
+
+Deno.test("guard: a service counts when its selector no longer matches a WorkloadEntry", () => {
+  const each = (make: (i: number) => Resource) => Array.from({ length: 30 }, (_, i) => make(i));
+  const selecting = (prefix: string) =>
+    entries(
+      ...each((i) => entry(`a/s${i}`, { workloadSelector: { labels: { app: prefix + i } } })),
+    );
+  const workloads = (
+    prefix: string,
+    { namespace = "a", address = "10.0.0.1", inSpec = true } = {},
+  ) => {
+    const all = each((i) => {
+      const labels = { app: prefix + i, zone: "z" };
+      const body = workloadEntryCodec.pack({ address, labels: inSpec ? labels : { app: "x" } });
+      const metadata = { namespace, name: `w${i}`, labels: inSpec ? {} : labels, annotations: {} };
+      return encodeResource(metadata, body);
+    });
+    return [["WorkloadEntry", Collection.of(MCP_RESOURCE_TYPE_URL, all)]] as const;
+  };
+  const lost = (before: Iterable<readonly [string, Collection]>, after: typeof before) =>
+    countLosses(new Map(before), new Map(after)).get("ServiceEntry") ?? 0;
+  const healthy = [...selecting("a"), ...workloads("a")];
+  const inline = entries(
+    ...each((i) => entry(`a/s${i}`, { endpoints: [{ address: "10.0.0.1" }] })),
+  );
+  assertEquals(lost(healthy, [...selecting("a"), ...workloads("typo")]), 30);
+  assertEquals(lost(healthy, [...selecting("typo"), ...workloads("a")]), 30);
+  assertEquals(lost(healthy, [...selecting("a"), ...workloads("a", { namespace: "b" })]), 30);
+  assertEquals(lost(healthy, selecting("a")), 30);
+  assertEquals(lost(inline, selecting("a")), 30);
+  assertEquals(lost(selecting("pods"), entries(...each((i) => entry(`a/s${i}`)))), 30);
+  assertEquals(lost(inline, healthy), 0);
+  assertEquals(lost(healthy, [...selecting("b"), ...workloads("b")]), 0);
+  assertEquals(lost(healthy, [...selecting("a"), ...workloads("a", { address: "10.0.0.2" })]), 0);
+  assertEquals(lost(healthy, [...selecting("a"), ...workloads("a", { inSpec: false })]), 0);
+  assertEquals(lost(selecting("pods"), selecting("other-pods")), 0);
 });
