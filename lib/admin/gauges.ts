@@ -50,6 +50,8 @@ export interface MetricSources {
   readonly rollout: () => RolloutStatus;
   /** Findings about names and hosts that several sources claim. */
   readonly conflicts: () => readonly Finding[];
+  /** Whether responses and pushes are withheld. */
+  readonly withholding: () => boolean;
   /** All that are firing. */
   readonly alerts: () => readonly Alert[];
   /** What came of notices to the webhook, counted. */
@@ -192,7 +194,12 @@ function addSources(meters: Meters, { sources, certificates }: MetricSources): v
   );
 }
 
-function addSnapshot(meters: Meters, { snapshot, publisher }: MetricSources): void {
+function addSnapshot(meters: Meters, { snapshot, publisher, withholding }: MetricSources): void {
+  meters.gauge(
+    "pinnace_withholding",
+    "Whether responses and pushes are withheld, as during warm-up.",
+    () => only(Number(withholding())),
+  );
   const byKind = (measure: "size" | "byteLength") => () =>
     [...snapshot()?.collections ?? []].map(([kind, collection]) => ({
       value: collection[measure],

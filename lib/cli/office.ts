@@ -95,6 +95,7 @@ export class Office implements AsyncDisposable {
       reload: sources.reload,
       conflicts: () =>
         sources.findings().filter(({ rule }) => CONTEST_RULES.some(({ id }) => id === rule)),
+      withholding: () => sources.withheld().length > 0,
       streams: sources.sessions,
       sinks: sources.sinks,
       connections: sources.connections,

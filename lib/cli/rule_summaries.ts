@@ -28,7 +28,7 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/port-offset": "With envoy.portOffset a listener's port would be above 65535",
   "config/read": "The file or folder is not there, or cannot be read",
   "config/removal-deferred":
-    "A removal waits, because the service or object may have moved to a file that cannot be loaded",
+    "A removal waits, because the service, object or setting may have moved to a file that cannot be loaded",
   "config/security":
     "A setting leaves open what should not be: plaintext off loopback, a secret in the file",
   "config/services-gone":

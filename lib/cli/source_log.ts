@@ -194,7 +194,7 @@ export function reportWarmup(
   withholding: Withholding,
 ): (reason: string | undefined) => void {
   return (reason) => {
-    log.logger("source").info(reason ?? "warm-up finished");
+    log.logger("source").info(reason ?? "warm-up is over; serving");
     withholding.set("warmup", reason);
   };
 }

@@ -11,6 +11,7 @@ import { type Problem, problem } from "./problem.ts";
 import type { SettingsInput } from "./schema.ts";
 import { checkAddress } from "./settings_checks.ts";
 import { checkDial, normaliseDial } from "./settings_dial.ts";
+import { normaliseWarmup } from "./settings_receive.ts";
 
 /** An item of `include` as written. */
 export type IncludeInput = NonNullable<SettingsInput["include"]>[number];
@@ -46,6 +47,7 @@ function normalisePull(input: Server): PullSettings {
     url: SCHEME + input.xds,
     ...normaliseDial(input.xds, input),
     namespaces: input.namespaces ?? [],
+    ...normaliseWarmup(input.warmup),
   };
 }
 

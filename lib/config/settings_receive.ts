@@ -123,7 +123,8 @@ function checkExpect({ expect = [], from }: LongReceive, path: Path): Problem[] 
   const rules = from.map(normaliseSource);
   return expect.flatMap((name, index) => {
     const admits = ({ source, site }: SourceRule) =>
-      site === name || matchesPattern(source, name) || fitsIdentity(source, name);
+      (site !== undefined && [site, `site://${site}`].includes(name)) ||
+      matchesPattern(source, name) || fitsIdentity(source, name);
     if (name.includes("*") || name.startsWith("xds://") || rules.some(admits)) return [];
     const message = `warm-up waits for ${JSON.stringify(name)}, which \`from\` does not admit`;
     return [

@@ -5,7 +5,7 @@
  */
 import { fitsSource, sourceRule } from "../model/identity_pattern.ts";
 import { DEFAULT_WARMUP, type ReceiveSettings, type WarmupLimit } from "../model/settings.ts";
-import { isPulled, type NamedSource, type SourceRules } from "./source_rules.ts";
+import { isPulled, type NamedSource, siteSourceName, type SourceRules } from "./source_rules.ts";
 
 /** One source, site or pattern that has to sync. */
 export interface Expectation {
@@ -23,7 +23,8 @@ export function expectedSources({ receive, pull }: SourceRules): Expectation[] {
     label: pattern === "*" ? "the first source" : pattern,
     limit: milliseconds(receive?.warmup),
     isMetBy: ({ name, namedBy, site }) =>
-      site === pattern || (!isPulled(name) && fitsSource(pattern, name, namedBy)),
+      (site !== undefined && [site, siteSourceName(site)].includes(pattern)) ||
+      (!isPulled(name) && fitsSource(pattern, name, namedBy)),
   }));
   const pulled = pull.map(({ url, warmup }): Expectation => ({
     label: url,

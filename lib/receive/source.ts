@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { kindByCollection, kindByTypeUrl } from "../model/kind.ts";
 import type { Judgement, SourceSet, SourceState, StoredSource } from "./received.ts";
 import type { SourceConnection, SourceIntroduction, Taken } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
@@ -24,6 +25,11 @@ interface Live {
   progress?: SyncProgress;
 }
 
+interface Refusal {
+  readonly status: NonNullable<SourceStatus["refused"]>;
+  readonly live: Live | undefined;
+}
+
 /** A source that was ever heard of. */
 export class KnownSource {
   readonly name: string;
@@ -40,7 +46,8 @@ export class KnownSource {
   #keep: number | undefined;
   readonly #expiry: Expiry;
   #lastPushAt: number | undefined;
-  #refused: SourceStatus["refused"];
+  /** By kind, oldest first. One stays until its kind, or anything on a later stream, is accepted. */
+  readonly #refused = new Map<string, Refusal>();
   #held: boolean;
   #leaving: boolean;
   #retired = false;
@@ -242,6 +249,7 @@ export class KnownSource {
   status(): SourceStatus {
     const { name } = this;
     const { address, instance } = this.#live?.introduction ?? {};
+    const refused = [...this.#refused.values()].at(-1)?.status;
     return {
       name,
       state: this.#live?.connected === true ? "connected" : "stale",
@@ -252,7 +260,7 @@ export class KnownSource {
       resources: countOf(this.#effect.collections),
       streams: this.#live === undefined ? 0 : 1,
       ...(this.#lastPushAt === undefined ? {} : { lastPushAt: this.#lastPushAt }),
-      ...(this.#refused === undefined ? {} : { refused: this.#refused }),
+      ...(refused && { refused }),
       held: this.#held,
       ...(this.#saver.error === undefined ? {} : { saveError: this.#saver.error }),
     };
@@ -291,7 +299,9 @@ export class KnownSource {
     const { head, resources, removed } = judgement;
     const { clock, onEvent } = this.#context;
     this.#lastPushAt = clock.now();
-    this.#refused = undefined;
+    for (const [kind, refusal] of this.#refused) {
+      if (kind === kindOf(head.type) || refusal.live !== live) this.#refused.delete(kind);
+    }
     const next = applyPush(this.#set, judgement);
     if (next === this.#set && this.isSaved) {
       live.progress?.accepted(head.type);
@@ -348,7 +358,9 @@ export class KnownSource {
   #noteRefusal({ head, message }: Extract<Judgement, { kind: "refused" }>): void {
     this.#lastPushAt = this.#context.clock.now();
     this.#live?.progress?.rejected(head.type);
-    this.#refused = { at: this.#lastPushAt, message };
+    const kind = kindOf(head.type);
+    this.#refused.delete(kind);
+    this.#refused.set(kind, { status: { at: this.#lastPushAt, message }, live: this.#live });
     this.#context.onEvent({ kind: "refused", name: this.name, type: head.type, message });
   }
 
@@ -395,4 +407,9 @@ export class KnownSource {
     if (this.#keep === undefined || this.#live !== undefined) this.#expiry.stop();
     else this.#expiry.start(this.#staleSince + this.#keep);
   }
+}
+
+/** Unknown types share one key, which bounds the refusals that are kept. */
+function kindOf(type: string): string {
+  return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind ?? "";
 }

@@ -208,15 +208,21 @@ export class Sources implements SourceRegistry, AsyncDisposable {
         "stop it first, or remove it from the configuration";
       return { ok: false, message };
     }
-    const count = Object.values(countOf(source.accepted.collections)).reduce((a, b) => a + b, 0);
+    const site = this.#sites.of(source);
+    const isLast = site !== undefined && this.#sites.members(site).length === 1;
+    const count = Object.values(countOf((isLast ? site : source).accepted.collections))
+      .reduce((a, b) => a + b, 0);
+    const effect = site === undefined
+      ? ` (resources: ${count})`
+      : isLast
+      ? `, and with it ${site.name} (resources: ${count})`
+      : `; ${site.name} keeps its resources`;
     const removed = await Promise.all(all.map((one) => this.#removeWithSite(one, "requested")));
-    return removed.every(Boolean)
-      ? { ok: true, message: `forgot ${name} (resources: ${count})` }
-      : {
-        ok: false,
-        message:
-          `forgot ${name}, but a restart would restore it: its file cannot be deleted (see the log)`,
-      };
+    return removed.every(Boolean) ? { ok: true, message: `forgot ${name}${effect}` } : {
+      ok: false,
+      message:
+        `forgot ${name}, but a restart would restore it: its file cannot be deleted (see the log)`,
+    };
   }
 
   /** Accepts no further change. Call it before closing streams, or each close is a failover. */

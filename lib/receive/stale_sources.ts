@@ -6,7 +6,7 @@
 import { quote } from "../convert/rules/names.ts";
 import type { Alert } from "../rollout/publishing.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { siteSourceName } from "./source_rules.ts";
+import { isPulled, siteSourceName } from "./source_rules.ts";
 import type { Overlap } from "./union.ts";
 
 /** How long a source may be disconnected before it raises an alert, in milliseconds. */
@@ -60,6 +60,14 @@ function describeOverlap(
     : `duplicates ${equal} of the resources of the connected source ${quote(loser)} and keeps ${
       total - equal
     } more`;
+  const other = isPulled(name) || isPulled(loser)
+    ? ""
+    : ", or give both the same `site` in receive.from";
   return `the disconnected source ${quote(name)} ${effect}; remove it with ` +
-    "`pinnace sources forget`, or give both the same `site` in receive.from";
+    `\`pinnace sources forget ${shellWord(name)}\`${other}`;
+}
+
+/** A source chooses its own name, so only a harmless one goes into a command to paste. */
+function shellWord(name: string): string {
+  return /^\w[\w.:/@-]*$/.test(name) ? name : "NAME";
 }

@@ -9,7 +9,7 @@ import { formatHostPort } from "../model/host_port.ts";
 import { type ClientTlsMaterial, explainTls, secureClient } from "./client_tls.ts";
 import { connectThrough, type Proxy } from "./connect_proxy.ts";
 import { gatedCredentials } from "./credentials.ts";
-import { drainReason, failureOf, violationReason, wrongProtocol } from "./dial_failure.ts";
+import { drainReason, failureOf, notGrpc, violationReason, wrongProtocol } from "./dial_failure.ts";
 import type { FrameLimits } from "./frame_rules.ts";
 import { RECEIVE_WINDOW } from "./frames.ts";
 import type { Gate } from "./gate.ts";
@@ -96,6 +96,7 @@ class DialledCall {
   #stream: PieceStream | undefined;
   #gate: Gate | undefined;
   #reason: string | undefined;
+  #contentType: string | undefined;
   #over = false;
   /** Whether there ever was a connection. */
   #reached = false;
@@ -120,6 +121,7 @@ class DialledCall {
     this.#call.once("metadata", (metadata) => {
       const headers = readMetadata(metadata);
       if (this.#stream !== undefined) this.#stream.responseHeaders = headers;
+      this.#contentType = headers["content-type"]?.[0];
       options.onHeaders?.(headers);
     });
     this.#call.once("status", (status) => this.#end(status));
@@ -229,7 +231,7 @@ class DialledCall {
         ? "the peer reset the stream (RST_STREAM)"
         : "UNAVAILABLE: Connection dropped";
     }
-    const failure = failureOf(status);
+    const failure = notGrpc(this.#contentType, status) ?? failureOf(status);
     const unreached = this.#options.proxy !== undefined && !this.#reached;
     return failure !== undefined && unreached ? `the proxy is not reached: ${failure}` : failure;
   }

@@ -21,6 +21,17 @@ export function failureOf({ code, details }: grpc.StatusObject): string | undefi
   return [grpc.status[code], details].filter(Boolean).join(": ");
 }
 
+/** Explains an answer that is no gRPC. grpc-js reads its body as a message, and reports that as too large. */
+export function notGrpc(
+  contentType: string | undefined,
+  { details }: grpc.StatusObject,
+): string | undefined {
+  if (contentType === undefined || contentType.startsWith("application/grpc")) return undefined;
+  if (details.includes("HTTP status code")) return undefined;
+  return `the answer is ${contentType.slice(0, 100)}, not gRPC: ` +
+    "a proxy may have no working backend, or the port serves something else";
+}
+
 /** Explains a failed plaintext connection from the server's first bytes, if they show the cause. */
 export function wrongProtocol(greeting: string): string | undefined {
   const remedy = "enable `tls` for this address";

@@ -122,13 +122,15 @@ export class PullLink implements AsyncDisposable {
 
   /** Where this link stands. */
   status(): PullStatus {
+    const withheld = this.#stream?.withheld?.slice(0, 500);
+    const lastError = withheld ? `the server is not serving yet: ${withheld}` : this.#lastError;
     return {
       url: this.target.url,
       ...(this.#address === undefined ? {} : { address: this.#address }),
       state: this.#state,
       ...(this.#variant === undefined ? {} : { variant: this.#variant }),
       attempts: this.#redial.attempts,
-      ...(this.#lastError === undefined ? {} : { lastError: this.#lastError }),
+      ...(lastError === undefined ? {} : { lastError }),
       types: this.#stream?.status() ?? this.#types,
     };
   }

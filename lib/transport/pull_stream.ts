@@ -85,6 +85,11 @@ export class PullStream {
     return this.#machine.status();
   }
 
+  /** The server's reason for not answering yet. */
+  get withheld(): string | undefined {
+    return this.#answered ? undefined : this.#parts.stream.responseHeaders?.[WITHHELD_HEADER]?.[0];
+  }
+
   /** Ends the stream. */
   end(reason: string): void {
     this.#finish({ kind: "ours", reason });

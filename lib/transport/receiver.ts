@@ -156,7 +156,8 @@ export class Receiver implements AsyncDisposable {
     if (relation.kind === "replacement" || addressOf(live) === addressOf(stream)) return true;
     if (memory.takesOver(this.#options.clock.now())) return true;
     const message = `the source ${name} is connected from ${addressOf(live)}, and the two keep ` +
-      `taking each other's place: give each a name of its own, by ${HOW_TO_NAME}`;
+      `taking each other's place: give each a name of its own, by ${HOW_TO_NAME}; ` +
+      "if it is one edge that dials two addresses of this receiver, upgrade it";
     this.#deny(stream, "PERMISSION_DENIED", message);
     return false;
   }

@@ -21,6 +21,7 @@ import { machineOf, type ReceivingParts } from "./receiving_parts.ts";
 import type { Attachment } from "./sender.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { StreamEnd } from "./source_memory.ts";
+import { awaitSilence } from "./source_silence.ts";
 import type { AcceptedPush, RefusedPush } from "./source_registry.ts";
 import { tooLarge } from "./too_large.ts";
 import { Unsaved } from "./unsaved.ts";
@@ -55,6 +56,7 @@ export class Receiving implements ReceivedStreamInfo {
   readonly #unsaved: Unsaved;
   readonly #reports = new UploadReports();
   #bytesReceived = 0;
+  #lastSent: number;
   #triggers = 0;
   #reason: string | undefined;
   #endedBy: "us" | "source" | "successor" | undefined;
@@ -62,7 +64,7 @@ export class Receiving implements ReceivedStreamInfo {
   constructor(parts: ReceivingParts) {
     const { stream, clock, sender } = this.#parts = parts;
     this.key = parts.key;
-    this.openedAt = clock.now();
+    this.openedAt = this.#lastSent = clock.now();
     this.#inbox = parts.inbox(() => this.end({ code: "RESOURCE_EXHAUSTED", message: NO_ROOM }));
     this.#machine = machineOf(parts);
     const wake = () => this.#attachment.wake();
@@ -146,13 +148,20 @@ export class Receiving implements ReceivedStreamInfo {
 
   async #run(): Promise<void> {
     const work = this.#inbox.each((bytes) => this.#work(bytes));
-    await Promise.all([work, this.#asking.run()]);
+    await Promise.all([work, this.#asking.run(), this.#endIfSilent()]);
+  }
+
+  async #endIfSilent(): Promise<void> {
+    const { stream, clock } = this.#parts;
+    const message = await awaitSilence(stream, clock, () => this.#lastSent);
+    if (message !== undefined) this.end({ code: "DEADLINE_EXCEEDED", message });
   }
 
   #next() {
     const request = this.#machine.next();
     if (request?.responseNonce === "") this.#asking.asked();
     const bytes = request ? requestResourcesCodec.encode(request) : this.#reports.next();
+    if (bytes) this.#lastSent = this.#parts.clock.now();
     return bytes && { pieces: [bytes], length: bytes.length };
   }
 

@@ -19,6 +19,7 @@ import { explainSinkEnd } from "./sink_failure.ts";
 import { ANSWER_DEADLINE, watchHeartbeat } from "./sink_heartbeat.ts";
 import { type Lag, LagTracker } from "./sink_lag.ts";
 import { INSTANCE_HEADER, RESUMES_HEADER } from "./source_name.ts";
+import { HEARTBEAT_HEADER } from "./source_silence.ts";
 import { WITHHELD_HEADER } from "./withholding.ts";
 
 /** The method that a ResourceSink serves. */
@@ -95,6 +96,7 @@ export interface LinkStatus {
 
 /** An open stream of a link. */
 interface OpenStream {
+  readonly target: SinkTarget;
   readonly address: string;
   /** See {@link SinkLink.receiver}. */
   receiver: string;
@@ -208,6 +210,10 @@ export class SinkLink implements AsyncDisposable {
       const kept = this.#group.streams.get(id);
       // One immediate retry replaces a stream that we abandoned. More would bypass the backoff.
       if (kept === undefined && replaces !== undefined) return reason;
+      if (kept !== undefined && !carriesAlike(kept.target, this.#target)) {
+        return `the sink ${kept.target.name} leads to the same receiver, which takes one stream ` +
+          "per source; give both the same `collections` and `wave`, or remove one";
+      }
       if (kept !== undefined) await this.#standBy(kept, signal);
       if (signal.aborted) return reason;
       replaces = kept?.signal.aborted === false ? undefined : id;
@@ -242,7 +248,11 @@ export class SinkLink implements AsyncDisposable {
     const { clock, dial, instance, sessions } = this.#context;
     const own = { [INSTANCE_HEADER]: instance(), [RESUMES_HEADER]: "1" };
     const withheld = sessions.withholding.active ? { [WITHHELD_HEADER]: "1" } : {};
-    const headers = { ...own, ...withheld, ...this.#target.headers, [STREAM_HEADER]: label };
+    const fixed = {
+      [STREAM_HEADER]: label,
+      [HEARTBEAT_HEADER]: `${Math.ceil(this.#target.heartbeat)}`,
+    };
+    const headers = { ...own, ...withheld, ...this.#target.headers, ...fixed };
     const target = { ...this.#target, headers };
     const address = this.#host === undefined ? {} : { host: this.#host };
     return await dialInTime((signal) => dial(target, address, RESOURCE_SINK_PATH, { signal }), {
@@ -260,7 +270,13 @@ export class SinkLink implements AsyncDisposable {
     const opening = triggerMessage();
     const session = sessions.open(stream, machine, mcpCodec("mcp-sink"), { sink, wave, opening });
     const receiver = this.#receiver ?? id;
-    const open = { address: this.#address, receiver, session, signal: stream.signal };
+    const open = {
+      target: this.#target,
+      address: this.#address,
+      receiver,
+      session,
+      signal: stream.signal,
+    };
     const end = () => session.end("CANCELLED", "Pinnace ends this dial-out");
     signal.addEventListener("abort", end, { once: true });
     this.#group.streams.set(id, open);
@@ -306,4 +322,9 @@ export class SinkLink implements AsyncDisposable {
     if (this.#carrier !== undefined) this.#lag.ended(this.#carrier.session, now);
     this.#carrier = this.#standbyFor = undefined;
   }
+}
+
+/** Whether the stream of one sink can stand in for that of the other. */
+function carriesAlike(a: SinkTarget, b: SinkTarget): boolean {
+  return a.wave === b.wave && a.collections.toSorted().join() === b.collections.toSorted().join();
 }

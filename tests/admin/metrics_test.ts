@@ -25,6 +25,7 @@ function sources(changed: Partial<MetricSources> = {}): MetricSources {
     certificates: () => statusSources().certificates,
     connections: () => 2,
     conflicts: () => [],
+    withholding: () => false,
     loopDelay: () => 0.25,
     ...changed,
   };

@@ -46,6 +46,7 @@ function counted(): Metrics {
     certificates: () => [],
     connections: () => 0,
     conflicts: () => [],
+    withholding: () => false,
     loopDelay: () => 0,
   });
 }

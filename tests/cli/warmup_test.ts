@@ -110,3 +110,22 @@ include: ["xds://${server.address}"]
   await receiver.run();
   assertEquals(await withheld(receiver), "");
 });
+
+Deno.test("warm-up: a pull has its own time limit, and shows that its server is warming up", async () => {
+  await using server = await Running.start(
+    launch,
+    `instance: server\nreceive: { address: "127.0.0.1:${freePorts(1)[0]}", warmup: unlimited }\n`,
+  );
+  const config = (warmup: string) => `include: [{ xds: "${server.address}", warmup: ${warmup} }]\n`;
+  await using puller = await Running.start(launch, config("unlimited"));
+  const metric = async () =>
+    /^pinnace_withholding\S* (\d)$/m.exec((await puller.get("/metrics")).text)?.[1];
+  assertStringIncludes(await withheld(puller), "no time limit");
+  assertEquals(await metric(), "1");
+  await until(
+    "the reason is shown",
+    async () => /not serving yet: warming up/.test((await puller.status()).sources[0].lastError),
+  );
+  await puller.write(config("0s"));
+  await until("warm-up ends", async () => await metric() === "0");
+});

@@ -172,3 +172,40 @@ Deno.test("network: the edge detects a dead link behind a live proxy, and names 
     return true;
   });
 });
+
+Deno.test("network: a receiver detects a frozen edge behind a proxy, and the edge a proxy without a backend", async () => {
+  await using site = new Site("");
+  const peers: Pinnace[] = [];
+  for (const name of ["nginx", "haproxy"] as const) {
+    peers.push((await site.add({ name, shape: {}, proxy: name })).peer);
+    const port = freePort();
+    site.use(await startProxy({ name, port, backend: freePort() }));
+    site.sinks.push({ name: `${name}-alone`, address: local(port) });
+  }
+  const sinks = site.sinks.map((sink) => ({ ...sink, heartbeat: "1s" }));
+  const edge = site.use(await Pinnace.start({ instance: "edge", sinks, services: services(3) }));
+  for (const peer of peers) await holds(peer, 3);
+  await until("the errors point to the proxies", async () => {
+    const alone = (await statusOf(edge)).sinks.filter(({ name }) => name.endsWith("-alone"));
+    for (const { links } of alone) {
+      assertMatch(
+        links[0]!.lastError!,
+        /a proxy may have no working backend|HTTP status code 50[23]/,
+      );
+    }
+    return true;
+  });
+  edge.process.signal("SIGSTOP");
+  site.defer(() => edge.process.signal("SIGCONT"));
+  for (const peer of peers) {
+    await until(
+      "the source is stale",
+      async () => (await statusOf(peer)).sources[0]!.state === "stale",
+      WAIT,
+    );
+    await peer.process.expect(
+      "the log names the cause",
+      () => peer.process.text.join().includes("no heartbeat from the source"),
+    );
+  }
+});

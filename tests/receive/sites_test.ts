@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { expectedSources } from "../../lib/receive/expected_sources.ts";
 import { settle } from "../rollout/fake_clock.ts";
 import { type Bench, bench, many, RECEIVE, restarted, sync, take, TYPE } from "./sources_bench.ts";
 
@@ -124,4 +125,30 @@ Deno.test("forget: the retry of a failed save does not restore the file", async 
   await b.sources.forget("edge");
   await b.clock.advance(60_000);
   assertEquals(b.disk.sources.size, 0);
+});
+
+Deno.test("forget: says when a member takes its site along", async () => {
+  await using b = bench({ receive });
+  const members = [await sync(b, "one", ...many(30)), await sync(b, "two", "a/x")];
+  for (const member of members.reverse()) member[Symbol.dispose]();
+  assertEquals(await b.sources.forget("one"), {
+    ok: true,
+    message: "forgot one; site://fra keeps its resources",
+  });
+  assertEquals(await b.sources.forget("two"), {
+    ok: true,
+    message: "forgot two, and with it site://fra (resources: 30)",
+  });
+});
+
+Deno.test("sites: `expect` takes a site with or without its scheme", () => {
+  const expectations = expectedSources({
+    receive: { ...receive, expect: ["fra", SITE, "site://muc"] },
+    pull: [],
+  });
+  assertEquals(expectations.map(({ isMetBy }) => isMetBy({ name: "one", site: "fra" })), [
+    true,
+    true,
+    false,
+  ]);
 });

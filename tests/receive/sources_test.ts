@@ -6,7 +6,7 @@ import { MAX_SOURCES } from "../../lib/receive/source_store.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { settle } from "../rollout/fake_clock.ts";
 import { resource } from "../snapshot/snapshots.ts";
-import { Bench, bench, many, PULL, RECEIVE, take, TYPE } from "./sources_bench.ts";
+import { Bench, bench, many, PULL, push, RECEIVE, SIGNAL, take, TYPE } from "./sources_bench.ts";
 
 Deno.test("sources: what one gives is saved, then in effect; its versions are told at the next stream", async () => {
   await using b = bench();
@@ -353,4 +353,17 @@ Deno.test("sources: there is a bound on how many there are", async () => {
   for (let n = 0; n < MAX_SOURCES; n++) b.connect(`edge-${n}`);
   const more = b.sources.connect({ name: "more", address: "127.0.0.1", end: () => {} });
   assertEquals(typeof more.refused, "string");
+});
+
+Deno.test("sources: a refusal stays in the status until its own kind is accepted", async () => {
+  await using b = bench();
+  const source = b.connect("edge");
+  const { head } = push();
+  const refused = () => b.sources.status()[0]!.refused?.message;
+  source.refused({ kind: "refused", head, findings: [], message: "forbidden" });
+  const gateways = { ...head, type: "istio/networking/v1alpha3/gateways" };
+  await source.take({ ...push(), head: gateways, kindName: "Gateway" }, SIGNAL);
+  assertEquals(refused(), "forbidden");
+  await take(source, "a/x");
+  assertEquals(refused(), undefined);
 });

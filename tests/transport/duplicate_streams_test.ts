@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { settle } from "./fakes.ts";
 import { Bench, ENTRIES, OwnSource, RawSource } from "./receiving_bench.ts";
 import { Bench as SinkBench, SINK } from "./sink_bench.ts";
@@ -87,4 +87,14 @@ Deno.test("two addresses: a standby is checked every 30 s and may find another r
   bench.streams[3]!.cut("gone");
   await settle();
   assertEquals(bench.dialer.status()[0]!.behind?.reason, "192.0.2.2:9901: not connected: gone");
+});
+
+Deno.test("two addresses: a sink with other collections does not stand by, and is behind", async () => {
+  await using bench = new SinkBench();
+  await bench.publish("1");
+  bench.dialer.configure([SINK, { ...SINK, name: "other", collections: [ENTRIES] }]);
+  await settle();
+  bench.streams[1]!.cut(declined(labels(bench)[0]![1]!));
+  await settle();
+  assertMatch(bench.dialer.status()[1]!.behind!.reason, /sink mesh-a leads to the same receiver/);
 });

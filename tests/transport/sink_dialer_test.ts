@@ -15,6 +15,7 @@ Deno.test("dial-out: the first message is the trigger, without a nonce, and head
     headers: {
       "x-pinnace-instance": "edge-1",
       "x-pinnace-resumes": "1",
+      "x-pinnace-heartbeat": "30000",
       "x-pinnace-stream": label,
       "x-site": "fra",
     },
