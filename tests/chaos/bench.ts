@@ -8,7 +8,7 @@ import { backoffDelay, DIAL_BACKOFF } from "../../lib/transport/backoff.ts";
 import { Pinnace, type PinnaceOptions } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { type JsonLine, Process } from "../interop/lib/process.ts";
-import { pause } from "../interop/lib/wait.ts";
+import { pause, until } from "../interop/lib/wait.ts";
 import { HonestPeers, revision } from "./honest_peers.ts";
 
 /** One thing that had to hold. */
@@ -123,15 +123,21 @@ export class Bench implements AsyncDisposable {
     const sinks = this.#sinkPorts.map((port, i) =>
       stack.use(node("hostile_sink.mjs", { port, seed: seed * SINKS + i }))
     );
+    const opened = () =>
+      sinks.map(({ objects }) =>
+        objects.map(({ opened }) => opened).filter((at) => typeof at === "number")
+      );
     await pause(seconds * 1000);
+    // A silent failure and the backoff after it can outlast a short round. Lateness is judged below.
+    await until("each sink is dialled again", () => opened().every((of) => of.length > 1), {
+      deadline: DIAL_BACKOFF.most,
+    }).catch(() => {});
     this.#sinkPorts = [];
     const sessions = sinks.map((sink) =>
       (sink.objects as unknown as SinkSession[]).filter((line) => line.openedAt !== undefined)
     );
     const end = Date.now();
-    const openings = sinks.map(({ objects }) =>
-      objects.map(({ opened }) => opened).filter((at) => typeof at === "number")
-    );
+    const openings = opened();
     const late = sessions.flatMap((of, i) =>
       of.flatMap((one) => lateReturn(one, openings[i]!, end))
     );
@@ -142,7 +148,8 @@ export class Bench implements AsyncDisposable {
       // A session is told of when it is over, so the last of a sink counts by its opening.
       ok: alive && late.length === 0 && openings.every((of) => of.length > 1),
       what: `round ${round}: hostile sinks, seed ${seed}: ${sessions.flat().length} sessions, ` +
-        `${failures.length} failures of ${ways.size} kinds, late: ${JSON.stringify(late)}` +
+        `${failures.length} failures of ${ways.size} kinds, late: ${JSON.stringify(late)}, ` +
+        `dials: ${openings.map((of) => of.length).join(" ")}` +
         `${alive ? "" : "; " + this.#end()}`,
     };
   }
