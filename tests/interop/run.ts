@@ -25,13 +25,18 @@ if (Deno.args.includes("--build-only")) Deno.exit(failed.length === 0 ? 0 : 1);
 const options = Deno.args.filter((arg) => arg.startsWith("-"));
 const files = Deno.args.filter((arg) => !arg.startsWith("-"));
 const folder = new URL(".", import.meta.url).pathname;
-const { code } = await new Deno.Command(Deno.execPath(), {
-  args: [
-    "test",
-    "--allow-all",
-    ...options,
-    ...(files.length === 0 ? [folder] : files.map((file) => folder + file)),
-  ],
-  stdin: "null",
-}).spawn().status;
-Deno.exit(code);
+
+/** These mostly wait for timers and slow links, so a full run takes them side by side. */
+const WAITING = ["network_test.ts", "operator_test.ts", "reach_test.ts", "store_disk_test.ts"]
+  .map((file) => folder + file);
+
+async function test(args: readonly string[], env: Record<string, string> = {}): Promise<number> {
+  const all = ["test", "--allow-all", "--no-check", ...options, ...args];
+  const command = new Deno.Command(Deno.execPath(), { args: all, env, stdin: "null" });
+  return (await command.spawn().status).code;
+}
+
+if (files.length > 0) Deno.exit(await test(files.map((file) => folder + file)));
+const serial = await test([`--ignore=${[...WAITING, `${folder}bin`]}`, folder]);
+const parallel = await test(["--parallel", ...WAITING], { DENO_JOBS: "3" });
+Deno.exit(serial || parallel);
