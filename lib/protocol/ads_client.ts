@@ -178,6 +178,11 @@ export class AdsClientMachine {
     }
   }
 
+  /** Whether the server has been asked for this type. */
+  hasAsked(type: string): boolean {
+    return this.#subscriptions.get(type)?.asked === true;
+  }
+
   /** Takes the head of a response. One that is a `response` must be settled. */
   receive({ type, nonce, version }: AdsResponseHead): AdsReceived {
     const subscription = this.#subscriptions.get(type);

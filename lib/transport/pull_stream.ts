@@ -12,6 +12,7 @@ import type { Clock } from "../rollout/clock.ts";
 import type { Message } from "../wire/compose.ts";
 import { type DiscoveryHead, readDiscoveryHead } from "../wire/discovery_head.ts";
 import { deltaDiscoveryRequestCodec, discoveryRequestCodec } from "../wire/messages.ts";
+import { Allowance } from "./allowance.ts";
 import { answerDeadline } from "./answer_deadline.ts";
 import { PullInbox, type UnjudgedResponse } from "./pull_inbox.ts";
 import { circleWith, pullNode, type Serves } from "./pull_node.ts";
@@ -42,6 +43,9 @@ const FIRST_ANSWER = 30_000;
 /** How long the next type waits for the one before, where one is asked for after the other. Milliseconds. */
 const ONE_BY_ONE = 5000;
 
+/** Responses of other types are ignored, so they fill no queue and need a limit of their own. */
+const UNASKED_RATE = { burst: 1000, perSecond: 100 };
+
 type Accepted = Extract<Judgement, { kind: "accepted" }>;
 
 /** One stream at work, until it is over. */
@@ -54,6 +58,7 @@ export class PullStream {
   readonly #versions: PullVersions;
   /** Types of which a difference was refused, so that the next builds upon what we do not have. */
   readonly #inDoubt = new Set<string>();
+  readonly #unasked = new Allowance(UNASKED_RATE);
   #wake: () => void = () => {};
   #answered = false;
   /** Whether answers of older versions are no longer waited for, and that is to be acted on. */
@@ -131,6 +136,9 @@ export class PullStream {
     const { address } = this.#parts.stream.peer;
     const circle = circleWith({ name: head.controlPlane, address }, this.#parts);
     if (circle !== undefined) return this.end(circle);
+    if (!this.#machine.hasAsked(head.type) && !this.#unasked.spend(this.#parts.clock.now())) {
+      return this.end("the server floods the stream with types that were not requested");
+    }
     if (!this.#inbox.put({ head, bytes })) {
       return this.end(
         "the server sends faster than it can be checked, and does not wait for answers",

@@ -194,6 +194,21 @@ Deno.test("pull stream: what was not asked for is neither taken nor answered", a
   assertEquals([bench.registry.names(), stream.requests()], [[], []]);
 });
 
+Deno.test("pull stream: a flood of types that were not requested ends the stream", async () => {
+  await using bench = new PullBench();
+  const stream = await bench.start();
+  const flood = async (count: number) => {
+    for (let i = 0; i < count; i++) stream.respond(`n${i}`, [], { type: "other" });
+    await bench.rest();
+  };
+  await flood(1000);
+  await bench.pass(1000);
+  await flood(100);
+  assertEquals(stream.ended, undefined);
+  await flood(1);
+  assertStringIncludes(stream.ended!.message, "not requested");
+});
+
 Deno.test("pull stream: a response that cannot be answered, or read, ends the stream with a reason", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("", ["shop/a@1"]);
