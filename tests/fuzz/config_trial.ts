@@ -29,12 +29,12 @@ export interface Changed {
   readonly bytes: Uint8Array;
 }
 
-/** Where it held manifests since, these are meant to go. */
-const NO_MANIFESTS = "---\napiVersion: v1\nkind: List\nitems: []\n";
-const NOTHING = `services: []\n${NO_MANIFESTS}`;
+/** Removes includes and manifests explicitly; merely leaving them out would be an error. */
+const NOTHING_ELSE = "include: []\n---\napiVersion: v1\nkind: List\nitems: []\n";
+const NOTHING = `services: []\n${NOTHING_ELSE}`;
 const BEFORE = `services:
   - { name: before, namespace: fuzz, hosts: [before.fuzz.example], ports: [80/HTTP], endpoints: [192.0.2.1] }
-${NO_MANIFESTS}`;
+${NOTHING_ELSE}`;
 const NEIGHBOUR = `services:
   - { name: neighbour, namespace: fuzz, hosts: [neighbour.fuzz.example], ports: [80/HTTP], endpoints: [192.0.2.2] }
 `;
