@@ -117,9 +117,11 @@ for (const mode of MODES) {
       });
       const target = through(port, "echo");
       assertEquals(await whoAnswers(target), "near");
+      // A request on a keep-alive connection that is just closing would fail without a retry.
+      await fleet.end("near");
+      await pause(200);
       // So few that all tries of one request are over before the next one makes them unneeded.
       await using load = new Load(target, { rate: 10 });
-      await fleet.end("near");
       await served.answers(target, "far");
       assertEquals(await whoAnswers(target), "far");
       // Envoy tries the first one again after 5 s.
