@@ -208,15 +208,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
         "stop it first, or remove it from the configuration";
       return { ok: false, message };
     }
-    const site = this.#sites.of(source);
-    const isLast = site !== undefined && this.#sites.members(site).length === 1;
-    const count = Object.values(countOf((isLast ? site : source).accepted.collections))
-      .reduce((a, b) => a + b, 0);
-    const effect = site === undefined
-      ? ` (resources: ${count})`
-      : isLast
-      ? `, and with it ${site.name} (resources: ${count})`
-      : `; ${site.name} keeps its resources`;
+    const effect = this.#describeForgetting(source);
     const removed = await Promise.all(all.map((one) => this.#removeWithSite(one, "requested")));
     return removed.every(Boolean) ? { ok: true, message: `forgot ${name}${effect}` } : {
       ok: false,
@@ -297,10 +289,24 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     else void this.#forget(source, "unconfigured");
   }
 
+  /** The effect on served resources, continuing "forgot NAME". */
+  #describeForgetting(source: KnownSource): string {
+    const count = ({ accepted }: KnownSource) =>
+      Object.values(countOf(accepted.collections)).reduce((a, b) => a + b, 0);
+    const site = this.#sites.of(source);
+    if (site === undefined) return ` (resources: ${count(source)})`;
+    if (!this.#isLastMember(source)) return `; ${site.name} keeps its resources`;
+    return `, and with it ${site.name} (resources: ${count(site)})`;
+  }
+
+  #isLastMember(source: KnownSource): boolean {
+    const site = this.#sites.of(source);
+    return site !== undefined && this.#sites.members(site).length === 1;
+  }
+
   /** Like `#remove`; the last member of a site takes the site with it. */
   async #removeWithSite(source: KnownSource, why: ForgetReason): Promise<boolean> {
-    const site = this.#sites.of(source);
-    const all = site && this.#sites.members(site).length === 1 ? [source, site] : [source];
+    const all = this.#isLastMember(source) ? [source, this.#sites.of(source)!] : [source];
     return (await Promise.all(all.map((one) => this.#remove(one, why)))).every(Boolean);
   }
 

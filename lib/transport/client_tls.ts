@@ -32,7 +32,7 @@ export interface DefaultCas {
   readonly runtimeRoots?: boolean;
 }
 
-/** What a handshake needs. Contents are PEM. */
+/** The certificates, key and expected name for a client handshake. Contents are PEM. */
 export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
   /** Whom the server's certificate must name: a DNS name or an IP address. */
   readonly serverName: string;

@@ -53,7 +53,7 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
 /** Labels by key. */
 export type Labels = ReadonlyMap<string, string>;
 
-/** Where a ServiceEntry gets its endpoints. */
+/** The endpoint fields of a ServiceEntry. `inline`: it lists at least one endpoint. */
 export interface EndpointSource {
   readonly inline: boolean;
   readonly selector?: Labels;
