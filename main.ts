@@ -5,14 +5,14 @@
  * @module
  */
 import { runtimeProblem } from "./lib/cli/runtime_version.ts";
-import type { WorkerThread } from "./lib/cli/worker.ts";
+import type { WorkerThread } from "./lib/daemon/worker.ts";
 
 if ("WorkerGlobalScope" in globalThis) {
   const thread = globalThis as unknown as WorkerThread;
   const early: MessageEvent[] = []; // what is posted before the worker listens would be lost
   const hold = (event: MessageEvent) => void early.push(event);
   thread.addEventListener("message", hold);
-  const { workerOf } = await import("./lib/cli/worker.ts");
+  const { workerOf } = await import("./lib/daemon/worker.ts");
   const start = await workerOf(thread.name);
   thread.removeEventListener("message", hold);
   start(thread);

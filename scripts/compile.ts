@@ -8,7 +8,7 @@
  * @module
  */
 import { rm } from "node:fs/promises";
-import { VERSION } from "../lib/cli/version.ts";
+import { VERSION } from "../lib/base/version.ts";
 
 /** What the program may do: nothing is run, no native library is loaded, no code is fetched. */
 export const PERMISSIONS = [

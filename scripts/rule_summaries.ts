@@ -1,5 +1,5 @@
 /**
- * Writes lib/cli/rule_summaries.ts: each rule in one sentence, out of docs/rules.md.
+ * Writes lib/cli/validate/rule_summaries.ts: each rule in one sentence, out of docs/rules.md.
  *
  * @module
  */
@@ -40,5 +40,5 @@ export const RULE_SUMMARIES: Readonly<Record<string, string>> = ${
     JSON.stringify(summaries, null, 2)
   };
 `;
-  await Deno.writeTextFile(new URL("lib/cli/rule_summaries.ts", root), text);
+  await Deno.writeTextFile(new URL("lib/cli/validate/rule_summaries.ts", root), text);
 }

@@ -5,9 +5,9 @@
  */
 import { z } from "zod";
 import { eventsSchema } from "../lib/admin/event_schema.ts";
-import { diffSchema } from "../lib/cli/diff_report.ts";
-import { explanationSchema } from "../lib/cli/explain_schema.ts";
-import { findingsReportSchema } from "../lib/cli/findings_report.ts";
+import { diffSchema } from "../lib/cli/diff/report.ts";
+import { explanationSchema } from "../lib/cli/explain/schema.ts";
+import { findingsReportSchema } from "../lib/cli/validate/findings_report.ts";
 import { resourceLineSchema } from "../lib/admin/resource_schema.ts";
 import { statusSchema } from "../lib/admin/status_schema.ts";
 

@@ -6,7 +6,7 @@ import { committedRatios, compare, judge } from "../bench/verdicts.ts";
 import { US, WORKS } from "../bench/works.ts";
 import { heard } from "../bench/programs.ts";
 import { Process } from "./interop/lib/process.ts";
-import { until } from "./transport/sockets.ts";
+import { until } from "./net/sockets.ts";
 
 const read = (path: string) => Deno.readTextFileSync(new URL(path, import.meta.url));
 

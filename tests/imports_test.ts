@@ -14,7 +14,7 @@ const DIRECTIONS: Readonly<Record<string, { values: string[]; types?: string[] }
   config: { values: ["model", "wire"] },
   convert: { values: ["model", "wire"] },
   // The worker's entry puts the worker's parts together, as main.ts does those of the main thread.
-  "lib/config/worker.ts": { values: ["model", "wire", "config", "convert"] },
+  "lib/config/worker/worker.ts": { values: ["model", "wire", "config", "convert"] },
   snapshot: { values: ["model", "wire"] },
   view: { values: ["model", "wire", "snapshot"] },
   rollout: { values: ["model", "snapshot", "view"] },
@@ -40,7 +40,7 @@ const FOR_TESTS = [
   ...["@std/assert", "fast-check"],
 ];
 
-/** The part a file belongs to: `lib/wire/hash.ts` → `wire`, `lib/log.ts` → `log`. */
+/** The part a file belongs to: `lib/wire/hash.ts` → `wire`, `lib/log/log.ts` → `log`. */
 function part(path: string): string {
   const [top, name] = path.split("/");
   if (top !== "lib") return top === "proto" ? "proto" : path;
@@ -144,11 +144,11 @@ Deno.test("imports: the walk sees every way to import", () => {
 Deno.test("imports: a wrong direction is caught", () => {
   const one = (from: string, to: string, typesOnly = false) => allowed({ from, to, typesOnly });
   assert(!one("lib/model/kind.ts", "lib/wire/hash.ts"));
-  assert(!one("lib/snapshot/hub.ts", "lib/log.ts", true));
-  assert(!one("lib/protocol/sotw.ts", "lib/snapshot/hub.ts"));
-  assert(one("lib/protocol/sotw.ts", "lib/snapshot/collection.ts"));
-  assert(!one("lib/transport/gate.ts", "lib/admin/metrics.ts", true));
-  assert(!one("lib/config/load.ts", "lib/cli/run.ts", true));
-  assert(one("lib/protocol/sotw.ts", "lib/snapshot/snapshot.ts", true));
-  assert(one("lib/cli/run.ts", "lib/transport/server.ts"));
+  assert(!one("lib/snapshot/cache.ts", "lib/log/log.ts", true));
+  assert(!one("lib/protocol/xds/sotw.ts", "lib/snapshot/cache.ts"));
+  assert(one("lib/protocol/xds/sotw.ts", "lib/snapshot/collection.ts"));
+  assert(!one("lib/net/http2/filter.ts", "lib/admin/metrics.ts", true));
+  assert(!one("lib/config/load.ts", "lib/cli/run/run.ts", true));
+  assert(one("lib/protocol/xds/sotw.ts", "lib/snapshot/snapshot.ts", true));
+  assert(one("lib/cli/run/run.ts", "lib/net/grpc/server.ts"));
 });

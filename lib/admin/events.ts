@@ -5,9 +5,9 @@
  * @module
  */
 import type { Cause } from "../model/cause.ts";
-import { wallTimeOf } from "../model/steady_time.ts";
+import { wallTimeOf } from "../base/monotonic_time.ts";
 import type { Collection } from "../snapshot/collection.ts";
-import type { Publication } from "../snapshot/hub.ts";
+import type { Publication } from "../snapshot/cache.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 

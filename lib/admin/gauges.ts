@@ -4,8 +4,8 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import { wallTimeOf } from "../model/steady_time.ts";
-import type { Alert, PublisherStatus } from "../rollout/publishing.ts";
+import { wallTimeOf } from "../base/monotonic_time.ts";
+import type { Alert, PublisherStatus } from "../publish/publishing.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Meters, Reading } from "./meters.ts";

@@ -6,7 +6,7 @@
  */
 import type { Context, Next } from "hono";
 import { type Denial, type Grant, isLimited, type Rights } from "../model/access.ts";
-import { isLoopback } from "../model/loopback.ts";
+import { isLoopback } from "../base/loopback.ts";
 import { type AdminToken, bears, TOKEN_FILE } from "./token.ts";
 
 /** What `admin.allow` says. */

@@ -5,7 +5,7 @@
  */
 import { type Context, Hono } from "hono";
 import { kindByName, KINDS } from "../model/kind.ts";
-import { isLoopback } from "../model/loopback.ts";
+import { isLoopback } from "../base/loopback.ts";
 import type { Outcome } from "../rollout/plan.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
 import { type AdminRules, guard, rightsOf } from "./guard.ts";

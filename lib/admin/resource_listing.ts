@@ -5,10 +5,10 @@
  * @module
  */
 import type { Rights } from "../model/access.ts";
-import { matchesAny } from "../model/pattern.ts";
+import { matchesAny } from "../base/pattern.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
-import { runs } from "../snapshot/sections.ts";
+import { runs } from "../store/sections.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ResourceLine } from "./resource_schema.ts";
 

@@ -5,9 +5,9 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
-import { wallTimeOf } from "../model/steady_time.ts";
+import { wallTimeOf } from "../base/monotonic_time.ts";
 import type { SubscriptionStatus } from "../protocol/stream.ts";
-import type { Alert, PublisherStatus } from "../rollout/publishing.ts";
+import type { Alert, PublisherStatus } from "../publish/publishing.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";

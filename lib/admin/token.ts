@@ -7,7 +7,7 @@
 import { timingSafeEqual } from "node:crypto";
 import { join } from "node:path";
 import { bearerToken } from "../model/access.ts";
-import type { WatchedStore } from "../snapshot/store_watch.ts";
+import type { WatchedStore } from "../store/store_watch.ts";
 
 /** Name of the file in the store. */
 export const TOKEN_FILE = "admin.token";

@@ -5,16 +5,16 @@
  * @module
  */
 import { Command, CommanderError, Option } from "commander";
-import { nearest } from "../model/nearest.ts";
+import { nearest } from "../base/nearest.ts";
 import type { ClientKind } from "../model/settings.ts";
-import { addAdminTlsOptions, type AdminTlsFlags } from "./admin_tls_flags.ts";
-import { addDiffOptions, type DiffFlags, diffWith } from "./diff_flags.ts";
+import { addAdminTlsOptions, type AdminTlsFlags } from "./admin/tls_flags.ts";
+import { addDiffOptions, type DiffFlags, diffWith } from "./diff/flags.ts";
 import { EXIT } from "./exit.ts";
 import { optionName } from "./option_name.ts";
-import { addProbeOptions, type ProbeFlags } from "./probe_flags.ts";
-import { addRenderOptions, type RenderFlags, renderWith } from "./render_flags.ts";
-import { addSnapshotCommands } from "./snapshot_commands.ts";
-import { VERSION } from "./version.ts";
+import { addProbeOptions, type ProbeFlags } from "./probe/flags.ts";
+import { addRenderOptions, type RenderFlags, renderWith } from "./render/flags.ts";
+import { addSnapshotCommands } from "./snapshots/flags.ts";
+import { VERSION } from "../base/version.ts";
 
 /** What every command gets from the entry. */
 export interface CommandContext {
@@ -62,7 +62,7 @@ export async function runCommandLine(
 
 function buildProgram(context: CommandContext, exit: (code: number) => void): Command {
   const run: Action = async (options) =>
-    await (await import("./run.ts")).run({ ...options, ...context });
+    await (await import("./run/run.ts")).run({ ...options, ...context });
   const program = new Command("pinnace")
     .description("Keeps every mesh informed of the services that you write down in one file.")
     .version(`pinnace ${VERSION}`, "-v, --version", "print the version")
@@ -85,7 +85,7 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
   offer(
     program.command("validate"),
     async ({ config, format = "text" }) => {
-      const { validate } = await import("./validate.ts");
+      const { validate } = await import("./validate/validate.ts");
       return await validate({ config, format: format as "text" | "json" | "sarif" });
     },
     exit,
@@ -147,8 +147,8 @@ function addExplainCommand(program: Command, exit: (code: number) => void): void
     program.command("explain").argument("<service>", "namespace/name, a name, or a host"),
     async ({ config, as, format = "text" }, [service]) => {
       const [{ explain }, { screenOf }] = await Promise.all([
-        import("./explain.ts"),
-        import("./terminal.ts"),
+        import("./explain/explain.ts"),
+        import("./output/terminal.ts"),
       ]);
       const screens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) };
       const options = { config, service: service!, format: format as "text" | "json" };
@@ -167,7 +167,7 @@ function addStatusCommand(program: Command, exit: (code: number) => void): void 
     program.command("status"),
     async (options) => {
       const { format = "text", watch = false, verbose = false, ...where } = options;
-      const { status } = await import("./status.ts");
+      const { status } = await import("./status/status.ts");
       return await status({ ...where, format: format as "text" | "json", watch, verbose });
     },
     exit,
@@ -182,22 +182,22 @@ function addSourceCommands(program: Command, exit: (code: number) => void): void
     .description("list or forget the sources of a running Pinnace");
   const list = sources.command("list").description("list the sources and their state")
     .addOption(new Option("--format <format>", "text (default) or json").choices(["text", "json"]));
-  ask(list, async (options) => await (await import("./sources.ts")).list(options), exit);
+  ask(list, async (options) => await (await import("./sources/sources.ts")).list(options), exit);
   const forget = sources.command("forget").argument("<name>", "as shown by `pinnace sources list`")
     .description("remove a disconnected source and its resources");
   ask(forget, async (options, [name]) => {
     if (!name) return forget.error("error: the name is empty");
-    return await (await import("./sources.ts")).forget(options, name);
+    return await (await import("./sources/sources.ts")).forget(options, name);
   }, exit);
 }
 
 function addProbeCommand(program: Command, exit: (code: number) => void): void {
   const command = addProbeOptions(program.command("probe"));
   command.action(async (address: string, given: ProbeFlags) => {
-    const { readProbeOptions } = await import("./probe_options.ts");
+    const { readProbeOptions } = await import("./probe/options.ts");
     const options = readProbeOptions(address, given);
     if (typeof options === "string") return command.error(`error: ${options}`);
-    exit(await (await import("./probe.ts")).probe(options));
+    exit(await (await import("./probe/probe.ts")).probe(options));
   });
 }
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { LoadedManifest } from "../config/manifests.ts";
-import type { LoadedService } from "../config/services.ts";
+import type { LoadedManifest } from "../config/services/manifests.ts";
+import type { LoadedService } from "../config/services/services.ts";
 import type { Resource } from "../model/resource.ts";
 
 /** One object of Istio, and what it comes of. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { steadyClock } from "../rollout/clock.ts";
-import { NameLookUp } from "../transport/name_look_up.ts";
+import { steadyClock } from "../base/clock.ts";
+import { NameLookUp } from "../net/dns/lookup.ts";
 import type { Addresses } from "../view/served_service.ts";
 
 /** Look-ups at once. */

@@ -5,12 +5,12 @@
  */
 import { resolve } from "node:path";
 import { ConfigReader, type WrittenSettings } from "../config/load.ts";
-import type { LoadedManifest } from "../config/manifests.ts";
-import type { LoadResult } from "../config/messages.ts";
-import type { LoadedService } from "../config/services.ts";
+import type { LoadedManifest } from "../config/services/manifests.ts";
+import type { LoadResult } from "../config/worker/messages.ts";
+import type { LoadedService } from "../config/services/services.ts";
 import { type Finding, formatFinding, type Position } from "../model/finding.ts";
-import { istioConverter } from "./converter.ts";
-import { visible } from "./terminal.ts";
+import { istioConverter } from "../daemon/config/converter.ts";
+import { visible } from "./output/terminal.ts";
 
 /** A configuration as it is now. */
 export interface ReadConfig {

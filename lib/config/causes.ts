@@ -6,7 +6,7 @@
 import { type Cause, mergeCauses } from "../model/cause.ts";
 import { contentHash } from "../wire/hash.ts";
 import type { Choice } from "./conflicts.ts";
-import type { SeedRecords } from "./seed.ts";
+import type { SeedRecords } from "./worker/seed.ts";
 
 /** What was in effect of each file, by name; the bytes that it was read from, where that is known. */
 type InEffect = ReadonlyMap<string, Uint8Array | undefined>;

@@ -9,17 +9,17 @@ import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
 import { type Choice, findFileConflicts } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
-import type { FileSet } from "./file_set.ts";
-import { findIncluded, type Included, type Root } from "./files.ts";
-import { findOutOfReach, INCLUDE_GONE, includeSupplied } from "./missing_files.ts";
+import type { FileSet } from "./files/file_set.ts";
+import { findIncluded, type Included, type Root } from "./files/files.ts";
+import { findOutOfReach, INCLUDE_GONE, includeSupplied } from "./files/missing_files.ts";
 import { type Problem, toFinding } from "./problem.ts";
-import { SETTING_KEYS, type SettingsInput } from "./schema.ts";
-import { normaliseSettings } from "./settings.ts";
-import { includedFiles } from "./settings_include.ts";
-import { checkPeerPlaces } from "./settings_peers.ts";
-import { checkReceivePlace } from "./settings_receive.ts";
+import { SETTING_KEYS, type SettingsInput } from "./settings/schema.ts";
+import { normaliseSettings } from "./settings/settings.ts";
+import { includedFiles } from "./settings/settings_include.ts";
+import { checkPeerPlaces } from "./settings/settings_peers.ts";
+import { checkReceivePlace } from "./settings/settings_receive.ts";
 import { isError, type SourceFile } from "./source_file.ts";
-import type { WriteTracker } from "./write_tracker.ts";
+import type { WriteTracker } from "./watch/write_tracker.ts";
 
 /** What a decision rests on. */
 export interface Grounds {

@@ -9,9 +9,9 @@ import type { Finding } from "../model/finding.ts";
 import { type Choice, claimantsOf } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
-import { findRoot, RootError } from "./files.ts";
+import { findRoot, RootError } from "./files/files.ts";
 import { type Item, itemsOf, keyOf } from "./items.ts";
-import { readBounded } from "./read_file.ts";
+import { readBounded } from "./files/read_file.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 
 /** Content in effect; with `waitsFor`, items that are gone from their file. */

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import { locate } from "./positions.ts";
+import { locate } from "./yaml/positions.ts";
 
 /** Findings of one rule in one file that are listed; the rest is counted. */
 export const FINDINGS_PER_RULE = 50;

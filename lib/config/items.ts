@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { LoadedManifest } from "./manifests.ts";
-import type { LoadedService } from "./services.ts";
+import type { LoadedManifest } from "./services/manifests.ts";
+import type { LoadedService } from "./services/services.ts";
 import type { Content } from "./source_file.ts";
 
 /** A service or an Istio object of a file. */

@@ -5,7 +5,7 @@
  * @module
  */
 import * as z from "zod";
-import { wholeFileSchema } from "./schema.ts";
+import { wholeFileSchema } from "./settings/schema.ts";
 
 /** JSON Schema (draft 7, which every editor knows) of the configuration file. */
 export function configJsonSchema(): Record<string, unknown> {

@@ -8,7 +8,7 @@ import type { ServiceRecord } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import type { OwnResource } from "./converter.ts";
 import { ConfigReader, type ReaderOptions } from "./load.ts";
-import type { LoadResult } from "./messages.ts";
+import type { LoadResult } from "./worker/messages.ts";
 
 /** What a configuration comes to. */
 export interface Loaded {

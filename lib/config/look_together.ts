@@ -9,10 +9,10 @@ import type { Choice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
 import { joined } from "./joined.ts";
-import type { LoadedManifest } from "./manifests.ts";
+import type { LoadedManifest } from "./services/manifests.ts";
 import type { Path } from "./problem.ts";
-import type { LoadedService } from "./services.ts";
-import { checkListenerPorts } from "./settings_envoy.ts";
+import type { LoadedService } from "./services/services.ts";
+import { checkListenerPorts } from "./settings/settings_envoy.ts";
 import type { SourceFile } from "./source_file.ts";
 
 /** Warnings about what is in effect, with paths in the files that hold it now. */

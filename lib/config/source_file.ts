@@ -9,10 +9,15 @@ import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
 import { check } from "./check.ts";
 import type { Converter } from "./converter.ts";
-import type { Environment } from "./expand.ts";
-import type { ConfigFile } from "./files.ts";
-import { type Documents, sortOut } from "./documents.ts";
-import { type LoadedManifest, loadManifest, type Placed, readManifests } from "./manifests.ts";
+import type { Environment } from "./settings/expand.ts";
+import type { ConfigFile } from "./files/files.ts";
+import { type Documents, sortOut } from "./yaml/documents.ts";
+import {
+  type LoadedManifest,
+  loadManifest,
+  type Placed,
+  readManifests,
+} from "./services/manifests.ts";
 import {
   decode,
   type Document,
@@ -20,7 +25,7 @@ import {
   parse,
   type Parsed,
   type SyntaxProblem,
-} from "./parse.ts";
+} from "./yaml/parse.ts";
 import { type Path, type Problem, problem, toFinding } from "./problem.ts";
 import {
   type Allowance,
@@ -32,11 +37,11 @@ import {
   readBounded,
   refuse,
   stampOf,
-} from "./read_file.ts";
-import { configFileSchema, includedFileSchema, type SettingsInput } from "./schema.ts";
-import { parseByItems } from "./service_list.ts";
-import { type LoadedService, loadService, readServices } from "./services.ts";
-import { checkSettings } from "./settings.ts";
+} from "./files/read_file.ts";
+import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
+import { parseByItems } from "./yaml/service_list.ts";
+import { type LoadedService, loadService, readServices } from "./services/services.ts";
+import { checkSettings } from "./settings/settings.ts";
 
 /** What a file without errors holds. */
 export interface Content {

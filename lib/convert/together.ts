@@ -8,7 +8,7 @@ import type { Finding } from "../model/finding.ts";
 import type { Neighbour, ServicePort } from "../model/service.ts";
 import { checkAliases } from "./aliases.ts";
 import { audienceOf } from "../model/audience.ts";
-import { type AddressRange, toRange } from "./rules/addresses.ts";
+import { type AddressRange, toRange } from "./rules/syntax/addresses.ts";
 import { isTcp, isTls, parseProtocol } from "./rules/protocols.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 import { checkWildcards } from "./wildcards.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { fitsIdentity } from "./identity_pattern.ts";
-import { matchesPattern } from "./pattern.ts";
+import { matchesPattern } from "../base/pattern.ts";
 
 /** Which resources someone may read, or as a source write. */
 export interface Rights {

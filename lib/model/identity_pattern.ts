@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { matchesPattern } from "./pattern.ts";
+import { matchesPattern } from "../base/pattern.ts";
 import type { SourceRule } from "./settings.ts";
 
 /**

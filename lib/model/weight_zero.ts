@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isMapping } from "./is_mapping.ts";
+import { isMapping } from "../base/is_mapping.ts";
 
 /** Whether a WorkloadEntry, or an endpoint of a ServiceEntry, says that its weight is 0; as it was written. */
 export function saysWeightZero(entry: unknown): boolean {

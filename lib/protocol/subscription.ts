@@ -8,7 +8,7 @@
 import type { Status } from "../wire/messages.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { doubted, heldCollection, isInDoubt } from "./held.ts";
-import { Interest } from "./interest.ts";
+import { Interest } from "./subscribed_resources.ts";
 import { named } from "./named.ts";
 import { Parking, type Proposal } from "./parking.ts";
 import { Renewals } from "./renewals.ts";

@@ -5,17 +5,17 @@
  * @module
  */
 import { viewSettings } from "../snapshot/difference.ts";
-import type { Hub, Publication } from "../snapshot/hub.ts";
+import type { Hub, Publication } from "../snapshot/cache.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import { reasonOf, type SnapshotStore } from "../snapshot/store.ts";
-import type { Clock } from "./clock.ts";
+import { reasonOf, type SnapshotStore } from "../store/store.ts";
+import type { Clock } from "../base/clock.ts";
 import type { Member } from "./member.ts";
 import { type Outcome, Plan, type Promotion, type RolloutState } from "./plan.ts";
-import { SAVE_BUDGET } from "./publisher_status.ts";
-import type { Alert } from "./publishing.ts";
+import { SAVE_BUDGET } from "../publish/publisher_status.ts";
+import type { Alert } from "../publish/publishing.ts";
 import { RolloutReport, type RolloutStatus } from "./rollout_status.ts";
 import type { RolloutStore } from "./rollout_store.ts";
-import { Saver } from "./saver.ts";
+import { Saver } from "../store/saver.ts";
 import { NO_STATE, recordOf, type StateRecord } from "./state_file.ts";
 
 /** How often members are looked at: while a change is on its way, and otherwise. Milliseconds. */

@@ -7,8 +7,8 @@ import { DEFAULT_WAVES } from "../model/rollout_settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";
 import type { Pin, Plan } from "./plan.ts";
-import type { Alert } from "./publishing.ts";
-import type { SaverStatus } from "./saver.ts";
+import type { Alert } from "../publish/publishing.ts";
+import type { SaverStatus } from "../store/saver.ts";
 import type { Phase, Stop, Wave } from "./wave.ts";
 
 /** A wave that has waited this long for answers is an alert. Milliseconds. */

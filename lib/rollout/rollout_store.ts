@@ -7,12 +7,12 @@
  */
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
-import { type FileLayer, makeFolders } from "../snapshot/file_layer.ts";
+import { type FileLayer, makeFolders } from "../store/file_system.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import { decodeSnapshot, encodeSnapshot } from "../snapshot/snapshot_file.ts";
-import { type SaveOptions, type SaveReport, StoreError, storeError } from "../snapshot/store.ts";
-import { StoreFolder } from "../snapshot/store_folder.ts";
-import type { WatchedStore } from "../snapshot/store_watch.ts";
+import { decodeSnapshot, encodeSnapshot } from "../store/snapshot_file.ts";
+import { type SaveOptions, type SaveReport, StoreError, storeError } from "../store/store.ts";
+import { StoreFolder } from "../store/store_folder.ts";
+import type { WatchedStore } from "../store/store_watch.ts";
 import type { RolloutState } from "./plan.ts";
 import {
   decodeState,

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { decodeJsonFile, encodeJsonFile } from "../snapshot/json_file.ts";
+import { decodeJsonFile, encodeJsonFile } from "../store/json_file.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { RolloutState } from "./plan.ts";
 

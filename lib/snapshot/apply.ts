@@ -5,7 +5,7 @@
  */
 import type { CollectionChange } from "../model/change.ts";
 import type { Resource } from "../model/resource.ts";
-import { runThrough } from "../model/run_through.ts";
+import { runThrough } from "../base/run_through.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
 import { makeSnapshot, NO_MANIFESTS, type Snapshot } from "./snapshot.ts";

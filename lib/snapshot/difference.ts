@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { canonicalJson } from "../model/canonical_json.ts";
+import { canonicalJson } from "../base/canonical_json.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
 import { makeSnapshot, NO_MANIFESTS, NO_ORIGINS, type Snapshot } from "./snapshot.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { canonicalJson } from "../model/canonical_json.ts";
+import { canonicalJson } from "../base/canonical_json.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import { OWN_KINDS, ownNames } from "../model/own_names.ts";
 import type { ServiceRecord } from "../model/service.ts";

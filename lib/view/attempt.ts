@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ViewFinding } from "./recipe.ts";
+import type { ViewFinding } from "./translator.ts";
 
 /**
  * What other sources give may be what nobody thought of: one service that cannot be made a resource of

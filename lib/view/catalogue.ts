@@ -10,13 +10,13 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { isSeenBy } from "../model/audience.ts";
-import { canonicalJson } from "../model/canonical_json.ts";
+import { canonicalJson } from "../base/canonical_json.ts";
 import type { Resource } from "../model/resource.ts";
-import { runThrough } from "../model/run_through.ts";
+import { runThrough } from "../base/run_through.ts";
 import type { Service } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { type Snapshot } from "../snapshot/snapshot.ts";
-import { Aims, foreignHosts } from "./aims.ts";
+import { Aims, foreignHosts } from "./rules/destination_index.ts";
 import type {
   Catalogue,
   Elsewhere,
@@ -25,9 +25,9 @@ import type {
   ViewContext,
 } from "./served_service.ts";
 import { knownService } from "./known_service.ts";
-import { hasUsualPort, straysOf } from "./strays.ts";
-import { TrafficRules } from "./traffic_rules.ts";
-import type { Reach } from "./sidecars.ts";
+import { hasUsualPort, straysOf } from "./rules/unmatched_virtual_services.ts";
+import { TrafficRules } from "./rules/traffic_rules.ts";
+import type { Reach } from "./rules/sidecars.ts";
 import { touchedIn, writtenIn } from "./touched.ts";
 import { Workloads } from "./workloads.ts";
 import { writtenOf } from "./zero_weighted.ts";

@@ -6,7 +6,7 @@
  */
 import type { Resource } from "../model/resource.ts";
 import { xdsType, type XdsTypeName } from "../model/xds_type.ts";
-import type { ViewFinding } from "./recipe.ts";
+import type { ViewFinding } from "./translator.ts";
 import type { Outcome } from "./view_maker.ts";
 
 /** Everyone's resource of one name, by key. Mostly one. */

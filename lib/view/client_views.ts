@@ -9,11 +9,11 @@ import type { ClientKind } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { contentHash } from "../wire/hash.ts";
 import { Catalogues } from "./catalogue.ts";
-import { type ViewFinding } from "./recipe.ts";
+import { type ViewFinding } from "./translator.ts";
 import type { Addresses } from "./served_service.ts";
 import { keyOf, type Select } from "./select.ts";
-import type { Reach } from "./sidecars.ts";
-import type { Sliced, Slices } from "./slices.ts";
+import type { Reach } from "./rules/sidecars.ts";
+import type { Sliced, Slices } from "../base/slices.ts";
 import type { Maker, XdsView } from "./view_maker.ts";
 
 /** Kinds of clients that have views of their own; Istio's get the snapshot as it is. */

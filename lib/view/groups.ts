@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { XdsTypeName } from "../model/xds_type.ts";
 import { attempt, failed } from "./attempt.ts";
-import type { Assembled, OwnedPart, Part, Recipe, ViewFinding } from "./recipe.ts";
+import type { Assembled, OwnedPart, Part, Recipe, ViewFinding } from "./translator.ts";
 import type { ViewContext } from "./served_service.ts";
 import type { Outcome } from "./view_maker.ts";
 

@@ -17,7 +17,7 @@ import {
 } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
 import { type ClientPlace, hasLabels } from "./client_place.ts";
-import { namespaceOf, wildcardsOf } from "./rulings.ts";
+import { namespaceOf, wildcardsOf } from "./rules/host_rule_index.ts";
 
 type Labels = ClientPlace["labels"];
 

@@ -5,7 +5,7 @@
  */
 import type { Rights } from "../model/access.ts";
 import { fitsIdentity } from "../model/identity_pattern.ts";
-import { matchesPattern } from "../model/pattern.ts";
+import { matchesPattern } from "../base/pattern.ts";
 import type { ClientKind, PeerMatch, PeerRule } from "../model/settings.ts";
 import { xdsTypeByUrl } from "../model/xds_type.ts";
 

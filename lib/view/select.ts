@@ -6,8 +6,8 @@
  * @module
  */
 import { type Rights, rightsKey } from "../model/access.ts";
-import { canonicalJson } from "../model/canonical_json.ts";
-import { matchesAny } from "../model/pattern.ts";
+import { canonicalJson } from "../base/canonical_json.ts";
+import { matchesAny } from "../base/pattern.ts";
 import { type Resource, REVISION_LABEL } from "../model/resource.ts";
 import type { ServiceRecord } from "../model/service.ts";
 import type { Collection } from "../snapshot/collection.ts";

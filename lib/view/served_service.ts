@@ -7,8 +7,8 @@
 import type { Service } from "../model/service.ts";
 import type { EnvoySettings } from "../model/settings.ts";
 import type { Headers } from "../wire/messages.ts";
-import type { RouteAsks } from "./route_asks.ts";
-import type { HostPolicies } from "./traffic_policies.ts";
+import type { RouteAsks } from "./rules/route_asks.ts";
+import type { HostPolicies } from "./rules/traffic_policies.ts";
 
 /** A service as clients are to see it. Immutable; the same object as long as nothing of it changes. */
 export interface ServedService {

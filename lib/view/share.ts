@@ -6,7 +6,7 @@
  */
 import type { Resource } from "../model/resource.ts";
 import { XDS_TYPES, type XdsType } from "../model/xds_type.ts";
-import type { ViewFinding } from "./recipe.ts";
+import type { ViewFinding } from "./translator.ts";
 import type { Addresses, Catalogue, ServedService } from "./served_service.ts";
 import type { Maker } from "./view_maker.ts";
 

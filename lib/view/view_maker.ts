@@ -6,12 +6,12 @@
  * @module
  */
 import type { Resource } from "../model/resource.ts";
-import { runThrough } from "../model/run_through.ts";
+import { runThrough } from "../base/run_through.ts";
 import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { attempt, failed } from "./attempt.ts";
 import { Claims } from "./claims.ts";
-import type { Contribution, Recipe, ViewFinding } from "./recipe.ts";
+import type { Contribution, Recipe, ViewFinding } from "./translator.ts";
 import { Groups } from "./groups.ts";
 import type { Addresses, Catalogue, ServedService, ViewContext } from "./served_service.ts";
 

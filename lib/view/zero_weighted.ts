@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { ManifestRecord } from "../model/manifest.ts";
-import { isMapping } from "../model/is_mapping.ts";
+import { isMapping } from "../base/is_mapping.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 import { saysWeightZero } from "../model/weight_zero.ts";

@@ -10,7 +10,7 @@ import { Buffer } from "node:buffer";
 import { brotliDecompressSync } from "node:zlib";
 import protobuf from "protobufjs/light.js";
 import { envoyTypes } from "../../proto/envoy_types.ts";
-import { nearest } from "../model/nearest.ts";
+import { nearest } from "../base/nearest.ts";
 
 /** Made when first used; never changed. */
 let root: protobuf.Root | undefined;

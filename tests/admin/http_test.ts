@@ -6,7 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { adminApp, type AdminOptions } from "../../lib/admin/http.ts";
-import { ListenError } from "../../lib/transport/listener.ts";
+import { ListenError } from "../../lib/net/listen/listener.ts";
 import { openAdmin } from "./listening.ts";
 import type { EventQuery } from "../../lib/admin/events.ts";
 import { eventsSchema } from "../../lib/admin/event_schema.ts";

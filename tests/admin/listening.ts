@@ -1,6 +1,6 @@
 /** The admin application on a real port, without the rest of the program. */
 import { adminApp, type AdminOptions, type AdminServer } from "../../lib/admin/http.ts";
-import { HttpPort } from "../../lib/transport/http_port.ts";
+import { HttpPort } from "../../lib/net/listen/http_port.ts";
 
 /** Opens it in plaintext. */
 export function openAdmin(options: AdminOptions, connections = 256): Promise<AdminServer> {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { backoffDelay, DIAL_BACKOFF } from "../../lib/transport/backoff.ts";
+import { backoffDelay, DIAL_BACKOFF } from "../../lib/base/backoff.ts";
 import { Pinnace, type PinnaceOptions } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { type JsonLine, Process } from "../interop/lib/process.ts";

@@ -9,8 +9,8 @@
  */
 import { parseArgs } from "node:util";
 import { dump } from "js-yaml";
-import { decodeHead } from "../../lib/snapshot/snapshot_file.ts";
-import { storedFiles } from "../../lib/snapshot/stored_file.ts";
+import { decodeHead } from "../../lib/store/snapshot_file.ts";
+import { storedFiles } from "../../lib/store/stored_file.ts";
 import { runArguments } from "../interop/lib/pinnace.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";

@@ -7,10 +7,10 @@
  *
  * @module
  */
-import { FileSourceStore } from "../../lib/receive/source_store.ts";
-import { FileStore } from "../../lib/snapshot/file_store.ts";
-import { contentOf } from "../receive/sets.ts";
-import { type Fault, SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
+import { FileStore } from "../../lib/store/file_store.ts";
+import { contentOf } from "../ingest/sets.ts";
+import { type Fault, SimulatedDisk } from "../store/simulated_disk.ts";
 import type { Finding } from "./bench.ts";
 import { DiskLife, PLACE, snapshotAt, sourceAt, type StoreProgress } from "./disk_life.ts";
 import { seeded } from "./random.mjs";

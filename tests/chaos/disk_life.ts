@@ -4,21 +4,24 @@
  *
  * @module
  */
-import { type OpenedSourceStore, openSourceStore } from "../../lib/receive/open_source_store.ts";
-import type { SourceSet, StoredSource } from "../../lib/receive/received.ts";
-import { SetSaver } from "../../lib/receive/set_saver.ts";
-import { Publisher } from "../../lib/rollout/publisher.ts";
-import { Hub } from "../../lib/snapshot/hub.ts";
-import { type OpenedStore, openStore } from "../../lib/snapshot/open_store.ts";
+import {
+  type OpenedSourceStore,
+  openSourceStore,
+} from "../../lib/ingest/store/open_source_store.ts";
+import type { SourceSet, StoredSource } from "../../lib/ingest/received.ts";
+import { SetSaver } from "../../lib/ingest/store/set_saver.ts";
+import { Publisher } from "../../lib/publish/publisher.ts";
+import { Hub } from "../../lib/snapshot/cache.ts";
+import { type OpenedStore, openStore } from "../../lib/store/open_store.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
-import type { StoreTrouble } from "../../lib/snapshot/store.ts";
-import type { lockStore } from "../../lib/snapshot/store_lock.ts";
-import { LOOK_EVERY, StoreWatch } from "../../lib/snapshot/store_watch.ts";
-import { TimedLayer } from "../../lib/snapshot/timed_layer.ts";
-import { stored } from "../receive/sets.ts";
-import { FakeClock, settle } from "../rollout/fake_clock.ts";
-import { loadOf } from "../rollout/loads.ts";
-import type { SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import type { StoreTrouble } from "../../lib/store/store.ts";
+import type { lockStore } from "../../lib/store/store_lock.ts";
+import { LOOK_EVERY, StoreWatch } from "../../lib/store/store_watch.ts";
+import { TimedLayer } from "../../lib/store/timeout_file_system.ts";
+import { stored } from "../ingest/sets.ts";
+import { FakeClock, settle } from "../base/fake_clock.ts";
+import { loadOf } from "../publish/loads.ts";
+import type { SimulatedDisk } from "../store/simulated_disk.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
 
 /** Where the store is. */

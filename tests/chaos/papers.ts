@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Authority, TempFolder } from "../transport/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 
 /** Who has a certificate of our authority, and its names in openssl's form. */
 const KNOWN = {

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { bundle, compile, ENTRY, PERMISSIONS, V8_FLAGS } from "../../scripts/compile.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { folder } from "./command.ts";
-import { readEmbedded } from "./embedded.ts";
+import { readEmbedded } from "../daemon/embedded.ts";
 import { smoke } from "./smoke.ts";
 
 const ROOT = new URL("../../", import.meta.url);
@@ -26,7 +26,7 @@ Deno.test("binary: the bundle is the whole program, and all that is compiled", a
 
   await t.step("it holds program, worker and descriptor, no tests, nothing of tests", () => {
     const modules = [...program.matchAll(/^\/\/ (\S+\.[cm]?[jt]s)$/gm)].map(([, name]) => name!);
-    for (const name of ["main.ts", "lib/config/worker.ts", "proto/descriptor.ts"]) {
+    for (const name of ["main.ts", "lib/config/worker/worker.ts", "proto/descriptor.ts"]) {
       assert(modules.includes(name), `${name} is not in it`);
     }
     const known = /^(main\.ts|lib\/|proto\/(?:descriptor|envoy_types)\.ts$|vendor\/std_log\/|npm:)/;

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { folder, pinnace } from "./command.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { Running, sourceLaunch } from "../daemon/running.ts";
 
 const GOOD = `services:
   - name: orders

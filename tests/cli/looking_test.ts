@@ -1,14 +1,14 @@
 /** Looking at a running Pinnace, as a person does: with the commands, and permissions, of the program. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { eventsSchema } from "../../lib/admin/event_schema.ts";
-import { probeUntil } from "../../lib/cli/probe.ts";
-import { readProbeOptions } from "../../lib/cli/probe_options.ts";
+import { probeUntil } from "../../lib/cli/probe/probe.ts";
+import { readProbeOptions } from "../../lib/cli/probe/options.ts";
 import { Process } from "../interop/lib/process.ts";
 import { until } from "../interop/lib/wait.ts";
 import { pinnace } from "./command.ts";
-import { Peer, SPEECHES } from "./peer.ts";
-import { KeptScreen } from "./probed_server.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { Peer, SPEECHES } from "../daemon/peer.ts";
+import { KeptScreen } from "./probe/probed_server.ts";
+import { Running, sourceLaunch } from "../daemon/running.ts";
 
 const service = (address: string) =>
   `services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [${address}]\n`;

@@ -4,8 +4,8 @@
  * @module
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Peer, SPEECHES } from "./peer.ts";
-import { type Launch, Running } from "./running.ts";
+import { Peer, SPEECHES } from "../daemon/peer.ts";
+import { type Launch, Running } from "../daemon/running.ts";
 
 const service = (name: string, address: string) =>
   `services:\n  - name: ${name}\n    ports: ["443:8443/GRPC"]\n    endpoints: [${address}]\n`;

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { makeSeed } from "../../lib/config/seed.ts";
+import { makeSeed } from "../../lib/config/worker/seed.ts";
 import { ConfigReader } from "../../lib/config/load.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { configJsonSchema } from "../../lib/config/json_schema.ts";
 import { loadOnce } from "../../lib/config/load_once.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
-import { istioConverter } from "../../lib/cli/converter.ts";
+import { istioConverter } from "../../lib/daemon/config/converter.ts";
 import { DEFAULT_WAVES } from "../../lib/model/rollout_settings.ts";
 import { normalise } from "./testdata/settings_input.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";

@@ -1,7 +1,7 @@
 /** Loads with the real conversion: a service becomes objects of several kinds. */
 import { assert, assertEquals } from "@std/assert";
 import { ConfigReader } from "../../lib/config/load.ts";
-import { istioConverter } from "../../lib/cli/converter.ts";
+import { istioConverter } from "../../lib/daemon/config/converter.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 

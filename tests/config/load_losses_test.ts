@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { readDigest } from "../../lib/config/digest.ts";
+import { readDigest } from "../../lib/config/files/digest.ts";
 import { Case, seedOf, services } from "./testdata/load_case.ts";
 
 const SITE = {

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { ConfigReader } from "../../lib/config/load.ts";
-import type { LoadResult } from "../../lib/config/messages.ts";
+import type { LoadResult } from "../../lib/config/worker/messages.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 

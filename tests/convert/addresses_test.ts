@@ -6,7 +6,7 @@ import {
   isAddressOrPrefix,
   isPrefix,
   toRange,
-} from "../../lib/convert/rules/addresses.ts";
+} from "../../lib/convert/rules/syntax/addresses.ts";
 import { ADDRESSES } from "../interop/validation/pools.ts";
 
 const octet = fc.nat(255);

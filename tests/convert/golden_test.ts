@@ -6,8 +6,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { dump, load } from "js-yaml";
 import { check } from "../../lib/config/check.ts";
-import { normaliseService } from "../../lib/config/normalise.ts";
-import { serviceSchema } from "../../lib/config/schema_service.ts";
+import { normaliseService } from "../../lib/config/services/normalise.ts";
+import { serviceSchema } from "../../lib/config/services/schema.ts";
 import { convertService } from "../../lib/convert/convert.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { formatFinding } from "../../lib/model/finding.ts";

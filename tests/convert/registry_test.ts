@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { RULES } from "../../lib/convert/registry.ts";
 import { docAnchor } from "../../lib/convert/rules/rule.ts";
-import { CONTEST_RULES } from "../../lib/receive/contest_findings.ts";
-import { RECEIVE_RULES } from "../../lib/receive/judge.ts";
+import { CONTEST_RULES } from "../../lib/publish/merge/conflict_findings.ts";
+import { RECEIVE_RULES } from "../../lib/ingest/validate/validate_push.ts";
 import { sources } from "../source_files.ts";
 
 const text = Deno.readTextFileSync(new URL("../../docs/rules.md", import.meta.url));

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Chance } from "../interop/validation/chance.ts";
-import { concat } from "../transport/frames.ts";
+import { concat } from "../net/http2/frames.ts";
 
 /** Bytes by chance. */
 export function randomBytes(chance: Chance, length: number): Uint8Array {

@@ -5,9 +5,9 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { istioConverter } from "../../lib/cli/converter.ts";
+import { istioConverter } from "../../lib/daemon/config/converter.ts";
 import { ConfigReader } from "../../lib/config/load.ts";
-import type { LoadResult } from "../../lib/config/messages.ts";
+import type { LoadResult } from "../../lib/config/worker/messages.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import type { Finding } from "../../lib/model/finding.ts";
 import { TempFolder } from "../config/testdata/temp_folder.ts";

@@ -6,7 +6,7 @@
  */
 import { assert } from "@std/assert";
 import type { Chance } from "../interop/validation/chance.ts";
-import { withSeal } from "../snapshot/snapshot_files.ts";
+import { withSeal } from "../store/snapshot_files.ts";
 import { DAMAGE_NAMES, damaged } from "./byte_mutation.ts";
 
 /** A file of a store that was sound. */

@@ -9,10 +9,10 @@ import { assert, assertEquals } from "@std/assert";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
-import { FrameScanner, type Scanned } from "../../lib/transport/frame_scanner.ts";
-import { Gate } from "../../lib/transport/gate.ts";
+import { FrameScanner, type Scanned } from "../../lib/net/http2/frame_scanner.ts";
+import { Gate } from "../../lib/net/http2/filter.ts";
 import { Chance } from "../interop/validation/chance.ts";
-import { concat, FrameType } from "../transport/frames.ts";
+import { concat, FrameType } from "../net/http2/frames.ts";
 import { shorter } from "./byte_mutation.ts";
 import {
   checkFloods,

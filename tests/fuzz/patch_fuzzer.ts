@@ -5,9 +5,9 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { FileStore } from "../../lib/snapshot/file_store.ts";
-import { decodeHead } from "../../lib/snapshot/snapshot_file.ts";
-import { SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import { FileStore } from "../../lib/store/file_store.ts";
+import { decodeHead } from "../../lib/store/snapshot_file.ts";
+import { SimulatedDisk } from "../store/simulated_disk.ts";
 import { contentOf, patchable } from "../snapshot/snapshots.ts";
 import { type Damage, damageOf, isForged, lessDamage, sameFiles, showDamage } from "./damage.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";

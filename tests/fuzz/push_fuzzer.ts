@@ -10,9 +10,9 @@ import { renderResource } from "../../lib/convert/render.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Finding } from "../../lib/model/finding.ts";
 import type { Resource } from "../../lib/model/resource.ts";
-import { judge } from "../../lib/receive/judge.ts";
-import type { Judgement, JudgeOptions } from "../../lib/receive/received.ts";
-import { MAX_FINDINGS, MAX_MESSAGE } from "../../lib/receive/verdict.ts";
+import { judge } from "../../lib/ingest/validate/validate_push.ts";
+import type { Judgement, JudgeOptions } from "../../lib/ingest/received.ts";
+import { MAX_FINDINGS, MAX_MESSAGE } from "../../lib/ingest/validate/finding_collector.ts";
 import { specCodec } from "../../lib/wire/istio.ts";
 import {
   deltaDiscoveryResponseCodec,

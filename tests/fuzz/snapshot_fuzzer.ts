@@ -5,7 +5,7 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { FileStore } from "../../lib/snapshot/file_store.ts";
+import { FileStore } from "../../lib/store/file_store.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import {
   makeSnapshot,
@@ -13,9 +13,9 @@ import {
   ORIGINS_ANY_TYPE,
   type Snapshot,
 } from "../../lib/snapshot/snapshot.ts";
-import { decodeSnapshot } from "../../lib/snapshot/snapshot_file.ts";
-import { SimulatedDisk } from "../snapshot/simulated_disk.ts";
-import { fileOf, fileOfFormat, SETTINGS_1, SETTINGS_2 } from "../snapshot/snapshot_files.ts";
+import { decodeSnapshot } from "../../lib/store/snapshot_file.ts";
+import { SimulatedDisk } from "../store/simulated_disk.ts";
+import { fileOf, fileOfFormat, SETTINGS_1, SETTINGS_2 } from "../store/snapshot_files.ts";
 import { contentOf, largeSnapshot, resource, snapshotOf } from "../snapshot/snapshots.ts";
 import {
   assertOneOf,

@@ -6,12 +6,12 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { FileSourceStore } from "../../lib/receive/source_store.ts";
-import { sourceFileName } from "../../lib/receive/source_file_name.ts";
-import { decodeSource } from "../../lib/receive/source_file.ts";
-import { changed, contentOf, large, stored } from "../receive/sets.ts";
-import { fileOf, FORMAT_1 } from "../receive/source_files.ts";
-import { SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
+import { sourceFileName } from "../../lib/ingest/store/source_file_name.ts";
+import { decodeSource } from "../../lib/ingest/store/source_file.ts";
+import { changed, contentOf, large, stored } from "../ingest/sets.ts";
+import { fileOf, FORMAT_1 } from "../ingest/store/source_files.ts";
+import { SimulatedDisk } from "../store/simulated_disk.ts";
 import {
   assertOneOf,
   type Damage,

@@ -4,7 +4,7 @@
  * @module
  */
 import fc from "fast-check";
-import { ALL_SCHEDULES } from "../protocol/all_schedules.ts";
+import { ALL_SCHEDULES } from "../protocol/models/all_schedules.ts";
 import { type Fuzzer, MOST_FAILURES } from "./fuzzer.ts";
 
 /**

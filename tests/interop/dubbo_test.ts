@@ -1,6 +1,6 @@
 /** Dubbo 3.2.8 without a proxy: applications whose registry we are (`xds://`). */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Authority, TempFolder } from "../transport/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import {
   Dubbo,

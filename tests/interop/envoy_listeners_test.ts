@@ -1,6 +1,6 @@
 /** What becomes of connections to one port of a real Envoy that several services share. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { Authority } from "../transport/certificates.ts";
+import { Authority } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { sendOne } from "./lib/load.ts";

@@ -3,7 +3,7 @@
  * that holds what Envoys are served.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { Authority, TempFolder } from "../transport/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import type { World } from "../view/world.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";

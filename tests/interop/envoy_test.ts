@@ -1,6 +1,6 @@
 /** A real Envoy that knows nothing but our address reaches the services of the configuration. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { Authority, TempFolder } from "../transport/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";

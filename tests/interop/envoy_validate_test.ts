@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import fc from "fast-check";
 import type { Json, JsonObject } from "../../lib/wire/proto_json.ts";
-import { Authority, TempFolder } from "../transport/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { envoyPattern } from "../../lib/view/shared/pattern.ts";
 import { readCases, resourcesOf, viewOf } from "../view/envoy/envoy_world.ts";
 import { catalogues } from "../view/envoy/random_catalogue.ts";

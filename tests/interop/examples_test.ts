@@ -7,7 +7,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { load } from "js-yaml";
 import { readConfig } from "../../lib/cli/read_config.ts";
 import { mcpResourceCodec } from "../../lib/wire/messages.ts";
-import { Authority, TempFolder } from "../transport/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";
 import { Pinnace, type ServiceConfig } from "./lib/pinnace.ts";

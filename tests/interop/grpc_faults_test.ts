@@ -1,6 +1,6 @@
 /** gRPC programs without a proxy when something is amiss: we are away, an answer is refused, a service goes. And how they trust us. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Authority, TempFolder } from "../transport/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { GRPC_CLIENTS, GrpcClient, type GrpcClientName } from "./lib/grpc_client.ts";
 import { eachClient, HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";

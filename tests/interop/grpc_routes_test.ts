@@ -9,7 +9,7 @@ import {
 } from "../../lib/wire/messages.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot } from "../../lib/snapshot/snapshot.ts";
-import { ProbedServer } from "../cli/probed_server.ts";
+import { ProbedServer } from "../cli/probe/probed_server.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { GRPC_CLIENTS, GrpcClient } from "./lib/grpc_client.ts";

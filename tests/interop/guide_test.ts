@@ -1,7 +1,7 @@
 /** The configurations of docs/receiver.md as they stand there: mutual TLS from an edge to a receiver to a whole istiod. */
 import { assert, assertEquals } from "@std/assert";
 import { dump, load } from "js-yaml";
-import { Authority } from "../transport/certificates.ts";
+import { Authority } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { blocks, section } from "./lib/guide.ts";
 import { Istiod } from "./lib/istiod.ts";

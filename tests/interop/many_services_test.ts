@@ -1,7 +1,7 @@
 /** More services than a mesh should have in one file. Here, and not beside the unit tests, for its time and memory. */
 import { assert, assertEquals } from "@std/assert";
-import { Peer, SPEECHES } from "../cli/peer.ts";
-import { Running, sourceLaunch } from "../cli/running.ts";
+import { Peer, SPEECHES } from "../daemon/peer.ts";
+import { Running, sourceLaunch } from "../daemon/running.ts";
 
 const COUNT = 100_000;
 const EDITED = "default/service-7";

@@ -6,8 +6,8 @@
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { Status } from "../../lib/admin/status.ts";
-import { Authority, TempFolder } from "../transport/certificates.ts";
-import { type LinkShape, SlowLink } from "../transport/slow_link.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { type LinkShape, SlowLink } from "../net/http2/slow_link.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { type ProxyOptions, startProxy } from "./lib/reverse_proxies.ts";

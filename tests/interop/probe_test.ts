@@ -1,8 +1,8 @@
 /** The probe as a client of go-control-plane's server, and of istiod. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { probeUntil } from "../../lib/cli/probe.ts";
-import type { ProbeFlags } from "../../lib/cli/probe_flags.ts";
-import { readProbeOptions } from "../../lib/cli/probe_options.ts";
+import { probeUntil } from "../../lib/cli/probe/probe.ts";
+import type { ProbeFlags } from "../../lib/cli/probe/flags.ts";
+import { readProbeOptions } from "../../lib/cli/probe/options.ts";
 import { xdsType, type XdsTypeName } from "../../lib/model/xds_type.ts";
 import {
   clusterCodec,
@@ -14,8 +14,8 @@ import {
 } from "../../lib/wire/messages.ts";
 import type { Any } from "../../lib/wire/messages.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
-import { KeptScreen } from "../cli/probed_server.ts";
-import { ViewedServer } from "../cli/viewed_server.ts";
+import { KeptScreen } from "../cli/probe/probed_server.ts";
+import { ViewedServer } from "../cli/probe/viewed_server.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { until } from "./lib/wait.ts";

@@ -1,6 +1,6 @@
 /** Sinks in the real world: behind a proxy, behind TLS whose certificates are replaced, many behind one name. */
 import { assert, assertEquals } from "@std/assert";
-import { Authority, TempFolder } from "../transport/certificates.ts";
+import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";

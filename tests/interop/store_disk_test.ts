@@ -1,8 +1,8 @@
 /** The running program on a real disk that fills up, is mounted read-only, emptied and taken away. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { readSnapshotFile, storedFiles } from "../../lib/snapshot/stored_file.ts";
-import { Peer, SPEECHES } from "../cli/peer.ts";
-import { Running, sourceLaunch } from "../cli/running.ts";
+import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
+import { Peer, SPEECHES } from "../daemon/peer.ts";
+import { Running, sourceLaunch } from "../daemon/running.ts";
 import { until } from "./lib/wait.ts";
 
 /** Size of the disk that the store is on. */

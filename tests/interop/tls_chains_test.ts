@@ -1,6 +1,6 @@
 /**
  * The chain matrix over real connections to `openssl s_server` and from `openssl s_client`.
- * `tests/transport/verify_chain_test.ts` compares the same expectations with `openssl verify`.
+ * `tests/net/tls/x509/verify_chain_test.ts` compares the same expectations with `openssl verify`.
  *
  * @module
  */
@@ -8,14 +8,14 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import net from "node:net";
-import { secureClient } from "../../lib/transport/client_tls.ts";
-import { loadX509 } from "../../lib/transport/load_x509.ts";
-import { shakeHands } from "../../lib/transport/server_handshake.ts";
-import { connectTcp } from "../../lib/transport/tcp.ts";
-import type { TempFolder } from "../transport/certificates.ts";
-import { buildChain, materialOf } from "../transport/chain_builder.ts";
-import { CHAINS } from "../transport/chain_cases.ts";
-import { server as ownPair } from "../transport/tls_bench.ts";
+import { secureClient } from "../../lib/net/tls/client_tls.ts";
+import { loadX509 } from "../../lib/net/tls/load_x509.ts";
+import { shakeHands } from "../../lib/net/tls/server_handshake.ts";
+import { connectTcp } from "../../lib/net/dial/tcp.ts";
+import type { TempFolder } from "../net/tls/certificates.ts";
+import { buildChain, materialOf } from "../net/tls/chain_builder.ts";
+import { CHAINS } from "../net/tls/chain_cases.ts";
+import { server as ownPair } from "../net/tls/tls_bench.ts";
 
 await loadX509();
 

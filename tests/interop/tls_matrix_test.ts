@@ -1,9 +1,9 @@
 /** What can be wrong with certificates and tokens, and what can change about them, with grpc-go and Envoy as clients. */
 import { assertEquals, assertMatch } from "@std/assert";
 import type { Status } from "../../lib/admin/status_schema.ts";
-import { type Authority, DAY, LONG_AGO, stamp, TempFolder } from "../transport/certificates.ts";
-import { Issuer, jwks, TRUST } from "../transport/issuer.ts";
-import { authority, stranger } from "../transport/tls_bench.ts";
+import { type Authority, DAY, LONG_AGO, stamp, TempFolder } from "../net/tls/certificates.ts";
+import { Issuer, jwks, TRUST } from "../net/tls/issuer.ts";
+import { authority, stranger } from "../net/tls/tls_bench.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";

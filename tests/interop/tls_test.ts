@@ -1,6 +1,6 @@
 /** Who may connect to us: mutual TLS against grpc-go, whose handshakes and reconnects nobody here wrote. */
 import { assert, assertEquals } from "@std/assert";
-import { Authority, DAY, LONG_AGO, stamp, TempFolder } from "../transport/certificates.ts";
+import { Authority, DAY, LONG_AGO, stamp, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";

@@ -6,7 +6,7 @@ import type { Resource } from "../../lib/model/resource.ts";
 import type { ClientKind, Settings } from "../../lib/model/settings.ts";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import type { Resolver } from "../../lib/protocol/resolve.ts";
-import { type DubboAnswers, xdsResolvers } from "../../lib/protocol/xds_resolver.ts";
+import { type DubboAnswers, xdsResolvers } from "../../lib/protocol/xds/resolver.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
 

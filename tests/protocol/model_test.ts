@@ -3,7 +3,7 @@
  * prints seed and path of a failure; `deno task fuzz transcripts` runs many more.
  */
 import fc from "fast-check";
-import { ALL_SCHEDULES } from "./all_schedules.ts";
+import { ALL_SCHEDULES } from "./models/all_schedules.ts";
 
 for (const { title, property } of ALL_SCHEDULES) {
   Deno.test(title, () => fc.assert(property, { numRuns: 150 }));

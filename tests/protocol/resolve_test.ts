@@ -6,7 +6,7 @@ import {
   type Resolution,
   typeUrlResolver,
 } from "../../lib/protocol/resolve.ts";
-import { xdsResolvers } from "../../lib/protocol/xds_resolver.ts";
+import { xdsResolvers } from "../../lib/protocol/xds/resolver.ts";
 import { DUBBO_ANSWERS, snapshotOf } from "./fixtures.ts";
 
 const everyKind = snapshotOf(

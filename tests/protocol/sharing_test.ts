@@ -3,15 +3,15 @@
  */
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { xdsType } from "../../lib/model/xds_type.ts";
-import { DeltaMachine } from "../../lib/protocol/delta.ts";
-import { McpSourceMachine } from "../../lib/protocol/mcp_source.ts";
+import { DeltaMachine } from "../../lib/protocol/xds/delta.ts";
+import { McpSourceMachine } from "../../lib/protocol/mcp/source.ts";
 import { collectionResolver, type Resolver, typeUrlResolver } from "../../lib/protocol/resolve.ts";
-import { SotwMachine } from "../../lib/protocol/sotw.ts";
+import { SotwMachine } from "../../lib/protocol/xds/sotw.ts";
 import type { Push, StreamMachine } from "../../lib/protocol/stream.ts";
 import { nameChange, unionOf } from "../../lib/protocol/union.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { snapshotOf, xdsResolverOf } from "./fixtures.ts";
-import { DeltaPeer, McpPeer, type ModelPeer, SotwPeer, type Wanted } from "./model_peers.ts";
+import { DeltaPeer, McpPeer, type ModelPeer, SotwPeer, type Wanted } from "./models/model_peers.ts";
 
 const URL = "networking.istio.io/v1/ServiceEntry";
 const COLLECTION = "istio/networking/v1alpha3/serviceentries";

@@ -10,7 +10,7 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { load } from "js-yaml";
-import { McpSinkMachine } from "../../lib/protocol/mcp_sink.ts";
+import { McpSinkMachine } from "../../lib/protocol/mcp/sink.ts";
 import { type RequestResources, requestResourcesCodec } from "../../lib/wire/messages.ts";
 
 /** One conversation. */

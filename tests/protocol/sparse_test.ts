@@ -1,8 +1,8 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import type { ClientKind } from "../../lib/model/settings.ts";
-import { SotwMachine } from "../../lib/protocol/sotw.ts";
+import { SotwMachine } from "../../lib/protocol/xds/sotw.ts";
 import { SPARSE_FROM } from "../../lib/protocol/subscription.ts";
-import { sotwCodec } from "../../lib/transport/codecs.ts";
+import { sotwCodec } from "../../lib/server/session/codecs.ts";
 import { flatten } from "../../lib/wire/compose.ts";
 import { discoveryRequestCodec, discoveryResponseCodec } from "../../lib/wire/messages.ts";
 import { ENVOY_TYPES, snapshotOf, xdsResolverOf } from "./fixtures.ts";

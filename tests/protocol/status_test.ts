@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import { DeltaMachine } from "../../lib/protocol/delta.ts";
-import { McpSourceMachine } from "../../lib/protocol/mcp_source.ts";
+import { DeltaMachine } from "../../lib/protocol/xds/delta.ts";
+import { McpSourceMachine } from "../../lib/protocol/mcp/source.ts";
 import { collectionResolver, typeUrlResolver } from "../../lib/protocol/resolve.ts";
-import { SotwMachine } from "../../lib/protocol/sotw.ts";
+import { SotwMachine } from "../../lib/protocol/xds/sotw.ts";
 import type { Received } from "../../lib/protocol/stream.ts";
 import { collectionOf, snapshotOf } from "./fixtures.ts";
-import { DeltaPeer, McpPeer, SotwPeer } from "./model_peers.ts";
+import { DeltaPeer, McpPeer, SotwPeer } from "./models/model_peers.ts";
 
 const URL = "networking.istio.io/v1/ServiceEntry";
 const ALL = { all: true, names: [] };

@@ -19,16 +19,16 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { load } from "js-yaml";
 import { kindByName } from "../../lib/model/kind.ts";
 import type { ClientKind } from "../../lib/model/settings.ts";
-import { DeltaMachine } from "../../lib/protocol/delta.ts";
+import { DeltaMachine } from "../../lib/protocol/xds/delta.ts";
 import { STREAM_LIMITS, type StreamLimits } from "../../lib/protocol/limits.ts";
-import { McpSourceMachine } from "../../lib/protocol/mcp_source.ts";
+import { McpSourceMachine } from "../../lib/protocol/mcp/source.ts";
 import {
   IncrementalMeshConfigMachine,
   MeshConfigMachine,
   messageTypeResolver,
-} from "../../lib/protocol/mesh_config.ts";
+} from "../../lib/protocol/mcp/mesh_config.ts";
 import { collectionResolver, type Resolver } from "../../lib/protocol/resolve.ts";
-import { SotwMachine } from "../../lib/protocol/sotw.ts";
+import { SotwMachine } from "../../lib/protocol/xds/sotw.ts";
 import type { Event, Push, StreamMachine, TransitionPhase } from "../../lib/protocol/stream.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import {

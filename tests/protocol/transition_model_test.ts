@@ -3,7 +3,12 @@ import { assert } from "@std/assert";
 import fc from "fast-check";
 import { XDS_TYPES, xdsTypeByUrl } from "../../lib/model/xds_type.ts";
 import { xdsResolverOf } from "./fixtures.ts";
-import { type ClientName, CLIENTS, FAULTS, transitionsHold } from "./transition_schedules.ts";
+import {
+  type ClientName,
+  CLIENTS,
+  FAULTS,
+  transitionsHold,
+} from "./models/transition_schedules.ts";
 
 /** Of a client that names what it wants, routes need not wait, nor need it be sent endpoints again. */
 const HARMLESS: Readonly<Partial<Record<ClientName, readonly string[]>>> = {

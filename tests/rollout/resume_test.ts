@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { RETURN_WITHIN } from "../../lib/rollout/wave.ts";
-import { Crash, type SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import { Crash, type SimulatedDisk } from "../store/simulated_disk.ts";
 import { HOLD, Site } from "./site.ts";
 
 const FOLDER = "/store/rollout";

@@ -1,19 +1,19 @@
 /** A rollout on a simulated disk, with peers that speak through real protocol machines. */
 import type { PushSettings, Settings } from "../../lib/model/settings.ts";
-import { collectionsFor } from "../../lib/cli/collections.ts";
-import { McpSourceMachine } from "../../lib/protocol/mcp_source.ts";
+import { collectionsFor } from "../../lib/server/collections.ts";
+import { McpSourceMachine } from "../../lib/protocol/mcp/source.ts";
 import type { Member } from "../../lib/rollout/member.ts";
 import { Rollout, type RolloutOptions } from "../../lib/rollout/rollout.ts";
 import { RolloutStore } from "../../lib/rollout/rollout_store.ts";
 import type { Collection } from "../../lib/snapshot/collection.ts";
-import { Hub } from "../../lib/snapshot/hub.ts";
-import { MemoryStore } from "../../lib/snapshot/memory_store.ts";
+import { Hub } from "../../lib/snapshot/cache.ts";
+import { MemoryStore } from "../../lib/store/memory_store.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
-import { Membership } from "../../lib/transport/membership.ts";
+import { Membership } from "../../lib/server/session/membership.ts";
 import { requestResourcesCodec } from "../../lib/wire/messages.ts";
-import { SimulatedDisk } from "../snapshot/simulated_disk.ts";
+import { SimulatedDisk } from "../store/simulated_disk.ts";
 import { SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
-import { FakeClock } from "./fake_clock.ts";
+import { FakeClock } from "../base/fake_clock.ts";
 
 /** The hold of a {@link Site}. Milliseconds. */
 export const HOLD = 1000;

@@ -8,7 +8,7 @@ import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot } from "../../lib/snapshot/snapshot.ts";
 import { Catalogues } from "../../lib/view/catalogue.ts";
 import type { Catalogue } from "../../lib/view/served_service.ts";
-import { PLAIN_TRAFFIC } from "../../lib/view/traffic_rules.ts";
+import { PLAIN_TRAFFIC } from "../../lib/view/rules/traffic_rules.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import {
   type DestinationRule,

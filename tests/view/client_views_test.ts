@@ -1,9 +1,9 @@
 import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
-import { runThrough } from "../../lib/model/run_through.ts";
+import { runThrough } from "../../lib/base/run_through.ts";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
-import { Slices } from "../../lib/view/slices.ts";
+import { Slices } from "../../lib/base/slices.ts";
 import { ClientViews, type ViewKind } from "../../lib/view/client_views.ts";
 import type { Select } from "../../lib/view/select.ts";
 import type { Addresses, Catalogue } from "../../lib/view/served_service.ts";

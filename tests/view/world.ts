@@ -1,8 +1,8 @@
 /** What views are made of, from services as people write them: for golden cases of every kind of client. */
 import { load } from "js-yaml";
 import { check } from "../../lib/config/check.ts";
-import { normaliseService } from "../../lib/config/normalise.ts";
-import { serviceSchema } from "../../lib/config/schema_service.ts";
+import { normaliseService } from "../../lib/config/services/normalise.ts";
+import { serviceSchema } from "../../lib/config/services/schema.ts";
 import { convertService, encodeResource } from "../../lib/convert/convert.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Resource } from "../../lib/model/resource.ts";

@@ -8,7 +8,7 @@ import { type Resource, REVISION_LABEL } from "../../model/resource.ts";
 import { type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";
 import type * as istio from "../../wire/istio.ts";
 import { mcpResourceCodec, type StringMap } from "../../wire/messages.ts";
-import { legacyGatewayName } from "../rules/gateway_names.ts";
+import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
 import type { Path } from "../rules/rule.ts";
 import type {
   EntryFacts,

@@ -5,7 +5,7 @@
  */
 import { describe } from "../../model/describe.ts";
 import { type Kind, kindByName, KINDS } from "../../model/kind.ts";
-import { nearest } from "../../model/nearest.ts";
+import { nearest } from "../../base/nearest.ts";
 import { quote } from "../rules/names.ts";
 import type { Problem } from "../rules/rule.ts";
 

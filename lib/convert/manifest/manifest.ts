@@ -7,7 +7,7 @@
  */
 import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";
-import { nearest } from "../../model/nearest.ts";
+import { nearest } from "../../base/nearest.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Neighbour } from "../../model/service.ts";
 import { isKindName, type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { describe, nameOf } from "../../model/describe.ts";
-import { isMapping } from "../../model/is_mapping.ts";
-import { nearest } from "../../model/nearest.ts";
+import { isMapping } from "../../base/is_mapping.ts";
+import { nearest } from "../../base/nearest.ts";
 import { parseGoTime } from "../../wire/istio_json/go_time.ts";
 import type { StringMap, Timestamp } from "../../wire/messages.ts";
 import { isLabelValue, isQualifiedName, quote, suggestLabelValue } from "../rules/names.ts";

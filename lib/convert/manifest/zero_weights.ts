@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isMapping } from "../../model/is_mapping.ts";
+import { isMapping } from "../../base/is_mapping.ts";
 import { saysWeightZero } from "../../model/weight_zero.ts";
 import type { KindName } from "../../wire/istio.ts";
 import type { Path, Problem } from "../rules/rule.ts";

@@ -5,21 +5,21 @@
  * @module
  */
 import type { KindName, SpecByKind } from "../../wire/istio.ts";
-import { AUTHORIZATION_POLICY_RULES } from "./authorization_policy_rules.ts";
-import { DESTINATION_RULE_RULES } from "./destination_rule_rules.ts";
-import { ENVOY_FILTER_RULES } from "./envoy_filter_rules.ts";
-import { GATEWAY_RULES } from "./gateway_rules.ts";
+import { AUTHORIZATION_POLICY_RULES } from "./security/authorization_policy_rules.ts";
+import { DESTINATION_RULE_RULES } from "./destination_rule/destination_rule_rules.ts";
+import { ENVOY_FILTER_RULES } from "./extensions/envoy_filter_rules.ts";
+import { GATEWAY_RULES } from "./proxy/gateway_rules.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
-import { PEER_AUTHENTICATION_RULES } from "./peer_authentication_rules.ts";
-import { PROXY_CONFIG_RULES } from "./proxy_config_rules.ts";
-import { REQUEST_AUTHENTICATION_RULES } from "./request_authentication_rules.ts";
+import { PEER_AUTHENTICATION_RULES } from "./security/peer_authentication_rules.ts";
+import { PROXY_CONFIG_RULES } from "./proxy/proxy_config_rules.ts";
+import { REQUEST_AUTHENTICATION_RULES } from "./security/request_authentication_rules.ts";
 import type { Rule, RuleInfo } from "./rule.ts";
 import { SERVICE_ENTRY_RULES } from "./service_entry_rules.ts";
-import { SIDECAR_RULES } from "./sidecar_rules.ts";
-import { TELEMETRY_RULES } from "./telemetry_rules.ts";
-import { TRAFFIC_EXTENSION_RULES } from "./traffic_extension_rules.ts";
-import { VIRTUAL_SERVICE_RULES } from "./virtual_service_rules.ts";
-import { WASM_PLUGIN_RULES } from "./wasm_plugin_rules.ts";
+import { SIDECAR_RULES } from "./proxy/sidecar_rules.ts";
+import { TELEMETRY_RULES } from "./extensions/telemetry_rules.ts";
+import { TRAFFIC_EXTENSION_RULES } from "./extensions/traffic_extension_rules.ts";
+import { VIRTUAL_SERVICE_RULES } from "./virtual_service/virtual_service_rules.ts";
+import { WASM_PLUGIN_RULES } from "./extensions/wasm_plugin_rules.ts";
 import { WORKLOAD_ENTRY_RULES } from "./workload_entry_rules.ts";
 import { WORKLOAD_GROUP_RULES } from "./workload_group_rules.ts";
 

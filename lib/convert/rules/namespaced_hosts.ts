@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isAddress } from "./addresses.ts";
+import { isAddress } from "./syntax/addresses.ts";
 import { isIstioLabel, isPartialWildcard, isWildcardDomain, quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ServiceEntry } from "../../wire/messages.ts";
-import { isAddress, isAddressOrPrefix } from "./addresses.ts";
+import { isAddress, isAddressOrPrefix } from "./syntax/addresses.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import { exportToRule } from "./export_to.ts";
 import { isEqualFold, isPartialWildcard, isWildcardDomain, quote } from "./names.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ServiceEntry } from "../../wire/messages.ts";
-import { isAddress } from "./addresses.ts";
+import { isAddress } from "./syntax/addresses.ts";
 import { enumerate, isPartialWildcard, quote } from "./names.ts";
 import type { Rule } from "./rule.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { StringMatch } from "../../wire/istio.ts";
-import { goRegexError } from "./go_regex.ts";
+import { goRegexError } from "./syntax/go_regex.ts";
 import type { Path, Report } from "./rule.ts";
 
 /** Longest expression that Istio gives to Envoy. Bytes. */

@@ -4,11 +4,11 @@
  * @module
  */
 import type { WorkloadEntry } from "../../wire/messages.ts";
-import { isAddress } from "./addresses.ts";
+import { isAddress } from "./syntax/addresses.ts";
 import { checkLabels } from "./labels.ts";
 import { enumerate, isDomain, quote } from "./names.ts";
 import { checkPortName, checkPortNumber } from "./ports.ts";
-import { checkUnixPath, isUnix, unixPath } from "./unix_sockets.ts";
+import { checkUnixPath, isUnix, unixPath } from "./syntax/unix_sockets.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import type { Report, Rule, RuleInfo } from "./rule.ts";
 

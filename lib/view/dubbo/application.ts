@@ -6,8 +6,8 @@
  */
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
-import type { Contribution, Part, ViewFinding } from "../recipe.ts";
-import { unservedAsks } from "../route_asks.ts";
+import type { Contribution, Part, ViewFinding } from "../translator.ts";
+import { unservedAsks } from "../rules/route_asks.ts";
 import type { Addresses, ServedService } from "../served_service.ts";
 import { domainsOf } from "../shared/domains.ts";
 import { lookedUp } from "../shared/looked_up.ts";
@@ -15,7 +15,7 @@ import { clusterName, protocolClass } from "../shared/names.ts";
 import { type EndpointGroup, placeEndpoints } from "../shared/place_endpoints.ts";
 import { destinations, endpointsWith, isHidden, unservedFindings } from "../shared/served_parts.ts";
 import { destinationsByHost, type Directed, missingTargets } from "../shared/targets.ts";
-import { unservedPolicies } from "../unserved_policies.ts";
+import { unservedPolicies } from "../rules/unserved_policies.ts";
 import { dubboDestination } from "./destination.ts";
 import { dubboEndpoints, inService } from "./endpoints.ts";
 import { Findings, isMadeForRpc } from "./findings.ts";

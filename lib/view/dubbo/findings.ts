@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { formatHostPort } from "../../model/host_port.ts";
+import { formatHostPort } from "../../base/host_port.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
-import type { ViewFinding } from "../recipe.ts";
+import type { ViewFinding } from "../translator.ts";
 import { protocolClass } from "../shared/names.ts";
 import type { EndpointGroup, Placement } from "../shared/place_endpoints.ts";
 import { isMetadataPort } from "./metadata.ts";

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { formatHostPort } from "../../model/host_port.ts";
+import { formatHostPort } from "../../base/host_port.ts";
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { EndpointGroup } from "../shared/place_endpoints.ts";
 

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Recipe } from "../recipe.ts";
+import type { Recipe } from "../translator.ts";
 import { DubboApplication } from "./application.ts";
 import { DUBBO_ROUTES, dubboListener } from "./listener.ts";
 import { type DubboHost, dubboRoutes } from "./routes.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { routeConfigurationCodec } from "../../wire/messages.ts";
-import type { Assembled, OwnedPart, ViewFinding } from "../recipe.ts";
+import type { Assembled, OwnedPart, ViewFinding } from "../translator.ts";
 import { type Domain, settleDomains } from "../shared/domains.ts";
 import { viewResource } from "../shared/view_resource.ts";
 

@@ -17,7 +17,7 @@ import { clusterName } from "../shared/names.ts";
 import { endpointsWith } from "../shared/served_parts.ts";
 import type { Directed } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
-import { policyFor } from "../traffic_policies.ts";
+import { policyFor } from "../rules/traffic_policies.ts";
 import { type Assigned, assignmentOf, type Oddity } from "./endpoint.ts";
 import { ADS, DNS_CACHE } from "./extensions.ts";
 import { connecting, thresholdsOf } from "./connection_pool.ts";

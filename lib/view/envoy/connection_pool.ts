@@ -14,7 +14,7 @@ import type {
   Partially,
   TcpProxy,
 } from "../../wire/messages.ts";
-import type { ClusterPolicy } from "../traffic_policies.ts";
+import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { clampedDuration, millisecondsOf } from "../shared/durations.ts";
 
 const UNBOUNDED = { value: 2 ** 32 - 1 };

@@ -7,7 +7,14 @@
 import type { Resource } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { XdsTypeName } from "../../model/xds_type.ts";
-import type { Assembled, Contribution, OwnedPart, Part, Recipe, ViewFinding } from "../recipe.ts";
+import type {
+  Assembled,
+  Contribution,
+  OwnedPart,
+  Part,
+  Recipe,
+  ViewFinding,
+} from "../translator.ts";
 import type { ServedService, Traffic, ViewContext } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";
 import { destinations, isHidden, isLookedUp, unservedFindings } from "../shared/served_parts.ts";

@@ -16,7 +16,7 @@ import type {
   Partially,
   TcpProxy,
 } from "../../wire/messages.ts";
-import type { ViewFinding } from "../recipe.ts";
+import type { ViewFinding } from "../translator.ts";
 import { settleDomains } from "../shared/domains.ts";
 import type { ClusterShare } from "../shared/targets.ts";
 import {

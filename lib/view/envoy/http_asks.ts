@@ -13,7 +13,7 @@ import {
   type StringMatcher,
 } from "../../wire/messages.ts";
 import type { Any } from "../../wire/messages/common.ts";
-import type { RouteAsks } from "../route_asks.ts";
+import type { RouteAsks } from "../rules/route_asks.ts";
 import { FAULT_FILTER, faultOf } from "../shared/faults.ts";
 import { envoyPattern } from "../shared/pattern.ts";
 

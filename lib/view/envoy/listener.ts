@@ -9,7 +9,7 @@ import {
   type NamedExtension,
   type Partially,
 } from "../../wire/messages.ts";
-import type { Assembled, OwnedPart, ViewFinding } from "../recipe.ts";
+import type { Assembled, OwnedPart, ViewFinding } from "../translator.ts";
 import type { ViewContext } from "../served_service.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { HTTP_INSPECTOR, ORIGINAL_DST, TLS_INSPECTOR } from "./extensions.ts";

@@ -15,10 +15,10 @@ import {
 } from "../shared/targets.ts";
 import { nameGroups, streamTargets } from "../shared/streams.ts";
 import type { Partially, TcpProxy } from "../../wire/messages.ts";
-import { policyFor } from "../traffic_policies.ts";
+import { policyFor } from "../rules/traffic_policies.ts";
 import { streamsOf } from "./connection_pool.ts";
 import { hashesSource } from "./hash_policies.ts";
-import { anyAsks } from "../route_asks.ts";
+import { anyAsks } from "../rules/route_asks.ts";
 import { passesThrough } from "./passthrough.ts";
 import { type Prefix, prefixesOf } from "./prefixes.ts";
 

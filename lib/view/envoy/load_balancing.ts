@@ -13,9 +13,9 @@ import type {
   Partially,
   SlowStarting,
 } from "../../wire/messages.ts";
-import type { ClusterPolicy } from "../traffic_policies.ts";
+import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { clampedDuration } from "../shared/durations.ts";
-import { isFailover } from "../unserved_policies.ts";
+import { isFailover } from "../rules/unserved_policies.ts";
 
 /** Which endpoint is chosen. */
 export function choiceOf(settings: LoadBalancerSettings | undefined): Partially<Cluster> {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ServicePort } from "../../model/service.ts";
-import { type ClusterPolicy, policyFor } from "../traffic_policies.ts";
+import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import type { Directed } from "../shared/targets.ts";
 
 /** Whether some cluster of the port leads to wherever a connection was meant to go, for its DestinationRule says so. */

@@ -5,7 +5,7 @@
  */
 import type { Service, ServicePort } from "../../model/service.ts";
 import { type Partially, routeConfigurationCodec, type VirtualHost } from "../../wire/messages.ts";
-import type { Assembled, OwnedPart } from "../recipe.ts";
+import type { Assembled, OwnedPart } from "../translator.ts";
 import type { ViewContext } from "../served_service.ts";
 import { type Domain, domainsOf, settleDomains } from "../shared/domains.ts";
 import { portRoutes } from "../shared/routes.ts";

@@ -4,10 +4,10 @@
  * @module
  */
 import type { Service } from "../../model/service.ts";
-import type { ClusterPolicy } from "../traffic_policies.ts";
+import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import type { Oddity } from "./endpoint.ts";
 import { outlierOf } from "./load_balancing.ts";
-import { isFailover } from "../unserved_policies.ts";
+import { isFailover } from "../rules/unserved_policies.ts";
 
 /** What of the policy is not told, and why; `of` is the DestinationRule. */
 export function unservedOddities(

@@ -18,7 +18,7 @@ import {
   upstreamTlsContextCodec,
 } from "../../wire/messages.ts";
 import { protocolClass, speaksHttp2 } from "../shared/names.ts";
-import type { ClusterPolicy } from "../traffic_policies.ts";
+import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { http2OptionsOf, httpConnectionsOf } from "./connection_pool.ts";
 
 const HTTP_OPTIONS = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";

@@ -6,7 +6,7 @@
 import type { Resource } from "../../model/resource.ts";
 import { type Cluster, clusterCodec, type Partially } from "../../wire/messages.ts";
 import type { Place } from "../shared/place_endpoints.ts";
-import type { ClusterPolicy } from "../traffic_policies.ts";
+import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
 /** Endpoints are in a ring, as large as this at least, unless a DestinationRule says how large. */

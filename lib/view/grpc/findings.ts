@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ViewFinding } from "../recipe.ts";
+import type { ViewFinding } from "../translator.ts";
 import type { ServedService } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";
 import { unservedFindings } from "../shared/served_parts.ts";

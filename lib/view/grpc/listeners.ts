@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { formatHostPort } from "../../model/host_port.ts";
+import { formatHostPort } from "../../base/host_port.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import {
@@ -14,7 +14,7 @@ import {
   listenerCodec,
   routerCodec,
 } from "../../wire/messages.ts";
-import type { Part } from "../recipe.ts";
+import type { Part } from "../translator.ts";
 import { FAULT_FILTER } from "../shared/faults.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { routesName } from "./routes.ts";

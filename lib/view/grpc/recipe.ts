@@ -12,7 +12,7 @@
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
 import { routeConfigurationCodec } from "../../wire/messages.ts";
-import type { Contribution, Part, Recipe } from "../recipe.ts";
+import type { Contribution, Part, Recipe } from "../translator.ts";
 import type { Addresses, ServedService } from "../served_service.ts";
 import { settleDomains } from "../shared/domains.ts";
 import { isIpAddress, lookedUp } from "../shared/looked_up.ts";
@@ -25,8 +25,8 @@ import {
 import { destinations, endpointsWith, isHidden } from "../shared/served_parts.ts";
 import { destinationsByHost, type Directed } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
-import { type ClusterPolicy, policyFor } from "../traffic_policies.ts";
-import { anyAsks } from "../route_asks.ts";
+import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
+import { anyAsks } from "../rules/route_asks.ts";
 import { dnsCluster, edsCluster, hashHeader } from "./clusters.ts";
 import { grpcEndpoints } from "./endpoints.ts";
 import { Findings } from "./findings.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatHostPort } from "../../model/host_port.ts";
+import { formatHostPort } from "../../base/host_port.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import {
   httpFaultCodec,

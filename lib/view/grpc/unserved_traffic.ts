@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { unservedAsks } from "../route_asks.ts";
+import { unservedAsks } from "../rules/route_asks.ts";
 import type { Traffic } from "../served_service.ts";
 import { faultOf } from "../shared/faults.ts";
-import { unservedPolicies } from "../unserved_policies.ts";
+import { unservedPolicies } from "../rules/unserved_policies.ts";
 import { grpcRetries } from "./retries.ts";
 
 const ASKS: ReadonlySet<string> = new Set(["fault", "retries"]);

@@ -5,9 +5,9 @@
  * @module
  */
 import ipaddr from "ipaddr.js";
-import { formatHostPort } from "../../model/host_port.ts";
+import { formatHostPort } from "../../base/host_port.ts";
 import type { Service } from "../../model/service.ts";
-import type { ViewFinding } from "../recipe.ts";
+import type { ViewFinding } from "../translator.ts";
 
 /** A name of a service. */
 export interface Domain {

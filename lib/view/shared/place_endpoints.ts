@@ -6,7 +6,7 @@
  */
 import ipaddr from "ipaddr.js";
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
-import { formatHostPort } from "../../model/host_port.ts";
+import { formatHostPort } from "../../base/host_port.ts";
 import type { Locality } from "../../wire/messages.ts";
 
 /** Where an endpoint is reached. */

@@ -11,7 +11,7 @@ import type {
   RouteMatch,
   StringMatcher,
 } from "../../wire/messages.ts";
-import type { Mirror, RouteAsks } from "../route_asks.ts";
+import type { Mirror, RouteAsks } from "../rules/route_asks.ts";
 import type { HttpMatch, TextMatch } from "../served_service.ts";
 import {
   clusterOf,

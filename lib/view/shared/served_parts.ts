@@ -4,7 +4,7 @@
  * @module
  */
 import type { Endpoint, Service } from "../../model/service.ts";
-import type { ViewFinding } from "../recipe.ts";
+import type { ViewFinding } from "../translator.ts";
 import type { ServedService } from "../served_service.ts";
 
 /** Whether no client may see the service: it is exported to nobody. */

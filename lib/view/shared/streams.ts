@@ -5,7 +5,7 @@
  */
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { StreamRoute, Traffic, WeightedTarget } from "../served_service.ts";
-import { covers } from "../virtual_routes.ts";
+import { covers } from "../rules/virtual_routes.ts";
 import { protocolClass } from "./names.ts";
 
 /** The names of a TLS port. */

@@ -4,9 +4,9 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
-import { nearest } from "../../model/nearest.ts";
+import { nearest } from "../../base/nearest.ts";
 import { WireError } from "../wire_error.ts";
-import { isMapping } from "../../model/is_mapping.ts";
+import { isMapping } from "../../base/is_mapping.ts";
 import type { Place, Reader } from "./problems.ts";
 import { enumReader, keyReader, scalarReader } from "./scalars.ts";
 import { wellKnownReader } from "./well_known.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import type protobuf from "protobufjs";
-import { nearest } from "../../model/nearest.ts";
+import { nearest } from "../../base/nearest.ts";
 import { WireError } from "../wire_error.ts";
 import type { Place, Reader } from "./problems.ts";
 

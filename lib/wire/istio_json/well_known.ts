@@ -5,7 +5,7 @@
  */
 import { parseGoDuration } from "./go_duration.ts";
 import { parseGoTime } from "./go_time.ts";
-import { isMapping } from "../../model/is_mapping.ts";
+import { isMapping } from "../../base/is_mapping.ts";
 import type { JsonTypes, ReaderOf } from "./messages.ts";
 import type { Place, Reader } from "./problems.ts";
 import { refuseNonFinite, scalarReader } from "./scalars.ts";

@@ -1,7 +1,7 @@
 /** A configuration in a temporary folder, with its reader. */
 import { ConfigReader, type LoadOptions, type ReaderOptions } from "../../../lib/config/load.ts";
-import type { LoadResult, Seed } from "../../../lib/config/messages.ts";
-import { makeSeed } from "../../../lib/config/seed.ts";
+import type { LoadResult, Seed } from "../../../lib/config/worker/messages.ts";
+import { makeSeed } from "../../../lib/config/worker/seed.ts";
 import { formatFinding } from "../../../lib/model/finding.ts";
 import type { Service } from "../../../lib/model/service.ts";
 import { PLAIN_CONVERTER } from "./plain_converter.ts";

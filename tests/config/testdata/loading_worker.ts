@@ -1,5 +1,5 @@
 /** A worker that loads configurations, with the real conversion. */
-import { startWorker } from "../../../lib/config/worker.ts";
-import { istioConverter } from "../../../lib/cli/converter.ts";
+import { startWorker } from "../../../lib/config/worker/worker.ts";
+import { istioConverter } from "../../../lib/daemon/config/converter.ts";
 
 startWorker(self as never, { converter: istioConverter() });

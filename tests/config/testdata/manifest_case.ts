@@ -1,8 +1,8 @@
 /** A configuration with Istio manifests, for tests that load it again and again. */
-import { istioConverter } from "../../../lib/cli/converter.ts";
+import { istioConverter } from "../../../lib/daemon/config/converter.ts";
 import { ConfigReader } from "../../../lib/config/load.ts";
-import type { LoadResult } from "../../../lib/config/messages.ts";
-import { makeSeed } from "../../../lib/config/seed.ts";
+import type { LoadResult } from "../../../lib/config/worker/messages.ts";
+import { makeSeed } from "../../../lib/config/worker/seed.ts";
 import { formatFinding } from "../../../lib/model/finding.ts";
 import { KINDS } from "../../../lib/model/kind.ts";
 import { applyChanges } from "../../../lib/snapshot/apply.ts";

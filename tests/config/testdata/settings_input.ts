@@ -5,9 +5,9 @@
  */
 import { assert } from "@std/assert";
 import { check } from "../../../lib/config/check.ts";
-import { parse } from "../../../lib/config/parse.ts";
-import { configFileSchema, type SettingsInput } from "../../../lib/config/schema.ts";
-import { checkSettings, normaliseSettings } from "../../../lib/config/settings.ts";
+import { parse } from "../../../lib/config/yaml/parse.ts";
+import { configFileSchema, type SettingsInput } from "../../../lib/config/settings/schema.ts";
+import { checkSettings, normaliseSettings } from "../../../lib/config/settings/settings.ts";
 import type { Settings } from "../../../lib/model/settings.ts";
 
 /** Settings of the right form. */

@@ -6,8 +6,8 @@
  * @module
  */
 import { ConfigReader } from "../../../lib/config/load.ts";
-import { ConfigWatcher } from "../../../lib/config/watch.ts";
-import { watchInWorker } from "../../../lib/config/watch_worker.ts";
+import { ConfigWatcher } from "../../../lib/config/watch/watch.ts";
+import { watchInWorker } from "../../../lib/config/watch/watch_worker.ts";
 import { PLAIN_CONVERTER } from "./plain_converter.ts";
 
 const [folder, where, poll] = Deno.args as [string, string, string];

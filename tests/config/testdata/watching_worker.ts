@@ -3,6 +3,6 @@
  *
  * @module
  */
-import { startWatching, type WatchScope } from "../../../lib/config/watch_thread.ts";
+import { startWatching, type WatchScope } from "../../../lib/config/watch/watch_thread.ts";
 
 startWatching(globalThis as unknown as WatchScope);

@@ -5,14 +5,14 @@
  *
  * @module
  */
-import { answer } from "../../../lib/transport/one_request.ts";
-import type { PushServer } from "../../../lib/transport/server.ts";
+import { answer } from "../../../lib/net/grpc/one_request.ts";
+import type { PushServer } from "../../../lib/net/grpc/server.ts";
 import {
   type EndStatus,
   type PushStream,
   STATUS_CODES,
   type StatusName,
-} from "../../../lib/transport/push_stream.ts";
+} from "../../../lib/net/grpc/push_stream.ts";
 import {
   type Any,
   decode,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { TempFolder } from "../../transport/certificates.ts";
+import { TempFolder } from "../../net/tls/certificates.ts";
 import { Process } from "./process.ts";
 
 /** Which proxy to run, between which loopback ports. */

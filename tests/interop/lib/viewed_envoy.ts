@@ -7,7 +7,7 @@
 import { request } from "node:http";
 import type { JsonObject } from "../../../lib/wire/proto_json.ts";
 import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
-import { NO_ADDRESSES } from "../../../lib/view/recipe.ts";
+import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import { makerOf } from "../../../lib/view/view_maker.ts";
 import { resourcesOf } from "../../view/envoy/envoy_world.ts";
 import { catalogueOf, type World } from "../../view/world.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
-import { isMapping } from "../../../lib/model/is_mapping.ts";
+import { isMapping } from "../../../lib/base/is_mapping.ts";
 import { type JsonPath, MAX_PROBLEMS } from "../../../lib/wire/istio_json.ts";
 import { Chance } from "../validation/chance.ts";
 import * as pools from "./value_pools.ts";

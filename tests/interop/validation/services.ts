@@ -5,8 +5,8 @@
  */
 import { assert } from "@std/assert";
 import { check } from "../../../lib/config/check.ts";
-import { normaliseService } from "../../../lib/config/normalise.ts";
-import { serviceSchema } from "../../../lib/config/schema_service.ts";
+import { normaliseService } from "../../../lib/config/services/normalise.ts";
+import { serviceSchema } from "../../../lib/config/services/schema.ts";
 import { convertService } from "../../../lib/convert/convert.ts";
 import { renderResource } from "../../../lib/convert/render.ts";
 import type { OwnKind } from "../../../lib/model/own_names.ts";

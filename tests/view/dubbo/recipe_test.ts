@@ -4,7 +4,7 @@ import { emptyResource } from "../../../lib/view/dubbo/empty.ts";
 import { DUBBO_ROUTES } from "../../../lib/view/dubbo/listener.ts";
 import { dubboRoutes } from "../../../lib/view/dubbo/routes.ts";
 import { variantOf } from "../../../lib/view/dubbo/variant.ts";
-import { NO_ADDRESSES } from "../../../lib/view/recipe.ts";
+import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import { makerOf } from "../../../lib/view/view_maker.ts";
 import { clusterLoadAssignmentCodec, routeConfigurationCodec } from "../../../lib/wire/messages.ts";
 import { catalogueOf } from "../world.ts";

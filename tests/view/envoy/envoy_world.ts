@@ -5,7 +5,7 @@ import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
 import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
 import type { Catalogue } from "../../../lib/view/served_service.ts";
 import { makerOf, type XdsView } from "../../../lib/view/view_maker.ts";
-import { NO_ADDRESSES } from "../../../lib/view/recipe.ts";
+import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import { anyJson, type JsonObject } from "../../../lib/wire/proto_json.ts";
 import { CONTEXT } from "../services.ts";
 import { catalogueOf, readWorld } from "../world.ts";

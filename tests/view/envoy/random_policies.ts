@@ -1,7 +1,7 @@
 /** What routes ask and DestinationRules say, at random: right and wrong. */
 import fc from "fast-check";
-import { asksOf, type RouteAsks } from "../../../lib/view/route_asks.ts";
-import type { HostPolicies } from "../../../lib/view/traffic_policies.ts";
+import { asksOf, type RouteAsks } from "../../../lib/view/rules/route_asks.ts";
+import type { HostPolicies } from "../../../lib/view/rules/traffic_policies.ts";
 import {
   type DestinationRule,
   destinationRuleCodec,

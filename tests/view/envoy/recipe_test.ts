@@ -1,9 +1,9 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import type { Service } from "../../../lib/model/service.ts";
 import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
-import { NO_ADDRESSES } from "../../../lib/view/recipe.ts";
+import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import type { ServedService, Traffic } from "../../../lib/view/served_service.ts";
-import { PLAIN_TRAFFIC } from "../../../lib/view/traffic_rules.ts";
+import { PLAIN_TRAFFIC } from "../../../lib/view/rules/traffic_rules.ts";
 import { makerOf } from "../../../lib/view/view_maker.ts";
 import type { JsonObject } from "../../../lib/wire/proto_json.ts";
 import { anEndpoint, aService, CONTEXT } from "../services.ts";

@@ -1,7 +1,7 @@
 /** Views of gRPC clients for tests: from services as people write them to decoded messages. */
 import type { Collection } from "../../../lib/snapshot/collection.ts";
 import { grpcRecipe } from "../../../lib/view/grpc/recipe.ts";
-import type { ViewFinding } from "../../../lib/view/recipe.ts";
+import type { ViewFinding } from "../../../lib/view/translator.ts";
 import type { Catalogue, ServedService } from "../../../lib/view/served_service.ts";
 import { makerOf, type XdsView } from "../../../lib/view/view_maker.ts";
 import {

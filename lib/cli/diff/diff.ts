@@ -1,0 +1,51 @@
+/**
+ * `pinnace diff`: how what sinks get of one configuration, snapshot or running Pinnace differs from what
+ * they get of another.
+ *
+ * @module
+ */
+import { AdminError, type AdminOptions } from "../admin/client.ts";
+import { diffReport } from "./report.ts";
+import { type DiffSide, readSide, SideError } from "./side.ts";
+import { diffLines } from "./text.ts";
+import { safeJson } from "../output/safe_json.ts";
+import { type Screen, visible } from "../output/terminal.ts";
+
+/** Exit codes, as `diff` has them, but that 2 is every command's for a wrong command line. */
+export const DIFF_EXIT = { equal: 0, different: 1, failure: 3 } as const;
+
+/** Options of {@link diff}. */
+export interface DiffOptions extends Omit<AdminOptions, "config" | "admin"> {
+  readonly old: string;
+  readonly new: string;
+  readonly format: "text" | "json";
+}
+
+interface Screens {
+  readonly out: Screen;
+  readonly err: Screen;
+}
+
+/** Prints what differs. Gives one of {@link DIFF_EXIT}. */
+export function diff(options: DiffOptions, screens: Screens): Promise<number> {
+  return compare((side) => readSide(options[side], options), options.format, screens);
+}
+
+/** As {@link diff}, of sides that `read` gives; it rejects with a SideError or an AdminError. */
+export async function compare(
+  read: (side: "old" | "new") => Promise<DiffSide>,
+  format: DiffOptions["format"],
+  { out, err }: Screens,
+): Promise<number> {
+  let report;
+  try {
+    report = diffReport(await read("old"), await read("new"));
+  } catch (error) {
+    if (!(error instanceof SideError || error instanceof AdminError)) throw error;
+    await err.write(`error: ${error.message.split("\n").map(visible).join("\n")}\n`);
+    return DIFF_EXIT.failure;
+  }
+  const text = format === "json" ? safeJson(report, 2) : diffLines(report, out.colours).join("\n");
+  await out.write(`${text}\n`);
+  return report.equal ? DIFF_EXIT.equal : DIFF_EXIT.different;
+}

@@ -1,0 +1,164 @@
+/**
+ * What differs between what sinks get of two sides. The schema is the source; docs/api/diff.schema.json
+ * is made of it.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { type FieldChange, fieldChanges } from "../../convert/field_changes.ts";
+import { renderResource } from "../../convert/render.ts";
+import { KINDS } from "../../model/kind.ts";
+import type { Resource } from "../../model/resource.ts";
+import type { JsonObject } from "../../wire/proto_json.ts";
+import type { DiffSide, SideObject } from "./side.ts";
+
+const side = z.object({
+  label: z.string().describe("what was compared"),
+  snapshot: z.string().optional().describe("its id, where it is one"),
+});
+
+const amount = z.object({ objects: z.int(), bytes: z.int() });
+
+const whole = z.object({ name: z.string().describe("namespace/name"), bytes: z.int() });
+
+const changed = z.object({
+  name: z.string(),
+  oldBytes: z.int(),
+  newBytes: z.int(),
+  fields: z.array(z.object({
+    path: z.string(),
+    old: z.json().optional().describe("absent: it is new"),
+    new: z.json().optional().describe("absent: it is gone"),
+  })),
+  problem: z.string().optional().describe("why its fields cannot be compared"),
+});
+
+const collection = z.object({
+  kind: z.string(),
+  collection: z.string().optional().describe("MCP's name of it"),
+  old: amount,
+  new: amount,
+  added: z.array(whole),
+  removed: z.array(whole),
+  changed: z.array(changed),
+});
+
+/** The schema of a comparison. */
+export const diffSchema = z.object({
+  old: side,
+  new: side,
+  equal: z.boolean(),
+  leftOut: z.int().describe("objects of other sources, where one side is a configuration"),
+  collections: z.array(collection).describe("those of which either side has objects"),
+  total: z.object({ old: amount, new: amount }),
+});
+
+/** A comparison. */
+export type DiffReport = z.infer<typeof diffSchema>;
+
+/** What of a collection differs. */
+export type CollectionDiff = DiffReport["collections"][number];
+
+type ByName = ReadonlyMap<string, Resource>;
+
+/** Compares two sides. Objects of equal versions are equal. */
+export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
+  const ownOnly = before.ownOnly || after.ownOnly;
+  const counts = ({ source }: SideObject) => !ownOnly || source === undefined;
+  const [had, has] = [before, after].map(({ objects }) => byKind(objects.filter(counts))) as [
+    ReadonlyMap<string, ByName>,
+    ReadonlyMap<string, ByName>,
+  ];
+  const kinds = new Set([...KINDS.map(({ kind }) => kind), ...had.keys(), ...has.keys()]);
+  const collections = [...kinds].filter((kind) => had.has(kind) || has.has(kind))
+    .map((kind) => diffCollection(kind, had.get(kind) ?? NONE, has.get(kind) ?? NONE));
+  const all = [...before.objects, ...after.objects];
+  return {
+    old: sideOf(before),
+    new: sideOf(after),
+    equal: collections.every(isEqual),
+    leftOut: all.filter((one) => !counts(one)).length,
+    collections,
+    total: {
+      old: sum(collections.map((one) => one.old)),
+      new: sum(collections.map((one) => one.new)),
+    },
+  };
+}
+
+/** Whether nothing of a collection differs. */
+export function isEqual({ added, removed, changed }: CollectionDiff): boolean {
+  return added.length + removed.length + changed.length === 0;
+}
+
+const NONE: ByName = new Map();
+
+function sideOf({ label, snapshot }: DiffSide): DiffReport["old"] {
+  return { label, ...(snapshot === undefined ? {} : { snapshot }) };
+}
+
+function byKind(objects: readonly SideObject[]): ReadonlyMap<string, ByName> {
+  const kinds = new Map<string, Map<string, Resource>>();
+  for (const { kind, resource } of objects) {
+    const named = kinds.get(kind) ?? new Map();
+    kinds.set(kind, named.set(resource.name, resource));
+  }
+  return kinds;
+}
+
+function diffCollection(kind: string, had: ByName, has: ByName): CollectionDiff {
+  const name = KINDS.find((one) => one.kind === kind)?.collection;
+  const both = [...has.keys()].filter((name) => had.has(name));
+  return {
+    kind,
+    ...(name === undefined ? {} : { collection: name }),
+    old: amountOf(had),
+    new: amountOf(has),
+    added: wholes([...has.values()].filter(({ name }) => !had.has(name))),
+    removed: wholes([...had.values()].filter(({ name }) => !has.has(name))),
+    changed: both.filter((name) => had.get(name)!.version !== has.get(name)!.version).sort()
+      .map((name) => diffResource(had.get(name)!, has.get(name)!)),
+  };
+}
+
+function wholes(resources: readonly Resource[]) {
+  return resources.map(({ name, bytes }) => ({ name, bytes: bytes.length }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function amountOf(resources: ByName) {
+  const bytes = [...resources.values()].reduce((sum, { bytes }) => sum + bytes.length, 0);
+  return { objects: resources.size, bytes };
+}
+
+function sum(amounts: readonly z.infer<typeof amount>[]) {
+  return amounts.reduce(
+    (all, one) => ({ objects: all.objects + one.objects, bytes: all.bytes + one.bytes }),
+    { objects: 0, bytes: 0 },
+  );
+}
+
+function diffResource(before: Resource, after: Resource): CollectionDiff["changed"][number] {
+  const head = {
+    name: after.name,
+    oldBytes: before.bytes.length,
+    newBytes: after.bytes.length,
+  };
+  try {
+    const fields = fieldChanges(shown(before), shown(after)).map(asIs);
+    return { ...head, fields };
+  } catch (error) {
+    // Of a newer release, for example: that it differs is known all the same.
+    const problem = error instanceof Error ? error.message : String(error);
+    return { ...head, fields: [], problem };
+  }
+}
+
+function shown(resource: Resource): JsonObject {
+  return renderResource(resource) as unknown as JsonObject;
+}
+
+/** The schema's lists may be written to, ours not; nobody does. */
+function asIs(change: FieldChange): CollectionDiff["changed"][number]["fields"][number] {
+  return change as CollectionDiff["changed"][number]["fields"][number];
+}

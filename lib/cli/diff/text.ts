@@ -1,0 +1,89 @@
+/**
+ * A comparison for people.
+ *
+ * @module
+ */
+import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
+import { paint, type Style, visible } from "../output/terminal.ts";
+import { tableLines } from "../output/text_table.ts";
+
+/** Longest value that is shown whole. UTF-16 code units. */
+const LONGEST = 160;
+
+/** Fields of one object that are shown; of more, how many there are. */
+const MOST_FIELDS = 100;
+
+type Say = (text: string, style: Style) => string;
+
+/** The comparison as lines: each object that differs, then counts and bytes of each collection. */
+export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
+  const say: Say = (text, style) => paint({ text: visible(text), style }, colours);
+  const { leftOut, collections, equal } = report;
+  return [
+    say(`--- ${headOf(report.old)}`, "bold"),
+    say(`+++ ${headOf(report.new)}`, "bold"),
+    ...collections.flatMap((one) => objectLines(one, say)),
+    "",
+    ...(equal ? ["no difference"] : []),
+    ...tableOf(report, colours),
+    ...(leftOut > 0
+      ? [`${leftOut} of other sources left out: a configuration says nothing of them`]
+      : []),
+  ];
+}
+
+function headOf({ label, snapshot }: DiffReport["old"]): string {
+  return snapshot === undefined ? label : `${label}  (snapshot ${snapshot})`;
+}
+
+function objectLines({ kind, added, removed, changed }: CollectionDiff, say: Say): string[] {
+  return [
+    ...removed.map(({ name, bytes }) => say(`- ${kind} ${name}`, "bad") + `  ${bytes} bytes`),
+    ...changed.flatMap(({ name, oldBytes, newBytes, fields, problem }) => [
+      say(`~ ${kind} ${name}`, "warn") +
+      (oldBytes === newBytes ? `  ${newBytes} bytes` : `  ${oldBytes} → ${newBytes} bytes`),
+      ...fieldLines(fields, say),
+      ...(problem === undefined ? [] : [`    its fields cannot be compared: ${visible(problem)}`]),
+    ]),
+    ...added.map(({ name, bytes }) => say(`+ ${kind} ${name}`, "good") + `  ${bytes} bytes`),
+  ];
+}
+
+function fieldLines(fields: CollectionDiff["changed"][number]["fields"], say: Say): string[] {
+  const lines = fields.slice(0, MOST_FIELDS).map(({ path, old, new: now }) => {
+    const place = `    ${visible(path)}: `;
+    if (old === undefined) return `${place}${say(`+ ${textOf(now)}`, "good")}`;
+    if (now === undefined) return `${place}${say(`- ${textOf(old)}`, "bad")}`;
+    return `${place}${textOf(old)} → ${textOf(now)}`;
+  });
+  const more = fields.length - lines.length;
+  return more > 0 ? [...lines, `    and ${more} more fields`] : lines;
+}
+
+function textOf(value: unknown): string {
+  const text = visible(JSON.stringify(value));
+  return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text;
+}
+
+const COLUMNS = ["COLLECTION", "OBJECTS", "BYTES", "CHANGE"].map((title) => ({ title }));
+
+function tableOf({ collections, total }: DiffReport, colours: boolean): readonly string[] {
+  const row = (name: string, before: Amount, after: Amount, change: string) => [
+    ...[name, fromTo(before.objects, after.objects), fromTo(before.bytes, after.bytes), change],
+  ];
+  const rows = collections.map((one) => row(one.kind, one.old, one.new, changeOf(one)));
+  const all = collections.length > 1 ? [row("total", total.old, total.new, "")] : [];
+  return rows.length === 0 ? [] : tableLines(COLUMNS, [...rows, ...all], { colours });
+}
+
+type Amount = CollectionDiff["old"];
+
+function fromTo(before: number, after: number): string {
+  return before === after ? String(after) : `${before} → ${after}`;
+}
+
+function changeOf(one: CollectionDiff): string {
+  if (isEqual(one)) return "none";
+  const { added, changed, removed } = one;
+  return `+${added.length} ~${changed.length} -${removed.length}`;
+}

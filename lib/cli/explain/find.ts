@@ -1,0 +1,88 @@
+/**
+ * Which service a person means.
+ *
+ * @module
+ */
+import { nearest } from "../../base/nearest.ts";
+import type { Service, ServiceRecord } from "../../model/service.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { serviceOfEntry } from "../../view/service_of_entry.ts";
+import { decodeEntry } from "../../wire/decode_entry.ts";
+
+/** A service that can be explained. */
+export interface KnownService {
+  /** `namespace/name`. */
+  readonly key: string;
+  readonly service: Service;
+}
+
+/** Names that are listed where several fit. */
+const NAMED = 10;
+
+/** Every service of a snapshot, our own as they are written, all else as its ServiceEntry says; by key. */
+export function knownServices({ collections, services }: Snapshot): readonly KnownService[] {
+  const decoder = new TextDecoder();
+  return Array.from(collections.get("ServiceEntry")!).flatMap((entry): KnownService[] => {
+    const record = services.get(entry.name);
+    if (record !== undefined) {
+      // Our own loader's, which checks what it gives.
+      const { service } = JSON.parse(decoder.decode(record.bytes)) as ServiceRecord;
+      return [{ key: entry.name, service }];
+    }
+    const decoded = decodeEntry(entry);
+    const service = decoded && serviceOfEntry(entry.name, decoded);
+    return service === undefined ? [] : [{ key: entry.name, service }];
+  });
+}
+
+/**
+ * The service of this `namespace/name`, of this name where only one has it, or of this host, alias or
+ * address; of a host under a wildcard that of the longest one. A text says why there is none.
+ */
+export function findService(
+  asked: string,
+  services: readonly KnownService[],
+): KnownService | string {
+  const word = asked.toLowerCase();
+  const ways: ((one: KnownService) => boolean)[] = [
+    ({ key }) => key === asked,
+    ({ service }) => service.name === asked,
+    ({ service }) => namesOf(service).some((name) => name.toLowerCase() === word),
+  ];
+  for (const way of ways) {
+    const found = services.filter(way);
+    if (found.length === 1) return found[0]!;
+    if (found.length > 1) return severalText(asked, found);
+  }
+  return wildcardFor(word, services) ?? noneText(asked, services);
+}
+
+function namesOf({ name, namespace, hosts, aliases, addresses }: Service): string[] {
+  return [...hosts, ...aliases, ...addresses, `${name}.${namespace}`, `${name}.${namespace}.svc`];
+}
+
+function wildcardFor(host: string, services: readonly KnownService[]): KnownService | undefined {
+  let [best, longest] = [undefined as KnownService | undefined, 0];
+  for (const one of services) {
+    for (const wildcard of one.service.hosts) {
+      if (!wildcard.startsWith("*.") || wildcard.length <= longest) continue;
+      if (host.endsWith(wildcard.slice(1).toLowerCase())) [best, longest] = [one, wildcard.length];
+    }
+  }
+  return best;
+}
+
+function severalText(asked: string, found: readonly KnownService[]): string {
+  const keys = found.slice(0, NAMED).map(({ key }) => key).join(", ");
+  const more = found.length - NAMED;
+  return `${asked} may be ${keys}${more > 0 ? ` or ${more} more` : ""}; say which`;
+}
+
+function noneText(asked: string, services: readonly KnownService[]): string {
+  const names = services.flatMap(({ key, service }) => [key, service.name, ...service.hosts]);
+  const near = nearest(asked, names);
+  const hint = near === undefined
+    ? "a service is named by namespace/name, by its name, or by a host"
+    : `did you mean ${near}?`;
+  return `there is no service ${asked}; ${hint}`;
+}

@@ -1,0 +1,180 @@
+/**
+ * What there is to say of one service: where it comes from, what it becomes, who gets what of it and why
+ * not more.
+ *
+ * @module
+ */
+import { resolve } from "node:path";
+import { endpointsInService } from "../../convert/drain.ts";
+import type { Finding } from "../../model/finding.ts";
+import { hasLabels, honoursDrain } from "../../model/in_service.ts";
+import { REVISION_LABEL } from "../../model/resource.ts";
+import type { Endpoint, Service } from "../../model/service.ts";
+import type { ClientKind } from "../../model/settings.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { Catalogues } from "../../view/catalogue.ts";
+import type { Catalogue } from "../../view/served_service.ts";
+import { TrafficRules } from "../../view/rules/traffic_rules.ts";
+import { type ConfigObject, objectsOf, ownerOf } from "../config_objects.ts";
+import { forRevision } from "../config_snapshot.ts";
+import { audiencesOf } from "./audiences.ts";
+import { clientsOf } from "./clients.ts";
+import type { KnownService } from "./find.ts";
+import type { Explanation } from "./schema.ts";
+import { findingsReport } from "../validate/findings_report.ts";
+import { type ReadConfig, shortPath, shortPlace } from "../read_config.ts";
+
+/** What an explanation is made of. */
+export interface ExplainSources {
+  readonly read: ReadConfig;
+  readonly snapshot: Snapshot;
+  /** Folder that names of files are relative to, absolute. */
+  readonly folder: string;
+  /** Kinds of clients to speak of. */
+  readonly kinds: readonly ClientKind[];
+}
+
+/** Explains a service of a configuration. */
+export function explainService(known: KnownService, sources: ExplainSources): Explanation {
+  const { read, snapshot } = sources;
+  const { key, service } = known;
+  const revision = service.labels[REVISION_LABEL];
+  const served = forRevision(snapshot, revision);
+  const catalogue = new Catalogues().of(served);
+  const rules = new TrafficRules();
+  rules.take(served.collections, catalogue.context);
+  const traffic = [...rules.standings(inLowerCase(service))];
+  const objects = objectsOf(read).filter((one) =>
+    (ownerOf(one) === key && (one.kind === "ServiceEntry" || one.service !== undefined)) ||
+    traffic.some(({ kind, name }) => kind === one.kind && name === one.resource.name)
+  );
+  const endpoints = endpointsOf(service, catalogue.services.get(key)?.service);
+  const { resolution, location, addresses, ports, aliases, exportTo, workloadSelector } = service;
+  return {
+    service: key,
+    ...placeOf(key, sources),
+    hosts: hostsOf(known, catalogue),
+    aliases: [...aliases],
+    addresses: [...addresses],
+    ports: ports.map((port) => ({ ...port })),
+    location,
+    resolution,
+    ...(workloadSelector === undefined ? {} : { selector: { ...workloadSelector } }),
+    endpoints,
+    objects: objects.map((one) => describeObject(one, known)),
+    traffic,
+    exportTo: [...exportTo],
+    visibleTo: visibleTo(service),
+    audiences: audiencesOf(key, snapshot, revision),
+    findings: findingsOf(key, read.findings),
+    clients: clientsOf(known, { catalogue, objects, kinds: sources.kinds }),
+  };
+}
+
+/** Rules name hosts in lower case. */
+function inLowerCase(service: Service): Service {
+  return { ...service, hosts: service.hosts.map((host) => host.toLowerCase()) };
+}
+
+function placeOf(
+  key: string,
+  { read, folder }: ExplainSources,
+): Pick<Explanation, "file" | "line" | "column"> {
+  const from = read.services.find(({ name }) => name === key) ??
+    read.manifests.find(({ kind, name }) => kind === "ServiceEntry" && name === key);
+  const path = from && read.pathOf(from);
+  if (path === undefined) return { file: shortPath(resolve(folder, from?.file ?? "")) };
+  const place = read.placeOf(resolve(folder, from!.file), path);
+  return { ...place, file: shortPath(place.file) };
+}
+
+/** Of hosts that several services have, clients of xDS are led to one. */
+function hostsOf({ key, service }: KnownService, { services }: Catalogue): Explanation["hosts"] {
+  const owners = new Map<string, string>();
+  for (const { key, service: { hosts } } of services.values()) {
+    for (const host of hosts) owners.set(host, key);
+  }
+  return service.hosts.map((host) => {
+    const owner = owners.get(host.toLowerCase());
+    return owner === undefined || owner === key ? { host } : { host, takenBy: owner };
+  });
+}
+
+/** Its endpoints as they are written, then those that a selector finds. */
+function endpointsOf(service: Service, served: Service | undefined): Explanation["endpoints"] {
+  const kept = new Set(endpointsInService(service).endpoints);
+  const own = service.endpoints.map((one) => describeEndpoint(one, stateOf(one, service, kept)));
+  const written = new Set(service.endpoints.map(({ address }) => address));
+  const others = service.workloadSelector === undefined
+    ? []
+    : served?.endpoints.filter(({ address }) => !written.has(address)) ?? [];
+  const selected = { state: "in service", why: "a WorkloadEntry that the selector finds" } as const;
+  return [...own, ...others.map((one) => describeEndpoint(one, selected))];
+}
+
+type State = Pick<Explanation["endpoints"][number], "state" | "why">;
+
+function stateOf(endpoint: Endpoint, service: Service, kept: ReadonlySet<Endpoint>): State {
+  if (endpoint.drain === true) {
+    if (!kept.has(endpoint)) {
+      return { state: "draining", why: "no new requests; Istio is not told of it" };
+    }
+    return {
+      state: "in service",
+      why: honoursDrain(service)
+        ? "it drains, but so does all of a subset that `split` sends traffic to"
+        : "it drains, but too few endpoints would be left",
+    };
+  }
+  const { split = {}, subsets = {} } = service;
+  const weighted = Object.entries(subsets).filter(([, labels]) => hasLabels(endpoint, labels));
+  const isIdle = Object.keys(split).length > 0 &&
+    weighted.every(([name]) => (split[name] ?? 0) === 0);
+  return isIdle
+    ? { state: "in service", why: "`split` sends it nothing" }
+    : { state: "in service" };
+}
+
+function describeEndpoint(
+  { address, ports, labels, locality, network, weight }: Endpoint,
+  state: State,
+): Explanation["endpoints"][number] {
+  return {
+    address,
+    ports: { ...ports },
+    labels: { ...labels },
+    ...(locality === "" ? {} : { locality }),
+    ...(network === "" ? {} : { network }),
+    ...(weight === undefined ? {} : { weight }),
+    ...state,
+  };
+}
+
+/** Keys of a service that objects besides its ServiceEntry are made of. */
+const MADE_OF = {
+  VirtualService: ["split"],
+  DestinationRule: ["subsets", "split", "failover"],
+} as const;
+
+function describeObject(
+  { kind, resource, file, service: owner }: ConfigObject,
+  { key, service }: KnownService,
+): Explanation["objects"][number] {
+  const keys: readonly (keyof Service)[] = owner === key && Object.hasOwn(MADE_OF, kind)
+    ? MADE_OF[kind as keyof typeof MADE_OF]
+    : [];
+  const { name, version, bytes } = resource;
+  const madeOf = keys.filter((one) => service[one] !== undefined);
+  return { kind, name, bytes: bytes.length, version, file, madeOf };
+}
+
+function visibleTo({ exportTo, namespace }: Service): string {
+  if (exportTo.length === 0 || exportTo.includes("*")) return "every namespace";
+  const named = exportTo.filter((to) => to !== "~").map((to) => to === "." ? namespace : to);
+  return named.length === 0 ? "nobody" : `the namespace ${named.join(", ")}`;
+}
+
+function findingsOf(key: string, findings: readonly Finding[]): Explanation["findings"] {
+  const own = findings.filter(({ subject }) => subject === key).map(shortPlace);
+  return findingsReport(own, { files: 0, services: 0, manifests: 0 }).findings;
+}

@@ -1,0 +1,151 @@
+/**
+ * An explanation for people.
+ *
+ * @module
+ */
+import type { ViewKind } from "../../view/client_views.ts";
+import { clientLines, type Say, sayWith, sinkLines } from "./client_text.ts";
+import type { Explanation } from "./schema.ts";
+import { visible } from "../output/terminal.ts";
+import { type Cell, cell, tableLines } from "../output/text_table.ts";
+import { CLIENT_NAMES } from "../../view/view_makers.ts";
+
+/** The explanation as lines: the service, its endpoints, what it becomes, who sees it, and what each kind of client gets. */
+export function explanationLines(explained: Explanation, colours: boolean): readonly string[] {
+  const say = sayWith(colours);
+  const layout = { colours };
+  const sections: readonly (readonly [string, readonly string[]])[] = [
+    ["ENDPOINTS", endpointLines(explained, layout)],
+    ["BECOMES", objectLines(explained, layout)],
+    ["SEEN BY", audienceLines(explained, say)],
+    ["FINDINGS", findingLines(explained, say)],
+    ...Object.entries(explained.clients).map(([kind, client]) =>
+      [
+        `${titleOf(kind)} GET`,
+        kind === "istio" ? sinkLines(client, say) : clientLines(client, say),
+      ] as const
+    ),
+  ];
+  return [
+    ...headLines(explained, say),
+    ...sections.flatMap(([title, lines]) =>
+      lines.length === 0 ? [] : ["", say(title, "bold"), ...lines.map((line) => `  ${line}`)]
+    ),
+  ];
+}
+
+function titleOf(kind: string): string {
+  return kind === "istio" ? "SINKS OF ISTIO" : CLIENT_NAMES[kind as ViewKind].toUpperCase();
+}
+
+function headLines(explained: Explanation, say: Say): string[] {
+  const { service, file, line, column, hosts, aliases, addresses, ports, selector } = explained;
+  const { location, resolution } = explained;
+  const place = [file, line, column].filter((part) => part !== undefined).join(":");
+  const facts: readonly (readonly [string, readonly string[]])[] = [
+    ["hosts", hosts.map(hostText)],
+    ["aliases", aliases],
+    ["addresses", addresses],
+    ["ports", ports.map(portText)],
+    ["selects", Object.entries(selector ?? {}).map(([key, value]) => `${key}=${value}`)],
+    ["kind", [`${location}, resolution ${resolution}`]],
+  ];
+  return [
+    `${say(service, "bold")}  ${say(place, "dim")}`,
+    ...facts.filter(([, texts]) => texts.length > 0).map(([name, texts]) =>
+      `  ${say(name.padEnd(11), "dim")}${visible(texts.join(", "))}`
+    ),
+  ];
+}
+
+function hostText({ host, takenBy }: Explanation["hosts"][number]): string {
+  return takenBy === undefined ? host : `${host} (for clients of xDS it is ${takenBy}'s)`;
+}
+
+function portText({ name, number, protocol, targetPort }: Explanation["ports"][number]): string {
+  const target = targetPort === undefined ? "" : ` → ${targetPort}`;
+  return `${number}${target} ${protocol} (${name})`;
+}
+
+const ENDPOINT_COLUMNS = ["ADDRESS", "PORTS", "LABELS", "LOCALITY", "NETWORK", "WEIGHT", "STATE"]
+  .map((title) => ({ title }));
+
+function endpointLines({ endpoints }: Explanation, layout: { colours: boolean }): string[] {
+  if (endpoints.length === 0) return [];
+  const rows = endpoints.map((one): Cell[] => [
+    one.address,
+    pairs(one.ports),
+    pairs(one.labels),
+    one.locality ?? "",
+    one.network ?? "",
+    String(one.weight ?? ""),
+    cell(stateText(one), one.why === undefined ? "plain" : "warn"),
+  ]);
+  return tableLines(ENDPOINT_COLUMNS, rows, layout);
+}
+
+function pairs(map: Readonly<Record<string, string | number>>): string {
+  return Object.entries(map).map(([key, value]) => `${key}=${value}`).join(", ");
+}
+
+function stateText({ state, why }: Explanation["endpoints"][number]): string {
+  return why === undefined ? state : `${state}: ${why}`;
+}
+
+const OBJECT_COLUMNS = ["KIND", "NAME", "BYTES", "FROM", "DIRECTS ITS TRAFFIC"]
+  .map((title) => ({ title }));
+
+function objectLines(explained: Explanation, layout: { colours: boolean }): string[] {
+  const rows = explained.objects.map((one): Cell[] => {
+    const keys = one.madeOf.length === 0 ? "" : `, ${one.madeOf.join(", ")}`;
+    return [
+      one.kind,
+      one.name,
+      String(one.bytes),
+      `${one.file}${keys}`,
+      standingOf(one, explained),
+    ];
+  });
+  return tableLines(OBJECT_COLUMNS, rows, layout);
+}
+
+function standingOf(
+  { kind, name }: Explanation["objects"][number],
+  { traffic }: Explanation,
+): Cell {
+  const rule = traffic.find((one) => one.kind === kind && one.name === name);
+  const first = traffic.find((one) => one.kind === kind)?.name;
+  switch (rule?.standing) {
+    case undefined:
+      return "";
+    case "followed":
+      return cell("yes", "good");
+    case "overruled":
+      return cell(`no: ${first} goes before it`, "warn");
+    case "wider":
+      return cell(`no: its host is wider than that of ${first}`, "warn");
+  }
+}
+
+function audienceLines({ visibleTo, exportTo, audiences }: Explanation, say: Say): string[] {
+  const written = exportTo.length === 0 ? "" : ` (exportTo ${exportTo.join(", ")})`;
+  return [
+    visible(`${visibleTo}${written}`),
+    ...audiences.map(({ who, gets, why }) =>
+      gets
+        ? `${say("+", "good")} ${visible(who)}`
+        : `${say("-", "warn")} ${visible(`${who}: ${why}`)}`
+    ),
+  ];
+}
+
+function findingLines({ findings }: Explanation, say: Say): string[] {
+  return findings.map(({ severity, message, hint, rule, docs, line }) =>
+    [
+      `${say(severity, severity === "error" ? "bad" : "warn")}: `,
+      visible(message + (hint === undefined ? "" : `; ${hint}`)),
+      line === undefined ? "" : ` (line ${line})`,
+      ` ${say(`[${rule}] ${docs}`, "dim")}`,
+    ].join("")
+  );
+}

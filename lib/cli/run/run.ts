@@ -1,0 +1,206 @@
+/**
+ * `pinnace run`: serves the services of a configuration until told to stop.
+ *
+ * @module
+ */
+import { resolve } from "node:path";
+import { AdminListenError } from "../../admin/http.ts";
+import { TokenKeeper } from "../../admin/token.ts";
+import { Log, StreamSink } from "../../log/log.ts";
+import type { Finding } from "../../model/finding.ts";
+import { openSourceStore } from "../../ingest/store/open_source_store.ts";
+import type { SourceStore } from "../../ingest/received.ts";
+import { WarmupMarker } from "../../ingest/store/warmup_marker.ts";
+import { steadyClock } from "../../base/clock.ts";
+import { RolloutStore } from "../../rollout/rollout_store.ts";
+import { ConfigRecordStore, type StoredConfigRecord } from "../../store/config_record.ts";
+import { disk } from "../../store/file_system.ts";
+import { resourceCount } from "../../snapshot/snapshot.ts";
+import { type OpenedStore, openStore } from "../../store/open_store.ts";
+import { type SnapshotStore, StoreError } from "../../store/store.ts";
+import { lockStore } from "../../store/store_lock.ts";
+import { StoreWatch, type WatchedStore } from "../../store/store_watch.ts";
+import { TimedLayer } from "../../store/timeout_file_system.ts";
+import { ListenError } from "../../net/listen/listener.ts";
+import { App, NothingToServeError } from "../../daemon/daemon.ts";
+import { EXIT } from "../exit.ts";
+import { chooseStore, type StoreFlags } from "../../daemon/config/store_choice.ts";
+
+/** Options of {@link run}. */
+export interface RunOptions extends StoreFlags {
+  readonly workerUrl: string;
+}
+
+/** Until a configuration says otherwise. */
+const FIRST_LOG = { level: "info", format: "text" } as const;
+
+/** Runs until SIGTERM or SIGINT; gives the exit code. SIGHUP loads the configuration again. */
+export async function run(options: RunOptions): Promise<number> {
+  await using sink = new StreamSink(Deno.stderr);
+  const colours = Deno.stderr.isTerminal() && !Deno.noColor;
+  const log = new Log({ ...FIRST_LOG, sink: sink.write, colours });
+  try {
+    await runUntilTold({ ...options, config: resolve(options.config) }, log);
+    return EXIT.ok;
+  } catch (error) {
+    if (!isExpected(error)) throw error;
+    log.logger("pinnace").error(error.message);
+    return EXIT.failure;
+  }
+}
+
+async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
+  // First of all: a runtime that is out of files when it first wants a signal panics.
+  const running: { app?: App } = {};
+  using signals = new Signals(() => void running.app?.reload());
+  await using stores = await openStores(options, log);
+  const store = stores.snapshots;
+  await using app = new App({ ...options, ...stores, store, log });
+  running.app = app;
+  const started = app.start();
+  const signal = await Promise.race([signals.stop, started]);
+  if (signal === undefined) announce(app, store, log);
+  else started.catch(() => {}); // it is cut short
+  log.logger("pinnace").info("stopping", { signal: await signals.stop });
+}
+
+/** What there was before, and what the program keeps. */
+interface Stores extends AsyncDisposable {
+  readonly snapshots: SnapshotStore;
+  readonly sources: SourceStore;
+  readonly rollouts: RolloutStore;
+  readonly record: StoredConfigRecord | undefined;
+  readonly records: ConfigRecordStore;
+  readonly warmup: WarmupMarker;
+}
+
+async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
+  const logger = log.logger("pinnace");
+  const onFinding = ({ message, hint }: Finding) =>
+    logger.warn(message, hint === undefined ? {} : { hint });
+  await using opening = new AsyncDisposableStack();
+  const files = new TimedLayer(disk, steadyClock);
+  const { place, record } = await chooseStore(flags, files, (message) => logger.warn(message));
+  const snapshots = opening.use(
+    await openStore(place, {
+      files,
+      lock: lockInTime(files),
+      owner: { pid: Deno.pid, host: Deno.hostname(), started: new Date().toISOString() },
+      now: Date.now,
+      onFinding,
+    }),
+  );
+  if (snapshots.abandonedBy !== undefined) {
+    const { pid, started } = snapshots.abandonedBy;
+    logger.warn("the last run ended without stopping (killed or crashed)", { pid, started });
+  }
+  const { durable } = snapshots.store;
+  const mayWrite = () => snapshots.hold.verify();
+  const sources = opening.use(
+    await openSourceStore(place, { files, durable, onFinding, mayWrite }),
+  );
+  const rollouts = new RolloutStore(place, { files, now: Date.now, onFinding, mayWrite });
+  const records = new ConfigRecordStore(place, files, mayWrite);
+  const warmup = new WarmupMarker(place, { files, onFinding, mayWrite });
+  if (record?.copied) await warmup.save([]); // peers may have newer data than a backup
+  opening.use(watch(place, { snapshots, others: [sources, records, rollouts, warmup], log }));
+  const opened = opening.move();
+  return {
+    snapshots: snapshots.store,
+    sources,
+    rollouts,
+    record,
+    records,
+    warmup,
+    [Symbol.asyncDispose]: () => opened.disposeAsync(),
+  };
+}
+
+/** `lockStore` for a disk that need not be waited for. */
+function lockInTime(files: TimedLayer): typeof lockStore {
+  return async (folder, owner) => {
+    const lock = await files.inTime(
+      folder,
+      () => lockStore(folder, owner),
+      (late) => late[Symbol.asyncDispose](),
+    );
+    return { ...lock, isInPlace: () => files.inTime(folder, () => lock.isInPlace()) };
+  };
+}
+
+/** Looks after the store from now on, and says what it finds. */
+function watch(
+  place: string,
+  { snapshots: { hold, store }, others, log }: {
+    readonly snapshots: OpenedStore;
+    readonly others: readonly WatchedStore[];
+    readonly log: Log;
+  },
+): StoreWatch {
+  const logger = log.logger("store");
+  return new StoreWatch({
+    place,
+    hold,
+    parts: [store, ...others, new TokenKeeper(place)],
+    ...steadyClock,
+    onTrouble: (trouble) => {
+      store.trouble = trouble;
+      if (trouble === undefined) logger.info("the store can be written again");
+      else logger.error(trouble.message, { hint: trouble.hint });
+    },
+    onRemade: (message) => logger.warn(message),
+  });
+}
+
+/** Failures that are a person's to mend; their message says how. */
+function isExpected(error: unknown): error is Error {
+  return [NothingToServeError, ListenError, AdminListenError, StoreError].some((type) =>
+    error instanceof type
+  );
+}
+
+function announce(app: App, store: SnapshotStore, log: Log): void {
+  const logger = log.logger("pinnace");
+  const { snapshot } = app.publication!;
+  const fields = { services: snapshot.services.size, resources: resourceCount(snapshot) };
+  if (app.addresses.length === 0) {
+    const why = snapshot.settings.listen.length === 0 ? ": `listen` names none" : " yet";
+    logger.info(`no port for sinks and clients is open${why}`, fields);
+  } else logger.info("serving MCP and ADS", { listen: app.addresses.join(" "), ...fields });
+  if (app.receiving.length > 0) {
+    logger.info("taking from sources that dial", { receive: app.receiving.join(" ") });
+  }
+  if (app.admin !== undefined) logger.info("status and metrics", { url: app.admin });
+  // That it keeps none was warned of when the store was opened.
+  if (store.durable) logger.info("snapshots are kept", { store: store.place, newest: snapshot.id });
+  for (const { name, address } of app.sinks) logger.info("dialling out", { sink: name, address });
+  if (app.addresses.length > 0) {
+    logger.info(
+      "an istiod that names us needs k8s:// among its configSources to keep its cluster's own",
+    );
+  }
+}
+
+/** The signals a service gets. Disposing it leaves them to the system again. */
+class Signals implements Disposable {
+  /** Resolves with the first signal to stop. */
+  readonly stop: Promise<Deno.Signal>;
+  readonly #listeners: [Deno.Signal, () => void][] = [];
+
+  /** `hangUp` is called at each SIGHUP. */
+  constructor(hangUp: () => void) {
+    this.stop = new Promise((resolve) => {
+      for (const signal of ["SIGTERM", "SIGINT"] as const) this.#on(signal, () => resolve(signal));
+    });
+    this.#on("SIGHUP", hangUp);
+  }
+
+  [Symbol.dispose](): void {
+    for (const [signal, listener] of this.#listeners) Deno.removeSignalListener(signal, listener);
+  }
+
+  #on(signal: Deno.Signal, listener: () => void): void {
+    Deno.addSignalListener(signal, listener);
+    this.#listeners.push([signal, listener]);
+  }
+}

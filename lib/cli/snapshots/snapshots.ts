@@ -1,0 +1,106 @@
+/**
+ * `pinnace snapshots`: what a running Pinnace has stored and holds back, and who is served which. A
+ * function a command; each gives the exit code.
+ *
+ * @module
+ */
+import type { ListedSnapshot } from "../../admin/http.ts";
+import type { Status } from "../../admin/status.ts";
+import { askAdmin } from "../admin/client.ts";
+import { act, asking } from "../admin/command.ts";
+import { compare } from "../diff/diff.ts";
+import { runningSide } from "../diff/side.ts";
+import type { ProbeFormat } from "../probe/flags.ts";
+import { print } from "../read_config.ts";
+import { printed } from "../render/render.ts";
+import { safeJson } from "../output/safe_json.ts";
+import type { SnapshotFlags } from "./flags.ts";
+import { screenOf, visible } from "../output/terminal.ts";
+
+/** What waits to be confirmed. */
+interface Held {
+  readonly id: string;
+  readonly message: string;
+}
+
+/** What `/api/v1/snapshots` answers. */
+interface Listing extends Pick<Status, "rollout"> {
+  readonly snapshots: readonly ListedSnapshot[];
+  readonly held?: Held;
+  readonly heldSources: readonly (Held & { readonly source: string })[];
+}
+
+/** Prints the stored snapshots, newest first; then others that are served, and what is held back. */
+export function list(flags: SnapshotFlags): Promise<number> {
+  return asking(async () => {
+    const listing = await askAdmin(flags, "/api/v1/snapshots") as Listing;
+    const lines = flags.format === "json" ? [safeJson(listing, 2)] : linesOf(listing).map(visible);
+    for (const line of lines) await print(`${line}\n`, Deno.stdout);
+  });
+}
+
+/** Prints the resources of a snapshot. */
+export function show(flags: SnapshotFlags, [id]: string[]): Promise<number> {
+  return asking(async () => {
+    const format = (flags.format ?? "text") as ProbeFormat;
+    for (const one of (await runningSide(flags, id)).objects) {
+      await print(printed({ ...one, file: one.source ?? "own" }, format), Deno.stdout);
+    }
+  });
+}
+
+/** Prints how two snapshots differ; the exit code is that of `pinnace diff`. */
+export function diff(flags: SnapshotFlags, [old, newer]: string[]): Promise<number> {
+  return compare(
+    (side) => runningSide(flags, side === "old" ? old : newer),
+    flags.format === "json" ? "json" : "text",
+    { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) },
+  );
+}
+
+/** Has a snapshot served to every peer. */
+export function pin(flags: SnapshotFlags, [id]: string[]): Promise<number> {
+  return act(flags, `snapshots/${encodeURIComponent(id!)}/pin`);
+}
+
+/** Has what is published rolled out again. */
+export function unpin(flags: SnapshotFlags): Promise<number> {
+  return act(flags, "rollout/unpin");
+}
+
+/** Has the snapshot that the guard holds back published. */
+export function confirm(flags: SnapshotFlags, [id]: string[]): Promise<number> {
+  const done = `${id} is confirmed and will be published`;
+  return act(flags, `snapshots/${encodeURIComponent(id!)}/confirm`, done);
+}
+
+/** Has the change that a wave has passed on. */
+export function promote(flags: SnapshotFlags, [id]: string[]): Promise<number> {
+  const { wave, force = false } = flags;
+  const query = new URLSearchParams({
+    force: `${force}`,
+    ...(wave && { wave }),
+    ...(id && { id }),
+  });
+  return act(flags, `rollout/promote?${query}`);
+}
+
+function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: Listing): string[] {
+  const published = snapshots.find((one) => one.published)?.id;
+  const marksOf = (id: string) => {
+    if (pin !== undefined) return pin.snapshot === id ? "  pinned" : "";
+    if (waves.length === 1 && id === published) return "";
+    const at = waves.filter(({ snapshot }) => snapshot === id);
+    return at.map(({ wave, phase }) => `  wave ${wave} (${phase})`).join("");
+  };
+  const others = new Set(waves.map(({ snapshot }) => snapshot))
+    .difference(new Set(snapshots.map(({ id }) => id)));
+  return [
+    ...snapshots.map(({ id, savedAt, resources, published }) =>
+      `${id}  ${savedAt}  ${resources} resources${published ? "  published" : ""}${marksOf(id)}`
+    ),
+    ...others.values().map((id) => `${id}  not in the history${marksOf(id)}`),
+    ...(held === undefined ? [] : [`${held.id}  held back: ${held.message}`]),
+    ...heldSources.map(({ id, source, message }) => `${id}  held back, of ${source}: ${message}`),
+  ];
+}

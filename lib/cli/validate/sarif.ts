@@ -1,0 +1,67 @@
+/**
+ * Findings in SARIF 2.1.0, the form in which code hosts and editors take what checkers find.
+ *
+ * @module
+ */
+import { isAbsolute } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Finding } from "../../model/finding.ts";
+import { ruleLink, ruleSummary } from "./rule_docs.ts";
+import { VERSION } from "../../base/version.ts";
+
+const SCHEMA =
+  "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
+
+/** A log of one run, with these results in their order. Files are relative to where the command runs, where they are within it. */
+export function sarifLog(findings: readonly Finding[]): object {
+  const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
+  return {
+    $schema: SCHEMA,
+    version: "2.1.0",
+    runs: [{
+      tool: { driver: { name: "Pinnace", semanticVersion: VERSION, rules: rules.map(described) } },
+      columnKind: "utf16CodeUnits",
+      results: findings.map((finding) => ({
+        ruleId: finding.rule,
+        ruleIndex: rules.indexOf(finding.rule),
+        level: finding.severity,
+        message: { text: textOf(finding) },
+        ...located(finding),
+      })),
+    }],
+  };
+}
+
+function described(id: string) {
+  const text = ruleSummary(id);
+  return { id, shortDescription: { text: `${text}.` }, helpUri: ruleLink(id) };
+}
+
+function textOf({ subject, message, hint }: Finding): string {
+  return (subject === undefined ? "" : `${subject}: `) + message +
+    (hint === undefined ? "" : `; ${hint}`);
+}
+
+function located({ position, subject }: Finding) {
+  if (position === undefined) return {};
+  const { file, line: startLine, column: startColumn } = position;
+  const region = startLine === undefined
+    ? {}
+    : { region: { startLine, ...(startColumn === undefined ? {} : { startColumn }) } };
+  const named = subject === undefined
+    ? {}
+    : { logicalLocations: [{ fullyQualifiedName: subject }] };
+  return {
+    locations: [{
+      physicalLocation: { artifactLocation: { uri: uriOf(file) }, ...region },
+      ...named,
+    }],
+  };
+}
+
+/** Characters that are none of a file's name in a URI are escaped. */
+function uriOf(file: string): string {
+  return isAbsolute(file)
+    ? pathToFileURL(file).href
+    : file.split("/").map(encodeURIComponent).join("/");
+}

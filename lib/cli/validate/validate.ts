@@ -1,0 +1,77 @@
+/**
+ * `pinnace validate`: what is wrong with a configuration and with the files that it names, by file and
+ * line.
+ *
+ * @module
+ */
+import { resolve } from "node:path";
+import type { Finding } from "../../model/finding.ts";
+import { EXIT } from "../exit.ts";
+import { fileFindings } from "./file_findings.ts";
+import { type FindingsReport, findingsReport } from "./findings_report.ts";
+import {
+  describeElsewhere,
+  describeFindings,
+  print,
+  readConfig,
+  shortPlace,
+} from "../read_config.ts";
+import { ruleLink } from "./rule_docs.ts";
+import { safeJson } from "../output/safe_json.ts";
+import { sarifLog } from "./sarif.ts";
+import { folderOf } from "../../daemon/config/store_place.ts";
+
+/** Options of {@link validate}. */
+export interface ValidateOptions {
+  readonly config: string;
+  /** How findings are printed. */
+  readonly format: "text" | "json" | "sarif";
+}
+
+/** Prints the findings; 1 if any is an error, else 0. */
+export async function validate({ config, format }: ValidateOptions): Promise<number> {
+  const read = readConfig(config);
+  const { result, written } = read;
+  const all = read.and(await fileFindings(written, folderOf(resolve(config))));
+  const findings = all.map(shortPlace);
+  const report = findingsReport(findings, result.stats);
+  await print(shown(findings, report, format), Deno.stdout);
+  if (format === "text") await print(describeRules(findings), Deno.stderr);
+  await print(describeCounts(report), Deno.stderr);
+  await print(describeElsewhere(read), Deno.stderr);
+  return report.errors === 0 ? EXIT.ok : EXIT.failure;
+}
+
+function shown(
+  findings: readonly Finding[],
+  report: FindingsReport,
+  format: ValidateOptions["format"],
+): string {
+  switch (format) {
+    case "text":
+      return describeFindings(findings);
+    case "json":
+      return `${safeJson(report, 2)}\n`;
+    case "sarif":
+      return `${safeJson(sarifLog(findings), 2)}\n`;
+  }
+}
+
+/** A line each rule that found something: where it is explained. */
+function describeRules(findings: readonly Finding[]): string {
+  const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
+  const width = Math.max(...rules.map(({ length }) => length));
+  return rules.map((rule) => `[${rule}]`.padEnd(width + 4) + `${ruleLink(rule)}\n`).join("");
+}
+
+function describeCounts(report: FindingsReport): string {
+  const { files, services, manifests, errors, warnings } = report;
+  const counts = `${count(errors, "error")}, ${count(warnings, "warning")}`;
+  const objects = manifests === 0 ? "" : ` and ${count(manifests, "object")} of manifests`;
+  const what = `${count(services, "service")}${objects} in ${count(files, "file")}`;
+  return `${what}: ${errors + warnings === 0 ? "fine" : counts}\n`;
+}
+
+function count(n: number, what: string): string {
+  return `${n} ${what}${n === 1 ? "" : "s"}`;
+}

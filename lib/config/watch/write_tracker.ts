@@ -1,0 +1,151 @@
+/**
+ * Detects files that may still be being written. The first half of a YAML file is often valid, so an
+ * in-place write that removes anything is not used until the writer has finished.
+ *
+ * @module
+ */
+import { type Item, itemsOf, keyOf } from "../items.ts";
+import { equal } from "../files/read_file.ts";
+import type { Content, SourceFile } from "../source_file.ts";
+import type { Writes } from "./watch_messages.ts";
+
+/** A file that has not changed for this long is complete. Milliseconds. */
+export const STILLNESS = 5000;
+
+/** The time that a deleted file has to come back, as in `rm` followed by `cp`. Milliseconds. */
+const DELETION_GRACE = 2000;
+
+/** Stillness that a start without a store asks of a file, to notice a running generator. Milliseconds. */
+const FIRST_STILLNESS = 1000;
+
+/** Bounds the wait at a start, and for a file that is rewritten and closed again and again. Milliseconds. */
+export const LONGEST_WAIT = 60_000;
+
+/** The latest change of a file. */
+interface Change {
+  readonly bytes: Uint8Array | undefined;
+  readonly inode: string | undefined;
+  readonly at: number;
+  /** When the series of changes without stillness began. */
+  readonly since: number;
+  readonly inPlace: boolean;
+  /** Whether the file was read for the first time, with no sign that it is still open. */
+  readonly first: boolean;
+  closed: boolean;
+}
+
+/** Follows the changes of files from load to load. */
+export class WriteTracker {
+  readonly #now: () => number;
+  readonly #changes = new WeakMap<SourceFile, Change>();
+  readonly #deletedAt = new WeakMap<SourceFile, number>();
+  #writes: Writes = new Map();
+  #starting = false;
+
+  /** `now`: milliseconds on a monotonic clock. */
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  /** Begins a load. `writes`: the events since the last one; `starting`: no load has succeeded yet. */
+  begin(writes: Writes, starting: boolean): void {
+    this.#writes = writes;
+    this.#starting = starting;
+  }
+
+  /**
+   * Milliseconds until the file counts as complete, or 0. `content` is undefined if it has errors.
+   * `isBlind`: the content will be pushed to sinks, and there is nothing to compare it with.
+   */
+  remaining(file: SourceFile, content: Content | undefined, isBlind = false): number {
+    const now = this.#now();
+    const change = this.#observe(file, now);
+    const left = change.at + STILLNESS - now;
+    if (!change.inPlace || left <= 0 || file.holds(content)) return 0;
+    if (this.#writeOf(file) === "closed") change.closed = true;
+    const { closed, first, since } = change;
+    if ((closed || this.#starting) && now - since >= LONGEST_WAIT) return 0;
+    const before = content && file.effective;
+    if (first && isBlind) return Math.max(0, change.at + FIRST_STILLNESS - now);
+    if (content === undefined || before === undefined) return closed || first ? 0 : left;
+    const loss = lossBetween(before, content);
+    // A script that appends item by item closes the file each time, so closing proves nothing
+    // while the end of the file is missing.
+    return loss === "end" || (loss === "middle" && !closed) ? left : 0;
+  }
+
+  /** Milliseconds until a deleted file counts as gone, or 0. The first call starts that time. */
+  remainingDeleted(file: SourceFile): number {
+    const now = this.#now();
+    if (!this.#deletedAt.has(file)) this.#deletedAt.set(file, now);
+    return Math.max(0, this.#deletedAt.get(file)! + DELETION_GRACE - now);
+  }
+
+  #observe(file: SourceFile, now: number): Change {
+    const last = this.#changes.get(file);
+    const { bytes, info: { inode, writtenAt } = {} } = file;
+    if (last !== undefined && last.bytes === bytes && last.inode === inode) return last;
+    let change: Change;
+    if (last === undefined) {
+      // Nothing watched the file, so its timestamps are the only evidence.
+      const age = Date.now() - (writtenAt ?? 0);
+      const inPlace = Math.abs(age) < STILLNESS;
+      const at = now - Math.max(0, age);
+      const first = this.#writeOf(file) !== "open";
+      change = { bytes, inode, at, since: now, inPlace, first, closed: false };
+    } else {
+      const write = this.#writeOf(file);
+      const inPlace = bytes !== undefined &&
+        (inode === last.inode || write === "open" || write === "closed");
+      const isWaiting = now - last.at < STILLNESS && !file.isInEffect(last.bytes);
+      const since = isWaiting ? last.since : now;
+      change = { bytes, inode, at: now, since, inPlace, first: false, closed: false };
+    }
+    this.#changes.set(file, change);
+    return change;
+  }
+
+  #writeOf({ path }: SourceFile): ReturnType<Writes["get"]> {
+    if (this.#writes.size === 0) return undefined;
+    try {
+      return this.#writes.get(Deno.realPathSync(path));
+    } catch {
+      return undefined; // reading the file reports the error
+    }
+  }
+}
+
+/** Where in the file something was removed. Settings may stand anywhere, so they count as the end. */
+function lossBetween(before: Content, after: Content): "none" | "middle" | "end" {
+  if (before.bytes !== undefined && after.bytes !== undefined) {
+    // Equal bytes give other items when `defaults` changed.
+    if (equal(before.bytes, after.bytes)) return "none";
+    if (equal(before.bytes.subarray(0, after.bytes.length), after.bytes)) return "end";
+  }
+  if (shrinks(before.settings, after.settings)) return "end";
+  const [had, has] = [new Set(itemsOf(before)), new Set(itemsOf(after))];
+  const edited = new Map(has.difference(had).values().map((item) => [keyOf(item), item]));
+  const isLost = (item: Item | undefined): boolean => {
+    if (item === undefined || has.has(item)) return false;
+    const next = edited.get(keyOf(item));
+    if (next?.record.version === item.record.version) return false;
+    return next === undefined || shrinks(recordOf(item), recordOf(next));
+  };
+  if (isLost(before.services.at(-1)) || isLost(before.manifests.at(-1)?.value)) return "end";
+  return had.values().some(isLost) ? "middle" : "none";
+}
+
+function recordOf({ record }: Item): unknown {
+  return JSON.parse(new TextDecoder().decode(record.bytes));
+}
+
+/** Whether a key or list position of `before`, at any depth, is missing from `after`. */
+function shrinks(before: unknown, after: unknown): boolean {
+  if (typeof before !== "object" || before === null) {
+    return before !== undefined && after === undefined;
+  }
+  if (typeof after !== "object" || after === null) return true;
+  return Object.entries(before).some(([key, value]) =>
+    shrinks(value, (after as Record<string, unknown>)[key])
+  );
+}

@@ -1,0 +1,112 @@
+/**
+ * Rules for the settings of a connection pool, wherever they stand: in a DestinationRule, in a Sidecar.
+ *
+ * @module
+ */
+import type { ConnectionPoolSettings } from "../../../wire/istio.ts";
+import { checkDuration, isNearZero } from "../syntax/durations.ts";
+import type { PartRule } from "../part_rules.ts";
+
+type PoolRule = PartRule<ConnectionPoolSettings>;
+
+const empty: PoolRule = {
+  id: "istio/connection-pool-empty",
+  severity: "error",
+  check: ({ tcp, http }, report) => {
+    if (tcp !== undefined || http !== undefined) return;
+    report({
+      path: [],
+      message: "the connection pool says nothing",
+      hint: "give it `tcp` or `http`, or remove it",
+    });
+  },
+};
+
+/** Limits of HTTP of which Istio refuses negative ones. */
+const HTTP_LIMITS = [
+  "http1MaxPendingRequests",
+  "http2MaxRequests",
+  "maxRequestsPerConnection",
+  "maxRetries",
+  "maxConcurrentStreams",
+] as const;
+
+const limits: PoolRule = {
+  id: "istio/connection-pool-limit",
+  severity: "error",
+  check: ({ tcp, http }, report) => {
+    const negative = (path: string[], value: number) =>
+      report({
+        path,
+        message: `${value} is no limit`,
+        hint: "a number above 0; 0 is the default of the field",
+      });
+    for (const name of HTTP_LIMITS) {
+      if (http !== undefined && http[name] < 0) negative(["http", name], http[name]);
+    }
+    if (tcp !== undefined && tcp.maxConnections < 0) {
+      negative(["tcp", "maxConnections"], tcp.maxConnections);
+    }
+  },
+};
+
+const durations: PoolRule = {
+  id: "istio/duration",
+  severity: "error",
+  check: ({ tcp, http }, report) => {
+    checkDuration(["http", "idleTimeout"], http?.idleTimeout, report);
+    for (const name of ["interval", "timeout"] as const) {
+      checkDuration(["http", "http2KeepAlive", name], http?.http2KeepAlive?.[name], report);
+    }
+    for (const name of ["connectTimeout", "maxConnectionDuration"] as const) {
+      checkDuration(["tcp", name], tcp?.[name], report);
+    }
+    for (const name of ["time", "interval"] as const) {
+      checkDuration(["tcp", "tcpKeepalive", name], tcp?.tcpKeepalive?.[name], report);
+    }
+    const idle = tcp?.idleTimeout;
+    // Of TCP alone, nothing (or next to nothing) means that connections may idle for ever.
+    if (idle !== undefined && !isNearZero(idle)) {
+      checkDuration(["tcp", "idleTimeout"], idle, report);
+    }
+  },
+};
+
+const upgrade: PoolRule = {
+  id: "istio/connection-pool-upgrade",
+  severity: "error",
+  check: ({ http }, report) => {
+    if (http?.h2UpgradePolicy !== "UPGRADE" || !http.useClientProtocol) return;
+    report({
+      path: ["http", "useClientProtocol"],
+      message: "connections are either upgraded to HTTP/2 or of the client's protocol, not both",
+      hint: "remove `h2UpgradePolicy: UPGRADE` or `useClientProtocol`",
+    });
+  },
+};
+
+const keepAlive: PoolRule = {
+  id: "istio/connection-pool-keep-alive",
+  severity: "error",
+  check: ({ http }, report) => {
+    const settings = http?.http2KeepAlive;
+    if (settings === undefined) return;
+    for (const name of ["interval", "timeout"] as const) {
+      if (settings[name] !== undefined) continue;
+      report({
+        path: ["http", "http2KeepAlive"],
+        message: `keep-alive of HTTP/2 needs \`${name}\``,
+        hint: name === "interval" ? "interval: 30s" : "timeout: 10s",
+      });
+    }
+  },
+};
+
+/** Rules for the settings of a connection pool. */
+export const CONNECTION_POOL_RULES: readonly PoolRule[] = [
+  empty,
+  limits,
+  durations,
+  upgrade,
+  keepAlive,
+];

@@ -1,0 +1,74 @@
+/**
+ * Rules for the metrics of a Telemetry.
+ *
+ * @module
+ */
+import type {
+  MetricsOverrides,
+  MetricsOverridesTagOverride,
+  Telemetry,
+} from "../../../wire/istio.ts";
+import { quote } from "../names.ts";
+import { forParts, type PartRule, type Placed } from "../part_rules.ts";
+import type { Rule } from "../rule.ts";
+
+const customMetric: PartRule<MetricsOverrides> = {
+  id: "istio/metric-custom",
+  severity: "error",
+  check: ({ match }, report) => {
+    if (match?.customMetric !== "") return;
+    report({ path: ["match", "customMetric"], message: "a metric of one's own needs a name" });
+  },
+};
+
+const tagName: PartRule<MetricsOverrides> = {
+  id: "istio/metric-tag-name",
+  severity: "warning",
+  check: ({ tagOverrides }, report) => {
+    if (!Object.hasOwn(tagOverrides, "")) return;
+    report({ path: ["tagOverrides", ""], message: "a tag needs a name" });
+  },
+};
+
+const tagValue: PartRule<MetricsOverrides> = {
+  id: "istio/metric-tag-value",
+  severity: "error",
+  check: ({ tagOverrides }, report) => {
+    for (const name in tagOverrides) {
+      const problem = tagProblem(tagOverrides[name]!);
+      if (problem === undefined) continue;
+      const [message, hint] = problem;
+      report({
+        path: ["tagOverrides", name, "value"],
+        message: `the tag ${quote(name)} ${message}`,
+        hint,
+      });
+    }
+  },
+};
+
+/** Rules for the metrics of a Telemetry. */
+export const TELEMETRY_METRIC_RULES: readonly Rule<Telemetry>[] = forParts(
+  [customMetric, tagName, tagValue],
+  overridesOf,
+);
+
+function* overridesOf({ metrics }: Telemetry): Iterable<Placed<MetricsOverrides>> {
+  for (const [index, { overrides }] of metrics.entries()) {
+    for (const [place, override] of overrides.entries()) {
+      yield [["metrics", index, "overrides", place], override];
+    }
+  }
+}
+
+function tagProblem(
+  { operation, value }: MetricsOverridesTagOverride,
+): readonly [message: string, hint: string] | undefined {
+  if (operation === "UPSERT" && value === "") {
+    return ["is set to nothing", "an expression, such as request.host; REMOVE takes the tag away"];
+  }
+  if (operation === "REMOVE" && value !== "") {
+    return ["is removed, so it has no value", "remove `value`, or make the operation UPSERT"];
+  }
+  return undefined;
+}

@@ -1,0 +1,125 @@
+/**
+ * Rules for a Telemetry.
+ *
+ * @module
+ */
+import type { ProviderRef, Telemetry, TracingCustomTag } from "../../../wire/istio.ts";
+import { celFault } from "../syntax/cel.ts";
+import { METADATA_RULES } from "../metadata_rules.ts";
+import { quote } from "../names.ts";
+import type { Rule } from "../rule.ts";
+import { TARGET_RULES } from "../target_rules.ts";
+import { TELEMETRY_METRIC_RULES } from "./telemetry_metric_rules.ts";
+
+const provider: Rule<Telemetry> = {
+  id: "istio/telemetry-provider",
+  severity: "error",
+  check: ({ spec }, report) => {
+    for (const section of ["tracing", "metrics", "accessLogging"] as const) {
+      spec[section].forEach((
+        { providers }: { readonly providers: readonly ProviderRef[] },
+        index,
+      ) =>
+        providers.forEach(({ name }, place) => {
+          if (name !== "") return;
+          report({
+            path: [section, index, "providers", place, "name"],
+            message: "a provider needs a name",
+            hint: "one of `extensionProviders` of the mesh's configuration",
+          });
+        })
+      );
+    }
+  },
+};
+
+const tracingSingle: Rule<Telemetry> = {
+  id: "istio/tracing-single",
+  severity: "warning",
+  check: ({ spec }, report) => {
+    if (spec.tracing.length > 1) {
+      report({ path: ["tracing", 1], message: "Istio looks at one entry of `tracing`" });
+    }
+    spec.tracing.forEach(({ providers }, index) => {
+      if (providers.length < 2) return;
+      report({
+        path: ["tracing", index, "providers", 1],
+        message: "Istio sends traces to one provider",
+        hint: "let that one pass them on to the others",
+      });
+    });
+  },
+};
+
+const sampling: Rule<Telemetry> = {
+  id: "istio/tracing-sampling",
+  severity: "error",
+  check: ({ spec }, report) => {
+    spec.tracing.forEach(({ randomSamplingPercentage }, index) => {
+      const share = randomSamplingPercentage?.value ?? 0;
+      if (!(share < 0 || share > 100)) return;
+      report({
+        path: ["tracing", index, "randomSamplingPercentage"],
+        message: `${share} is no share in percent`,
+        hint: "0 to 100; 0.5 traces one request of 200",
+      });
+    });
+  },
+};
+
+const customTag: Rule<Telemetry> = {
+  id: "istio/tracing-tag",
+  severity: "error",
+  check: ({ spec }, report) => {
+    spec.tracing.forEach(({ customTags }, index) => {
+      for (const name in customTags) {
+        const path = ["tracing", index, "customTags", name];
+        if (name === "") report({ path, message: "a tag needs a name" });
+        const missing = missingOf(customTags[name]!);
+        if (missing === undefined) continue;
+        report({
+          path: [...path, ...missing],
+          message: `nothing says what the tag ${quote(name)} holds`,
+        });
+      }
+    });
+  },
+};
+
+const filter: Rule<Telemetry> = {
+  id: "istio/log-filter",
+  severity: "error",
+  check: ({ spec }, report) => {
+    spec.accessLogging.forEach(({ filter }, index) => {
+      if (filter === undefined) return;
+      const fault = celFault(filter.expression);
+      if (fault === undefined) return;
+      report({
+        path: ["accessLogging", index, "filter", "expression"],
+        message: filter.expression === ""
+          ? "a filter needs an expression"
+          : `this is no expression of CEL: at character ${fault.at + 1}, ${fault.message}`,
+        hint: "response.code >= 500",
+      });
+    });
+  },
+};
+
+/** Rules for a Telemetry. */
+export const TELEMETRY_RULES: readonly Rule<Telemetry>[] = [
+  ...METADATA_RULES,
+  ...TARGET_RULES,
+  provider,
+  tracingSingle,
+  sampling,
+  customTag,
+  ...TELEMETRY_METRIC_RULES,
+  filter,
+];
+
+/** Where a tag lacks what it takes its value from. */
+function missingOf({ literal, header, environment }: TracingCustomTag): string[] | undefined {
+  if (literal?.value === "") return ["literal", "value"];
+  if (header?.name === "") return ["header", "name"];
+  return environment?.name === "" ? ["environment", "name"] : undefined;
+}

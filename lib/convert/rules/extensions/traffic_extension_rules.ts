@@ -1,0 +1,55 @@
+/**
+ * Rules for a TrafficExtension.
+ *
+ * @module
+ */
+import type { TrafficExtension } from "../../../wire/istio.ts";
+import { METADATA_RULES } from "../metadata_rules.ts";
+import { forParts } from "../part_rules.ts";
+import type { Rule } from "../rule.ts";
+import { TARGET_RULES } from "../target_rules.ts";
+import { MATCH_PORT, WASM_RULES } from "./wasm_rules.ts";
+
+/** Longest script, in bytes. */
+const SCRIPT_LENGTH = 65_536;
+
+const body: Rule<TrafficExtension> = {
+  id: "istio/extension-body",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if ((spec.wasm === undefined) !== (spec.lua === undefined)) return;
+    report({
+      path: [],
+      message: spec.wasm === undefined
+        ? "nothing says what is done with the traffic"
+        : "an extension is a module or a script, not both",
+      hint: "give either wasm or lua",
+    });
+  },
+};
+
+const script: Rule<TrafficExtension> = {
+  id: "istio/lua-code",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (spec.lua === undefined) return;
+    const path = ["lua", "inlineCode"];
+    const { inlineCode } = spec.lua;
+    if (inlineCode === "") return report({ path, message: "a script needs code" });
+    if (new TextEncoder().encode(inlineCode).length <= SCRIPT_LENGTH) return;
+    report({ path, message: `a script has ${SCRIPT_LENGTH} bytes at most` });
+  },
+};
+
+/** Rules for a TrafficExtension. */
+export const TRAFFIC_EXTENSION_RULES: readonly Rule<TrafficExtension>[] = [
+  ...METADATA_RULES,
+  ...TARGET_RULES,
+  body,
+  script,
+  ...forParts(
+    WASM_RULES,
+    ({ wasm }: TrafficExtension) => wasm === undefined ? [] : [[["wasm"], wasm]],
+  ),
+  ...forParts([MATCH_PORT], (spec: TrafficExtension) => [[[], spec]]),
+];

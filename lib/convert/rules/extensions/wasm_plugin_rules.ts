@@ -1,0 +1,18 @@
+/**
+ * Rules for a WasmPlugin.
+ *
+ * @module
+ */
+import type { WasmPlugin } from "../../../wire/istio.ts";
+import { METADATA_RULES } from "../metadata_rules.ts";
+import { forParts } from "../part_rules.ts";
+import type { Rule } from "../rule.ts";
+import { TARGET_RULES } from "../target_rules.ts";
+import { MATCH_PORT, WASM_RULES } from "./wasm_rules.ts";
+
+/** Rules for a WasmPlugin. */
+export const WASM_PLUGIN_RULES: readonly Rule<WasmPlugin>[] = [
+  ...METADATA_RULES,
+  ...TARGET_RULES,
+  ...forParts([...WASM_RULES, MATCH_PORT], (spec: WasmPlugin) => [[[], spec]]),
+];

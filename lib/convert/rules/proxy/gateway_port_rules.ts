@@ -1,0 +1,107 @@
+/**
+ * Rules for the ports of a Gateway's servers.
+ *
+ * @module
+ */
+import type { Gateway, Server } from "../../../wire/istio.ts";
+import { quote } from "../names.ts";
+import type { PartRule } from "../part_rules.ts";
+import { checkPortNumber, checkProtocol, isPort } from "../ports.ts";
+import { parseProtocol } from "../protocols.ts";
+import { forEachRepeated } from "../repeated.ts";
+import type { Rule } from "../rule.ts";
+import { isUnix } from "../syntax/unix_sockets.ts";
+
+type ServerRule = PartRule<Server>;
+
+const required: ServerRule = {
+  id: "istio/gateway-port-required",
+  severity: "error",
+  check: ({ port }, report) => {
+    if (port !== undefined) return;
+    report({
+      path: ["port"],
+      message: "a server needs a port",
+      hint: "port: { number: 443, name: https, protocol: HTTPS }",
+    });
+  },
+};
+
+const protocol: ServerRule = {
+  id: "istio/gateway-port-protocol",
+  severity: "error",
+  check: ({ port }, report) => {
+    if (port !== undefined) checkProtocol(["port", "protocol"], port.protocol, report);
+  },
+};
+
+const number: ServerRule = {
+  id: "istio/gateway-port-number",
+  severity: "error",
+  check: ({ port, bind }, report) => {
+    if (port === undefined) return;
+    if (!isUnix(bind)) return checkPortNumber(["port", "number"], port.number, report);
+    if (port.number === 0) return;
+    report({
+      path: ["port", "number"],
+      message: "a unix socket has no number",
+      hint: "number: 0",
+    });
+  },
+};
+
+const targetPort: ServerRule = {
+  id: "istio/gateway-target-port",
+  severity: "error",
+  check: ({ port }, report) => {
+    if (port === undefined || port.targetPort === 0) return;
+    report({
+      path: ["port", "targetPort"],
+      message: "a Gateway opens the port itself, so there is no `targetPort`",
+      hint: "remove it; a VirtualService says where requests go",
+    });
+  },
+};
+
+const name: ServerRule = {
+  id: "istio/gateway-port-name",
+  severity: "error",
+  check: ({ port }, report) => {
+    if (port === undefined || port.name !== "") return;
+    report({
+      path: ["port", "name"],
+      message: "a port needs a name",
+      hint: "for example https-443",
+    });
+  },
+};
+
+const nameUnique: Rule<Gateway> = {
+  id: "istio/gateway-port-name-unique",
+  severity: "error",
+  check: ({ spec: { servers } }, report) => {
+    forEachRepeated(servers, ({ port }) => port?.name, (index) => {
+      report({
+        path: ["servers", index, "port", "name"],
+        message: `two ports are named ${quote(servers[index]!.port!.name)}`,
+        hint: "give each server's port a name of its own",
+      });
+    });
+  },
+};
+
+/** Rules for the ports of a Gateway: of each of its servers, and of all of them together. */
+export const GATEWAY_PORT_RULES: {
+  readonly ofServers: readonly ServerRule[];
+  readonly ofAll: readonly Rule<Gateway>[];
+} = {
+  ofServers: [required, protocol, number, targetPort, name],
+  ofAll: [nameUnique],
+};
+
+/** Whether Istio takes the server's port; else it does not look at what its protocol asks for. */
+export function hasSoundPort({ port, bind }: Server): boolean {
+  return port !== undefined && parseProtocol(port.protocol) !== undefined &&
+    (isPort(port.number) || (port.number === 0 && isUnix(bind))) &&
+    port.targetPort === 0 && port.name !== "";
+}

@@ -1,0 +1,161 @@
+/**
+ * Rules for a Gateway: its name, and its servers' hosts, addresses and TLS. What is about ports stands in
+ * `gateway_port_rules.ts`.
+ *
+ * @module
+ */
+import type { Gateway, Server } from "../../../wire/istio.ts";
+import { isAddress } from "../syntax/addresses.ts";
+import { GATEWAY_PORT_RULES, hasSoundPort } from "./gateway_port_rules.ts";
+import { METADATA_RULES } from "../metadata_rules.ts";
+import { isIstioLabel, quote, suggestLabel } from "../names.ts";
+import { checkNamespacedHost } from "../namespaced_hosts.ts";
+import { forParts, type PartRule, type Placed, placed } from "../part_rules.ts";
+import { isHttp, isTls } from "../protocols.ts";
+import type { Metadata, Rule } from "../rule.ts";
+import { SERVER_TLS_RULES } from "./server_tls_rules.ts";
+import { checkUnixPath, isUnix } from "../syntax/unix_sockets.ts";
+
+type ServerRule = PartRule<Server>;
+
+/** By this, Istio marks what it makes of the Gateways of Kubernetes. */
+const SEMANTICS = "internal.istio.io/gateway-semantics";
+
+const name: Rule<Gateway> = {
+  id: "istio/gateway-name",
+  severity: "error",
+  of: "metadata",
+  check: ({ metadata }, report) => {
+    if (isIstioLabel(metadata.name) || isOfKubernetes(metadata)) return;
+    const suggestion = suggestLabel(metadata.name.replaceAll(".", "-"));
+    report({
+      path: ["name"],
+      message: `${quote(metadata.name)} cannot be the name of a Gateway`,
+      hint: "letters, digits and '-', no dots, 63 characters at most" +
+        (suggestion === undefined ? "" : `: ${suggestion}`),
+    });
+  },
+};
+
+const servers: Rule<Gateway> = {
+  id: "istio/gateway-servers",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (spec.servers.length > 0) return;
+    report({
+      path: ["servers"],
+      message: "a Gateway needs a server",
+      hint:
+        "servers: [{ port: { number: 80, name: http, protocol: HTTP }, hosts: [api.example.com] }]",
+    });
+  },
+};
+
+const hosts: ServerRule = {
+  id: "istio/gateway-host",
+  severity: "error",
+  check: ({ hosts }, report, metadata) => {
+    if (hosts.length === 0) {
+      report({
+        path: ["hosts"],
+        message: "a server needs a host",
+        hint: '"*" takes those of every VirtualService',
+      });
+    }
+    const use = { of: "gateway", none: isOfKubernetes(metadata) } as const;
+    hosts.forEach((host, index) => checkNamespacedHost(["hosts", index], host, use, report));
+  },
+};
+
+const bind: ServerRule = {
+  id: "istio/gateway-bind",
+  severity: "error",
+  check: ({ bind }, report) => {
+    if (isUnix(bind)) return checkUnixPath(["bind"], bind, report);
+    if (bind === "" || isAddress(bind)) return;
+    report({
+      path: ["bind"],
+      message: `${quote(bind)} is not an IP address`,
+      hint: "0.0.0.0, 2001:db8::1 or unix:///path",
+    });
+  },
+};
+
+const tls: ServerRule = {
+  id: "istio/gateway-tls",
+  severity: "error",
+  check: (server, report) => {
+    const { port, tls } = server;
+    if (port === undefined || !hasSoundPort(server)) return;
+    if (isTls(port.protocol) === (tls !== undefined)) return;
+    if (tls === undefined) {
+      return report({
+        path: ["tls"],
+        message: `port ${port.number} of protocol ${port.protocol} needs \`tls\``,
+        hint: "tls: { mode: SIMPLE, credentialName: NAME-OF-SECRET }; or mode PASSTHROUGH",
+      });
+    }
+    // All that plain HTTP may say of TLS is that clients are sent there.
+    const passes = tls.mode === "PASSTHROUGH" || tls.mode === "AUTO_PASSTHROUGH";
+    const files = tls.caCertificates + tls.privateKey + tls.serverCertificate;
+    if (isHttp(port.protocol) && passes && files === "") return;
+    report({
+      path: ["tls"],
+      message: `port ${port.number} of protocol ${port.protocol} is without TLS`,
+      hint: isHttp(port.protocol)
+        ? "protocol HTTPS; or `tls: { httpsRedirect: true }` alone, to send clients there"
+        : "protocol TLS, or no `tls`",
+    });
+  },
+};
+
+const redirect: Rule<Gateway> = {
+  id: "istio/gateway-https-redirect",
+  severity: "warning",
+  check: ({ spec }, report) => {
+    spec.servers.forEach(({ port, tls }, index) => {
+      if (port === undefined || tls?.httpsRedirect !== true || isHttp(port.protocol)) return;
+      report({
+        path: ["servers", index, "tls", "httpsRedirect"],
+        message: `only plain HTTP can be redirected to HTTPS, not ${quote(port.protocol)}`,
+        hint: "move it to the server of port 80",
+      });
+    });
+  },
+};
+
+const selector: Rule<Gateway> = {
+  id: "pinnace/gateway-selector",
+  severity: "warning",
+  check: ({ spec }, report) => {
+    if (Object.keys(spec.selector).length > 0) return;
+    report({
+      path: ["selector"],
+      message: "without a selector, every gateway of the mesh opens these ports",
+      hint: "selector: { istio: ingressgateway }",
+    });
+  },
+};
+
+/** Rules for a Gateway, Istio's and ours. */
+export const GATEWAY_RULES: readonly Rule<Gateway>[] = [
+  ...METADATA_RULES,
+  name,
+  servers,
+  ...forParts([...GATEWAY_PORT_RULES.ofServers, hosts, bind, tls], serversOf),
+  ...GATEWAY_PORT_RULES.ofAll,
+  ...forParts(
+    SERVER_TLS_RULES,
+    ({ servers }: Gateway) => placed(["servers"], servers, "tls", (server) => server.tls),
+  ),
+  redirect,
+  selector,
+];
+
+function* serversOf({ servers }: Gateway): Iterable<Placed<Server>> {
+  for (const [index, server] of servers.entries()) yield [["servers", index], server];
+}
+
+function isOfKubernetes({ annotations }: Metadata): boolean {
+  return annotations[SEMANTICS] === "gateway";
+}

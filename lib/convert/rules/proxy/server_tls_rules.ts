@@ -1,0 +1,126 @@
+/**
+ * Rules for TLS of a server: one of a Gateway, or a listener of a Sidecar. Where its certificates come
+ * from is in `server_certificate_rules.ts`.
+ *
+ * @module
+ */
+import type { ServerTLSSettings } from "../../../wire/istio.ts";
+import { quote } from "../names.ts";
+import type { PartRule } from "../part_rules.ts";
+import { forEachRepeated } from "../repeated.ts";
+import { SERVER_CERTIFICATE_RULES } from "./server_certificate_rules.ts";
+
+type TlsRule = PartRule<ServerTLSSettings>;
+
+const CIPHER_SUITES: ReadonlySet<string> = new Set([
+  "ALL",
+  "AES128-GCM-SHA256",
+  "AES128-SHA",
+  "AES256-GCM-SHA384",
+  "AES256-SHA",
+  "DES-CBC3-SHA",
+  "ECDHE-ECDSA-AES128-GCM-SHA256",
+  "ECDHE-ECDSA-AES128-SHA",
+  "ECDHE-ECDSA-AES256-GCM-SHA384",
+  "ECDHE-ECDSA-AES256-SHA",
+  "ECDHE-ECDSA-CHACHA20-POLY1305",
+  "ECDHE-RSA-AES128-GCM-SHA256",
+  "ECDHE-RSA-AES128-SHA",
+  "ECDHE-RSA-AES256-GCM-SHA384",
+  "ECDHE-RSA-AES256-SHA",
+  "ECDHE-RSA-CHACHA20-POLY1305",
+]);
+
+/**
+ * A name, and not an operator of an expression of ciphers, which Istio leaves alone. It looks at the first
+ * byte as if it were a character, so that of what is beyond ASCII only U+05C0 to U+05FF passes.
+ */
+const NAME = /^[0-9A-Za-z\u{80}-\u{5bf}\u{600}-\u{10ffff}]/u;
+
+const VERSIONS = ["TLSV1_0", "TLSV1_1", "TLSV1_2", "TLSV1_3"] as const;
+
+const oldVersion: TlsRule = {
+  id: "istio/tls-old-version",
+  severity: "warning",
+  check: ({ minProtocolVersion, cipherSuites }, report) => {
+    if (minProtocolVersion !== "TLSV1_0" && minProtocolVersion !== "TLSV1_1") return;
+    if (cipherSuites.length > 0) return;
+    report({
+      path: ["minProtocolVersion"],
+      message: "the ciphers that are used by default are for TLS 1.2 and later",
+      hint: "add `cipherSuites` that the older version has, or remove it",
+    });
+  },
+};
+
+const cipherSuite: TlsRule = {
+  id: "istio/tls-cipher-suite",
+  severity: "warning",
+  check: ({ cipherSuites }, report) => {
+    cipherSuites.forEach((suite, index) => {
+      if (isCipherSuite(suite)) return;
+      report({
+        path: ["cipherSuites", index],
+        message: `Istio leaves out the cipher suite ${quote(suite)}`,
+        hint: "write it in OpenSSL's way, for example ECDHE-RSA-AES128-GCM-SHA256",
+      });
+    });
+  },
+};
+
+const cipherSuiteRepeated: TlsRule = {
+  id: "istio/tls-cipher-suite-repeated",
+  severity: "warning",
+  check: ({ cipherSuites }, report) => {
+    const keyOf = (suite: string) => isCipherSuite(suite) ? suite : undefined;
+    forEachRepeated(cipherSuites, keyOf, (index) => {
+      report({
+        path: ["cipherSuites", index],
+        message: `the cipher suite ${quote(cipherSuites[index]!)} is there twice`,
+        hint: "remove one",
+      });
+    });
+  },
+};
+
+const versions: TlsRule = {
+  id: "pinnace/tls-versions",
+  severity: "warning",
+  check: ({ minProtocolVersion, maxProtocolVersion }, report) => {
+    const least = VERSIONS.findIndex((version) => version === minProtocolVersion);
+    const most = VERSIONS.findIndex((version) => version === maxProtocolVersion);
+    if (most < 0 || least <= most) return;
+    report({
+      path: ["maxProtocolVersion"],
+      message: `no version is from ${VERSIONS[least]} on and up to ${
+        VERSIONS[most]
+      }: no client gets through`,
+      hint: "exchange the two, or remove one",
+    });
+  },
+};
+
+/** Rules for TLS of a server. */
+export const SERVER_TLS_RULES: readonly TlsRule[] = [
+  oldVersion,
+  cipherSuite,
+  cipherSuiteRepeated,
+  ...SERVER_CERTIFICATE_RULES,
+  versions,
+];
+
+/** What these are about, a Sidecar's listener has none of, which `istio/sidecar-ingress-tls` says. */
+const NOT_OF_LISTENERS: ReadonlySet<string> = new Set([
+  "istio/tls-istio-mutual",
+  "istio/tls-certificate-sources",
+  "istio/tls-certificates-number",
+]);
+
+/** Rules for TLS of a listener of a Sidecar. */
+export const LISTENER_TLS_RULES: readonly TlsRule[] = SERVER_TLS_RULES.filter(({ id }) =>
+  !NOT_OF_LISTENERS.has(id)
+);
+
+function isCipherSuite(suite: string): boolean {
+  return CIPHER_SUITES.has(suite) || !NAME.test(suite);
+}

@@ -1,0 +1,164 @@
+/**
+ * Rules for the listeners of a Sidecar that take what goes out.
+ *
+ * @module
+ */
+import type { IstioEgressListener, Sidecar } from "../../../wire/istio.ts";
+import { quote } from "../names.ts";
+import { checkNamespacedHost } from "../namespaced_hosts.ts";
+import { forParts, type PartRule, type Placed } from "../part_rules.ts";
+import { checkPortNumber } from "../ports.ts";
+import { forEachRepeated } from "../repeated.ts";
+import type { Rule } from "../rule.ts";
+import { checkBind, checkSidecarPort } from "./sidecar_port_checks.ts";
+import { checkUnixPath, isUnix } from "../syntax/unix_sockets.ts";
+
+type ListenerRule = PartRule<IstioEgressListener>;
+
+const port: ListenerRule = {
+  id: "istio/sidecar-egress-port",
+  severity: "error",
+  check: ({ port }, report) => {
+    if (port === undefined) return;
+    checkSidecarPort(["port"], port, report);
+    // Without a number it is a unix socket.
+    if (port.number !== 0) checkPortNumber(["port", "number"], port.number, report);
+  },
+};
+
+const bind: ListenerRule = {
+  id: "istio/sidecar-egress-bind",
+  severity: "error",
+  check: ({ port, bind }, report) => {
+    if (port === undefined) return;
+    if (port.number !== 0) return checkBind(["bind"], bind, report);
+    if (isUnix(bind)) return checkUnixPath(["bind"], bind, report);
+    report({
+      path: ["bind"],
+      message: "a port without a number is a unix socket, and needs its path",
+      hint: "bind: unix:///path/to/socket; or number: 9080",
+    });
+  },
+};
+
+const captureMode: ListenerRule = {
+  id: "istio/sidecar-capture-mode",
+  severity: "error",
+  check: ({ port, captureMode }, report) => {
+    if (port?.number !== 0 || captureMode === "DEFAULT" || captureMode === "NONE") return;
+    report({
+      path: ["captureMode"],
+      message: `what goes to a unix socket cannot be captured by ${captureMode}`,
+      hint: "NONE or DEFAULT",
+    });
+  },
+};
+
+const hosts: ListenerRule = {
+  id: "istio/sidecar-egress-host",
+  severity: "error",
+  check: ({ hosts }, report) => {
+    if (hosts.length === 0) {
+      report({
+        path: ["hosts"],
+        message: "a listener for what goes out needs a host",
+        hint: '"./*" is all of this namespace, "*/*" all there are',
+      });
+    }
+    hosts.forEach((host, index) => {
+      checkNamespacedHost(["hosts", index], host, { of: "sidecar" }, report);
+    });
+  },
+};
+
+const hostRepeated: ListenerRule = {
+  id: "istio/sidecar-egress-host-repeated",
+  severity: "warning",
+  check: ({ hosts }, report, { namespace }) => {
+    const known = new Map<string, Set<string>>();
+    hosts.forEach((text, index) => {
+      const [place, host] = splitHost(text, namespace);
+      if (host === undefined) return;
+      const seen = known.get(place) ?? new Set();
+      known.set(place, seen);
+      const repeated = host === "*" ? seen.size > 0 : seen.has(host) || seen.has("*");
+      seen.add(host);
+      if (!repeated) return;
+      report({
+        path: ["hosts", index],
+        message: `${quote(text)} is among the hosts already, by itself or by a wildcard`,
+        hint: "remove one",
+      });
+    });
+  },
+};
+
+const everyHost: ListenerRule = {
+  id: "istio/sidecar-egress-host-all",
+  severity: "warning",
+  check: ({ hosts }, report, { namespace }) => {
+    const listed = hosts.map((text) => splitHost(text, namespace))
+      .filter(([, host]) => host !== undefined);
+    if (!listed.some(([place, host]) => place === "*" && host === "*")) return;
+    if (listed.every(([place]) => place === "*")) return;
+    report({
+      path: ["hosts"],
+      message: '"*/*" is every host there is, so the others add nothing',
+      hint: "let it stand alone, or remove it",
+    });
+  },
+};
+
+const catchAll: Rule<Sidecar> = {
+  id: "istio/sidecar-egress-catch-all",
+  severity: "error",
+  check: ({ spec: { egress } }, report) => {
+    egress.forEach(({ port }, index) => {
+      if (port !== undefined || index === egress.length - 1) return;
+      report({
+        path: ["egress", index],
+        message: "a listener without a port takes all that is left, so it comes last",
+        hint: "move it to the end, or give it a port",
+      });
+    });
+  },
+};
+
+const portUnique: Rule<Sidecar> = {
+  id: "istio/sidecar-egress-port-unique",
+  severity: "error",
+  check: ({ spec: { egress } }, report) => {
+    const keyOf = ({ port, bind }: IstioEgressListener) =>
+      port === undefined ? undefined : port.number === 0 ? bind : port.number;
+    forEachRepeated(egress, keyOf, (index) => {
+      report({
+        path: ["egress", index, "port"],
+        message: `two listeners for what goes out have ${
+          egress[index]!.port!.number === 0
+            ? `the socket ${quote(egress[index]!.bind)}`
+            : `port ${egress[index]!.port!.number}`
+        }`,
+        hint: "put their hosts into one",
+      });
+    });
+  },
+};
+
+/** Rules for the listeners that take what goes out. */
+export const SIDECAR_EGRESS_RULES: readonly Rule<Sidecar>[] = [
+  ...forParts([port, bind, captureMode, hosts, hostRepeated, everyHost], listenersOf),
+  catchAll,
+  portUnique,
+];
+
+function* listenersOf({ egress }: Sidecar): Iterable<Placed<IstioEgressListener>> {
+  for (const [index, listener] of egress.entries()) yield [["egress", index], listener];
+}
+
+/** Namespace and host; no host where there is no namespace, or where hosts are taken out by `~`. */
+function splitHost(text: string, own: string): [namespace: string, host: string | undefined] {
+  const slash = text.indexOf("/");
+  if (slash < 0 || text.startsWith("~")) return [text, undefined];
+  const namespace = text.slice(0, slash);
+  return [namespace === "." ? own : namespace, text.slice(slash + 1)];
+}

@@ -1,0 +1,110 @@
+/**
+ * Rules for a Sidecar. What is about one of its listeners stands in `sidecar_ingress_rules.ts` and
+ * `sidecar_egress_rules.ts`.
+ *
+ * @module
+ */
+import type { OutboundTrafficPolicy, Sidecar } from "../../../wire/istio.ts";
+import { CONNECTION_POOL_RULES } from "../destination_rule/connection_pool_rules.ts";
+import { checkDestination } from "../virtual_service/destinations.ts";
+import { METADATA_RULES } from "../metadata_rules.ts";
+import { isDomain, quote } from "../names.ts";
+import { forParts, type Placed } from "../part_rules.ts";
+import type { Rule } from "../rule.ts";
+import { selectorRules, workloadSelectorOf } from "../selectors.ts";
+import { SIDECAR_EGRESS_RULES } from "./sidecar_egress_rules.ts";
+import { SIDECAR_INGRESS_RULES } from "./sidecar_ingress_rules.ts";
+
+/** What MeshConfig calls ALLOW_ANY_DYNAMIC_DNS; a Sidecar has no name for it. */
+const DYNAMIC_DNS = 3;
+
+const empty: Rule<Sidecar> = {
+  id: "istio/sidecar-empty",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (spec.egress.length > 0 || spec.ingress.length > 0) return;
+    if (spec.outboundTrafficPolicy !== undefined || spec.inboundConnectionPool !== undefined) {
+      return;
+    }
+    report({
+      path: [],
+      message: "the Sidecar says nothing",
+      hint: 'give it `egress`, for example [{ hosts: ["./*", "istio-system/*"] }]',
+    });
+  },
+};
+
+const mode: Rule<Sidecar> = {
+  id: "istio/sidecar-outbound-mode",
+  severity: "error",
+  check: ({ spec: { outboundTrafficPolicy } }, report) => {
+    if (outboundTrafficPolicy?.mode !== DYNAMIC_DNS) return;
+    report({
+      path: ["outboundTrafficPolicy", "mode"],
+      message: "ALLOW_ANY_DYNAMIC_DNS is for the mesh as a whole",
+      hint: "ALLOW_ANY or REGISTRY_ONLY",
+    });
+  },
+};
+
+const proxyMode: Rule<Sidecar> = {
+  id: "istio/sidecar-egress-proxy-mode",
+  severity: "error",
+  check: ({ spec: { outboundTrafficPolicy: policy } }, report) => {
+    if (policy?.egressProxy === undefined || policy.mode === "ALLOW_ANY") return;
+    if (policy.mode === DYNAMIC_DNS) return;
+    report({
+      path: ["outboundTrafficPolicy", "egressProxy"],
+      message: "only what is allowed out without being known can be sent through a proxy",
+      hint: "mode: ALLOW_ANY",
+    });
+  },
+};
+
+const proxy: Rule<Sidecar> = {
+  id: "istio/sidecar-egress-proxy",
+  severity: "error",
+  check: ({ spec: { outboundTrafficPolicy: policy } }, report) => {
+    if (policy === undefined || !usesProxy(policy)) return;
+    const { egressProxy } = policy;
+    const path = ["outboundTrafficPolicy", "egressProxy"];
+    if (egressProxy.port === undefined) {
+      report({
+        path: [...path, "port"],
+        message: "the proxy needs a port",
+        hint: "port: { number: 443 }",
+      });
+    }
+    if (!isDomain(egressProxy.host)) {
+      report({
+        path: [...path, "host"],
+        message: `${quote(egressProxy.host)} is not the name of a host`,
+        hint: "one host in full, without a wildcard",
+      });
+    } else checkDestination(path, egressProxy, report);
+  },
+};
+
+/** Rules for a Sidecar, Istio's and ours. */
+export const SIDECAR_RULES: readonly Rule<Sidecar>[] = [
+  ...METADATA_RULES,
+  ...selectorRules<Sidecar>(workloadSelectorOf),
+  empty,
+  ...SIDECAR_INGRESS_RULES,
+  ...forParts(CONNECTION_POOL_RULES, function* (
+    { inboundConnectionPool: pool }: Sidecar,
+  ): Iterable<Placed<NonNullable<Sidecar["inboundConnectionPool"]>>> {
+    if (pool !== undefined) yield [["inboundConnectionPool"], pool];
+  }),
+  ...SIDECAR_EGRESS_RULES,
+  mode,
+  proxyMode,
+  proxy,
+];
+
+type WithProxy = OutboundTrafficPolicy & Required<Pick<OutboundTrafficPolicy, "egressProxy">>;
+
+/** Whether Istio looks at the proxy. */
+function usesProxy(policy: OutboundTrafficPolicy): policy is WithProxy {
+  return policy.egressProxy !== undefined && policy.mode === "ALLOW_ANY";
+}

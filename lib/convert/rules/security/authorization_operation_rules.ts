@@ -1,0 +1,87 @@
+/**
+ * Rules for the operations of an AuthorizationPolicy.
+ *
+ * @module
+ */
+import type { AuthorizationPolicy, Operation } from "../../../wire/istio.ts";
+import { forParts, type PartRule, placed } from "../part_rules.ts";
+import { checkFilled, checkPorts, checkTemplates, type ValuesCheck } from "./policy_values.ts";
+import type { Rule } from "../rule.ts";
+
+const checkPaths: ValuesCheck = (path, values, report) => {
+  checkFilled(path, values, report);
+  checkTemplates(path, values, report);
+};
+
+/** How values are checked. */
+const VALUES: Readonly<Record<keyof Operation, ValuesCheck>> = {
+  hosts: checkFilled,
+  notHosts: checkFilled,
+  ports: checkPorts,
+  notPorts: checkPorts,
+  methods: checkFilled,
+  notMethods: checkFilled,
+  paths: checkPaths,
+  notPaths: checkPaths,
+};
+
+const FIELDS = Object.keys(VALUES) as (keyof Operation)[];
+
+const required: Rule<AuthorizationPolicy> = {
+  id: "istio/policy-operation",
+  severity: "error",
+  check: ({ spec }, report) => {
+    spec.rules.forEach(({ to }, rule) =>
+      to.forEach(({ operation }, index) => {
+        if (operation !== undefined && FIELDS.some((field) => operation[field].length > 0)) return;
+        report({
+          path: ["rules", rule, "to", index, "operation"],
+          message: "nothing says what requests are about",
+          hint: "methods: [GET]; whatever they are about: no `to` at all",
+        });
+      })
+    );
+  },
+};
+
+const values: PartRule<Operation> = {
+  id: "istio/policy-operation-value",
+  severity: "error",
+  check: (operation, report) => {
+    for (const field of FIELDS) VALUES[field]([field], operation[field], report);
+  },
+};
+
+const method: PartRule<Operation> = {
+  id: "pinnace/policy-method-case",
+  severity: "warning",
+  check: ({ methods, notMethods }, report) => {
+    for (const [field, names] of Object.entries({ methods, notMethods })) {
+      names.forEach((name, index) => {
+        const upper = name.toUpperCase();
+        if (name === upper || !KNOWN_METHODS.has(upper)) return;
+        report({
+          path: [field, index],
+          message: `methods are compared letter by letter: ${name} is not ${upper}`,
+          hint: upper,
+        });
+      });
+    }
+  },
+};
+
+const KNOWN_METHODS: ReadonlySet<string> = new Set(
+  ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "CONNECT", "TRACE"],
+);
+
+/** Rules for the operations of an AuthorizationPolicy. */
+export const OPERATION_RULES: readonly Rule<AuthorizationPolicy>[] = [
+  required,
+  ...forParts(
+    [values, method],
+    ({ rules }: AuthorizationPolicy) =>
+      rules.flatMap(({ to }, index) => [
+        ...placed(["rules", index, "to"], to, "operation", ({ operation }) => operation),
+      ]),
+  ),
+];

@@ -1,0 +1,175 @@
+/**
+ * Rules for an AuthorizationPolicy as a whole, and for what belongs to its action.
+ *
+ * @module
+ */
+import type { AuthorizationPolicy, Rule as PolicyRule } from "../../../wire/istio.ts";
+import { CONDITION_RULES } from "./authorization_condition_rules.ts";
+import { OPERATION_RULES } from "./authorization_operation_rules.ts";
+import { SOURCE_RULES } from "./authorization_source_rules.ts";
+import { METADATA_RULES } from "../metadata_rules.ts";
+import { quote } from "../names.ts";
+import type { Report, Rule } from "../rule.ts";
+import { TARGET_RULES } from "../target_rules.ts";
+
+const DRY_RUN = "istio.io/dry-run";
+
+/** What Go takes for true and false. */
+const GO_BOOLEAN = /^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/;
+
+/** What a source may not be told by where someone else decides. */
+const NOT_CUSTOM = [
+  "principals",
+  "notPrincipals",
+  "requestPrincipals",
+  "notRequestPrincipals",
+  "namespaces",
+  "notNamespaces",
+  "serviceAccounts",
+  "notServiceAccounts",
+  "trustDomains",
+  "notTrustDomains",
+] as const;
+
+/** Nor a condition. */
+const NOT_CUSTOM_KEYS =
+  /^(?:source\.(?:namespace|serviceAccount|trustDomain|principal)$|request\.auth\.)/;
+
+/** What tells a source without looking into HTTP. */
+const TCP_SOURCE = [
+  "principals",
+  "notPrincipals",
+  "namespaces",
+  "notNamespaces",
+  "serviceAccounts",
+  "notServiceAccounts",
+  "ipBlocks",
+  "notIpBlocks",
+  "remoteIpBlocks",
+  "notRemoteIpBlocks",
+] as const;
+
+const dryRun: Rule<AuthorizationPolicy> = {
+  id: "istio/policy-dry-run",
+  severity: "error",
+  of: "metadata",
+  check: ({ metadata: { annotations }, spec }, report) => {
+    if (!Object.hasOwn(annotations, DRY_RUN)) return;
+    const path = ["annotations", DRY_RUN];
+    const value = annotations[DRY_RUN]!;
+    if (spec.action !== "ALLOW" && spec.action !== "DENY") {
+      report({
+        path,
+        message: `a policy of action ${spec.action} cannot be tried out`,
+        hint: "ALLOW and DENY can",
+      });
+    } else if (!GO_BOOLEAN.test(value)) {
+      report({ path, message: `${quote(value)} is neither true nor false`, hint: '"true"' });
+    }
+  },
+};
+
+const withoutRules: Rule<AuthorizationPolicy> = {
+  id: "istio/policy-rules",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (spec.rules.length > 0 || (spec.action !== "DENY" && spec.action !== "CUSTOM")) return;
+    report({
+      path: ["rules"],
+      message: `without rules, action ${spec.action} never comes to pass`,
+      hint: "rules: [{}] means every request",
+    });
+  },
+};
+
+const provider: Rule<AuthorizationPolicy> = {
+  id: "istio/policy-provider",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (spec.action === "CUSTOM") {
+      if (spec.rules.length === 0 || (spec.provider?.name ?? "") !== "") return;
+      report({
+        path: ["provider", "name"],
+        message: "action CUSTOM needs the name of whoever decides",
+        hint: "one of `extensionProviders` of the mesh's configuration",
+      });
+    } else if (spec.provider !== undefined) {
+      report({
+        path: ["provider"],
+        message: `action ${spec.action} asks no provider`,
+        hint: "action: CUSTOM does",
+      });
+    }
+  },
+};
+
+const customSource: Rule<AuthorizationPolicy> = {
+  id: "istio/policy-custom",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (spec.action !== "CUSTOM") return;
+    spec.rules.forEach((rule, index) => checkCustom(rule, index, report));
+  },
+};
+
+const denyTcp: Rule<AuthorizationPolicy> = {
+  id: "istio/policy-deny-tcp",
+  severity: "warning",
+  check: ({ spec }, report) => {
+    if (spec.action !== "DENY") return;
+    spec.rules.forEach((rule, index) => {
+      if (!deniesAllTcp(rule)) return;
+      report({
+        path: ["rules", index],
+        message: "on TCP ports, where there is nothing of HTTP to look at, this denies everything",
+        hint: 'name the ports that are meant: to: [{ operation: { ports: ["8080"] } }]',
+      });
+    });
+  },
+};
+
+/** Rules for an AuthorizationPolicy. */
+export const AUTHORIZATION_POLICY_RULES: readonly Rule<AuthorizationPolicy>[] = [
+  ...METADATA_RULES.filter(({ id }) => id !== "istio/dry-run-annotation"),
+  dryRun,
+  ...TARGET_RULES,
+  withoutRules,
+  provider,
+  customSource,
+  ...SOURCE_RULES,
+  ...OPERATION_RULES,
+  ...CONDITION_RULES,
+  denyTcp,
+];
+
+function checkCustom({ from, when }: PolicyRule, index: number, report: Report): void {
+  const hint = "whoever decides can look at it; or use ALLOW or DENY";
+  from.forEach(({ source }, place) => {
+    for (const field of NOT_CUSTOM) {
+      if (source === undefined || source[field].length === 0) continue;
+      report({
+        path: ["rules", index, "from", place, "source", field],
+        message: `action CUSTOM does not look at ${field}`,
+        hint,
+      });
+    }
+  });
+  when.forEach(({ key }, place) => {
+    if (!NOT_CUSTOM_KEYS.test(key)) return;
+    report({
+      path: ["rules", index, "when", place, "key"],
+      message: `action CUSTOM does not look at ${quote(key)}`,
+      hint,
+    });
+  });
+}
+
+function deniesAllTcp({ from, to }: PolicyRule): boolean {
+  const sources = from.flatMap(({ source }) => source === undefined ? [] : [source]);
+  const operations = to.flatMap(({ operation }) => operation === undefined ? [] : [operation]);
+  if (operations.length > 0) {
+    return operations.every(({ ports, notPorts }) => ports.length + notPorts.length === 0);
+  }
+  return sources.length > 0 &&
+    sources.every((source) => TCP_SOURCE.every((field) => source[field].length === 0));
+}

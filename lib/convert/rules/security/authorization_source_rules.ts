@@ -1,0 +1,88 @@
+/**
+ * Rules for the sources of an AuthorizationPolicy.
+ *
+ * @module
+ */
+import type { AuthorizationPolicy, Source } from "../../../wire/istio.ts";
+import { forParts, type PartRule, placed } from "../part_rules.ts";
+import {
+  checkAccounts,
+  checkAddresses,
+  checkFilled,
+  checkTrustDomains,
+  type ValuesCheck,
+} from "./policy_values.ts";
+import type { Rule } from "../rule.ts";
+
+/** How values are checked. */
+const VALUES: Readonly<Record<keyof Source, ValuesCheck>> = {
+  principals: checkFilled,
+  notPrincipals: checkFilled,
+  requestPrincipals: checkFilled,
+  notRequestPrincipals: checkFilled,
+  namespaces: checkFilled,
+  notNamespaces: checkFilled,
+  serviceAccounts: checkAccounts,
+  notServiceAccounts: checkAccounts,
+  ipBlocks: checkAddresses,
+  notIpBlocks: checkAddresses,
+  remoteIpBlocks: checkAddresses,
+  notRemoteIpBlocks: checkAddresses,
+  trustDomains: checkTrustDomains,
+  notTrustDomains: checkTrustDomains,
+};
+
+const FIELDS = Object.keys(VALUES) as (keyof Source)[];
+
+const required: Rule<AuthorizationPolicy> = {
+  id: "istio/policy-source",
+  severity: "error",
+  check: ({ spec }, report) => {
+    spec.rules.forEach(({ from }, rule) =>
+      from.forEach(({ source }, index) => {
+        if (source !== undefined && FIELDS.some((field) => source[field].length > 0)) return;
+        report({
+          path: ["rules", rule, "from", index, "source"],
+          message: "nothing says where requests come from",
+          hint: "namespaces: [shop]; from anywhere: no `from` at all",
+        });
+      })
+    );
+  },
+};
+
+const together: PartRule<Source> = {
+  id: "istio/policy-service-account-alone",
+  severity: "error",
+  check: (source, report) => {
+    if (source.serviceAccounts.length + source.notServiceAccounts.length === 0) return;
+    const others = ["principals", "notPrincipals", "namespaces", "notNamespaces"] as const;
+    const other = others.find((field) => source[field].length > 0);
+    if (other === undefined) return;
+    report({
+      path: [other],
+      message: `service accounts and ${other} cannot stand in one source`,
+      hint: "write namespace/name as the service account",
+    });
+  },
+};
+
+const values: PartRule<Source> = {
+  id: "istio/policy-source-value",
+  severity: "error",
+  check: (source, report) => {
+    for (const field of FIELDS) VALUES[field]([field], source[field], report);
+  },
+};
+
+/** Rules for the sources of an AuthorizationPolicy. */
+export const SOURCE_RULES: readonly Rule<AuthorizationPolicy>[] = [
+  required,
+  ...forParts(
+    [together, values],
+    ({ rules }: AuthorizationPolicy) =>
+      rules.flatMap(({ from }, index) => [
+        ...placed(["rules", index, "from"], from, "source", ({ source }) => source),
+      ]),
+  ),
+];

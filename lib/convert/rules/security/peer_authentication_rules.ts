@@ -1,0 +1,46 @@
+/**
+ * Rules for a PeerAuthentication.
+ *
+ * @module
+ */
+import type { PeerAuthentication } from "../../../wire/istio.ts";
+import { isPort } from "../ports.ts";
+import { quote } from "../names.ts";
+import type { Rule } from "../rule.ts";
+import { SELECTING_RULES } from "../target_rules.ts";
+
+const portsOfWorkloads: Rule<PeerAuthentication> = {
+  id: "istio/mtls-ports-selector",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (Object.keys(spec.portLevelMtls).length === 0) return;
+    if (Object.keys(spec.selector?.matchLabels ?? {}).length > 0) return;
+    report({
+      path: ["portLevelMtls"],
+      message: "ports can be treated apart for chosen workloads only, not for a whole namespace",
+      hint: "choose workloads: selector: { matchLabels: { app: … } }",
+    });
+  },
+};
+
+const portNumber: Rule<PeerAuthentication> = {
+  id: "istio/mtls-port",
+  severity: "error",
+  check: ({ spec }, report) => {
+    for (const port in spec.portLevelMtls) {
+      if (isPort(Number(port))) continue;
+      report({
+        path: ["portLevelMtls", port],
+        message: `${quote(port)} is not a port number`,
+        hint: "1 to 65535",
+      });
+    }
+  },
+};
+
+/** Rules for a PeerAuthentication. */
+export const PEER_AUTHENTICATION_RULES: readonly Rule<PeerAuthentication>[] = [
+  ...SELECTING_RULES,
+  portsOfWorkloads,
+  portNumber,
+];

@@ -1,0 +1,142 @@
+/**
+ * Rules for a RequestAuthentication.
+ *
+ * @module
+ */
+import type { JWTRule, RequestAuthentication } from "../../../wire/istio.ts";
+import { checkDuration } from "../syntax/durations.ts";
+import { parseGoUrl, portOf } from "../syntax/go_url.ts";
+import { readJwks } from "./jwks.ts";
+import { METADATA_RULES } from "../metadata_rules.ts";
+import { quote } from "../names.ts";
+import { forParts, type PartRule } from "../part_rules.ts";
+import type { Path, Report, Rule } from "../rule.ts";
+import { TARGET_RULES } from "../target_rules.ts";
+
+const HEADER = /^[-_A-Za-z0-9]+$/;
+const INT64_MAX = 2n ** 63n - 1n;
+
+const issuer: PartRule<JWTRule> = {
+  id: "istio/jwt-issuer",
+  severity: "error",
+  check: (rule, report) => {
+    if (rule.issuer !== "" || rule.jwksUri !== "") return;
+    report({
+      path: ["issuer"],
+      message: "nothing says whose tokens these are",
+      hint: "give the `iss` of the tokens, or a jwksUri",
+    });
+  },
+};
+
+const audience: PartRule<JWTRule> = {
+  id: "istio/jwt-audience",
+  severity: "error",
+  check: (rule, report) => checkFilled(["audiences"], rule.audiences, "an audience", report),
+};
+
+const jwksUri: PartRule<JWTRule> = {
+  id: "istio/jwt-jwks-uri",
+  severity: "error",
+  check: ({ jwksUri }, report) => {
+    if (jwksUri === "") return;
+    const url = parseGoUrl(jwksUri);
+    const known = url !== undefined && ["http", "https"].includes(url.scheme);
+    if (known && BigInt(portOf(url.host)) <= INT64_MAX) return;
+    report({
+      path: ["jwksUri"],
+      message: `keys cannot be fetched from ${quote(jwksUri)}`,
+      hint: "https://issuer.example.com/keys.json",
+    });
+  },
+};
+
+const jwks: PartRule<JWTRule> = {
+  id: "istio/jwt-jwks",
+  severity: "error",
+  check: ({ jwks }, report) => {
+    if (jwks === "") return;
+    const read = readJwks(jwks);
+    if (typeof read !== "string") return;
+    report({
+      path: ["jwks"],
+      message: `this is no set of keys: ${read}`,
+      hint: '{"keys": [{"kty": "RSA", "e": "AQAB", "n": …}]}; a URL belongs into jwksUri',
+    });
+  },
+};
+
+const secretKey: PartRule<JWTRule> = {
+  id: "istio/jwt-secret-key",
+  severity: "warning",
+  check: ({ jwks }, report) => {
+    if (jwks === "") return;
+    const read = readJwks(jwks);
+    if (typeof read === "string") return;
+    for (const index of read.secret) {
+      report({
+        path: ["jwks"],
+        message: `key ${index} of the set holds what only the issuer may know`,
+        hint: "give the public part of the key alone, and make a new key",
+      });
+    }
+  },
+};
+
+const location: PartRule<JWTRule> = {
+  id: "istio/jwt-location",
+  severity: "error",
+  check: (rule, report) => {
+    rule.fromHeaders.forEach(({ name }, index) => {
+      if (name !== "") return;
+      report({ path: ["fromHeaders", index, "name"], message: "a header needs a name" });
+    });
+    checkFilled(["fromParams"], rule.fromParams, "a parameter", report);
+    checkFilled(["fromCookies"], rule.fromCookies, "a cookie", report);
+  },
+};
+
+const claimHeader: PartRule<JWTRule> = {
+  id: "istio/jwt-claim-header",
+  severity: "error",
+  check: (rule, report) => {
+    rule.outputClaimToHeaders.forEach(({ claim, header }, index) => {
+      const path = ["outputClaimToHeaders", index];
+      if (claim === "" || header === "") {
+        return report({
+          path: [...path, claim === "" ? "claim" : "header"],
+          message: "a claim goes to a header: both need a name",
+        });
+      }
+      if (HEADER.test(header)) return;
+      report({
+        path: [...path, "header"],
+        message: `${quote(header)} cannot be the name of a header`,
+        hint: "letters, digits, '-' and '_'",
+      });
+    });
+  },
+};
+
+const timeout: PartRule<JWTRule> = {
+  id: "istio/jwt-timeout",
+  severity: "error",
+  check: (rule, report) => checkDuration(["timeout"], rule.timeout, report),
+};
+
+/** Rules for a RequestAuthentication. */
+export const REQUEST_AUTHENTICATION_RULES: readonly Rule<RequestAuthentication>[] = [
+  ...METADATA_RULES,
+  ...TARGET_RULES,
+  ...forParts(
+    [issuer, audience, jwksUri, jwks, secretKey, location, claimHeader, timeout],
+    ({ jwtRules }: RequestAuthentication) =>
+      jwtRules.map((rule, index) => [["jwtRules", index], rule] as const),
+  ),
+];
+
+function checkFilled(path: Path, values: readonly string[], what: string, report: Report): void {
+  values.forEach((value, index) => {
+    if (value === "") report({ path: [...path, index], message: `${what} needs a name` });
+  });
+}

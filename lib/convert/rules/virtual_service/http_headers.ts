@@ -1,0 +1,134 @@
+/**
+ * HTTP headers in routes: their names, and the values that Envoy formats.
+ *
+ * @module
+ */
+import type { Headers } from "../../../wire/istio.ts";
+import { isEqualFold, quote } from "../names.ts";
+import type { Path, Report } from "../rule.ts";
+
+/** A token of RFC 9110, section 5.6.2; Istio takes a comma as well. */
+const TOKEN = /^[-!#$%&'*+,.^_`|~0-9A-Za-z]+$/;
+const PSEUDO = [":method", ":scheme", ":authority", ":path", ":status"];
+const CLAIMS = "@request.auth.claims";
+// deno-lint-ignore no-control-regex
+const UNPRINTABLE = /[\x00-\x08\x0a-\x1f\x7f]/;
+
+/** Whether this is the name of a header, as it stands in a CORS policy. */
+export function isHeaderName(name: string): boolean {
+  return TOKEN.test(name);
+}
+
+/** Whether a name stands for a claim of a token: `@request.auth.claims.group`, or `…[group]`. */
+export function isClaim(name: string): boolean {
+  if (!name.toLowerCase().startsWith(CLAIMS)) return false;
+  const rest = name.slice(CLAIMS.length);
+  return (rest.startsWith(".") && rest.length > 1) ||
+    (rest.startsWith("[") && rest.endsWith("]") && rest.length > 2);
+}
+
+/** Whether requests can be matched by a header, or claim, of this name. */
+export function isMatchedName(name: string): boolean {
+  return isClaim(name) || PSEUDO.includes(name) || TOKEN.test(name);
+}
+
+/** Whether a header says to whom a request is addressed. */
+export function isAuthority(name: string): boolean {
+  return isEqualFold(name, ":authority") || isEqualFold(name, "host");
+}
+
+/** Reports changes of headers that Envoy does not make. */
+export function checkHeaders(path: Path, headers: Headers | undefined, report: Report): void {
+  for (const side of ["request", "response"] as const) {
+    const changes = headers?.[side];
+    if (changes === undefined) continue;
+    const addressable = side === "request";
+    for (const how of ["add", "set"] as const) {
+      for (const [name, value] of Object.entries(changes[how])) {
+        const at = [...path, side, how, name];
+        checkChanged(at, name, { addressable }, report);
+        checkValue(at, value, report);
+      }
+    }
+    changes.remove.forEach((name, index) =>
+      checkChanged([...path, side, "remove", index], name, { addressable: false }, report)
+    );
+  }
+}
+
+function checkChanged(
+  path: Path,
+  name: string,
+  { addressable }: { readonly addressable: boolean },
+  report: Report,
+): void {
+  if (name === "") return report({ path, message: "a header needs a name" });
+  const isInternal = name.startsWith(":") || isEqualFold(name, "host");
+  if (!isInternal || (addressable && isAuthority(name))) return;
+  report({
+    path,
+    message: `the header ${quote(name)} cannot be changed here`,
+    hint: isAuthority(name)
+      ? "it can be added or set in requests, or rewritten: rewrite: { authority: … }"
+      : "names that begin with a colon are HTTP's own",
+  });
+}
+
+function checkValue(path: Path, value: string, report: Report): void {
+  const message = UNPRINTABLE.test(value)
+    ? `${quote(value)} cannot be the value of a header`
+    : formatError(value);
+  if (message === undefined) return;
+  report({ path, message, hint: "%NAME% or %NAME(ARGUMENT)% is replaced; a percent sign is %%" });
+}
+
+/** Places within a variable of Envoy's format: `%NAME%`, `%NAME(text)%` or `%NAME(["text", …])%`. */
+type State = "literal" | "name" | "arguments" | "text" | "item" | "afterItem" | "close" | "end";
+
+/** What is wrong with a value that Envoy formats. */
+function formatError(value: string): string | undefined {
+  let state: State = "literal";
+  for (let at = 0; at < value.length; at++) {
+    const next = step(state, value, at);
+    if (typeof next === "object") return next.error;
+    if (next === "skip") at++;
+    else state = next;
+  }
+  return state === "literal" ? undefined : `a variable in ${quote(value)} has no end`;
+}
+
+type Step = State | "skip" | { readonly error: string };
+
+function step(state: State, value: string, at: number): Step {
+  const char = value[at]!;
+  const isLast = at + 1 === value.length;
+  switch (state) {
+    case "literal":
+      if (char !== "%") return state;
+      if (isLast) return { error: `the percent sign at the end of ${quote(value)} stands alone` };
+      return value[at + 1] === "%" ? "skip" : "name";
+    case "name":
+      return char === "%" ? "literal" : char === "(" ? "arguments" : state;
+    case "arguments":
+      return char === "[" ? "item" : char === " " ? state : "text";
+    case "text":
+      if (char === "\\") {
+        return isLast ? { error: `a backslash ends ${quote(value)}` } : "skip";
+      }
+      return char === ")" ? "end" : char === '"' ? "afterItem" : state;
+    case "item":
+      return expect(char, { '"': "text" }, state);
+    case "afterItem":
+      return expect(char, { ",": "item", "]": "close" }, state);
+    case "close":
+      return expect(char, { ")": "end" }, state);
+    case "end":
+      return expect(char, { "%": "literal" }, state);
+  }
+}
+
+function expect(char: string, next: Readonly<Record<string, State>>, state: State): Step {
+  if (char === " ") return state;
+  if (Object.hasOwn(next, char)) return next[char]!;
+  return { error: `within a variable stands ${quote(char)} instead of ${Object.keys(next)[0]}` };
+}

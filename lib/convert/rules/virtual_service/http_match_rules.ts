@@ -1,0 +1,89 @@
+/**
+ * Rules for which requests an HTTP route is for.
+ *
+ * @module
+ */
+import type {
+  HTTPMatchRequest,
+  HTTPRoute,
+  StringMatch,
+  VirtualService,
+} from "../../../wire/istio.ts";
+import { checkGatewayNames } from "./gateway_names.ts";
+import { isMatchedName } from "./http_headers.ts";
+import { checkLabels } from "../labels.ts";
+import { isIstioLabel, quote } from "../names.ts";
+import { forParts, type PartRule, type Placed } from "../part_rules.ts";
+import { checkPortNumber } from "../ports.ts";
+import type { Path, Report, Rule } from "../rule.ts";
+import { checkRegexMatch, checkTextMatch } from "../string_matches.ts";
+
+const texts: PartRule<HTTPMatchRequest> = {
+  id: "istio/http-match",
+  severity: "error",
+  check: (match, report) => {
+    // A prefix of a path may be empty: every path begins with it.
+    checkRegexMatch(["uri"], match.uri, report);
+    for (const key of ["scheme", "method", "authority"] as const) {
+      checkTextMatch([key], match[key], report);
+    }
+    checkNamed(["queryParams"], match.queryParams, report);
+  },
+};
+
+const headers: PartRule<HTTPMatchRequest> = {
+  id: "istio/http-match-headers",
+  severity: "error",
+  check: ({ headers, withoutHeaders }, report) => {
+    for (const [key, matches] of Object.entries({ headers, withoutHeaders })) {
+      for (const name of Object.keys(matches)) {
+        if (isMatchedName(name)) continue;
+        report({ path: [key, name], message: `${quote(name)} is not the name of a header` });
+      }
+    }
+    checkNamed(["headers"], headers, report);
+    // An asterisk stands for any value there; it is no expression.
+    const others = Object.entries(withoutHeaders).filter(([, { regex }]) => regex !== "*");
+    checkNamed(["withoutHeaders"], Object.fromEntries(others), report);
+  },
+};
+
+const source: PartRule<HTTPMatchRequest> = {
+  id: "istio/http-match-source",
+  severity: "error",
+  check: ({ port, sourceLabels, gateways, sourceNamespace }, report) => {
+    if (port !== 0) checkPortNumber(["port"], port, report);
+    checkLabels(["sourceLabels"], sourceLabels, report);
+    checkGatewayNames(["gateways"], gateways, {}, report);
+    if (sourceNamespace === "" || isIstioLabel(sourceNamespace)) return;
+    report({
+      path: ["sourceNamespace"],
+      message: `${quote(sourceNamespace)} is not a namespace`,
+    });
+  },
+};
+
+function checkNamed(
+  path: Path,
+  matches: Readonly<Record<string, StringMatch>>,
+  report: Report,
+): void {
+  for (const [name, match] of Object.entries(matches)) {
+    checkTextMatch([...path, name], match, report);
+  }
+}
+
+/** The matches of HTTP routes, by their places. */
+export function* matchesOf(
+  routes: readonly Pick<HTTPRoute, "match">[],
+): Iterable<Placed<HTTPMatchRequest>> {
+  for (const [index, { match }] of routes.entries()) {
+    for (const [at, one] of match.entries()) yield [["http", index, "match", at], one];
+  }
+}
+
+/** Rules for the matches of HTTP routes. */
+export const HTTP_MATCH_RULES: readonly Rule<VirtualService>[] = forParts(
+  [texts, headers, source],
+  ({ http }) => matchesOf(http),
+);

@@ -1,0 +1,119 @@
+/**
+ * Rules for routes of connections: plain TCP, and TLS by the name that is asked for.
+ *
+ * @module
+ */
+import type { L4MatchAttributes, TLSMatchAttributes, VirtualService } from "../../../wire/istio.ts";
+import { isAddress, isAddressOrPrefix } from "../syntax/addresses.ts";
+import { checkGatewayNames } from "./gateway_names.ts";
+import { checkLabels } from "../labels.ts";
+import { enumerate, isWildcardDomain, quote } from "../names.ts";
+import { checkPortNumber } from "../ports.ts";
+import type { Path, Report, Rule } from "../rule.ts";
+import { isSplit, SPLIT_HINT } from "./split_routes.ts";
+import { isGatewayHost, isSubsetOf } from "./virtual_hosts.ts";
+
+const tcp: Rule<VirtualService> = {
+  id: "istio/tcp-route",
+  severity: "error",
+  check: ({ spec: { tcp } }, report) => {
+    tcp.forEach(({ match, route }, index) => {
+      const path = ["tcp", index];
+      match.forEach((one, at) => checkMatch([...path, "match", at], one, report));
+      if (route.length > 0) return;
+      const hint = isSplit(tcp, index) ? SPLIT_HINT : ROUTE;
+      report({ path, message: "the route leads nowhere", hint });
+    });
+  },
+};
+
+const tls: Rule<VirtualService> = {
+  id: "istio/tls-route",
+  severity: "error",
+  check: ({ spec: { tls } }, report) => {
+    tls.forEach(({ match, route }, index) => {
+      const path = ["tls", index];
+      if (match.length === 0) {
+        const hint = "match: [{ sniHosts: […] }]";
+        report({ path, message: "a TLS route needs a match", hint });
+      }
+      match.forEach((one, at) => {
+        const place = [...path, "match", at];
+        checkMatch(place, one, report);
+        if (one.sniHosts.length > 0) return;
+        report({ path: place, message: "a TLS match needs `sniHosts`" });
+      });
+      if (route.length > 0) return;
+      const hint = isSplit(tls, index) ? SPLIT_HINT : ROUTE;
+      report({ path, message: "the route leads nowhere", hint });
+    });
+  },
+};
+
+const sniHosts: Rule<VirtualService> = {
+  id: "istio/tls-sni-hosts",
+  severity: "error",
+  check: ({ spec }, report) => {
+    const isHost = spec.gateways.includes("mesh")
+      ? isWildcardDomain
+      : (host: string) => isGatewayHost(host, { sni: true });
+    for (const [path, host] of sniHostsOf(spec)) {
+      if (!isHost(host)) {
+        if (isAddress(host)) continue;
+        report({ path, message: `${quote(host)} cannot be asked for by SNI` });
+      } else if (!spec.hosts.some((one) => isSubsetOf(host, one))) {
+        report({
+          path,
+          message: `${quote(host)} is none of the hosts of the VirtualService`,
+          hint: `they are ${enumerate(spec.hosts)}`,
+        });
+      }
+    }
+  },
+};
+
+const sniAddress: Rule<VirtualService> = {
+  id: "istio/tls-sni-address",
+  severity: "warning",
+  check: ({ spec }, report) => {
+    for (const [path, host] of sniHostsOf(spec)) {
+      if (!isAddress(host) || isWildcardDomain(host)) continue;
+      const message = `clients do not ask for an address (${quote(host)}) by SNI`;
+      report({ path, message, hint: "write the host's name" });
+    }
+  },
+};
+
+const ROUTE = "route: [{ destination: { host: … } }]";
+
+function* sniHostsOf({ tls }: VirtualService): Iterable<readonly [Path, string]> {
+  for (const [index, { match }] of tls.entries()) {
+    for (const [at, { sniHosts }] of match.entries()) {
+      for (const [place, host] of sniHosts.entries()) {
+        yield [["tls", index, "match", at, "sniHosts", place], host];
+      }
+    }
+  }
+}
+
+function checkMatch(
+  path: Path,
+  match: L4MatchAttributes | TLSMatchAttributes,
+  report: Report,
+): void {
+  const { destinationSubnets, port, sourceLabels, gateways } = match;
+  destinationSubnets.forEach((subnet, index) => {
+    if (isAddressOrPrefix(subnet)) return;
+    report({
+      path: [...path, "destinationSubnets", index],
+      message: `${quote(subnet)} is neither an address nor a prefix`,
+      hint: "as 10.0.0.0/8",
+    });
+  });
+  if (port !== 0) checkPortNumber([...path, "port"], port, report);
+  checkLabels([...path, "sourceLabels"], sourceLabels, report);
+  checkGatewayNames([...path, "gateways"], gateways, {}, report);
+}
+
+/** Rules for TCP and TLS routes. */
+export const L4_ROUTE_RULES: readonly Rule<VirtualService>[] = [tcp, tls, sniHosts, sniAddress];

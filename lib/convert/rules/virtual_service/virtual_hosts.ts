@@ -1,0 +1,32 @@
+/**
+ * Hosts of VirtualServices, which may be wildcards, held against each other.
+ *
+ * @module
+ */
+import { isWildcardDomain } from "../names.ts";
+
+const encoder = new TextEncoder();
+
+/**
+ * Whether a host may stand in a VirtualService of Gateways. With `sni` also such as Istio makes of
+ * services: `outbound_.80_._.api.example.com`.
+ */
+export function isGatewayHost(host: string, { sni }: { readonly sni: boolean }): boolean {
+  if (!sni || !host.startsWith("outbound_")) return isWildcardDomain(host);
+  if (encoder.encode(host).length > 255) return false;
+  const parts = host.split("_");
+  return parts.length >= 4 && /[0-9]/.test(parts[1]!) && /[a-zA-Z]/.test(parts[3]!);
+}
+
+/** Whether some host fits both. */
+export function overlap(one: string, other: string): boolean {
+  return isSubsetOf(one, other) || isSubsetOf(other, one);
+}
+
+/** Whether every host that fits the first fits the second. */
+export function isSubsetOf(one: string, other: string): boolean {
+  if (!other.startsWith("*")) return one === other;
+  const end = other.slice(1);
+  if (!one.startsWith("*")) return one.endsWith(end);
+  return one.length >= other.length && one.slice(1).endsWith(end);
+}

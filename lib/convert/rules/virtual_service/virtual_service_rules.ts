@@ -1,0 +1,166 @@
+/**
+ * Rules for a VirtualService as a whole: its hosts, gateways and visibility. What is about its routes
+ * stands in `http_route_rules.ts`, `l4_route_rules.ts` and `route_destination_rules.ts`.
+ *
+ * @module
+ */
+import type { VirtualService } from "../../../wire/istio.ts";
+import { isAddress } from "../syntax/addresses.ts";
+import { exportToRule } from "../export_to.ts";
+import { checkGatewayNames, legacyGatewayName } from "./gateway_names.ts";
+import { isClaim } from "./http_headers.ts";
+import { matchesOf } from "./http_match_rules.ts";
+import { HTTP_ROUTE_RULES } from "./http_route_rules.ts";
+import { L4_ROUTE_RULES } from "./l4_route_rules.ts";
+import { METADATA_RULES } from "../metadata_rules.ts";
+import { isWildcardDomain, quote } from "../names.ts";
+import type { Placed } from "../part_rules.ts";
+import { ROUTE_DESTINATION_RULES } from "./route_destination_rules.ts";
+import { isDerived } from "./route_semantics.ts";
+import type { Rule } from "../rule.ts";
+import { UNREACHABLE_RULES } from "./unreachable_rules.ts";
+import { isGatewayHost, overlap } from "./virtual_hosts.ts";
+
+const hosts: Rule<VirtualService> = {
+  id: "istio/virtual-service-hosts",
+  severity: "error",
+  check: ({ spec }, report) => {
+    spec.hosts.forEach((host, index) => {
+      const wrong = hostError(host, spec);
+      if (wrong !== undefined) report({ path: ["hosts", index], ...wrong });
+    });
+  },
+};
+
+/** What is wrong with a host; an address is one to Istio. */
+function hostError(host: string, spec: VirtualService) {
+  const sni = spec.tls.some(({ match }) => match.some(({ sniHosts }) => sniHosts.length > 0));
+  const isHost = isForGateways(spec) ? isGatewayHost(host, { sni }) : isWildcardDomain(host);
+  if (!isHost) {
+    if (isAddress(host)) return undefined;
+    const hint = "the host of a service in full, or with a wildcard: *.example.com";
+    return { message: host === "" ? "a host is empty" : `${quote(host)} cannot be a host`, hint };
+  }
+  if (host !== "*" || isForGateways(spec)) return undefined;
+  return {
+    message: "the host * cannot be for sidecars",
+    hint: "name the hosts, or the `gateways` that it is for",
+  };
+}
+
+function isForGateways({ gateways }: VirtualService): boolean {
+  return gateways.length > 0 && !gateways.includes("mesh");
+}
+
+const hostsUnique: Rule<VirtualService> = {
+  id: "istio/virtual-service-hosts-unique",
+  severity: "error",
+  check: ({ spec }, report) => {
+    const { hosts } = spec;
+    // Of hosts that are wrong Istio makes no more of.
+    if (hosts.some((host) => hostError(host, spec) !== undefined)) return;
+    hosts.forEach((host, index) => {
+      const earlier = hosts.slice(0, index).find((one) => overlap(one, host));
+      if (earlier === undefined) return;
+      report({
+        path: ["hosts", index],
+        message: host === earlier
+          ? `${quote(host)} is there twice`
+          : `${quote(host)} and ${quote(earlier)} have hosts in common`,
+        hint: "keep one",
+      });
+    });
+  },
+};
+
+const routes: Rule<VirtualService> = {
+  id: "istio/virtual-service-routes",
+  severity: "error",
+  check: ({ spec: { http, tcp, tls } }, report) => {
+    if (http.length + tcp.length + tls.length > 0) return;
+    report({ path: [], message: "there is no route", hint: "give `http`, `tls` or `tcp`" });
+  },
+};
+
+const delegate: Rule<VirtualService> = {
+  id: "istio/virtual-service-delegate",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (spec.hosts.length > 0) return;
+    for (const key of ["gateways", "tls", "tcp"] as const) {
+      if (spec[key].length === 0) continue;
+      report({
+        path: [key],
+        message: `without hosts it is one that others delegate to, which has no \`${key}\``,
+        hint: "give it `hosts`, if others do not delegate to it",
+      });
+    }
+  },
+};
+
+const gateways: Rule<VirtualService> = {
+  id: "istio/virtual-service-gateways",
+  severity: "error",
+  check: ({ spec: { gateways }, metadata }, report) =>
+    checkGatewayNames(["gateways"], gateways, { derived: isDerived(metadata) }, report),
+};
+
+const gatewayForm: Rule<VirtualService> = {
+  id: "istio/gateway-name-form",
+  severity: "warning",
+  check: ({ spec }, report) => {
+    for (const [path, names] of gatewaysIn(spec)) {
+      const found = legacyGatewayName(names);
+      if (found === undefined) continue;
+      const { index, text, better } = found;
+      const message = `${quote(text)} is a name in the form of old`;
+      report({ path: [...path, index], message, hint: `write ${better}` });
+    }
+  },
+};
+
+/** Where Istio warns of names of old: of matches in those of TLS alone. */
+function* gatewaysIn({ gateways, tls }: VirtualService): Iterable<Placed<readonly string[]>> {
+  yield [["gateways"], gateways];
+  for (const [index, { match }] of tls.entries()) {
+    for (const [at, one] of match.entries()) {
+      yield [["tls", index, "match", at, "gateways"], one.gateways];
+    }
+  }
+}
+
+const claims: Rule<VirtualService> = {
+  id: "istio/http-match-claims",
+  severity: "error",
+  check: ({ spec }, report) => {
+    if (isForGateways(spec)) return;
+    for (const [path, { headers, withoutHeaders }] of matchesOf(spec.http)) {
+      for (const [key, matches] of Object.entries({ headers, withoutHeaders })) {
+        for (const name of Object.keys(matches).filter(isClaim)) {
+          report({
+            path: [...path, key, name],
+            message: "claims of tokens can be matched at Gateways only",
+            hint: "name the `gateways`, and not mesh",
+          });
+        }
+      }
+    }
+  },
+};
+
+/** Rules for a VirtualService. */
+export const VIRTUAL_SERVICE_RULES: readonly Rule<VirtualService>[] = [
+  ...METADATA_RULES,
+  hosts,
+  hostsUnique,
+  routes,
+  delegate,
+  gateways,
+  gatewayForm,
+  claims,
+  exportToRule(),
+  ...HTTP_ROUTE_RULES,
+  ...L4_ROUTE_RULES,
+  ...ROUTE_DESTINATION_RULES,
+  ...UNREACHABLE_RULES,
+];

@@ -1,0 +1,121 @@
+/**
+ * The admin listener with what protects it: TLS, tokens and `allow`.
+ *
+ * @module
+ */
+import type { AdminRules } from "../admin/guard.ts";
+import { adminApp, AdminListenError, type AdminOptions, type AdminServer } from "../admin/http.ts";
+import { expandTlsFiles } from "../config/settings/expand_files.ts";
+import { DEFAULT_BOUNDS } from "../model/bounds.ts";
+import type { AdminAccess, TlsFiles } from "../model/settings.ts";
+import { type Caller, HttpPort } from "../net/listen/http_port.ts";
+import { ListenError } from "../net/listen/listener.ts";
+import { TlsFilesError } from "../net/tls/tls_files.ts";
+import { TlsServer } from "../net/tls/tls_server.ts";
+import { Keyring } from "../net/auth/keyring.ts";
+import type { ListenersOptions, OpenPort } from "../net/listen/listeners.ts";
+
+/** Where the door finds its files, and whom it tells what happens. */
+export interface AdminDoorOptions extends Pick<ListenersOptions, "folder" | "hooks" | "ports"> {
+  /** `limits.adminConnections`, as in effect. Absent: its default. */
+  readonly connections?: () => number;
+}
+
+const NO_RULES: AdminAccess = { allow: [] };
+
+/** One admin listener. Disposing it closes it. */
+export class AdminDoor implements AsyncDisposable {
+  readonly #configured: string;
+  readonly #options: AdminDoorOptions;
+  readonly #keyring: Keyring;
+  readonly #callers = new WeakMap<Request, Caller>();
+  #access = NO_RULES;
+  #tls: TlsServer | undefined;
+  #server: AdminServer | undefined;
+
+  /** `configured` is the address as written. */
+  constructor(configured: string, options: AdminDoorOptions) {
+    this.#configured = configured;
+    this.#options = options;
+    this.#keyring = new Keyring({
+      folder: options.folder,
+      onProblem: (key, message) => options.ports.keyProblem?.(configured, key.join("."), message),
+    });
+  }
+
+  /** The port, once it is open. */
+  get port(): OpenPort | undefined {
+    const tls = this.#tls && { tls: this.#tls.status() };
+    return this.#server &&
+      { configured: this.#configured, address: this.#server.address, alive: true, ...tls };
+  }
+
+  /** Listens, once. Rejects with an AdminListenError; then it is disposed of. */
+  async open(admin: AdminOptions, access = NO_RULES): Promise<void> {
+    this.allow(access);
+    const options = { ...admin, rules: this.#rules() };
+    try {
+      this.#tls = access.tls && await this.#openTls(access.tls);
+      this.#server = await this.#listen(options);
+    } catch (cause) {
+      await this[Symbol.asyncDispose]();
+      if (cause instanceof ListenError) throw new AdminListenError(cause.message, { cause });
+      if (!(cause instanceof TlsFilesError)) throw cause;
+      const why = `${cause.message}; ${cause.hint}`;
+      throw new AdminListenError(`cannot listen on ${this.#configured} with TLS: ${why}`, {
+        cause,
+      });
+    }
+  }
+
+  /** These rules hold from the next request on. */
+  allow(access = NO_RULES): void {
+    this.#access = access;
+    void this.#keyring.configure(access);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#server?.[Symbol.asyncDispose]();
+    await this.#tls?.[Symbol.asyncDispose]();
+    await this.#keyring[Symbol.asyncDispose]();
+  }
+
+  #rules(): AdminRules {
+    return {
+      decide: async (request) => {
+        if (this.#access.allow.length === 0) return undefined;
+        return await this.#keyring.decide(this.#access, {
+          identity: this.#callers.get(request)?.identity,
+          authorization: request.headers.get("authorization") ?? undefined,
+        });
+      },
+      refused: (request, message) => {
+        const { address } = this.#callers.get(request)!;
+        this.#options.hooks.refused?.("allow", address, `admin: ${message}`);
+      },
+    };
+  }
+
+  async #openTls(tls: TlsFiles): Promise<TlsServer> {
+    const { folder, ports } = this.#options;
+    const expanded = expandTlsFiles(tls, { folder });
+    if (!expanded.ok) throw new TlsFilesError(expanded.message, expanded.hint);
+    return await TlsServer.open({
+      files: expanded.files,
+      certificate: "request", // health probes and the token in the store need none
+      protocol: "http/1.1",
+      onProblem: (problem) => ports.tlsProblem(this.#configured, problem),
+      onRotated: (certificate) => ports.rotated(this.#configured, certificate),
+    });
+  }
+
+  async #listen(options: AdminOptions): Promise<AdminServer> {
+    const { hooks, connections = () => DEFAULT_BOUNDS.adminConnections } = this.#options;
+    const app = adminApp(options);
+    const answer = (request: Request, caller: Caller) => {
+      this.#callers.set(request, caller);
+      return app.fetch(request);
+    };
+    return await HttpPort.open(options, { secure: this.#tls?.secure, answer, hooks, connections });
+  }
+}

@@ -1,0 +1,200 @@
+/**
+ * Tracks whether the local configuration is complete or held, and keeps the store's
+ * {@link ConfigRecord} up to date.
+ *
+ * @module
+ */
+import { relative } from "node:path";
+import { readDigest } from "../../config/files/digest.ts";
+import type { DigestResult, LoadResult } from "../../config/worker/messages.ts";
+import { canonicalJson } from "../../base/canonical_json.ts";
+import { steadyClock } from "../../base/clock.ts";
+import {
+  type Alert,
+  type Publisher,
+  type PublisherEvent,
+  SAVE_BUDGET,
+} from "../../publish/publisher.ts";
+import { Saver } from "../../store/saver.ts";
+import {
+  CONFIG_RECORD,
+  type ConfigRecord,
+  type ConfigRecordStore,
+  type StoredConfigRecord,
+} from "../../store/config_record.ts";
+import type { Hub } from "../../snapshot/cache.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { StoredSnapshot } from "../../store/store.ts";
+import { contentHash } from "../../wire/hash.ts";
+
+/** Hashes only speed up the next start, so they are recorded once edits pause. Milliseconds. */
+const HASH_AFTER = 1000;
+
+const OUTDATED =
+  "the store was restored or lost its newest snapshot, so sinks may have newer data; " +
+  "they are not dialled until the configuration loads without errors and nothing is held";
+
+/** Dependencies of {@link ConfigState}. */
+export interface ConfigStateOptions {
+  /** `--config`, absolute. */
+  readonly config: string;
+  /** The record found at the start. */
+  readonly record: StoredConfigRecord | undefined;
+  readonly records: ConfigRecordStore;
+  readonly hub: Hub;
+  readonly publisher: Publisher;
+  readonly digest: () => Promise<DigestResult | undefined>;
+  /** Sets or clears the reason to withhold responses and pushes. */
+  readonly withhold: (reason: string | undefined) => void;
+  /** Called when {@link ConfigState.mayDial} becomes true. */
+  readonly onMayDial: () => void;
+  readonly warn: (message: string) => void;
+}
+
+/** Call {@link ConfigState.begin} before the first load. */
+export class ConfigState implements AsyncDisposable {
+  readonly #options: ConfigStateOptions;
+  readonly #saver: Saver<{ readonly id: string }>;
+  #record: ConfigRecord;
+  /** Whether a load has had content for every file, in this process or an earlier one. */
+  #complete = false;
+  /** Why responses are withheld. */
+  #lacking: string | undefined;
+  #hasLoaded = false;
+  readonly #since = steadyClock.now();
+  /** Id of the last load, if it used every file as read. */
+  #cleanLoad: number | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(options: ConfigStateOptions) {
+    const { config, record, records, warn } = this.#options = options;
+    const { instance = Deno.hostname(), incomplete = false, held = false, loaded } = record ?? {};
+    this.#record = {
+      instance,
+      incomplete,
+      held,
+      ...(loaded && { loaded }),
+      outdated: record !== undefined && (record.outdated || record.copied),
+      config: { absolute: config, relative: relative(records.place, config) },
+    };
+    this.#saver = new Saver(records, steadyClock, {
+      saved: () => {},
+      saveFailed: (_id, _error, { failures, message }) => {
+        if (failures === 1) warn(`cannot save ${CONFIG_RECORD}; retrying: ${message}`);
+      },
+    });
+  }
+
+  /** The default of `instance`: the name that this store first ran under. */
+  get defaultInstance(): string {
+    return this.#record.instance;
+  }
+
+  /** False while a restored store stands in for files: sinks may have newer data than that. */
+  get mayDial(): boolean {
+    return !this.#record.outdated;
+  }
+
+  /** Fires while responses are withheld, or sinks not dialled, because of the configuration. */
+  alerts(): readonly Alert[] {
+    const hasSinks = (this.#options.hub.current?.snapshot.settings.sinks.length ?? 0) > 0;
+    const isPaused = this.#hasLoaded && hasSinks && !this.mayDial;
+    const message = this.#lacking ?? (isPaused ? OUTDATED : undefined);
+    return message === undefined ? [] : [{ kind: "configIncomplete", since: this.#since, message }];
+  }
+
+  /** Binds the store to this configuration. */
+  async begin(restored: StoredSnapshot | undefined): Promise<void> {
+    const { snapshot: stored, superseded = false } = restored ?? {};
+    const { record, withhold } = this.#options;
+    const instance = record?.instance ?? stored?.settings.instance ?? this.defaultInstance;
+    const incomplete = stored === undefined || this.#record.incomplete;
+    this.#complete = !incomplete;
+    if (stored !== undefined && incomplete) withhold("the stored configuration is incomplete");
+    const outdated = this.#record.outdated || superseded;
+    this.#record = { ...this.#record, instance, incomplete, outdated };
+    const saving = this.#save();
+    if (incomplete) await saving; // before a partial snapshot can be saved
+  }
+
+  /** Whether the files are those that `stored` was made of, so it may be served before they are parsed. */
+  isUnchanged(stored: Snapshot): boolean {
+    const { loaded, incomplete } = this.#record;
+    return !incomplete && loaded?.published === localHash(stored) &&
+      loaded.all === readDigest(this.#options.config, stored.settings.include)?.all;
+  }
+
+  /** Called after the publisher has taken a load. */
+  loaded({ id, ok, usable, lacking, unfinished }: LoadResult): void {
+    this.#cleanLoad = ok && unfinished === undefined ? id : undefined;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => void this.flush(), HASH_AFTER);
+    this.#complete ||= usable && lacking === undefined;
+    if (this.#complete) return void this.#updateFlags();
+    const [first = "the configuration", ...others] = lacking ?? [];
+    const what = others.length === 0 ? first : `${first} (and ${others.length} more)`;
+    this.#lacking = `${what} cannot be loaded and the store has no copy, so nothing is served or ` +
+      "pushed; fix or remove it (`pinnace validate` shows the errors)";
+    this.#options.withhold(this.#lacking);
+  }
+
+  /** Follows holds and saves of the publisher. */
+  observe(event: PublisherEvent): void {
+    const isOwnHold = (event.kind === "held" || event.kind === "released") && !event.part;
+    const isPending = event.kind === "saved" && this.#record.incomplete;
+    if (isOwnHold || isPending) queueMicrotask(() => void this.#updateFlags());
+  }
+
+  /** Records the last load now. */
+  async flush(): Promise<void> {
+    const { digest, hub } = this.#options;
+    clearTimeout(this.#timer);
+    const hashed = this.#cleanLoad === undefined ? undefined : await digest();
+    await this.#updateFlags();
+    if (hashed === undefined || hashed.load !== this.#cleanLoad || !hub.current) return;
+    const published = localHash(hub.current.snapshot);
+    await this.#update({ loaded: { ...hashed.digest, published } });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    clearTimeout(this.#timer);
+    await this.#saver[Symbol.asyncDispose]();
+  }
+
+  async #updateFlags(): Promise<void> {
+    const { publisher, withhold, onMayDial } = this.#options;
+    const [complete, isClean] = [this.#complete, this.#cleanLoad !== undefined];
+    await publisher.flushed();
+    const { held, published } = publisher.status();
+    const isServed = complete && held === undefined;
+    if (isServed) {
+      this.#lacking = undefined;
+      withhold(undefined);
+    }
+    const isUpdated = this.#record.outdated && isClean && isServed;
+    const saving = this.#update({
+      ...(isUpdated && { outdated: false }),
+      // A load with errors may hide the change that was held.
+      held: held !== undefined || (this.#record.held && !isClean),
+      incomplete: this.#record.incomplete && !(isServed && published?.saved),
+    });
+    this.#hasLoaded = true;
+    if (isUpdated) onMayDial();
+    await saving;
+  }
+
+  async #update(change: Partial<ConfigRecord>): Promise<void> {
+    const before = canonicalJson(this.#record);
+    this.#record = { ...this.#record, ...change };
+    if (canonicalJson(this.#record) !== before) await this.#save();
+  }
+
+  async #save(): Promise<void> {
+    await this.#saver.save({ id: canonicalJson(this.#record) }, SAVE_BUDGET);
+  }
+}
+
+/** Hash of the part of a snapshot that the local files determine. */
+function localHash({ services, manifests, settings }: Snapshot): string {
+  return contentHash([services.version, manifests?.version ?? "", canonicalJson(settings)]);
+}

@@ -1,0 +1,172 @@
+/**
+ * Everything that other sources give us: who dials our ResourceSink, whom we pull from, and the
+ * registry of what they gave.
+ *
+ * @module
+ */
+import type { StatusSource } from "../admin/status.ts";
+import type { PullSettings, Settings } from "../model/settings.ts";
+import { JudgeWorker } from "../ingest/validate/push_validator.ts";
+import type { SourceStore } from "../ingest/received.ts";
+import type { SourceEvent } from "../ingest/source_events.ts";
+import type { SourceRules } from "../ingest/source_rules.ts";
+import { Sources, type SourcesOptions } from "../ingest/sources.ts";
+import { staleSourceAlerts } from "../ingest/stale_sources.ts";
+import type { Overlap } from "../publish/merge/union.ts";
+import { Warmup, type WarmupOptions } from "../ingest/warmup.ts";
+import { steadyClock } from "../base/clock.ts";
+import type { Alert, HeldCandidate } from "../publish/publishing.ts";
+import type { Collections } from "../publish/source_states.ts";
+import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
+import type { Sender } from "../net/grpc/sender.ts";
+import type { PullContext, PullObserver } from "../sources/xds/link.ts";
+import { Pulls } from "../sources/xds/puller.ts";
+import { pullTargets } from "../net/dial/targets.ts";
+import type { OpenPort } from "../net/listen/listeners.ts";
+import { sourceStatuses } from "./source_status.ts";
+import { ReceiverDoor, type ReceiverDoorOptions } from "../sources/mcp/listener.ts";
+
+/** What the intake works with. */
+export interface IntakeOptions extends Omit<ReceiverDoorOptions, "registry" | "judge"> {
+  readonly store: SourceStore;
+  readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
+  /** Puts what a source gives into effect; `Publisher.offer` does. */
+  readonly offer: SourcesOptions["offer"];
+  readonly pause: SourcesOptions["pause"];
+  /** Told which namespaces a source may fill. */
+  readonly allowed: SourcesOptions["allowed"];
+  readonly onEvent: (event: SourceEvent) => void;
+  readonly workerUrl: string;
+  readonly sender: Sender;
+  readonly dial: PullContext["dial"];
+  readonly resolve: PullContext["resolve"];
+  readonly pullObserver: PullObserver;
+  /** Whether a client with this node id takes from us now, at this IP address. */
+  readonly serves: NonNullable<PullContext["serves"]>;
+  /** Told, whenever settings are put into effect, of the pulls that their settings do not let be dialled. Must not throw. */
+  readonly undialable: (all: readonly { readonly name: string; readonly reason: string }[]) => void;
+}
+
+/** Takes what other sources give. Disposing it ends all streams. */
+export class Intake implements AsyncDisposable {
+  readonly sources: Sources;
+  readonly #options: IntakeOptions;
+  readonly #warmup: Warmup;
+  readonly #judge: JudgeWorker;
+  readonly #door: ReceiverDoor;
+  #pulls: { readonly instance: string; readonly pulls: Pulls } | undefined;
+  /** What is pulled from, as last configured. */
+  #configured: readonly PullSettings[] = [];
+
+  constructor(options: IntakeOptions) {
+    this.#options = options;
+    this.sources = new Sources({
+      store: options.store,
+      clock: steadyClock,
+      offer: options.offer,
+      pause: options.pause,
+      allowed: options.allowed,
+      onEvent: (event) => {
+        options.onEvent(event);
+        if (event.kind === "synced") this.#warmup.synced(event.name);
+        if (event.kind === "forgotten") this.#warmup.forgotten(event.name);
+      },
+    });
+    this.#warmup = new Warmup({ ...options.warmup, clock: steadyClock, sources: this.sources });
+    const { workerUrl } = options;
+    this.#judge = new JudgeWorker({
+      createWorker: () => new Worker(workerUrl, { type: "module", name: "judge" }),
+    });
+    const { judge } = this.#judge;
+    this.#door = new ReceiverDoor({ ...options, registry: this.sources, judge });
+  }
+
+  /** Ports that sources can dial. */
+  get ports(): readonly OpenPort[] {
+    return this.#door.ports;
+  }
+
+  /** Where each source stands; `held`: sets of sources that wait for a person. */
+  statuses(held: readonly HeldCandidate[]): readonly StatusSource[] {
+    return sourceStatuses({
+      known: this.sources.status(),
+      streams: this.#door.streams,
+      pulls: this.#pulls?.pulls.status() ?? [],
+      held,
+    });
+  }
+
+  /** Returns the alerts about sources. `overlaps` counts their conflicts. */
+  alerts(overlaps: () => readonly Overlap[]): Alert[] {
+    const stale = staleSourceAlerts(this.sources.status(), overlaps, steadyClock.now());
+    return [...this.#warmup.alerts(), ...stale];
+  }
+
+  /** Puts into effect what is stored of sources. `restored` is what is served meanwhile. */
+  async load(restored: Snapshot | undefined): Promise<void> {
+    if (restored !== undefined) this.sources.configure(rulesOf(restored.settings));
+    const { collections = NOTHING, origins = NOTHING } = restored ?? {};
+    await this.sources.load({ served: collections, origins });
+    await this.#warmup.load(restored === undefined ? 0 : resourceCount(restored));
+  }
+
+  /** Puts settings into effect that may change at any time: whom to pull from, and who may fill what. */
+  configure(settings: Settings): void {
+    const { pull } = settings;
+    this.sources.configure(rulesOf(settings));
+    this.#warmup.configure(rulesOf(settings));
+    this.#configured = pull;
+    const { targets, unusable } = pullTargets(pull, this.#options.folder);
+    this.#options.undialable(unusable);
+    this.#pullsOf(settings.instance)?.configure(targets);
+  }
+
+  /** Who may come in at the open port from now on; open streams are held to it too. */
+  allow({ receive }: Settings): void {
+    this.#door.allow(receive);
+  }
+
+  /** Opens the port that sources dial, if there is to be one, and no other. Rejects with a ListenError that names the setting to change. */
+  async open(settings: Settings): Promise<void> {
+    await this.#door.open(settings);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.sources.stop();
+    this.#warmup[Symbol.dispose]();
+    await Promise.all([
+      this.#pulls?.pulls[Symbol.asyncDispose](),
+      this.#door[Symbol.asyncDispose](),
+    ]);
+    await this.#judge[Symbol.asyncDispose]();
+    await this.sources[Symbol.asyncDispose]();
+  }
+
+  /** Under another name, servers would see another client: then everyone is dialled anew. */
+  #pullsOf(instance: string): Pulls | undefined {
+    if (this.#pulls?.instance === instance) return this.#pulls.pulls;
+    if (this.#pulls === undefined && this.#configured.length === 0) return undefined;
+    void this.#pulls?.pulls[Symbol.asyncDispose]();
+    const { sender, dial, resolve, pullObserver, serves } = this.#options;
+    const pulls = new Pulls({
+      registry: this.sources,
+      judge: this.#judge.judge,
+      sender,
+      dial,
+      resolve,
+      observer: pullObserver,
+      clock: steadyClock,
+      random: Math.random,
+      instance,
+      serves,
+    });
+    this.#pulls = { instance, pulls };
+    return pulls;
+  }
+}
+
+function rulesOf({ receive, pull }: Settings): SourceRules {
+  return { ...(receive === undefined ? {} : { receive }), pull };
+}
+
+const NOTHING: Collections = new Map();

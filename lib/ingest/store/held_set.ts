@@ -1,0 +1,31 @@
+/**
+ * Packs a source's held set into its accepted set under prefixed kinds, so that one file and one
+ * journal record update both atomically.
+ *
+ * @module
+ */
+import type { SourceSet, SourceState } from "../received.ts";
+
+const PREFIX = "held/";
+
+/** Returns the accepted and the held set as one. */
+export function packSets({ set, held }: SourceState): SourceSet {
+  if (held === undefined) return set;
+  const pack = <T>(accepted: ReadonlyMap<string, T>, pending: ReadonlyMap<string, T>) =>
+    new Map([...accepted, ...Array.from(pending, ([kind, one]) => [PREFIX + kind, one] as const)]);
+  return { collections: pack(set.collections, held.collections), told: pack(set.told, held.told) };
+}
+
+/** Reverses {@link packSets} for a source that has a held set. */
+export function unpackSets({ collections, told }: SourceSet): SourceState {
+  const pick = <T>(all: ReadonlyMap<string, T>, isHeld: boolean) =>
+    new Map(
+      [...all].filter(([kind]) => kind.startsWith(PREFIX) === isHeld)
+        .map(([kind, one]) => [kind.replace(PREFIX, ""), one]),
+    );
+  const half = (isHeld: boolean) => ({
+    collections: pick(collections, isHeld),
+    told: pick(told, isHeld),
+  });
+  return { set: half(false), held: half(true) };
+}

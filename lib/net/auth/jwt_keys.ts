@@ -1,0 +1,151 @@
+/**
+ * JWTs (RFC 7519), verified against the keys in a file that may be replaced at any time. Nothing is
+ * ever fetched, whatever a token's header says.
+ *
+ * @module
+ */
+import { createLocalJWKSet, errors, type JWTPayload, jwtVerify, type JWTVerifyOptions } from "jose";
+import type { Bearer, Denial, JwtSettings } from "../../model/access.ts";
+import { ContentWatch } from "../../base/content_watch.ts";
+import { readSmallFile } from "../../base/small_file.ts";
+
+/** How keys are watched. No callback may throw. */
+export interface JwtKeysOptions {
+  /** Told when the file becomes unusable, or (undefined) usable again. */
+  readonly onProblem: (message: string | undefined) => void;
+  /** Told when other keys count. */
+  readonly onChange: () => void;
+  /** How often the file is compared. Milliseconds; default 2 s. */
+  readonly poll?: number;
+}
+
+type KeySet = ReturnType<typeof createLocalJWKSet>;
+
+/** No HMAC: whoever can read the keys must not be able to sign (RFC 8725, section 2.1). */
+const ALGORITHMS = [
+  ...["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"],
+  ...["ES256", "ES384", "ES512", "EdDSA", "Ed25519"],
+];
+
+/** How far the issuer's clock may be from ours. Seconds. */
+const SKEW = 60;
+
+/** The largest file. Bytes. */
+const LARGEST = 256 * 1024;
+
+/** Looks in a row after which a missing or empty file takes its keys with it: a replacement may take a moment. */
+const LOOKS_GONE = 2;
+
+/** Verifies the JWTs of one issuer. Disposing it ends watching. */
+export class JwtKeys implements AsyncDisposable {
+  readonly #settings: JwtSettings;
+  readonly #options: JwtKeysOptions;
+  readonly #watch: ContentWatch;
+  #inUse: { readonly text: string; readonly keys: KeySet } | undefined;
+  #problem: string | undefined;
+  #gone = 0;
+
+  private constructor(settings: JwtSettings, options: JwtKeysOptions) {
+    this.#settings = settings;
+    this.#options = options;
+    this.#watch = new ContentWatch({ poll: options.poll ?? 2000, look: () => this.#look() });
+  }
+
+  /** Reads the file, whose path is absolute, and watches it. Until it can be used no JWT counts. */
+  static async open(settings: JwtSettings, options: JwtKeysOptions): Promise<JwtKeys> {
+    const keys = new JwtKeys(settings, options);
+    await keys.#watch.look();
+    return keys;
+  }
+
+  /** Whom a token proves at `now` (milliseconds since the epoch). A denial repeats nothing of it. */
+  async verify(token: string, now: number): Promise<Bearer | Denial> {
+    if (this.#inUse === undefined) return denial("cannot be verified: there are no keys here now");
+    const { issuer, audience } = this.#settings;
+    try {
+      const { sub } = await verifyByAny(token, this.#inUse.keys, {
+        ...{ issuer, audience, algorithms: ALGORITHMS, requiredClaims: ["exp", "sub"] },
+        ...{ currentDate: new Date(now), clockTolerance: SKEW },
+      });
+      if (typeof sub === "string" && /^[\x21-\x7e]{1,500}$/.test(sub)) {
+        return { by: "jwt", name: sub };
+      }
+      return denial("needs a `sub` of at most 500 printable ASCII characters without spaces");
+    } catch (error) {
+      return denial(faultOf(error));
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#watch[Symbol.asyncDispose]();
+  }
+
+  async #look(): Promise<void> {
+    const before = this.#inUse;
+    const { jwks } = this.#settings;
+    const file = await readSmallFile(jwks, LARGEST);
+    this.#gone = (file.ok ? file.text.trim() === "" : file.missing) ? this.#gone + 1 : 0;
+    if (this.#gone >= LOOKS_GONE) this.#inUse = undefined;
+    const fault = file.ok ? this.#take(file.text) : file.reason;
+    const effect = this.#inUse === undefined ? "no JWT counts" : "the last good keys stay in use";
+    const problem = fault && `the JWKS file ${jwks} ${fault}; ${effect}`;
+    if (problem !== this.#problem) this.#options.onProblem(this.#problem = problem);
+    if (this.#inUse !== before) this.#options.onChange();
+  }
+
+  /** Gives what is wrong with the text, if anything is; not in the parser's words, which quote it. */
+  #take(text: string): string | undefined {
+    if (text === this.#inUse?.text) return undefined;
+    try {
+      const set = JSON.parse(text);
+      const keys = createLocalJWKSet(set);
+      if (set.keys.some((key: object) => "d" in key || "k" in key)) {
+        return "holds a private or shared key, and must hold public keys alone";
+      }
+      this.#inUse = { text, keys };
+      return undefined;
+    } catch {
+      return 'is not a JWK Set, which is JSON of the form {"keys": […]}';
+    }
+  }
+}
+
+/** A token without `kid` may be signed by any key of its type. */
+async function verifyByAny(
+  token: string,
+  keys: KeySet,
+  options: JWTVerifyOptions,
+): Promise<JWTPayload> {
+  try {
+    return (await jwtVerify(token, keys, options)).payload;
+  } catch (several) {
+    if (!(several instanceof errors.JWKSMultipleMatchingKeys)) throw several;
+    for await (const key of several) {
+      try {
+        return (await jwtVerify(token, key, options)).payload;
+      } catch (error) {
+        if (!(error instanceof errors.JWSSignatureVerificationFailed)) throw error;
+      }
+    }
+    throw several;
+  }
+}
+
+function faultOf(error: unknown): string {
+  if (error instanceof errors.JWTExpired) return "has expired";
+  if (error instanceof errors.JWTClaimValidationFailed) {
+    if (error.reason === "missing") return `has no \`${error.claim}\``;
+    return error.claim === "nbf" ? "is not valid yet" : `has the wrong \`${error.claim}\``;
+  }
+  if (error instanceof errors.JOSEAlgNotAllowed) {
+    return `must be signed by one of ${ALGORITHMS.join(", ")}`;
+  }
+  if (error instanceof errors.JWSInvalid || error instanceof errors.JWTInvalid) {
+    return "is malformed";
+  }
+  return "is not signed by a key that is trusted here";
+}
+
+function denial(fault: string): Denial {
+  return { code: "UNAUTHENTICATED", message: `the JWT ${fault}` };
+}

@@ -1,0 +1,62 @@
+/**
+ * Why a dial-out failed, in words.
+ *
+ * @module
+ */
+import * as grpc from "@grpc/grpc-js";
+import type { Violation } from "../http2/frame_rules.ts";
+import type { DrainNotice } from "../http2/frame_scanner.ts";
+import { presentable } from "../grpc/grpc_bytes.ts";
+
+/** What a call's status says; undefined: it ended in order. */
+export function failureOf({ code, details }: grpc.StatusObject): string | undefined {
+  if (code === grpc.status.OK) return undefined;
+  // grpc-js wraps what the system said in words of its own
+  const system = /Last error: (?:Error: )?(.*?)(?: \([\d-]+T[\d:.]+Z\))?\.? Resolution note:/;
+  const said = system.exec(details)?.[1];
+  if (said !== undefined) return said;
+  const unresolved = /^Name resolution failed for target (?:dns:)?(.+?)(?::\d+)?$/.exec(details)
+    ?.[1];
+  if (unresolved !== undefined) return `the name ${unresolved} does not resolve`;
+  return [grpc.status[code], details].filter(Boolean).join(": ");
+}
+
+/** Explains an answer that is no gRPC. grpc-js reads its body as a message, and reports that as too large. */
+export function notGrpc(
+  contentType: string | undefined,
+  { details }: grpc.StatusObject,
+): string | undefined {
+  if (contentType === undefined || contentType.startsWith("application/grpc")) return undefined;
+  if (details.includes("HTTP status code")) return undefined;
+  return `the answer is ${contentType.slice(0, 100)}, not gRPC: ` +
+    "a proxy may have no working backend, or the port serves something else";
+}
+
+/** Explains a failed plaintext connection from the server's first bytes, if they show the cause. */
+export function wrongProtocol(greeting: string): string | undefined {
+  const remedy = "enable `tls` for this address";
+  // A TLS alert record: content type 21, major version 3 (RFC 8446, section 5.1).
+  if (greeting.startsWith("\x15\x03")) {
+    return `the port requires TLS, but the connection is plaintext: ${remedy}`;
+  }
+  if (greeting.startsWith("HTTP/1.")) {
+    return "the peer does not speak HTTP/2: it answered plaintext with HTTP/1. " +
+      `If the port requires TLS, ${remedy}; if it is a proxy, enable HTTP/2 there`;
+  }
+  if (greeting !== "") return undefined;
+  return "the server closed the plaintext connection without answering. " +
+    `The port may require TLS (${remedy}), or be a proxy without a backend`;
+}
+
+/** What a GOAWAY says. */
+export function drainReason({ code, debug }: DrainNotice): string {
+  const said = debug === "" ? "" : `: ${presentable(debug)}`;
+  return `the peer is going away (GOAWAY, code ${code}${said})`;
+}
+
+/** Which rule the server broke. */
+export function violationReason({ reason, detail }: Violation): string {
+  return reason === "preface"
+    ? "the peer does not speak HTTP/2"
+    : `the peer broke the rules of HTTP/2: ${detail}`;
+}

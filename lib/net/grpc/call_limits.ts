@@ -1,0 +1,206 @@
+/**
+ * Holds the calls of one connection to `limits`: how many, how fast, how large their headers, and how
+ * long until they say something. A message costs two token buckets and no timer.
+ *
+ * @module
+ */
+import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
+import type { Bounds, LimitName } from "../../model/bounds.ts";
+import { Allowance } from "../../base/token_bucket.ts";
+import type { Gate } from "../http2/filter.ts";
+import { type EndStatus, type PushStream, STATUS_CODES } from "./push_stream.ts";
+import { StreamTraffic } from "../http2/traffic.ts";
+
+/** Seconds' worth of requests that may come at once: a client that starts asks for much. */
+const BURST = 10;
+
+/** How long a connection that asked too fast is not read. Milliseconds. */
+const REST = 1000;
+
+/** How long an address is remembered to have asked too fast (milliseconds), and how many are. */
+const [REMEMBERED_FOR, REMEMBERED] = [10_000, 10_000];
+
+/** Requests that a new connection of such an address begins with: enough for an honest neighbour. */
+const SMALL_START = 100;
+
+/** A first message that arrives at least this fast may outlast `firstRequest`. Bytes per millisecond. */
+const MIN_RATE = 1;
+
+/** How long a peer may take to close its side of a stream that we ended. Milliseconds. */
+export const RELEASE_AFTER = 1000;
+
+/** What the connections of one server share. */
+export interface CallLimitsOptions {
+  readonly bounds: Bounds;
+  /** Milliseconds; only differences count. */
+  readonly now: () => number;
+  /** Told of each limit that is reached. Must not throw. */
+  readonly limited: (limit: LimitName, address: string) => void;
+  /** When each address last asked too fast, oldest first: dialling again is to earn no new burst. */
+  readonly hasty: Map<string, number>;
+}
+
+/** A call that has not sent a message yet. */
+interface Silent {
+  timer: ReturnType<typeof setTimeout>;
+  stream?: PushStream;
+}
+
+/** The limits of one connection. They end with its gate. */
+export class CallLimits {
+  readonly #gate: Gate;
+  readonly #address: string;
+  readonly #options: CallLimitsOptions;
+  readonly #requests: Allowance;
+  readonly #unused: ReturnType<typeof setTimeout>;
+  readonly #silent = new Map<ServerHttp2Stream, Silent>();
+  readonly #refused = new Set<ServerHttp2Stream>();
+  #release: ReturnType<typeof setTimeout> | undefined;
+  #streams = 0;
+
+  constructor(gate: Gate, options: CallLimitsOptions) {
+    const { bounds: { requests, firstRequest }, hasty, now } = this.#options = options;
+    this.#gate = gate;
+    this.#address = gate.remoteAddress ?? "";
+    const rate = { perSecond: requests, burst: BURST * requests };
+    const known = now() - (hasty.get(this.#address) ?? -Infinity) < REMEMBERED_FOR;
+    this.#requests = new Allowance(rate, known ? SMALL_START : rate.burst);
+    this.#unused = setTimeout(() => {
+      this.reached("firstRequest");
+      gate.dismiss(this.#late().message);
+    }, firstRequest);
+    gate.once("close", () => {
+      clearTimeout(this.#unused);
+      clearTimeout(this.#release);
+      for (const { timer } of this.#silent.values()) clearTimeout(timer);
+    });
+  }
+
+  /** Whether a new stream may go on to its method; one that may not has been answered. */
+  admit(http2: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean {
+    clearTimeout(this.#unused);
+    const refusal = this.#spend() ?? this.#tooMuch(headers);
+    if (refusal !== undefined) {
+      this.#refuse(http2, refusal);
+      return false;
+    }
+    if (http2.destroyed) return true; // reset already: no "close" may follow
+    this.#streams++;
+    const id = http2.id!;
+    this.#silent.set(http2, { timer: this.#awaitFirst(http2) });
+    http2.once("close", () => {
+      this.#gate.traffic.forget(id);
+      this.#streams--;
+      this.excuse(http2);
+    });
+    return true;
+  }
+
+  /** Returns the byte counters of an admitted stream. */
+  trafficOf(http2: ServerHttp2Stream): StreamTraffic {
+    // A destroyed stream may emit no "close", so the connection must not keep counters for it.
+    return http2.destroyed
+      ? new StreamTraffic(this.#options.now)
+      : this.#gate.traffic.of(http2.id!);
+  }
+
+  /** Names the stream that is to be ended if no message comes. */
+  expect(http2: ServerHttp2Stream, stream: PushStream): void {
+    const silent = this.#silent.get(http2);
+    if (silent !== undefined) silent.stream = stream;
+  }
+
+  /** No first message is waited for any longer. */
+  excuse(http2: ServerHttp2Stream): void {
+    const silent = this.#silent.get(http2);
+    if (silent === undefined) return;
+    clearTimeout(silent.timer);
+    this.#silent.delete(http2);
+  }
+
+  /** Counts a message of so many bytes, decompressed; gives how its stream is to end, if it is. */
+  message(http2: ServerHttp2Stream, bytes: number): EndStatus | undefined {
+    this.excuse(http2);
+    this.#gate.charge(bytes);
+    return this.#spend();
+  }
+
+  /** The last message does not count as a request. */
+  refund(): void {
+    this.#requests.refund();
+  }
+
+  /** Tells that this connection reached a limit. */
+  reached(limit: LimitName): void {
+    this.#options.limited(limit, this.#address);
+  }
+
+  #spend(): Refusal | undefined {
+    const { now, hasty, bounds } = this.#options;
+    if (this.#requests.spend(now())) return undefined;
+    hasty.delete(this.#address);
+    hasty.set(this.#address, now());
+    if (hasty.size > REMEMBERED) hasty.delete(hasty.keys().next().value!);
+    this.#gate.rest(REST); // refusing costs time too
+    return exhausted("requests", `more than ${bounds.requests} requests a second`);
+  }
+
+  #tooMuch(headers: IncomingHttpHeaders): Refusal | undefined {
+    const { bounds } = this.#options;
+    if (this.#streams >= bounds.streams) {
+      return exhausted("streams", `more than ${bounds.streams} streams on one connection`);
+    }
+    // The gate saw them compressed, where one byte can stand for thousands.
+    let size = 0;
+    for (const name in headers) size += name.length + String(headers[name]).length;
+    if (size <= bounds.headers) return undefined;
+    return exhausted("headers", `headers of ${size} bytes; at most ${bounds.headers} are taken`);
+  }
+
+  #late(): Refusal {
+    const seconds = this.#options.bounds.firstRequest / 1000;
+    const message = `no request within ${seconds} s (limits.firstRequest)`;
+    return { code: "DEADLINE_EXCEEDED", message, limit: "firstRequest" };
+  }
+
+  #awaitFirst(http2: ServerHttp2Stream): ReturnType<typeof setTimeout> {
+    const { firstRequest } = this.#options.bounds;
+    const traffic = this.trafficOf(http2);
+    const before = traffic.received;
+    return setTimeout(() => {
+      if (traffic.received - before < MIN_RATE * firstRequest) this.#expire(http2);
+      else this.#silent.get(http2)!.timer = this.#awaitFirst(http2);
+    }, firstRequest);
+  }
+
+  #expire(http2: ServerHttp2Stream): void {
+    const stream = this.#silent.get(http2)?.stream;
+    this.#silent.delete(http2);
+    if (stream !== undefined) return stream.end(this.#late());
+    if (http2.destroyed || http2.readableEnded) return;
+    this.reached("firstRequest");
+    http2.close(constants.NGHTTP2_CANCEL); // the call is grpc-js's own, and so is its status
+  }
+
+  #refuse(http2: ServerHttp2Stream, { code, message, limit }: Refusal): void {
+    this.reached(limit);
+    if (http2.destroyed || http2.closed) return;
+    http2.respond({
+      ":status": 200,
+      "content-type": "application/grpc",
+      "grpc-status": STATUS_CODES[code],
+      "grpc-message": encodeURI(message),
+    }, { endStream: true });
+    this.#refused.add(http2.resume().once("close", () => this.#refused.delete(http2)));
+    clearTimeout(this.#release);
+    this.#release = setTimeout(() => {
+      for (const one of this.#refused) if (!one.destroyed) one.close(constants.NGHTTP2_NO_ERROR);
+    }, RELEASE_AFTER);
+  }
+}
+
+type Refusal = Required<EndStatus>;
+
+function exhausted(limit: LimitName, what: string): Refusal {
+  return { code: "RESOURCE_EXHAUSTED", message: `${what} (limits.${limit})`, limit };
+}

@@ -1,0 +1,125 @@
+/**
+ * The one place that reaches into grpc-js: its server with the HTTP/2 stream below each call, and the
+ * gate below each stream. `createHttp2Server` is private (1.14.7); a test fails when it changes.
+ *
+ * @module
+ */
+import type { Http2Server, Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import { setImmediate } from "node:timers";
+import * as grpc from "@grpc/grpc-js";
+import type { DataWriter } from "../http2/data_writer.ts";
+import { RECEIVE_WINDOW } from "../http2/frames.ts";
+import type { Gate } from "../http2/filter.ts";
+import { tidyHeaders } from "./tidy_headers.ts";
+
+/** What lies below a call. */
+export interface Below {
+  readonly stream: ServerHttp2Stream;
+  readonly gate: Gate;
+}
+
+/** Whether a new stream goes on to grpc-js; whoever says no answers it. */
+export type Admit = (below: Below, headers: IncomingHttpHeaders) => boolean;
+
+/** grpc-js has other insides than this version of Pinnace was made for. */
+export class GrpcInternalsError extends Error {
+  override readonly name = "GrpcInternalsError";
+}
+
+/** A grpc-js server that gets its connections from gates. */
+export class HookedServer {
+  readonly server: grpc.Server;
+  readonly #injector: grpc.ConnectionInjector;
+  readonly #gates = new WeakMap<Http2Session, Gate>();
+  readonly #admit: Admit;
+  #injecting: Gate | undefined;
+  #opening: ServerHttp2Stream | undefined;
+
+  constructor(options: grpc.ServerOptions, admit: Admit = () => true) {
+    this.#admit = admit;
+    this.server = new grpc.Server(options);
+    let hooked = false;
+    const internals = this.server as unknown as {
+      createHttp2Server?(credentials: grpc.ServerCredentials): Http2Server;
+    };
+    const create = internals.createHttp2Server?.bind(this.server);
+    internals.createHttp2Server = (credentials) => {
+      if (create === undefined) throw new GrpcInternalsError("grpc-js has no createHttp2Server");
+      hooked = true;
+      return this.#hook(create(credentials));
+    };
+    this.#injector = this.server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
+    if (!hooked) throw new GrpcInternalsError("grpc-js makes its HTTP/2 server in another way");
+  }
+
+  /** Starts an HTTP/2 session on a gate whose preface is complete. */
+  inject(gate: Gate): void {
+    this.#injecting = gate;
+    try {
+      this.#injector.injectConnection(gate);
+    } finally {
+      this.#injecting = undefined;
+    }
+  }
+
+  /** What lies below the call that is being opened; to be called in its handler, synchronously. */
+  below(): Below {
+    const stream = this.#opening;
+    const gate = stream?.session && this.#gates.get(stream.session);
+    if (stream === undefined || gate === undefined) {
+      throw new GrpcInternalsError("grpc-js opens calls in another way");
+    }
+    return { stream, gate };
+  }
+
+  /** Forgets everything; connections must be closed before. */
+  close(): void {
+    this.#injector.destroy();
+    this.server.forceShutdown();
+  }
+
+  /** Events come synchronously: the session with its connection, the call with its stream. */
+  #hook(server: Http2Server): Http2Server {
+    server.updateSettings({ initialWindowSize: RECEIVE_WINDOW });
+    server.prependListener("session", (session) => {
+      const gate = this.#injecting;
+      if (gate === undefined) return;
+      this.#gates.set(session, gate);
+      session.setLocalWindowSize(RECEIVE_WINDOW);
+      // The runtime does not end every session whose transport is gone.
+      gate.once("close", () => session.destroy());
+    });
+    const handlers = server.listeners("stream");
+    server.removeAllListeners("stream");
+    server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+      tidyHeaders(stream);
+      stream.on("error", () => {}); // "close" follows
+      const gate = stream.session && this.#gates.get(stream.session);
+      if (gate?.data !== undefined) divert(stream, gate.data);
+      if (gate !== undefined && !this.#admit({ stream, gate }, headers)) return;
+      this.#opening = stream;
+      for (const handler of handlers) Reflect.apply(handler, server, [stream, headers]);
+      this.#opening = undefined;
+    });
+    return server;
+  }
+}
+
+/** What grpc-js itself writes goes by the gate's writer too: two writers cannot share one window. */
+function divert(stream: ServerHttp2Stream, data: DataWriter): void {
+  const id = stream.id!;
+  stream.once("close", () => data.frames.close(id));
+  stream._writev = (chunks: readonly { chunk: Uint8Array }[], done) => {
+    const pieces = chunks.map(({ chunk }) => chunk);
+    let left = pieces.reduce((sum, { length }) => sum + length, 0);
+    if (left === 0) return done();
+    data.send(id, {
+      pieces,
+      length: left,
+      taken: (bytes) => (left -= bytes) === 0 && done(),
+      // After a reset with NO_ERROR the runtime keeps the stream until its writes end. It sees the reset first.
+      dropped: () => setImmediate(() => done()),
+    });
+  };
+  stream._write = (chunk, encoding, done) => stream._writev!([{ chunk, encoding }], done);
+}

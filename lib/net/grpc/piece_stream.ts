@@ -1,0 +1,188 @@
+/**
+ * What server and dial-out streams have in common: one write at a time, in pieces; requests held back
+ * until someone wants them; one end.
+ *
+ * @module
+ */
+import type { Message } from "../../wire/compose.ts";
+import { GRPC_HEAD } from "./pieces.ts";
+import {
+  type EndStatus,
+  type Peer,
+  type Progress,
+  type PushStream,
+  StreamOverError,
+} from "./push_stream.ts";
+import type { StreamTraffic } from "../http2/traffic.ts";
+
+/** The gRPC call below a stream. */
+export interface Wire {
+  /** Whether bytes can still be written. */
+  readonly writable: boolean;
+  /** Writes a message. `taken` is told as the transport takes its bytes, gRPC's head among them; `lost`, if at all, that it is closed. */
+  write(message: Message, taken: (bytes: number) => void, lost: () => void): void;
+  /** Sends the response headers. Server side only. */
+  sendHeaders?(headers: Readonly<Record<string, string>>): void;
+  /** Starts to deliver requests. */
+  receive(request: (bytes: Uint8Array) => void): void;
+  /** Counts a request of so many bytes; gives how the stream is to end, where it is one too many. */
+  count?(bytes: number): EndStatus | undefined;
+  /** Takes back the last count. */
+  refund?(): void;
+  /** Ends the call in order. */
+  end(status: EndStatus | undefined): void;
+  /** Whether ending with this status breaks off what is being written, rather than let it finish. */
+  breaksOff(status: EndStatus | undefined): boolean;
+  /** Ends the call at once. */
+  cut(): void;
+}
+
+/** What is known of a stream when it opens. */
+export interface StreamFacts {
+  readonly path: string;
+  readonly peer: Peer;
+  readonly metadata: Readonly<Record<string, readonly string[]>>;
+  readonly traffic: StreamTraffic;
+  /** Whether inbound DATA also counts as progress of a write, as a receiver's upload reports do. */
+  readonly peerReports?: boolean;
+  /** Milliseconds; only differences count. */
+  readonly now: () => number;
+}
+
+interface Write {
+  /** Bytes that are not taken yet. */
+  left: number;
+  readonly taken: ((bytes: number) => void) | undefined;
+  readonly resolve: () => void;
+  readonly reject: (error: Error) => void;
+}
+
+/** A stream that writes in pieces. Whoever owns its {@link Wire} tells it when that is closed. */
+export class PieceStream implements PushStream {
+  readonly path: string;
+  /** Its owner adds the grant before any service sees the stream. */
+  peer: Peer;
+  readonly metadata: Readonly<Record<string, readonly string[]>>;
+  readonly traffic: StreamTraffic;
+  /** Set by the owner of a dialled stream when they arrive. */
+  responseHeaders: PushStream["metadata"] = {};
+  readonly #peerReports: boolean;
+  readonly #wire: Wire;
+  readonly #now: () => number;
+  readonly #abort = new AbortController();
+  #write: Write | undefined;
+  #end: { readonly status: EndStatus | undefined } | undefined;
+  #closed = false;
+  #failure: string | undefined;
+  #taken = 0;
+  #at: number;
+
+  constructor(wire: Wire, facts: StreamFacts) {
+    this.#wire = wire;
+    this.path = facts.path;
+    this.peer = facts.peer;
+    this.metadata = facts.metadata;
+    this.traffic = facts.traffic;
+    this.#peerReports = facts.peerReports ?? false;
+    this.#now = facts.now;
+    this.#at = facts.now();
+  }
+
+  get signal(): AbortSignal {
+    return this.#abort.signal;
+  }
+
+  get failure(): string | undefined {
+    return this.#failure;
+  }
+
+  get progress(): Progress {
+    const { sendIdle, receiveIdle } = this.traffic;
+    const idle = this.#peerReports ? Math.min(sendIdle, receiveIdle) : sendIdle;
+    return { taken: this.#taken, at: Math.max(this.#at, this.#now() - idle) };
+  }
+
+  onRequest(callback: (bytes: Uint8Array) => void): void {
+    this.#wire.receive((bytes) => {
+      this.traffic.consume(GRPC_HEAD + bytes.length);
+      if (this.signal.aborted) return;
+      const refusal = this.#wire.count?.(bytes.length);
+      if (refusal !== undefined) return this.end(refusal);
+      try {
+        callback(bytes);
+      } catch (error) { // ends one stream, not the process
+        const why = error instanceof Error ? error.message : String(error);
+        this.end({ code: "INTERNAL", message: `the request could not be handled: ${why}` });
+      }
+    });
+  }
+
+  sendHeaders(headers: Readonly<Record<string, string>>): void {
+    if (this.#wire.writable) this.#wire.sendHeaders?.(headers);
+  }
+
+  solicited(): void {
+    this.#wire.refund?.();
+  }
+
+  write(message: Message, taken?: (bytes: number) => void): Promise<void> {
+    if (this.signal.aborted) return Promise.reject(this.#overError());
+    if (this.#write !== undefined) {
+      return Promise.reject(new TypeError("the write before this one is unfinished"));
+    }
+    return new Promise((resolve, reject) => {
+      const write = this.#write = { left: GRPC_HEAD + message.length, taken, resolve, reject };
+      this.#at = this.#now();
+      if (!this.#wire.writable) return this.closed();
+      this.#wire.write(message, (bytes) => this.#advance(write, bytes), () => this.closed());
+    });
+  }
+
+  end(status?: EndStatus): void {
+    if (this.#end !== undefined || this.#closed) return;
+    this.#end = { status };
+    this.#leave(status?.message);
+    if (this.#write === undefined || this.#wire.breaksOff(status)) this.#wire.end(status);
+  }
+
+  cut(reason: string): void {
+    if (this.#closed) return;
+    this.#failure ??= reason;
+    this.#wire.cut();
+    this.closed();
+  }
+
+  /** The wire is closed; `failure` says why, unless the peer simply left. */
+  closed(failure?: string): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#leave(failure);
+    const write = this.#write;
+    this.#write = undefined;
+    write?.reject(this.#overError());
+  }
+
+  #leave(failure: string | undefined): void {
+    if (failure !== undefined) this.#failure ??= failure;
+    this.#abort.abort();
+  }
+
+  #overError(): StreamOverError {
+    return new StreamOverError(`the stream is over: ${this.#failure ?? "the peer left"}`);
+  }
+
+  #advance(write: Write, bytes: number): void {
+    if (this.#write !== write) return;
+    this.#taken += bytes;
+    this.#at = this.#now();
+    write.taken?.(bytes);
+    write.left -= bytes;
+    if (this.#write === write && write.left === 0) this.#finish(write);
+  }
+
+  #finish(write: Write): void {
+    this.#write = undefined;
+    write.resolve();
+    if (this.#end !== undefined) this.#wire.end(this.#end.status);
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * The call below a stream that a peer opened.
+ *
+ * @module
+ */
+import { constants, type ServerHttp2Stream } from "node:http2";
+import * as grpc from "@grpc/grpc-js";
+import type { Message } from "../../wire/compose.ts";
+import type { CallLimits } from "./call_limits.ts";
+import type { Gate } from "../http2/filter.ts";
+import { presentable, writeMetadata } from "./grpc_bytes.ts";
+import type { Wire } from "./piece_stream.ts";
+import { GRPC_HEAD, grpcHead } from "./pieces.ts";
+import { type EndStatus, STATUS_CODES } from "./push_stream.ts";
+
+/** A call of grpc-js with raw messages. */
+export type Call = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
+
+/** Writes by the gate, which has to send DATA; grpc-js keeps headers, trailers and everything inbound. */
+export class ServerWire implements Wire {
+  readonly #call: Call;
+  readonly #http2: ServerHttp2Stream;
+  readonly #gate: Gate;
+  readonly #limits: CallLimits;
+
+  constructor(call: Call, http2: ServerHttp2Stream, gate: Gate, limits: CallLimits) {
+    this.#call = call;
+    this.#http2 = http2;
+    this.#gate = gate;
+    this.#limits = limits;
+  }
+
+  get writable(): boolean {
+    const { destroyed, closed, writableEnded } = this.#http2;
+    return !destroyed && !closed && !writableEnded;
+  }
+
+  write(message: Message, taken: (bytes: number) => void): void {
+    if (!this.#http2.headersSent) this.#call.sendMetadata(new grpc.Metadata());
+    const pieces = [grpcHead(message), ...message.pieces];
+    this.#gate.data!.send(this.#http2.id!, { pieces, length: GRPC_HEAD + message.length, taken });
+  }
+
+  sendHeaders(headers: Readonly<Record<string, string>>): void {
+    this.#call.sendMetadata(writeMetadata(headers));
+  }
+
+  receive(request: (bytes: Uint8Array) => void): void {
+    this.#call.on("data", request);
+  }
+
+  count(bytes: number): EndStatus | undefined {
+    return this.#limits.message(this.#http2, bytes);
+  }
+
+  refund(): void {
+    this.#limits.refund();
+  }
+
+  end(status: EndStatus | undefined): void {
+    if (status?.limit !== undefined) this.#limits.reached(status.limit);
+    if (status === undefined) this.#call.end();
+    else {
+      this.#call.emit("error", {
+        code: STATUS_CODES[status.code],
+        details: presentable(status.message),
+      });
+    }
+  }
+
+  breaksOff(): boolean {
+    return false; // the status comes after the message
+  }
+
+  /** Closes what is left of a stream that is over: some peers never close their side. */
+  release(): void {
+    if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_NO_ERROR);
+  }
+
+  /** Where not even the connection takes anything, resetting the stream would wait in vain. */
+  cut(): void {
+    this.#limits.reached("stalled");
+    if (this.#gate.blocked) this.#gate.destroy();
+    else if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+  }
+}

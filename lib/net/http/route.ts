@@ -1,0 +1,121 @@
+/**
+ * Opens the connection for an HTTP request: direct or through a proxy, with verified TLS for https.
+ *
+ * @module
+ */
+import type { Socket } from "node:net";
+import type { ProxyServer } from "../../model/proxy_server.ts";
+import type { ClientTlsSettings } from "../../model/settings.ts";
+import { urlAddress } from "../../base/url_address.ts";
+import {
+  type ClientTlsMaterial,
+  type DefaultCas,
+  readClientTls,
+  secureClient,
+} from "../tls/client_tls.ts";
+import { basicAuthorization, connectThrough, ProxyError } from "../dial/connect_proxy.ts";
+import { extraAuthorities, systemAuthorities } from "../tls/system_roots.ts";
+import { connectTcp } from "../dial/tcp.ts";
+import { untilAborted } from "../../base/until_aborted.ts";
+
+/** The destination of a request. Paths are absolute. */
+export interface HttpRoute {
+  readonly url: URL;
+  /** Used for https. */
+  readonly tls?: ClientTlsSettings;
+  /** Also trust the system's and the runtime's CAs. Default: only if `tls` is absent. */
+  readonly defaultCas?: boolean;
+  readonly proxy?: ProxyServer;
+}
+
+/** A connection that is ready for one request. */
+export interface HttpConnection {
+  readonly socket: Socket;
+  /** The request target: a whole URL if a proxy forwards the request. */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly tls?: ClientTlsMaterial;
+}
+
+/** Connects. The caller must abort `signal` in the end, which closes the connection. */
+export async function openRoute(route: HttpRoute, signal: AbortSignal): Promise<HttpConnection> {
+  const { url, proxy } = route;
+  const target = urlAddress(url);
+  const path = url.pathname + url.search;
+  const tls = url.protocol === "https:" ? await readTls(target.host, route, signal) : undefined;
+  const socket = await (proxy ? connectToProxy(proxy, signal) : connect(target, signal));
+  if (proxy?.scheme.startsWith("socks")) {
+    await untilAborted(socksTunnel(socket, proxy, target), signal);
+  } else if (proxy !== undefined) {
+    const { credentials } = proxy;
+    const authorization = credentials && basicAuthorization(credentials.user, credentials.password);
+    if (tls === undefined) {
+      const headers = authorization ? { "proxy-authorization": authorization } : {};
+      return { socket, path: url.origin + path, headers };
+    }
+    await connectThrough(socket, target, authorization ? { authorization } : {}, signal);
+  }
+  if (tls === undefined) return { socket, path, headers: {} };
+  return { socket: await secureClient(socket, tls, signal), path, headers: {}, tls };
+}
+
+async function readTls(
+  host: string,
+  { tls, defaultCas = tls === undefined }: Omit<HttpRoute, "url">,
+  signal: AbortSignal,
+): Promise<ClientTlsMaterial> {
+  const settings = tls ?? { files: { kind: "files" } };
+  const material = await readClientTls(
+    settings,
+    host,
+    signal,
+    defaultCas ? allDefaultCas : undefined,
+  );
+  return { ...material, protocol: "http/1.1" };
+}
+
+/** The system's CAs, `DENO_CERT` and the built-in roots. One unreadable file does not disable the rest. */
+async function allDefaultCas(): Promise<DefaultCas> {
+  const results = await Promise.allSettled([systemAuthorities(), extraAuthorities()]);
+  const system = results.map((one) => one.status === "fulfilled" ? one.value : "").join("\n");
+  const failed = results.find((one) => one.status === "rejected");
+  return { system, runtimeRoots: true, ...(failed && { systemProblem: failed.reason.message }) };
+}
+
+type Address = ReturnType<typeof urlAddress>;
+
+async function connect({ host, port }: Address, signal: AbortSignal): Promise<Socket> {
+  const socket = await connectTcp({ host, port }, signal).catch((error) => {
+    // A name with several addresses fails with an AggregateError that has no message.
+    const cause = error instanceof AggregateError ? error.errors[0] : error;
+    throw cause.code === "ECONNREFUSED" ? new Error("connection refused") : cause;
+  });
+  signal.addEventListener("abort", () => socket.destroy(), { once: true });
+  return socket;
+}
+
+async function connectToProxy(proxy: ProxyServer, signal: AbortSignal): Promise<Socket> {
+  const tls = proxy.scheme === "https" ? await readTls(proxy.host, {}, signal) : undefined;
+  try {
+    const socket = await connect(proxy, signal);
+    return tls === undefined ? socket : await secureClient(socket, tls, signal);
+  } catch (error) {
+    throw new ProxyError(`cannot connect to the proxy: ${(error as Error).message}`);
+  }
+}
+
+async function socksTunnel(
+  socket: Socket,
+  { host, port, credentials }: ProxyServer,
+  destination: Address,
+): Promise<void> {
+  const { SocksClient } = await import("socks");
+  if (socket.destroyed) throw new ProxyError("the proxy closed the connection");
+  const login = credentials && { userId: credentials.user, password: credentials.password };
+  await SocksClient.createConnection({
+    command: "connect",
+    existing_socket: socket,
+    proxy: { type: 5, host, port, ...login },
+    destination,
+  });
+}

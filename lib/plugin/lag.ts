@@ -1,0 +1,73 @@
+/**
+ * Decides whether a sink lacks the current data of its wave, why, and since when.
+ *
+ * @module
+ */
+import { KINDS } from "../model/kind.ts";
+import type { SessionInfo } from "../server/session/session_info.ts";
+
+/** How a sink is behind. */
+export interface Lag {
+  /** Milliseconds since the epoch. */
+  readonly since: number;
+  readonly reason: string;
+}
+
+type LagSession = Pick<SessionInfo, "goal" | "member" | "subscriptions" | "oldestUnacked">;
+
+/** Tracks one address across streams, so that reconnecting does not restart the clock. */
+export class LagTracker {
+  readonly #collections: readonly string[];
+  #since: number | undefined;
+
+  /** `collections` are those configured for the sink; empty means all. It is behind from `now`. */
+  constructor(collections: readonly string[], now: number) {
+    this.#collections = collections;
+    this.#since = now;
+  }
+
+  /** Returns the lag of an address without a stream, whose data cannot be confirmed. */
+  disconnected(error: string | undefined, now: number): Lag {
+    return this.#behind(error === undefined ? "not connected" : `not connected: ${error}`, now);
+  }
+
+  /** Returns the lag on a live stream, or undefined if the sink is current. */
+  connected(session: LagSession, now: number): Lag | undefined {
+    // There is no goal while pushes are withheld on purpose.
+    if (session.goal === undefined) return this.#since = undefined;
+    const obstacle = this.#obstacle(session);
+    if (obstacle !== undefined) return this.#behind(obstacle, now);
+    const waiting = session.subscriptions().filter(({ pending, acks }) => pending || acks === 0);
+    if (waiting.length === 0) return this.#since = undefined;
+    // A sink that keeps up with constant changes is only as late as its oldest unanswered push.
+    if (waiting.every(({ acks }) => acks > 0)) this.#since = session.oldestUnacked;
+    return this.#behind("it has not acknowledged the latest push", now);
+  }
+
+  /** Records the end of a stream. A sink that was current until then is behind from `now`. */
+  ended(session: LagSession, now: number): void {
+    this.#since = this.connected(session, now)?.since ?? now;
+  }
+
+  /** Forgets since when the sink is behind. */
+  reset(): void {
+    this.#since = undefined;
+  }
+
+  #obstacle(session: LagSession): string | undefined {
+    const refusal = session.member?.()?.refusal;
+    if (refusal !== undefined) return `it rejected a push: ${refusal.message}`;
+    const requested = new Set(session.subscriptions().map(({ type }) => type));
+    const missing = KINDS.filter(({ kind, collection }) =>
+      (session.goal?.view.collections.get(kind)?.size ?? 0) > 0 && !requested.has(collection) &&
+      (this.#collections.length === 0 || this.#collections.includes(collection))
+    );
+    if (missing.length === 0) return undefined;
+    return `it has not requested ${missing.map(({ kind }) => kind).join(", ")}; ` +
+      "if that is intended, list the collections that it takes in sinks[].collections";
+  }
+
+  #behind(reason: string, now: number): Lag {
+    return { since: this.#since ??= now, reason };
+  }
+}

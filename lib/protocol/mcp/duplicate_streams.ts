@@ -1,0 +1,54 @@
+/**
+ * Detects that two addresses lead to one receiver. An edge labels each stream with its process and
+ * a stream id. A receiver declines a second stream of that process and names the first. Only the
+ * edge knows whether the first still works, so it either stands by or asks to replace it.
+ *
+ * @module
+ */
+import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
+
+/** Holds `PROCESS STREAM`, optionally followed by the id of an abandoned stream. All are UUIDs. */
+export const STREAM_HEADER = "x-pinnace-stream";
+
+const ID = "([0-9a-f-]{36})";
+const LABEL = new RegExp(`^${ID} ${ID}(?: ${ID})?$`);
+const DECLINED = "this source is already connected by stream";
+const DECLINED_FAILURE = new RegExp(`^ALREADY_EXISTS: ${DECLINED} ${ID}$`);
+
+/** The content of {@link STREAM_HEADER}. */
+export interface StreamLabel {
+  readonly process: string;
+  readonly id: string;
+  readonly replaces: string | undefined;
+}
+
+/** Returns the value of {@link STREAM_HEADER}. */
+export function formatLabel({ process, id, replaces }: StreamLabel): string {
+  return `${process} ${id} ${replaces ?? ""}`.trimEnd();
+}
+
+/** How a new stream relates to the live stream of the same source. */
+export type Relation =
+  | { readonly kind: "unrelated" | "replacement" }
+  | { readonly kind: "duplicate"; readonly status: EndStatus };
+
+/** Compares a new stream with the live one. A stream without a valid label is unrelated. */
+export function relationOf(stream: PushStream, live: PushStream): Relation {
+  const [, process, , replaces] = labelOf(stream);
+  const [, liveProcess, liveId] = labelOf(live);
+  if (process === undefined || process !== liveProcess) return { kind: "unrelated" };
+  if (replaces === liveId) return { kind: "replacement" };
+  return {
+    kind: "duplicate",
+    status: { code: "ALREADY_EXISTS", message: `${DECLINED} ${liveId}` },
+  };
+}
+
+/** Returns the id of the stream that the receiver kept, if `failure` declines a duplicate. */
+export function keptStream(failure: string): string | undefined {
+  return DECLINED_FAILURE.exec(failure)?.[1];
+}
+
+function labelOf({ metadata }: PushStream): readonly (string | undefined)[] {
+  return LABEL.exec(metadata[STREAM_HEADER]?.[0] ?? "") ?? [];
+}

@@ -1,0 +1,66 @@
+/**
+ * Who may open streams at each port of `listen`.
+ *
+ * @module
+ */
+import type { Denial, Grant } from "../model/access.ts";
+import type { ListenSettings } from "../model/settings.ts";
+import { systemClock } from "../base/clock.ts";
+import type { PushStream } from "../net/grpc/push_stream.ts";
+import { Warden } from "../net/auth/stream_authorizer.ts";
+import { Keyring } from "../net/auth/keyring.ts";
+import type { ListenersOptions } from "../net/listen/listeners.ts";
+
+type Options = Pick<ListenersOptions, "folder" | "hooks" | "ports">;
+
+/** Holds the streams of one server to the rules of the ports that they came in at. Disposing it ends that. */
+export class ListenerAccess implements AsyncDisposable {
+  readonly warden: Warden;
+  readonly #options: Options;
+  /** By address; addresses change only at the start. */
+  readonly #keyrings = new Map<string, Keyring>();
+  #listen: readonly ListenSettings[] = [];
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.warden = new Warden({
+      clock: systemClock,
+      decide: (stream) => this.#decide(stream),
+      denied: ({ peer }, message) => options.hooks.refused?.("allow", peer.address, message),
+    });
+  }
+
+  /** These rules hold from now on, for open streams too. */
+  configure(listen: readonly ListenSettings[]): void {
+    if (JSON.stringify(listen) === JSON.stringify(this.#listen)) return;
+    this.#listen = listen;
+    for (const port of listen) void this.#keyringOf(port.address).configure(port);
+    this.warden.changed();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.warden[Symbol.dispose]();
+    await Promise.all(this.#keyrings.values().map((one) => one[Symbol.asyncDispose]()));
+  }
+
+  #keyringOf(address: string): Keyring {
+    const { folder, ports } = this.#options;
+    const keyring = this.#keyrings.get(address) ?? new Keyring({
+      folder,
+      onProblem: (setting, message) => ports.keyProblem?.(address, setting.join("."), message),
+      onChange: () => this.warden.changed(),
+    });
+    this.#keyrings.set(address, keyring);
+    return keyring;
+  }
+
+  async #decide({ peer, metadata }: PushStream): Promise<Grant | Denial> {
+    const port = this.#listen.find(({ address }) => address === peer.listener);
+    // Who came in by stored settings must not outlast them.
+    if (port === undefined) {
+      return { code: "PERMISSION_DENIED", message: "this port is no longer configured" };
+    }
+    const credentials = { identity: peer.identity, authorization: metadata["authorization"]?.[0] };
+    return await this.#keyringOf(port.address).decide(port, credentials);
+  }
+}

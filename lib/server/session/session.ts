@@ -1,0 +1,339 @@
+/**
+ * A session: one stream, its protocol state machine and its place with the sender. The same for a
+ * sink that dialled us and for one that we dialled; what differs is handed in.
+ *
+ * @module
+ */
+import { formatHostPort } from "../../base/host_port.ts";
+import type { ClientKind, PeerRule } from "../../model/settings.ts";
+import type { Event, StreamMachine, SubscriptionStatus } from "../../protocol/stream.ts";
+import type { Clock } from "../../base/clock.ts";
+import type { Member } from "../../rollout/member.ts";
+import type { Publication } from "../../snapshot/cache.ts";
+import type { Message } from "../../wire/compose.ts";
+import { type Assignment, UNASSIGNED } from "./assignments.ts";
+import { DubboStart, type DubboStarts } from "./dubbo_start.ts";
+import { InFlight } from "./in_flight.ts";
+import { type Goal, Membership } from "./membership.ts";
+import { Pacing } from "./response_throttle.ts";
+import { factsOf, identitiesOf } from "./peer_facts.ts";
+import type { PushStream } from "../../net/grpc/push_stream.ts";
+import type { Attachment, Sender } from "../../net/grpc/sender.ts";
+import type {
+  PeerIntroduction,
+  ProtocolName,
+  SessionCodec,
+  SessionInfo,
+  SessionObserver,
+  SessionTransition,
+} from "./session_info.ts";
+import { TransitionTimer } from "./transition_timer.ts";
+import type { WaveAssignments } from "./wave_assignments.ts";
+import type { Withholding } from "./withholding.ts";
+
+export type * from "./session_info.ts";
+
+/** What a session is made of. */
+export interface SessionParts<Request> {
+  readonly key: number;
+  readonly stream: PushStream;
+  /** Makes the state machine; it may ask what kind of client the peer is, once that has said something. */
+  readonly machine: (kind: () => ClientKind) => StreamMachine<Request>;
+  readonly codec: SessionCodec<Request>;
+  readonly sender: Sender;
+  readonly observer: SessionObserver;
+  readonly clock: Clock;
+  readonly assignments: WaveAssignments;
+  readonly starts: DubboStarts;
+  readonly withholding: Withholding;
+  readonly sink?: string;
+  /** In which wave the peer is where no rule says it. Default 1. */
+  readonly wave?: number;
+  /** Sent before the machine's first push, and whenever {@link Session.trigger} is called. */
+  readonly opening?: Message;
+}
+
+/** One stream at work. It ends with its stream. */
+export class Session<Request> implements SessionInfo {
+  readonly key: number;
+  readonly protocol: ProtocolName;
+  readonly openedAt: number;
+  readonly #parts: SessionParts<Request>;
+  readonly #machine: StreamMachine<Request>;
+  readonly #attachment: Attachment;
+  readonly #inFlight: InFlight;
+  readonly #pacing: Pacing;
+  readonly #transitions: TransitionTimer;
+  readonly #start: DubboStart;
+  readonly #membership = new Membership(() => this.#machine.answers());
+  /** Types asked for so far. As many as the machine allows. */
+  readonly #opened = new Set<string>();
+  #assignment: Assignment = UNASSIGNED;
+  /** By which rules it was assigned; undefined before the first request. */
+  #rules: readonly PeerRule[] | undefined;
+  #publication: Publication | undefined;
+  #peer: PeerIntroduction | undefined;
+  #firstType: string | undefined;
+  #bytesSent = 0;
+  #requests = 0;
+  #hearing: (() => void) | undefined;
+  #openingDue: boolean;
+  #reason: string | undefined;
+
+  constructor(parts: SessionParts<Request>) {
+    this.#parts = parts;
+    this.#machine = parts.machine(() => this.kind);
+    this.key = parts.key;
+    this.protocol = parts.codec.protocol;
+    this.openedAt = parts.clock.now();
+    this.#inFlight = new InFlight(parts.clock);
+    this.#openingDue = parts.opening !== undefined;
+    this.#attachment = parts.sender.attach(parts.stream, () => this.#next(), {
+      onCut: () => parts.observer.cut(this),
+    });
+    this.#pacing = new Pacing({
+      clock: parts.clock,
+      signal: parts.stream.signal,
+      held: () => parts.observer.paced(this),
+      resumed: () => this.#attachment.wake(),
+    });
+    this.#transitions = new TransitionTimer({
+      clock: parts.clock,
+      signal: parts.stream.signal,
+      expire: (transition) => this.#expire(transition),
+    });
+    this.#start = new DubboStart(parts);
+    parts.observer.opened(this);
+    parts.stream.onRequest((bytes) => this.#receive(bytes));
+    parts.stream.signal.addEventListener("abort", () => this.#closed(), { once: true });
+    if (parts.stream.signal.aborted) this.#closed();
+    if (this.#openingDue) this.#attachment.wake();
+  }
+
+  get address(): string {
+    const { address, port } = this.#parts.stream.peer;
+    return formatHostPort(address, port);
+  }
+
+  get peer(): PeerIntroduction | undefined {
+    return this.#peer;
+  }
+
+  get sink(): string | undefined {
+    return this.#parts.sink;
+  }
+
+  get rule(): number | undefined {
+    return this.#assignment.rule;
+  }
+
+  get kind(): ClientKind {
+    return this.#assignment.kind;
+  }
+
+  get wave(): number {
+    return this.#assignment.wave ?? this.#parts.wave ?? 1;
+  }
+
+  get identity(): string | undefined {
+    return identitiesOf(this.#parts.stream.peer)[0];
+  }
+
+  get listener(): string | undefined {
+    return this.#parts.stream.peer.listener;
+  }
+
+  get bytesSent(): number {
+    return this.#bytesSent;
+  }
+
+  get oldestUnacked(): number | undefined {
+    return this.#inFlight.oldest;
+  }
+
+  get transition(): SessionTransition | undefined {
+    const { transition } = this.#machine;
+    const { since } = this.#transitions;
+    return transition && since !== undefined ? { phase: transition.phase, since } : undefined;
+  }
+
+  get goal(): Goal | undefined {
+    return this.#membership.goal;
+  }
+
+  member(): Member | undefined {
+    if (this.#rules === undefined) return undefined;
+    const { key, wave } = this;
+    const name = this.sink ?? (this.#peer?.id.slice(0, 256) || this.address);
+    return { key, name, wave, ...this.#membership.wordOn(wave) };
+  }
+
+  subscriptions(): readonly SubscriptionStatus[] {
+    return this.#machine.status();
+  }
+
+  names(type: string): ReadonlySet<string> | undefined {
+    return this.#machine.names?.(type);
+  }
+
+  /** Makes what is published now, as far as its rule goes, the state that the peer is to get. */
+  retarget(): void {
+    if (this.#rules === undefined) return; // who it is decides what it gets
+    if (this.#rules !== this.#parts.assignments.of(this.wave).rules && !this.#reassign()) return;
+    if (this.#parts.withholding.active) return;
+    const waves = this.#parts.assignments;
+    const assignments = waves.of(
+      this.wave,
+      this.#membership.spares(waves.of(this.wave).publication),
+    );
+    const snapshot = assignments.snapshotOf(this.#assignment);
+    if (snapshot === undefined) return;
+    this.#publication = assignments.publication!;
+    if (assignments.isCurrent(this.#assignment, snapshot)) {
+      const { step = 1, snapshot: { id } } = this.#publication;
+      this.#membership.aim({ wave: this.wave, step, id, view: snapshot });
+    }
+    this.#machine.retarget(snapshot);
+    this.#transitions.note(this.#machine.transition);
+    this.#attachment.wake();
+  }
+
+  /** Sends the opening message again: a heartbeat that draws an answer. */
+  trigger(): void {
+    this.#openingDue = this.#parts.opening !== undefined;
+    this.#attachment.wake();
+  }
+
+  /** Waits at most `ms` milliseconds for the next request. One waiter at a time. */
+  async hears(ms: number): Promise<"request" | "silence" | "over"> {
+    const { stream, clock } = this.#parts;
+    if (stream.signal.aborted) return "over";
+    const heard = new AbortController();
+    const before = this.#requests;
+    this.#hearing = () => heard.abort();
+    stream.signal.addEventListener("abort", this.#hearing);
+    await clock.sleep(ms, heard.signal);
+    stream.signal.removeEventListener("abort", this.#hearing);
+    this.#hearing = undefined;
+    if (stream.signal.aborted) return "over";
+    return this.#requests > before ? "request" : "silence";
+  }
+
+  /** Ends the stream; the reason is logged. */
+  end(code: "UNAVAILABLE" | "DEADLINE_EXCEEDED" | "CANCELLED", reason: string): void {
+    this.#reason ??= reason;
+    this.#parts.stream.end({ code, message: reason });
+  }
+
+  #receive(bytes: Uint8Array): void {
+    const { codec, stream, observer } = this.#parts;
+    this.#requests++;
+    this.#hearing?.();
+    let request: Request;
+    try {
+      request = codec.decode(bytes);
+    } catch (error) {
+      this.#reason = `not a valid request: ${error instanceof Error ? error.message : error}`;
+      return stream.end({ code: "INVALID_ARGUMENT", message: this.#reason });
+    }
+    this.#identify(request);
+    const received = this.#machine.receive(request);
+    this.#transitions.note(this.#machine.transition);
+    if (!received.ok) {
+      this.#reason = received.message;
+      const { ok: _, ...status } = received;
+      return stream.end(status);
+    }
+    this.#start.heard({ kind: this.kind, id: this.#peer?.id ?? "", type: codec.typeOf?.(request) });
+    for (const event of received.events) {
+      if (event.kind === "nack") {
+        this.#membership.refused(this.#inFlight.sourceOf(event.type)?.step);
+      }
+      const latency = this.#inFlight.settle(event);
+      if (latency !== undefined) stream.solicited?.(); // how often things change is not its doing
+      observer.event(this, event, latency);
+      if (event.kind === "nack" || this.#isReopening(event)) this.#pacing.count();
+      if (event.kind === "nack" && this.#publication?.sound !== undefined) this.retarget();
+    }
+    this.#attachment.wake();
+  }
+
+  /** The first request, and the first that says who sends it, tell which rule the peer falls under. */
+  #identify(request: Request): void {
+    const known = this.#peer;
+    const { codec } = this.#parts;
+    this.#peer ??= codec.identify(request);
+    this.#firstType ??= codec.typeOf?.(request);
+    if (this.#rules !== undefined && this.#peer === known) return;
+    this.#assign();
+    this.retarget();
+  }
+
+  #assign(): void {
+    const { assignments, codec: { protocol }, stream: { peer }, sink } = this.#parts;
+    this.#assignment = assignments.assign(
+      factsOf({ protocol, peer, introduction: this.#peer, sink, firstType: this.#firstType }),
+      this.#parts.wave,
+    );
+    this.#rules = assignments.of(this.wave).rules;
+  }
+
+  /** Asks the rules again; false where the stream had to end, for what was asked for on it is another kind of client's. */
+  #reassign(): boolean {
+    const before = this.kind;
+    this.#assign();
+    const { codec } = this.#parts;
+    if (codec.typeOf === undefined || before === this.kind) return true;
+    if (this.#machine.status().length === 0) return true;
+    const reason =
+      `the rules of \`peers\` now say that this client is ${this.kind}, not ${before}; ` +
+      "what it asks for again is answered as that";
+    this.end("UNAVAILABLE", reason);
+    return false;
+  }
+
+  /** A transition has taken too long. */
+  #expire(transition: number): void {
+    const { observer } = this.#parts;
+    const phase = this.#machine.transition?.phase;
+    this.#machine.expire?.(transition);
+    // That it keeps what is old while nobody asks for it, as gRPC programs may, is no concern of anybody's.
+    if (phase !== undefined && phase !== "removal") observer.overdue(this, phase);
+    this.#attachment.wake();
+  }
+
+  /** Whether a type that was asked for on this stream before is asked for anew. */
+  #isReopening(event: Event): boolean {
+    if (event.kind !== "opened") return false;
+    if (this.#opened.has(event.type)) return true;
+    this.#opened.add(event.type);
+    return false;
+  }
+
+  #next(): Message | undefined {
+    const { codec, observer, opening } = this.#parts;
+    if (this.#openingDue) {
+      this.#openingDue = false;
+      return opening;
+    }
+    if (this.#pacing.holding) return undefined;
+    const push = this.#machine.next();
+    this.#transitions.note(this.#machine.transition);
+    if (push === undefined) return undefined;
+    const message = codec.compose(push);
+    this.#bytesSent += message.length;
+    const change = this.#inFlight.sent(push, this.#publication!);
+    // Once every peer of this turn has been written to, and before any can have answered.
+    void Promise.resolve().then(() => {
+      if (!this.#parts.stream.signal.aborted) {
+        observer.sent(this, push, { bytes: message.length, change });
+      }
+    });
+    return message;
+  }
+
+  #closed(): void {
+    this.#attachment[Symbol.dispose]();
+    this.#parts.observer.closed(this, this.#reason ?? this.#parts.stream.failure);
+  }
+}

@@ -1,0 +1,42 @@
+/**
+ * Detects a dead stream to a sink. The heartbeat is MCP's trigger message, which every sink answers.
+ * HTTP/2 PINGs would not do: they stop at a gRPC proxy, and Go servers reject frequent ones.
+ *
+ * @module
+ */
+import type { Session } from "../../server/session/session.ts";
+import type { Traffic } from "../../net/http2/traffic.ts";
+
+/** How long a sink may take to answer a trigger, or to accept a stream. Milliseconds. */
+export const ANSWER_DEADLINE = 5000;
+
+/**
+ * Sends a trigger after `heartbeat` milliseconds without a message, and calls `heard` as messages
+ * arrive. Resolves when the stream is over, with the reason if it was ended here.
+ */
+export async function watchHeartbeat(
+  session: Pick<Session<unknown>, "hears" | "trigger" | "end">,
+  traffic: Traffic,
+  heartbeat: number,
+  heard: () => void,
+): Promise<string | undefined> {
+  let asked = true; // the opening message is a trigger
+  let wait = ANSWER_DEADLINE;
+  while (wait > 0) {
+    const result = await session.hears(wait);
+    if (result === "over") return undefined;
+    if (result === "request") {
+      heard();
+      [asked, wait] = [false, heartbeat];
+    } else if (!asked) {
+      session.trigger();
+      [asked, wait] = [true, ANSWER_DEADLINE];
+    } else {
+      // The trigger or its answer may be queued behind a transfer.
+      wait = heartbeat + ANSWER_DEADLINE - Math.min(traffic.receiveIdle, traffic.sendIdle);
+    }
+  }
+  const reason = `no answer within ${ANSWER_DEADLINE / 1000} s`;
+  session.end("DEADLINE_EXCEEDED", reason);
+  return reason;
+}

@@ -1,0 +1,35 @@
+/**
+ * Detects a dead source behind a gRPC proxy. The proxy answers our PINGs itself, so only the stream
+ * shows whether the source is alive. A Pinnace source announces its heartbeat in a header.
+ *
+ * @module
+ */
+import type { Clock } from "../../base/clock.ts";
+import type { PushStream } from "../../net/grpc/push_stream.ts";
+
+/** The longest time that a source leaves its stream idle. Milliseconds, as a decimal number. */
+export const HEARTBEAT_HEADER = "x-pinnace-heartbeat";
+
+/** How late a heartbeat may be: as long as a PING may take. Milliseconds. */
+const GRACE = 20_000;
+
+/**
+ * Resolves with the reason to end a stream on which nothing has moved for longer than its heartbeat
+ * allows. Resolves with undefined when the stream ends, or at once if it announced no heartbeat.
+ * `lastSent` is the time of our last message, which restarts the source's heartbeat timer.
+ */
+export async function awaitSilence(
+  { metadata, signal, traffic }: Pick<PushStream, "metadata" | "signal" | "traffic">,
+  clock: Clock,
+  lastSent: () => number,
+): Promise<string | undefined> {
+  const announced = metadata[HEARTBEAT_HEADER]?.[0] ?? "";
+  if (!/^[1-9]\d{0,8}$/.test(announced)) return undefined;
+  const limit = Number(announced) + GRACE;
+  for (let idle = 0; idle < limit;) {
+    await clock.sleep(limit - idle, signal);
+    if (signal.aborted) return undefined;
+    idle = Math.min(traffic.receiveIdle, traffic.sendIdle, clock.now() - lastSent());
+  }
+  return `no heartbeat from the source for ${limit / 1000} s`;
+}

@@ -1,0 +1,52 @@
+/**
+ * Tells an edge that its push is still arriving. The edge's heartbeat is queued behind the push, so
+ * the receiver answers it in advance. Unlike a PING or WINDOW_UPDATE, that answer crosses gRPC
+ * proxies, and every Pinnace release accepts it.
+ *
+ * @module
+ */
+import { TRIGGER_COLLECTION } from "../../model/kind.ts";
+import { requestResourcesCodec } from "../../wire/messages.ts";
+import { STATUS_CODES } from "../../net/grpc/push_stream.ts";
+
+/** Time between reports, well below the 5 s that an edge waits for an answer. Milliseconds. */
+const INTERVAL = 1000;
+
+/** Schedules the reports of one stream. */
+export class UploadReports {
+  /** When the current message began, or was last reported. */
+  #since: number | undefined;
+  #due = false;
+  /** Reports that no heartbeat has been matched with. */
+  #unmatched = 0;
+
+  /** Records that part of a message arrived at `now` (milliseconds). Returns whether a report is due. */
+  arriving(now: number): boolean {
+    if (now - (this.#since ??= now) < INTERVAL) return false;
+    this.#since = now;
+    return this.#due = true;
+  }
+
+  /** Records that a message is complete. */
+  arrived(): void {
+    this.#since = undefined;
+  }
+
+  /** Returns the encoded report if one is due. It counts as sent. */
+  next(): Uint8Array | undefined {
+    if (!this.#due) return undefined;
+    this.#due = false;
+    this.#unmatched++;
+    return requestResourcesCodec.encode({
+      collection: TRIGGER_COLLECTION,
+      errorDetail: { code: STATUS_CODES.UNIMPLEMENTED, message: "receiving" },
+    });
+  }
+
+  /** Matches a heartbeat with an earlier report. Returns false if none is left. */
+  matchHeartbeat(): boolean {
+    if (this.#unmatched === 0) return false;
+    this.#unmatched--;
+    return true;
+  }
+}

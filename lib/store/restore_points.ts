@@ -1,0 +1,44 @@
+/**
+ * Chooses the snapshots that stay in the history because a loss followed them. Without this, a folder
+ * that is emptied file by file would push the last complete snapshot out of the history.
+ *
+ * @module
+ */
+import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import type { StoredSnapshot } from "./store.ts";
+
+/** The sequence number of a snapshot, and the time of the loss after it (ms since the epoch). */
+export type RestorePoint = readonly [sequence: number, lostAt: number];
+
+/** The most restore points that a store keeps; they must fit into the first line of a file. */
+export const MAX_RESTORE_POINTS = 8;
+
+/**
+ * The restore points, oldest first, once `next` follows `previous`: the snapshot before the first loss
+ * of each {@link LOSS_WINDOW}, and the one before the latest loss.
+ */
+export function nextRestorePoints(
+  points: readonly RestorePoint[],
+  previous: Pick<StoredSnapshot, "snapshot" | "sequence"> | undefined,
+  next: Snapshot,
+  now: number,
+): readonly RestorePoint[] {
+  if (previous === undefined) return points;
+  if (countLosses(previous.snapshot.collections, next.collections).size === 0) return points;
+  const [first, latest] = [points.at(-2), points.at(-1)];
+  const isSameWindow = first !== undefined && Math.abs(latest![1] - first[1]) < LOSS_WINDOW;
+  const kept = isSameWindow ? points.slice(0, -1) : points;
+  return [...kept, [previous.sequence, now] as const].slice(-MAX_RESTORE_POINTS);
+}
+
+/** The newest `keep` entries and the restore points, in their order. */
+export function withinHistory<T extends { readonly sequence: number }>(
+  entries: readonly T[],
+  keep: number,
+  points: readonly RestorePoint[],
+): T[] {
+  return entries.filter(({ sequence }, index) =>
+    index >= entries.length - keep || points.some(([kept]) => kept === sequence)
+  );
+}

@@ -1,0 +1,73 @@
+/** Replacing an edge: the alert, `pinnace sources`, and sites, with real processes. */
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { freePorts } from "../../interop/lib/ports.ts";
+import { pinnace } from "../command.ts";
+import { Peer, SPEECHES } from "../../daemon/peer.ts";
+import { Running, sourceLaunch } from "../../daemon/running.ts";
+
+Deno.test("sources: a replaced edge raises an alert and can be forgotten; a site fails over by itself", async () => {
+  const launch = await sourceLaunch();
+  const address = `127.0.0.1:${freePorts(1)[0]}`;
+  const config = (from: string) =>
+    `instance: receiver\nreceive: { address: "${address}", from: [${from}] }\nservices: []\n`;
+  const edge = (n: number) =>
+    Running.start(
+      launch,
+      `instance: pod-${n}
+sinks: ["${address}"]
+services: [{ name: web, ports: [80/HTTP], endpoints: [10.0.0.${n}] }]
+`,
+    );
+  await using receiver = await Running.start(launch, config('"pod-*"'));
+  const sources = (...args: string[]) =>
+    pinnace("sources", ...args, "--admin", receiver.admin, "--store", receiver.store);
+  const serves = async (n: number) => {
+    using peer = await Peer.open(receiver.address, SPEECHES.sotw);
+    await peer.holds({ "default/web": [`10.0.0.${n}`] });
+  };
+  await using one = await edge(1);
+  await serves(1);
+  await one.end("SIGKILL");
+  await using two = await edge(2);
+  for (
+    const [name, error] of [["pod-2", "pod-2 is connected"], [
+      "a/%2F?",
+      "no source a/%2F?;",
+    ]] as const
+  ) {
+    const { code, stderr } = await sources("forget", name);
+    assertEquals(code, 1);
+    assertStringIncludes(stderr, error);
+  }
+  assertMatch((await sources("list")).stdout, /pod-1 .* stale .*\n.*pod-2 .* connected /);
+  await receiver.logged(/staleSource.*pod-1.*overrides 1 .*pod-2/);
+  assertStringIncludes(
+    (await receiver.get("/metrics")).text,
+    'pinnace_findings{severity="warning"} 1',
+  );
+  assertEquals((await sources("forget", "pod-1")).stdout, "forgot pod-1 (resources: 1)\n");
+  await serves(2);
+  await receiver.logged(/resolved.*staleSource/);
+
+  await receiver.write(config('{ source: "pod-*", site: fra }'));
+  await using three = await edge(3);
+  await two.end("SIGKILL");
+  await serves(3);
+  await receiver.end("SIGTERM");
+  await two.run();
+  await three.end("SIGKILL");
+  await receiver.run();
+  await serves(2); // a resumed stream without changes also counts as synced
+  const listed: Record<string, string>[] =
+    JSON.parse((await sources("list", "--format", "json")).stdout).sources;
+  assertEquals(Object.fromEntries(listed.map((one) => [one.name, one.site ?? one.activeMember])), {
+    "pod-2": "fra",
+    "site://fra": "pod-2",
+    "pod-3": "fra",
+  });
+  assertEquals((await receiver.status()).findings, []);
+
+  await two.end("SIGTERM");
+  assertEquals((await sources("forget", "site://fra")).code, 0);
+  assertEquals((await sources("list")).stdout, "no sources\n");
+});

@@ -1,0 +1,23 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { wrong } from "../testdata/settings_input.ts";
+
+const listen = (rest: string) => `listen: [{ address: "127.0.0.1:1", ${rest} }]`;
+const admin = (rest: string) => `admin: { address: "0.0.0.0:1", tls: t, ${rest} }`;
+
+Deno.test("access: rules that cannot mean what they say are told", () => {
+  const cases: [string, RegExp][] = [
+    [listen("allow: [{ namespaces: [a] }]"), /does not say whom/],
+    [listen("tokens: { a: f }, allow: [{ anyone: true, token: a }]"), /names someone/],
+    [listen("tokens: { a: f }, allow: [{ token: a, jwt: b }]"), /bears one token/],
+    [listen("tokens: { a: f }, allow: [{ token: b }]"), /matches no name/],
+    [listen("allow: [{ jwt: a }]"), /no JWT counts/],
+    [listen("allow: [{ identity: a }]"), /no `tls` here/],
+    [listen("tls: t, allow: ['*', { identity: a, kinds: [Sidecar] }]"), /item 2 .* never counts/],
+    ['listen: ["127.0.0.1:0", { address: "127.0.0.1:0", tokens: { a: f } }]', /twice/],
+    [admin("tokens: { a: f }"), /only where `allow` names/],
+    [admin("allow: [{ identity: a, act: true, namespaces: [a] }]"), /every namespace/],
+  ];
+  for (const [yaml, said] of cases) assertMatch(wrong(yaml).join("\n"), said, yaml);
+  assertEquals(wrong(admin("tokens: { a: f }, allow: [b, { token: a, act: true }]")), []);
+  assertEquals(wrong(listen("allow: [{ anyone: true, kinds: [ServiceEntry] }]")), []);
+});

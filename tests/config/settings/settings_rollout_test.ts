@@ -1,0 +1,20 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { normalise, wrong } from "../testdata/settings_input.ts";
+
+Deno.test("rollout settings: defaults are filled in, and `verify` is one or several", () => {
+  const { push, verify } = normalise(
+    "{ push: { waves: { advance: manual }, rollback: off }, verify: { istiod: 'http://a:1' } }",
+  );
+  assertEquals([push.waves, push.rollback], [{ advance: "manual", hold: 30_000 }, undefined]);
+  assertEquals(verify, [{ url: "http://a:1", node: "*", every: 60_000, within: 5000 }]);
+  assertEquals(normalise("verify: [{ istiod: 'http://a:1' }]").verify, verify);
+});
+
+Deno.test("rollout settings: what is no URL, or holds a secret, is refused and not repeated", () => {
+  assertMatch(wrong("verify: [{ istiod: 'a:1' }]").join(), /verify.0.istiod: `istiod` is no URL/);
+  for (const rest of ["me:hush@a/", "a/?token=hush", "a/T0/hush0123456789abcdefgh", "a/$hush"]) {
+    const found = wrong(`alerts: { webhook: "https://${rest}" }`);
+    assertEquals([found.length, found[0]!.includes("hush")], [1, false], rest);
+  }
+  assertEquals(wrong("alerts: { webhook: 'https://a/hooks/pinnace?site=fra' }"), []);
+});

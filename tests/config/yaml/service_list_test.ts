@@ -1,0 +1,59 @@
+import { assert, assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { parse } from "../../../lib/config/yaml/parse.ts";
+import { type ListItem, parseByItems } from "../../../lib/config/yaml/service_list.ts";
+
+const itemsOf = (text: string, known: readonly string[] = []) =>
+  parseByItems(text, (item) => known.includes(item))?.services as ListItem[] | undefined;
+
+Deno.test("service list: only items that are new are parsed", () => {
+  const text = (b: number) => `# ours\nservices:\n  # all\n  - a: 1\n  - b: ${b}\n\nlog: {}\n`;
+  const items = itemsOf(text(3), itemsOf(text(2))!.map((item) => item.text))!;
+  assertEquals(items.map(({ parsed }) => parsed), [undefined, [{ b: 3 }]]);
+  assertEquals(items[0]!.take(), { a: 1 });
+});
+
+const SOUND = ["  - a: 1", "  - b: [1, 2]", "    c: x", "", "# note", "  - d: |+", "      text"];
+const ODD = [
+  ...['  - e: "open', '  - shut"', "  - f: [", "    ]", "  - &x g", "  - *x", "h: &x 1", "i: *x"],
+  ...[
+    "  -",
+    "- j",
+    " - k",
+    "---",
+    "...",
+    "%YAML 1.2",
+    "services:",
+    'l: "',
+    '"',
+    "m: |",
+    "\t",
+    "  n",
+  ],
+  ...["  - 1.10: o", "p: {", "}", "<<: { services: [] }", "\ufeff", "  - q\r  - r", "# \u0001"],
+];
+
+Deno.test("service list: whatever the lines, it reads what the parser reads of the whole, or nothing", () => {
+  const line = fc.oneof(
+    { arbitrary: fc.constantFrom(...SOUND), weight: 3 },
+    fc.constantFrom(...ODD),
+  );
+  const before = fc.array(fc.constantFrom("", "# top", ...ODD), { maxLength: 1 });
+  const known = new Set<string>();
+  let read = 0;
+  const ends = fc.constantFrom("\n", "\r\n");
+  fc.assert(
+    fc.property(before, fc.array(line, { maxLength: 7 }), ends, (head, lines, end) => {
+      const text = [...head, "services:", ...lines].join(end);
+      const document = parseByItems(text, (item) => known.has(item));
+      if (document === undefined) return;
+      read++;
+      const items = document.services as ListItem[];
+      for (const item of items) known.add(item.text);
+      const whole = { ...document, services: items.map((item) => item.take()) };
+      assertEquals(parse(text), { ok: true, documents: new Map([[0, whole]]) });
+    }),
+    { numRuns: 10_000, seed: 1 },
+  );
+  assert(read > 500, `only ${read} were read by items`);
+});

@@ -1,0 +1,178 @@
+/**
+ * A running Pinnace whose ports all have rules, and the secrets that it is shown.
+ *
+ * @module
+ */
+import * as grpc from "@grpc/grpc-js";
+import { rawMethod, writeMetadata } from "../../lib/net/grpc/grpc_bytes.ts";
+import { gatedCredentials } from "../../lib/net/dial/credentials.ts";
+import { Pinnace, type PinnaceConfig } from "../interop/lib/pinnace.ts";
+import { freePorts } from "../interop/lib/ports.ts";
+import { Issuer, jwks, TRUST } from "../net/tls/issuer.ts";
+import { mutual } from "../net/tls/tls_bench.ts";
+
+/** In every secret of these tests. */
+export const CANARY = "c4n4ry";
+
+/** The token of this holder. */
+export const tokenOf = (name: string): string => `${CANARY}-${name}`;
+
+/** Whose JWTs count. */
+export const issuer = new Issuer();
+
+const HOLDERS = ["all", "shop", "rules", "unlisted"];
+
+const BEARERS = {
+  tokens: Object.fromEntries(HOLDERS.map((name) => [name, `${name}.token`])),
+  jwt: { ...TRUST, jwks: "jwks" },
+};
+
+/** Who reads what at first. */
+export const ALLOW: readonly object[] = [
+  { token: "all" },
+  { token: "shop", namespaces: ["shop"] },
+  { token: "rules", kinds: ["DestinationRule"] },
+  { jwt: "team:*", namespaces: ["shop"] },
+];
+
+const service = (namespace: string, name: string) => ({
+  ...{ name, namespace, ports: ["80/HTTP"] },
+  endpoints: ["10.0.0.1"],
+});
+
+/** One call with one request, and all that came back. */
+export class Asked {
+  text = "";
+  answers = 0;
+  status: grpc.StatusObject | undefined;
+}
+
+/** What a test says of the configuration. */
+export interface Rules {
+  readonly allow?: readonly object[];
+  readonly from?: readonly object[];
+  readonly more?: Partial<PinnaceConfig>;
+}
+
+/** Disposing it ends all calls and the process. */
+export class Guarded implements AsyncDisposable {
+  readonly pinnace: Pinnace;
+  readonly receive: number;
+  /** `https://host:port`. */
+  readonly admin: string;
+  /** Every call that was made. */
+  readonly asked: Asked[] = [];
+  readonly #client: grpc.Client;
+
+  private constructor(pinnace: Pinnace) {
+    const [receive, admin] = freePorts(2);
+    this.pinnace = pinnace;
+    this.receive = receive!;
+    this.admin = `https://localhost:${admin}`;
+    this.#client = new grpc.Client(
+      pinnace.address,
+      gatedCredentials({ now: () => performance.now() }),
+    );
+  }
+
+  /** Files are written; nothing runs yet. */
+  static async prepare(): Promise<Guarded> {
+    const guarded = new Guarded(
+      await Pinnace.prepare({ services: [] }, { env: { SECRET: CANARY } }),
+    );
+    const files = {
+      "tls.crt": mutual.cert,
+      "tls.key": mutual.key,
+      "ca.crt": mutual.ca,
+      jwks: jwks(issuer),
+    };
+    for (const [name, text] of Object.entries(files)) await guarded.file(name, text);
+    for (const name of HOLDERS) await guarded.file(`${name}.token`, tokenOf(name));
+    await guarded.write();
+    return guarded;
+  }
+
+  /** Starts the process, and waits until it has read its files. */
+  async run(): Promise<void> {
+    await this.pinnace.run({ ready: false });
+    await this.logged(/status and metrics/);
+  }
+
+  /** Replaces a file beside the configuration; gives its path. */
+  async file(name: string, text: string): Promise<string> {
+    const path = `${this.pinnace.folder}/${name}`;
+    await Deno.writeTextFile(`${path}.new`, text);
+    await Deno.rename(`${path}.new`, path);
+    return path;
+  }
+
+  /** Replaces the configuration. */
+  write({ allow = ALLOW, from = [{ source: "jwt:edge-*" }], more }: Rules = {}): Promise<void> {
+    const vaults = Array.from({ length: 20 }, (_, i) => service("bank", `vault${i}`));
+    return this.pinnace.write({
+      services: [service("shop", "orders"), ...vaults],
+      peers: [{ match: { id: "greedy" }, namespaces: ["shop", "bank"] }],
+      listen: [{ address: this.pinnace.address, ...BEARERS, allow }],
+      receive: { address: `127.0.0.1:${this.receive}`, ...BEARERS, from, warmup: "0s" },
+      admin: {
+        ...{ address: `127.0.0.1:${new URL(this.admin).port}`, tls: ".", ...BEARERS },
+        allow: [...allow, { identity: "edge.example", act: true }],
+      },
+      ...more,
+    });
+  }
+
+  /** Sends one request to a method; its side stays open where the method is a stream. */
+  ask(path: string, request: Uint8Array, token?: string): Asked {
+    const { requestSerialize, responseDeserialize } = rawMethod(path, true);
+    const metadata = writeMetadata(token === undefined ? {} : { authorization: `Bearer ${token}` });
+    const call = this.#client.makeBidiStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      metadata,
+    );
+    const asked = new Asked();
+    call.on("data", (bytes: Uint8Array) => {
+      asked.answers++;
+      asked.text += new TextDecoder().decode(bytes);
+    }).on("error", () => {}).on("status", (status) => asked.status = status);
+    call.write(request);
+    if (/\/(Fetch|Check)/.test(path)) call.end();
+    this.asked.push(asked);
+    return asked;
+  }
+
+  /** Asks the admin listener, with a token or a certificate. */
+  async http(
+    path: string,
+    who?: string | { readonly cert: string; readonly key: string },
+    { method = "GET", headers = {} } = {},
+  ): Promise<{ readonly status: number; readonly text: string }> {
+    using client = Deno.createHttpClient({
+      caCerts: [mutual.ca],
+      ...(typeof who === "object" && who),
+    });
+    const bearer = typeof who === "string" && { authorization: `Bearer ${who}` };
+    const response = await fetch(this.admin + path, {
+      client,
+      method,
+      headers: { ...headers, ...bearer },
+    });
+    return { status: response.status, text: await response.text() };
+  }
+
+  /** Waits for a line of the log. */
+  async logged(pattern: RegExp): Promise<void> {
+    const { process } = this.pinnace;
+    await process.expect(
+      `it logs ${pattern}`,
+      () => process.objects.some((line) => pattern.test(JSON.stringify(line))),
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.pinnace[Symbol.asyncDispose]();
+    this.#client.close();
+  }
+}

@@ -1,0 +1,86 @@
+/** What the metadata of manifests decide: times, labels and revisions. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { explanationSchema } from "../../lib/cli/explain/schema.ts";
+import { Catalogues } from "../../lib/view/catalogue.ts";
+import { Case } from "../config/testdata/manifest_case.ts";
+import { folder, pinnace } from "../cli/command.ts";
+
+function object(kind: string, metadata: object, spec: object): string {
+  return `--- ${JSON.stringify({ apiVersion: "networking.istio.io/v1", kind, metadata, spec })}\n`;
+}
+
+const HOST = "s.example.com";
+const ofRevision = (name: string) => ({ name, labels: { "istio.io/rev": name } });
+const service = (metadata: object = { name: "s" }) =>
+  object("ServiceEntry", metadata, {
+    hosts: [HOST],
+    ports: [{ name: "http", number: 80, protocol: "HTTP" }],
+    resolution: "STATIC",
+    workloadSelector: { labels: { app: "s" } },
+  });
+const workload = (metadata: object, address: string, app = "s") =>
+  object("WorkloadEntry", metadata, { address, labels: { app } });
+const routes = (metadata: object, destination: object = { host: HOST }) =>
+  object("VirtualService", metadata, { hosts: [HOST], http: [{ route: [{ destination }] }] });
+
+Deno.test("manifests: another creationTimestamp is a change, and diff shows it", async () => {
+  const of = (year: number) => service({ name: "s", creationTimestamp: `${year}-01-01T00:00:00Z` });
+  await using dir = await folder({ "a.yaml": of(2021), "b.yaml": of(2022) });
+  const { stdout } = await pinnace("diff", `${dir.path}/a.yaml`, `${dir.path}/b.yaml`);
+  assertStringIncludes(
+    stdout,
+    'creationTimestamp: "2021-01-01T00:00:00Z" → "2022-01-01T00:00:00Z"',
+  );
+});
+
+Deno.test("manifests: labels of a WorkloadEntry's metadata go before those of its spec", () => {
+  using conf = new Case({
+    "istio/a.yaml": service() + workload({ name: "w", labels: { app: "s" } }, "192.0.2.1", "other"),
+  });
+  assertEquals(conf.load().findings, []);
+  const { endpoints } = new Catalogues().of(conf.snapshot).services.get("default/s")!.service;
+  assertEquals(endpoints.map(({ address }) => address), ["192.0.2.1"]);
+});
+
+Deno.test("revisions: objects of two are no rivals, nor of use to each other; nothing is told twice", () => {
+  const to = { host: HOST, subset: "v1" };
+  const subsets = [{ name: "v1", labels: { version: "v1" } }];
+  using conf = new Case({
+    "istio/a.yaml": [
+      service(),
+      routes(ofRevision("a"), to),
+      routes(ofRevision("b"), to),
+      object("DestinationRule", ofRevision("a"), { host: HOST, subsets }),
+      object("DestinationRule", { name: "all" }, { host: "none.example.com" }),
+    ].join(""),
+  });
+  conf.load();
+  assertEquals(conf.said().map((line) => line.replace(/:\d+: .* \[/, " [")).sort(), [
+    "istio/a.yaml:3 [pinnace/unknown-subset]",
+    "istio/a.yaml:5 [pinnace/unknown-host]",
+  ]);
+});
+
+const WORKLOADS = workload({ name: "w" }, "192.0.2.1") + workload(ofRevision("b"), "192.0.2.2");
+
+Deno.test("revisions: render --as shows what is for all, as a server gives it", async () => {
+  await using dir = await folder({ "a.yaml": service() + WORKLOADS });
+  const { stdout } = await pinnace("render", "-c", dir.path, "--as", "envoy", "--format", "text");
+  assertStringIncludes(stdout, "1 endpoint: 192.0.2.1:80");
+});
+
+Deno.test("revisions: explain goes by that of the service, and says who is left out", async () => {
+  const peers = [{ revision: "a" }, { revision: "b" }, { as: "envoy" }, {}].map((rule, index) => ({
+    match: { id: `p${index}` },
+    ...rule,
+  }));
+  await using dir = await folder({
+    "a.yaml": service(ofRevision("a")) + WORKLOADS,
+    "p.json": JSON.stringify({ peers, services: [] }),
+  });
+  const { stdout } = await pinnace("explain", "-c", dir.path, HOST, "--format", "json");
+  const { endpoints, audiences, clients } = explanationSchema.parse(JSON.parse(stdout));
+  assertEquals(endpoints.map(({ address }) => address), ["192.0.2.1"]);
+  assertEquals(audiences.map(({ gets }) => gets), [true, false, false, true]);
+  assertStringIncludes(clients.envoy!.without[0]!.what, "it is of revision a");
+});

@@ -1,0 +1,73 @@
+/** What the program may do: each permission that it has is needed, and paths may be as few as there are. */
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { PERMISSIONS } from "../../scripts/compile.ts";
+import { freePort } from "../interop/lib/ports.ts";
+import { Process } from "../interop/lib/process.ts";
+import { folder } from "../cli/command.ts";
+
+const ROOT = new URL("../../", import.meta.url).pathname;
+
+/** A folder with a configuration, a folder for a store, and the program started on them with these flags. */
+async function start(flags: (place: string) => readonly string[]) {
+  const port = freePort();
+  await using stack = new AsyncDisposableStack();
+  const dir = stack.use(
+    await folder({
+      "pinnace.yaml": `listen: ["127.0.0.1:${port}"]\nadmin: false\n` +
+        "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n",
+    }),
+  );
+  await Deno.mkdir(`${dir.path}/store`);
+  const own = ["--config", `${dir.path}/pinnace.yaml`, "--store", `${dir.path}/store`];
+  const process = stack.use(
+    Process.start({
+      name: "pinnace",
+      command: Deno.execPath(),
+      args: ["run", "--no-prompt", ...flags(dir.path), `${ROOT}main.ts`, ...own],
+      cwd: dir.path,
+    }),
+  );
+  const all = stack.move();
+  const asyncDispose = () => all.disposeAsync();
+  return { process, dir, [Symbol.asyncDispose]: asyncDispose };
+}
+
+/** What it logged, once it serves or has ended. */
+async function settled(process: Process): Promise<string> {
+  await process.expect("it serves or ends", () => {
+    return process.ended !== undefined || process.text.some((line) => /serving MCP/.test(line));
+  });
+  return process.text.join("\n");
+}
+
+Deno.test("permissions: with all of them but one it cannot do its work", async (t) => {
+  const without: Readonly<Record<string, RegExp>> = {
+    "--allow-net": /Requires net access/,
+    "--allow-read": /Requires read access/,
+    "--allow-write": /Requires write access.*kept in memory only/,
+    "--allow-env": /Requires env access/,
+    "--allow-sys=hostname": /Requires sys access to "hostname"/,
+  };
+  const allowed = PERMISSIONS.filter((flag) => flag.startsWith("--allow-"));
+  assertEquals(Object.keys(without).sort(), [...allowed].sort());
+  for (const [flag, says] of Object.entries(without)) {
+    await t.step(`without ${flag}`, async () => {
+      await using started = await start(() => PERMISSIONS.filter((one) => one !== flag));
+      assertMatch(await settled(started.process), says);
+    });
+  }
+});
+
+Deno.test("permissions: of the file system, reading configuration and program and writing the store is enough", async () => {
+  await using started = await start((place) => [
+    ...["--deny-import", "--allow-net", "--allow-env", "--allow-sys=hostname"],
+    `--allow-read=${ROOT},${place},/etc/ssl/certs`,
+    `--allow-write=${place}/store`,
+  ]);
+  const text = await settled(started.process);
+  assertStringIncludes(text, "serving MCP and ADS");
+  assertStringIncludes(text, "snapshots are kept");
+  assert(!/Requires|NotCapable/.test(text), text);
+  const stored = [...Deno.readDirSync(`${started.dir.path}/store/snapshots`)];
+  assertEquals(stored.length, 1);
+});

@@ -1,0 +1,47 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { HttpCallError, postJson } from "../../lib/net/http/json_call.ts";
+import { ATTEMPTS, MOST_WAITING, Webhook } from "../../lib/daemon/webhook.ts";
+import { FakeClock } from "../base/fake_clock.ts";
+
+/** Sends notices 0, 1, … to a webhook that answers as `status` says, for an hour. */
+async function deliver(notices: number, status: (attempt: number) => number) {
+  const clock = new FakeClock();
+  const tried: unknown[] = [];
+  await using webhook = new Webhook({
+    clock,
+    random: () => 0,
+    onFailure: () => {},
+    post: (notice) => {
+      const answer = status(tried.push(notice));
+      return answer === 200 ? Promise.resolve() : Promise.reject(new HttpCallError("no", answer));
+    },
+  });
+  for (let notice = 0; notice < notices; notice++) webhook.send(notice);
+  await clock.advance(3_600_000);
+  return { tried, ...webhook.counts };
+}
+
+Deno.test("webhook: a notice is tried until it is taken, and later ones wait for it", async () => {
+  const done = await deliver(2, (attempt) => attempt < 3 ? 503 : 200);
+  assertEquals(done, { tried: [0, 0, 0, 1], delivered: 2, failed: 2, dropped: 0 });
+});
+
+Deno.test("webhook: attempts and the queue are bounded", async () => {
+  assertEquals((await deliver(1, () => 500)).tried.length, ATTEMPTS);
+  assertEquals((await deliver(1, () => 400)).tried.length, 1);
+  const { tried, dropped } = await deliver(MOST_WAITING + 3, () => 200);
+  assertEquals([tried.slice(0, 2), dropped], [[0, 3], 2]);
+});
+
+Deno.test("webhook: no redirect is followed, and no error repeats the path", async () => {
+  const server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    ({ url }) => url.endsWith("/on") ? new Response() : Response.redirect(`${url}/on`, 307),
+  );
+  const url = new URL(`http://127.0.0.1:${server.addr.port}/hush`);
+  const post = () => postJson({ url }, {}, new AbortController().signal);
+  await assertRejects(post, HttpCallError, `${url.origin} answers 307`);
+  await server.shutdown();
+  const { message } = await assertRejects(post, HttpCallError, url.origin);
+  assert(!message.includes("hush") && /refused|closed|reset/i.test(message), message);
+});

@@ -1,0 +1,154 @@
+/**
+ * A source registry with a fake clock, an in-memory disk and the real guard.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import type { PullSettings, ReceiveSettings } from "../../lib/model/settings.ts";
+import type { Judgement, SourceStore, StoredSource } from "../../lib/ingest/received.ts";
+import type { SourceConnection, SourceIntroduction } from "../../lib/ingest/registry.ts";
+import type { SourceEvent } from "../../lib/ingest/source_events.ts";
+import { Sources } from "../../lib/ingest/sources.ts";
+import { type Collections, Parts } from "../../lib/publish/source_states.ts";
+import { FakeClock, settle } from "../base/fake_clock.ts";
+import { resource } from "../snapshot/snapshots.ts";
+
+export const TYPE = "istio/networking/v1alpha3/serviceentries";
+
+export const RECEIVE: ReceiveSettings = {
+  address: "127.0.0.1:0",
+  insecure: false,
+  from: [],
+  tokens: {},
+  merge: "refuse",
+  collections: [],
+};
+
+export const PULL: PullSettings = {
+  url: "xds://127.0.0.1:1",
+  address: "127.0.0.1:1",
+  headers: {},
+  namespaces: [],
+};
+
+/** A push that holds these names and nothing else. */
+export function push(...names: string[]): Extract<Judgement, { kind: "accepted" }> {
+  return {
+    kind: "accepted",
+    head: { type: TYPE, nonce: "n", version: "v", incremental: false },
+    kindName: "ServiceEntry",
+    resources: names.map((name) => ({ resource: resource(name, "x"), told: `${name}@1` })),
+    removed: [],
+    findings: [],
+  };
+}
+
+export const many = (count: number) => Array.from({ length: count }, (_, n) => `a/svc-${n}`);
+
+/** Saves at once unless it is told to hang or fail. */
+export class Disk implements SourceStore {
+  readonly sources = new Map<string, StoredSource>();
+  failing: Error | undefined;
+  hanging = false;
+  load = () => Promise.resolve([...this.sources.values()]);
+  save(source: StoredSource): Promise<void> {
+    if (this.hanging) return new Promise(() => {});
+    if (this.failing !== undefined) return Promise.reject(this.failing);
+    this.sources.set(source.name, source);
+    return Promise.resolve();
+  }
+  remove(name: string): Promise<void> {
+    this.sources.delete(name);
+    return Promise.resolve();
+  }
+  findings = () => [];
+}
+
+export class Bench implements AsyncDisposable {
+  readonly clock = new FakeClock();
+  readonly events: SourceEvent[] = [];
+  readonly allowed: string[] = [];
+  /** What is in effect, by source. */
+  readonly effect = new Map<string, Collections>();
+  readonly offers: string[] = [];
+  readonly parts = new Parts({ held: () => {}, released: () => {} });
+  readonly sources: Sources;
+
+  constructor(readonly disk = new Disk()) {
+    this.sources = new Sources({
+      store: disk,
+      clock: this.clock,
+      onEvent: (event) => this.events.push(event),
+      pause: () => ({ [Symbol.dispose]: () => {} }),
+      allowed: (name, namespaces) => this.allowed.push(`${name}: ${namespaces.join(" ")}`),
+      offer: (name, collections, { trusted = false, held = false }) => {
+        const limit = trusted ? 1 : 0.5;
+        const offered = this.parts.offer(name, collections, { limit, strict: held, now: 0 });
+        if (offered === "accepted") this.#put(name, collections);
+        this.offers.push(`${name}: ${this.names(name).join(" ")}`);
+        return offered;
+      },
+    });
+  }
+
+  #put(name: string, collections: Collections | undefined): void {
+    if (collections === undefined) this.effect.delete(name);
+    else this.effect.set(name, collections);
+  }
+
+  /** Lets pass what is held of the only source that is. */
+  confirm(): void {
+    const { name, collections } = this.parts.confirm(this.parts.held[0]!.id)!;
+    this.#put(name, collections);
+    this.sources.confirmed(name);
+  }
+
+  connect(name: string, more: Partial<SourceIntroduction> = {}) {
+    const connected = this.sources.connect({ name, address: "127.0.0.1", end: () => {}, ...more });
+    assert(typeof connected.refused !== "string", "it is let in");
+    return connected as SourceConnection;
+  }
+
+  names(source: string): string[] {
+    return Array.from(this.effect.get(source)?.get("ServiceEntry") ?? [], ({ name }) => name);
+  }
+
+  get said(): string[] {
+    return this.events.map(({ kind, name }) => `${name} ${kind}`);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const disposed = this.sources[Symbol.asyncDispose]();
+    await this.clock.advance(2000); // it waits no longer for a save that hangs
+    await disposed;
+    assertEquals(this.clock.sleeping, 0, "no timer is left");
+  }
+}
+
+export function bench(rules: { receive?: ReceiveSettings; pull?: readonly PullSettings[] } = {}) {
+  const made = new Bench();
+  made.sources.configure({ receive: RECEIVE, pull: [], ...rules });
+  return made;
+}
+
+export const SIGNAL = new AbortController().signal;
+export const take = (source: SourceConnection, ...names: string[]) =>
+  source.take(push(...names), SIGNAL);
+
+/** Connects a source that delivers these ServiceEntries as its complete state. */
+export async function sync(on: Bench, name: string, ...names: string[]): Promise<SourceConnection> {
+  const source = on.connect(name);
+  source.requested!([TYPE]);
+  await take(source, ...names);
+  await settle();
+  return source;
+}
+
+/** Starts another registry on a copy of the disk, as after a crash. */
+export async function restarted(before: Bench, receive: ReceiveSettings = RECEIVE): Promise<Bench> {
+  const after = new Bench();
+  before.disk.sources.forEach((source, name) => after.disk.sources.set(name, source));
+  await after.sources.load({ served: new Map(), origins: new Map() });
+  after.sources.configure({ receive, pull: [] });
+  return after;
+}

@@ -1,0 +1,60 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import type { Denial, Grant } from "../../../lib/model/access.ts";
+import { Warden } from "../../../lib/net/auth/stream_authorizer.ts";
+import { until } from "../../interop/lib/wait.ts";
+import { DAY } from "../tls/certificates.ts";
+import { FakeClock, FakeStream } from "../fakes.ts";
+import { authority, Bench, client, mutual, stranger } from "../tls/tls_bench.ts";
+
+const EXPIRED: Denial = { code: "UNAUTHENTICATED", message: "expired" };
+
+Deno.test("warden: a stream is checked again every 5 minutes, though nothing is said to change", async () => {
+  const [clock, stream] = [new FakeClock(), new FakeStream()];
+  const expires = clock.now() + 400_000;
+  const decide = () => Promise.resolve(clock.now() < expires ? {} : EXPIRED);
+  using warden = new Warden({ clock, decide, denied() {} });
+  assertEquals(await warden.admit(stream), {});
+  await clock.pass(599_999);
+  assertEquals(stream.signal.aborted, false);
+  await clock.pass(1);
+  assertEquals(stream.signal.aborted, true);
+});
+
+Deno.test("warden: nobody gets in by rules that changed while they were applied, nor by an error", async () => {
+  const slow = Promise.withResolvers<Grant | Denial>();
+  const answers = [slow.promise, Promise.resolve(EXPIRED)];
+  const said: string[] = [];
+  using warden = new Warden({
+    clock: new FakeClock(),
+    decide: () => answers.shift() ?? Promise.reject(new Error("hunter2")),
+    denied: (_, message) => said.push(message),
+  });
+  const admitted = warden.admit(new FakeStream());
+  warden.changed();
+  slow.resolve({});
+  assertEquals([await admitted, await warden.admit(new FakeStream())], [undefined, undefined]);
+  assertEquals(said, ["expired", "the credentials could not be checked"]);
+});
+
+Deno.test("tls: a connection ends when its authority is withdrawn or its certificate expires, and no other does", async () => {
+  const said: string[] = [];
+  let ahead = 0;
+  await using bench = await Bench.open({ ...mutual, ca: authority.cert + stranger.cert }, {
+    onPutOut: (_, why) => said.push(why),
+    wallClock: () => Date.now() + ahead,
+  });
+  await using below = await authority.subordinate("Below");
+  const leaf = await below.issue({ names: "DNS:below.example" });
+  await using direct = bench.dial(client);
+  await using chained = bench.dial({ key: leaf.key, cert: leaf.cert + below.cert });
+  await using other = bench.dial(await stranger.issue({ names: "DNS:other.example" }));
+  await until("all are in", () => bench.gates.length === 3);
+  await bench.folder.writeTls({ ca: authority.cert });
+  await until("one is out", () => other.closed);
+  ahead = DAY;
+  await bench.security.reload();
+  assertMatch(said.join("\n"), /^.*other.example.*not signed by an authority.*$/);
+  ahead = 31 * DAY;
+  await until("all are out", () => direct.closed && chained.closed);
+  assertMatch(said.at(-1)!, /expired on/);
+});

@@ -1,0 +1,74 @@
+/** What honest peers are spared. That each limit is reached is in tests/interop/limits_test.ts. */
+import { assertEquals } from "@std/assert";
+import { STATUS_CODES } from "../../../lib/net/grpc/push_stream.ts";
+import { UnackedWatch } from "../../../lib/server/session/unacked_watch.ts";
+import { Caller, Serving } from "../../server/serving.ts";
+import { until } from "../sockets.ts";
+
+/** 200 requests at once, and no more ever: time stands still. */
+const FROZEN = { now: () => 0, bounds: { requests: 20 } };
+
+function flood(caller: Caller, count: number) {
+  const call = caller.call();
+  for (let i = 0; i < count; i++) call.send("x");
+  return call;
+}
+
+Deno.test("call limits: dialling again earns no new burst, and a neighbour keeps its own", async () => {
+  let heard = 0;
+  await using serving = await Serving.start((stream) => stream.onRequest(() => heard++), FROZEN);
+  await using neighbour = new Caller(serving.port);
+  flood(neighbour, 0);
+  await until(() => serving.streams.length === 1, "the neighbour is in");
+  for (const burst of [200, 100]) {
+    await using caller = new Caller(serving.port);
+    assertEquals((await flood(caller, 300).ended()).code, STATUS_CODES.RESOURCE_EXHAUSTED);
+    assertEquals(heard, burst - 1, "the stream itself is one");
+    heard = 0;
+  }
+  flood(neighbour, 190);
+  await until(() => heard === 190, "the neighbour is heard", 10_000);
+});
+
+Deno.test("call limits: answers that we asked for do not count", async () => {
+  let heard = 0;
+  await using serving = await Serving.start((stream) =>
+    stream.onRequest(() => {
+      heard++;
+      stream.solicited!();
+    }), FROZEN);
+  await using caller = new Caller(serving.port);
+  flood(caller, 300);
+  await until(() => heard === 300, "all are heard", 10_000);
+});
+
+Deno.test("call limits: a stream that is over makes room for another", async () => {
+  await using serving = await Serving.start(() => {}, { bounds: { streams: 1 } });
+  await using caller = new Caller(serving.port);
+  const first = caller.call();
+  assertEquals((await caller.call().ended()).code, STATUS_CODES.RESOURCE_EXHAUSTED);
+  first.raw.cancel();
+  await until(() => serving.server.streams === 0, "the first is gone");
+  caller.call();
+  await until(() => serving.streams.length === 2, "the next is in");
+});
+
+Deno.test("call limits: where it is we who ask, the peer may be silent", async () => {
+  await using serving = await Serving.start(() => {}, { bounds: { firstRequest: 1000 } });
+  serving.server.addStream("/test.Service/Sink", () => {}, { weAsk: true });
+  await using caller = new Caller(serving.port);
+  const asked = caller.call("/test.Service/Sink");
+  assertEquals((await caller.call().ended()).code, STATUS_CODES.DEADLINE_EXCEEDED);
+  assertEquals(asked.status, undefined);
+});
+
+Deno.test("unacked watch: each push has the whole time, whatever the wall clock says", () => {
+  const watch = new UnackedWatch(100);
+  const status = { type: "t", pending: true, acks: 0, nacks: 0, parked: 0 };
+  const session = { oldestUnacked: -1e9, bytesSent: 0, subscriptions: () => [status] };
+  assertEquals([0, 99].map((now) => watch.overdue(session, now)), [false, false]);
+  session.oldestUnacked = 1e9;
+  assertEquals([100, 199, 200].map((now) => watch.overdue(session, now)), [false, false, true]);
+  status.pending = false;
+  assertEquals(watch.overdue(session, 300), false);
+});

@@ -1,0 +1,102 @@
+/**
+ * Builds certificate chains with openssl, and asks `openssl verify` about them.
+ *
+ * @module
+ */
+import type { Buffer } from "node:buffer";
+import type { Role } from "../../../lib/net/tls/x509/certificate.ts";
+import { trustStore } from "../../../lib/net/tls/x509/trust_store.ts";
+import { caConfig, DAY, openssl, stamp, TempFolder } from "./certificates.ts";
+
+/** One certificate to generate. */
+export interface Spec {
+  /** In openssl's syntax. An empty list makes an X.509 v1 certificate. */
+  readonly extensions: readonly string[];
+  readonly subject?: string;
+  /** A curve such as `P-256` (default), or an argument of `-newkey`. */
+  readonly key?: string;
+  /** Reuses the key of the certificate with this index. */
+  readonly keyOf?: number;
+  /** Index of the issuer. Default: the previous certificate; the first signs itself. */
+  readonly issuer?: number;
+  /** More options for `openssl ca`. */
+  readonly signing?: readonly string[];
+}
+
+/** A chain and its expected result. */
+export interface ChainCase {
+  /** Root first, leaf last. */
+  readonly specs: readonly Spec[];
+  /** Indexes of the trusted certificates. Default: the first. */
+  readonly trust?: readonly number[];
+  /** Indexes sent after the leaf. Default: all between leaf and first. */
+  readonly send?: readonly number[];
+  /** The reason for refusal. Absent: the chain is valid. */
+  readonly refusal?: RegExp;
+  /** The role in which the chain is valid despite `refusal`. */
+  readonly validFor?: Role;
+  /** We refuse the chain on purpose, though OpenSSL may accept it. */
+  readonly stricter?: boolean;
+}
+
+/** Generates `ca.crt`, `tls.key`, and `tls.crt` with the leaf and the certificates sent along. */
+export async function buildChain({ specs, trust = [0], send }: ChainCase): Promise<TempFolder> {
+  const folder = await TempFolder.create();
+  await folder.write("index.txt", "");
+  await folder.write("serial", "1000");
+  await folder.write("ca.cnf", caConfig(folder.path).replace("supplied", "optional"));
+  await folder.write("req.cnf", "[req]\ndistinguished_name=dn\n[dn]\n");
+  for (const [index, spec] of specs.entries()) await generate(folder, index, spec);
+  const read = (name: string) => Deno.readTextFileSync(folder.at(name));
+  const bundle = (indexes: readonly number[]) => indexes.map((one) => read(`${one}.crt`)).join("");
+  const last = specs.length - 1;
+  const sent = send ?? [...specs.keys()].slice(1, -1).reverse();
+  await folder.write("sent.crt", bundle(sent));
+  return await folder.writeTls({
+    ca: bundle(trust),
+    cert: bundle([last, ...sent]),
+    key: read(`${last}.key`),
+  });
+}
+
+async function generate(folder: TempFolder, index: number, spec: Spec): Promise<void> {
+  const { extensions, subject = `/CN=cert${index}`, key = "P-256", keyOf, signing = [] } = spec;
+  const { issuer = Math.max(0, index - 1) } = spec;
+  const file = (type: string, of = index) => folder.at(`${of}.${type}`);
+  const newKey = key.startsWith("P-") ? ["ec", "-pkeyopt", `ec_paramgen_curve:${key}`] : [key];
+  await openssl(
+    ...["req", "-new", "-config", folder.at("req.cnf"), "-utf8", "-subj", subject, "-nodes"],
+    ...(keyOf === undefined ? ["-newkey", ...newKey] : ["-key", file("key", keyOf)]),
+    ...["-keyout", file("key"), "-out", file("csr")],
+  );
+  await Deno.writeTextFile(file("ext"), extensions.join("\n"));
+  await openssl(
+    ...["ca", "-batch", "-notext", "-preserveDN", "-config", folder.at("ca.cnf")],
+    ...(issuer === index ? ["-selfsign"] : ["-cert", file("crt", issuer)]),
+    ...["-keyfile", file("key", issuer), "-in", file("csr"), "-out", file("crt")],
+    ...(extensions.length > 0 ? ["-extfile", file("ext")] : []),
+    ...["-startdate", stamp(-DAY), "-enddate", stamp(30 * DAY), ...signing],
+  );
+}
+
+/** Returns the generated files' contents. */
+export function materialOf(
+  folder: TempFolder,
+): { ca: string; cert: string; key: string; chain: readonly Buffer[] } {
+  const read = (name: string) => Deno.readTextFileSync(folder.at(name));
+  const cert = read("tls.crt");
+  return { ca: read("ca.crt"), cert, key: read("tls.key"), chain: trustStore(cert) };
+}
+
+/** Whether `openssl verify` accepts the folder's chain. `partial`: no root is trusted. */
+export async function opensslAccepts(
+  folder: TempFolder,
+  role: Role,
+  partial = false,
+): Promise<boolean> {
+  const args = [
+    ...["verify", "-purpose", `ssl${role}`, ...(partial ? ["-partial_chain"] : [])],
+    ...["-trusted", "ca.crt", "-untrusted", "tls.crt", "tls.crt"],
+  ];
+  return (await new Deno.Command("openssl", { args, cwd: folder.path }).output()).success;
+}

@@ -1,0 +1,11 @@
+import { assertEquals } from "@std/assert";
+import { imports, sources } from "../../source_files.ts";
+
+Deno.test("X.509 code is imported only through its lazy loader", () => {
+  const isLazy = (path: string) =>
+    /^lib\/transport\/(x509\/|identity\.ts)|^@peculiar\/|^@noble\/|^asn1js/.test(path);
+  const entries = sources("lib").flatMap(imports).filter(({ from, to, typesOnly }) =>
+    !typesOnly && isLazy(to) && !isLazy(from)
+  );
+  assertEquals(entries.map(({ from }) => from), ["lib/net/tls/load_x509.ts"]);
+});

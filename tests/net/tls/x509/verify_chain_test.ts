@@ -1,0 +1,131 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { sign } from "node:crypto";
+import * as asn1 from "asn1js";
+import { systemAuthorities } from "../../../../lib/net/tls/system_roots.ts";
+import { checkAuthorities } from "../../../../lib/net/tls/tls_files.ts";
+import { parseCertificate } from "../../../../lib/net/tls/x509/certificate.ts";
+import { bytesOf, decodeDer, elementsOf } from "../../../../lib/net/tls/x509/der.ts";
+import { signatureFault } from "../../../../lib/net/tls/x509/signature.ts";
+import { trustStore } from "../../../../lib/net/tls/x509/trust_store.ts";
+import { verifyChain } from "../../../../lib/net/tls/x509/verify_chain.ts";
+import { buildChain, materialOf, opensslAccepts } from "../chain_builder.ts";
+import { CHAINS } from "../chain_cases.ts";
+import { stranger } from "../tls_bench.ts";
+
+function faultOf(
+  chain: readonly Buffer[],
+  ca: string,
+  role: "server" | "client" = "server",
+): string {
+  return verifyChain(chain, { ca, role, now: Date.now() })?.detail ?? "";
+}
+
+function flipped(bytes: Buffer, index: number, mask: number): Buffer {
+  const copy = Buffer.from(bytes);
+  copy[index]! ^= mask;
+  return copy;
+}
+
+for (const [name, one] of Object.entries(CHAINS)) {
+  Deno.test(`chain verification: ${name}`, async () => {
+    await using folder = await buildChain(one);
+    const { ca, chain } = materialOf(folder);
+    for (const role of ["server", "client"] as const) {
+      const refusal = one.validFor === role ? undefined : one.refusal;
+      assertMatch(faultOf(chain, ca, role), refusal ?? /^$/);
+      const accepted = await opensslAccepts(folder, role, one.trust?.includes(0) === false);
+      if (!one.stricter) assertEquals(accepted, refusal === undefined, `openssl, as ${role}`);
+    }
+    if (one.refusal !== undefined) return;
+    await checkAuthorities({ ca }, { kind: "folder", folder: folder.path });
+    const tampered = chain.with(0, flipped(chain[0]!, chain[0]!.length - 9, 1));
+    assertMatch(faultOf(tampered, ca), /signature|self-signed/);
+  });
+}
+
+Deno.test("chain verification: refuses a leaf with any one bit changed", async () => {
+  await using folder = await buildChain(CHAINS["signed by the root"]!);
+  const { ca, chain: [leaf] } = materialOf(folder);
+  for (let bit = 0; bit < 8 * leaf!.length; bit++) {
+    assert(faultOf([flipped(leaf!, bit >> 3, 1 << bit % 8)], ca) !== "", `bit ${bit}`);
+  }
+  assertEquals(faultOf([leaf!, Buffer.from("not a certificate")], ca), "");
+  assertEquals(faultOf([], ca), "is missing");
+});
+
+Deno.test("chain verification: reads a CA file as OpenSSL does", async () => {
+  await using folder = await buildChain(CHAINS["signed by the root"]!);
+  const { ca, chain } = materialOf(folder);
+  const commented = (pem: string) => pem.replace(/^(?=.)/gm, "# ");
+  const files: Record<string, [text: string, isTrusted: boolean]> = {
+    "CRLF": [ca.replaceAll("\n", "\r\n"), true],
+    "byte order mark": ["\uFEFF" + ca, true],
+    "no final newline": [ca.trimEnd(), true],
+    "text around it": [`# root - 2026\nsubject=x\n${ca}the end\n`, true],
+    "after a commented block": [commented(stranger.cert) + ca, true],
+    "after a block with a commented BEGIN": [`#${stranger.cert}${ca}`, true],
+    "commented out": [stranger.cert + commented(ca), false],
+    "BEGIN commented out": [`${stranger.cert}#${ca}`, false],
+    "indented": [stranger.cert + ca.replace(/^(?=.)/gm, "  "), false],
+  };
+  for (const [name, [text, isTrusted]] of Object.entries(files)) {
+    await checkAuthorities({ ca: text }, { kind: "files", ca: await folder.write("ca.crt", text) });
+    assertEquals(await opensslAccepts(folder, "server"), isTrusted, `openssl: ${name}`);
+    assertEquals(faultOf(chain, text) === "", isTrusted, name);
+  }
+});
+
+const hex = (text: string): Buffer => Buffer.from(text, "hex");
+
+function wrap(tag: number, ...parts: Uint8Array[]): Buffer {
+  const encoded = new asn1.OctetString({ valueHex: Buffer.concat(parts) }).toBER();
+  return Buffer.from(encoded).fill(tag, 0, 1);
+}
+
+Deno.test("chain verification: refuses bad encodings despite a valid signature", async () => {
+  await using folder = await buildChain(CHAINS["signed by the root"]!);
+  const { ca, chain } = materialOf(folder);
+  const blocks = elementsOf(decodeDer(chain[0]!));
+  const [outer, fields] = [blocks.map(bytesOf), elementsOf(blocks[0]!).map(bytesOf)];
+  const extensions = elementsOf(elementsOf(elementsOf(blocks[0]!)[7]!)[0]!).map(bytesOf);
+  const signed = (parts: Buffer[]) => {
+    const body = wrap(0x30, ...parts);
+    const signature = sign("sha256", body, Deno.readTextFileSync(folder.at("0.key")));
+    return wrap(0x30, body, outer[1]!, wrap(3, hex("00"), signature));
+  };
+  const extended = (more: Buffer) =>
+    signed(fields.with(7, wrap(0xa3, wrap(0x30, ...extensions, more))));
+  const times = ["201301000000Z", "490101000000Z"].map((one) => wrap(0x17, Buffer.from(one)));
+  assertEquals(faultOf([signed(fields)], ca), "");
+  const cases = {
+    "trailing byte": Buffer.concat([chain[0]!, hex("00")]),
+    "padded length": Buffer.concat([hex("308300"), chain[0]!.subarray(2)]),
+    "indefinite length": Buffer.concat([hex("3080"), ...outer, hex("0000")]),
+    "long tag": Buffer.concat([hex("3f10"), chain[0]!.subarray(1)]),
+    "surplus outer field": wrap(0x30, ...outer, hex("0500")),
+    "constructed signature": wrap(0x30, ...outer.with(2, wrap(0x23, outer[2]!))),
+    "surplus inner field": signed([...fields, hex("0500")]),
+    "padded serial": signed(fields.with(1, hex("02020001"))),
+    "month 13": signed(fields.with(4, wrap(0x30, ...times))),
+    "repeated extension": extended(extensions[0]!),
+    "BER boolean": extended(hex("300c0603551d1301010104023000")),
+    "truncated": chain[0]!.subarray(0, 100),
+  };
+  for (const [name, der] of Object.entries(cases)) {
+    assertMatch(faultOf([der], ca), /^is malformed/, name);
+  }
+  assertMatch(faultOf([signed(fields.slice(1))], ca), /not X.509 v3/);
+  assertMatch(faultOf([signed(fields.toSpliced(7, 0, hex("81020001")))], ca), /unique identifiers/);
+});
+
+Deno.test("chain verification: parses every system root and verifies its signature", async () => {
+  const roots = trustStore(await systemAuthorities(() => undefined) ?? "");
+  assert(roots.length > 0, "install the ca-certificates package");
+  for (const der of roots) {
+    const root = parseCertificate(der);
+    assert(typeof root !== "string", `${root}: ${der.toString("base64")}`);
+    if (!root.issuerDer.equals(root.subjectDer)) continue;
+    assertMatch(signatureFault(root, root) ?? "", /^$|weak or unsupported signature algorithm/);
+  }
+});

@@ -1,0 +1,134 @@
+/**
+ * A source that keeps to no protocol, and our sink.
+ *
+ * @module
+ */
+import { assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { McpSinkMachine } from "../../../lib/protocol/mcp/sink.ts";
+
+const ASKED: readonly string[] = [
+  "istio/networking/v1alpha3/serviceentries",
+  "istio/networking/v1alpha3/gateways",
+];
+const REFUSAL = { code: 3, message: "refused by the model", details: [] };
+
+/** What such a source does, and what becomes of its pushes. */
+export type Said =
+  | {
+    readonly do: "push";
+    readonly of: string;
+    readonly nonce: string;
+    readonly incremental: boolean;
+  }
+  | { readonly do: "settle"; readonly which: number; readonly refuses: boolean }
+  | { readonly do: "read" };
+
+/** Anything that may happen. */
+export const said: fc.Arbitrary<Said> = fc.oneof(
+  {
+    arbitrary: fc.record({
+      do: fc.constant("push" as const),
+      of: fc.constantFrom(
+        ...ASKED,
+        ...ASKED,
+        "",
+        "$triggerCollection",
+        "unasked",
+        "x".repeat(1001),
+      ),
+      nonce: fc.constantFrom("", "1", "2", "3", "x".repeat(1001)),
+      incremental: fc.boolean(),
+    }),
+    weight: 3,
+  },
+  {
+    arbitrary: fc.record({
+      do: fc.constant("settle" as const),
+      which: fc.nat(9),
+      refuses: fc.boolean(),
+    }),
+    weight: 2,
+  },
+  { arbitrary: fc.constant<Said>({ do: "read" }), weight: 3 },
+);
+
+/** A push as the model of the sink has it. */
+interface Expected {
+  readonly collection: string;
+  readonly nonce: string;
+  /** undefined: not settled yet. */
+  refused: boolean | undefined;
+}
+
+/** A sink whose source says anything. */
+export class AnySource {
+  readonly #sink = new McpSinkMachine({
+    nodeId: "sink",
+    collections: ASKED,
+    incremental: true,
+    initial: () => ({}),
+  });
+  readonly #asked: string[] = [];
+  readonly #waiting: Expected[] = [];
+  /** Answers to what was not asked for, in their order. */
+  readonly #declined: string[] = [];
+  #over = false;
+
+  step(one: Said): void {
+    if (this.#over) return; // the transport has ended the stream
+    if (one.do === "push") this.#push(one);
+    else if (one.do === "settle") this.#settle(one.which, one.refuses);
+    else this.#read();
+  }
+
+  end(): void {
+    if (this.#over) return;
+    while (this.#waiting.some(({ refused }) => refused === undefined)) this.#settle(0, false);
+    while (this.#read());
+    assertEquals([this.#waiting, this.#declined], [[], []], "every push has its answer");
+    assertEquals(this.#asked, ASKED, "each collection is asked for once");
+  }
+
+  #push({ of: type, nonce, incremental }: Extract<Said, { do: "push" }>): void {
+    const received = this.#sink.receive({ type, nonce, version: "1", incremental }, 1);
+    const waiting = this.#waiting.filter(({ collection }) => collection === type).length;
+    if (type.length > 1000 || nonce.length > 1000) assertEquals(received.kind, "error");
+    else if (ASKED.includes(type)) assertEquals(received.kind, waiting < 4 ? "push" : "error");
+    else if (this.#declined.length >= 16) assertEquals(received.kind, "error");
+    else assertEquals(received.kind, type === "unasked" ? "unasked" : "trigger");
+    if (received.kind === "error") this.#over = true;
+    else if (received.kind === "push") {
+      this.#waiting.push({ collection: type, nonce, refused: undefined });
+    } else this.#declined.push(`${type} ${nonce}`);
+  }
+
+  #settle(which: number, refused: boolean): void {
+    const unsettled = this.#waiting.filter((one) => one.refused === undefined);
+    if (unsettled.length === 0) return;
+    const { collection, nonce } = unsettled[which % unsettled.length]!;
+    this.#sink.settle(collection, nonce, refused ? REFUSAL : undefined);
+    // Where a nonce comes twice, the older push is meant.
+    unsettled.find((one) => one.collection === collection && one.nonce === nonce)!.refused =
+      refused;
+  }
+
+  #read(): boolean {
+    const request = this.#sink.next();
+    if (request === undefined) return false;
+    const { collection, responseNonce: nonce, errorDetail } = request;
+    if (this.#asked.length < ASKED.length) {
+      assertEquals([nonce, errorDetail], ["", undefined]);
+      this.#asked.push(collection);
+    } else if (ASKED.includes(collection)) {
+      const index = this.#waiting.findIndex((one) => one.collection === collection);
+      const [expected] = this.#waiting.splice(index, 1);
+      assertEquals(nonce, expected?.nonce, "answers come in the order of the pushes");
+      assertEquals(errorDetail !== undefined, expected?.refused);
+    } else {
+      assertEquals(`${collection} ${nonce}`, this.#declined.shift());
+      assertEquals(errorDetail?.code, 12);
+    }
+    return true;
+  }
+}

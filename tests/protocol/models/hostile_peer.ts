@@ -1,0 +1,263 @@
+/**
+ * A peer that keeps to no protocol: any type, any names, nonces that were never given, refusals of what was
+ * not sent.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import fc from "fast-check";
+import type { StreamLimits } from "../../../lib/protocol/limits.ts";
+import type { Push, Received, StreamMachine } from "../../../lib/protocol/stream.ts";
+import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";
+import { snapshotOf } from "../fixtures.ts";
+
+/** What a peer says, whatever its protocol. */
+export interface Words {
+  /** Index of the type, or a type that is none. */
+  readonly type: number | string;
+  /** Which nonce: the newest of the type, one before, of another type, none, or one that never was. */
+  readonly nonce: "newest" | "old" | "another's" | "none" | "never";
+  readonly names: readonly string[];
+  readonly dropped: readonly string[];
+  readonly versions: Readonly<Record<string, string>>;
+  readonly refuses: boolean;
+  readonly incremental: boolean;
+}
+
+/** What happens on the stream. */
+export type Happening =
+  | { readonly do: "say"; readonly words: Words }
+  | { readonly do: "write" }
+  | {
+    readonly do: "publish";
+    readonly kind: number;
+    readonly name: string;
+    readonly version: string;
+  }
+  | { readonly do: "renew"; readonly type: number; readonly names: readonly string[] }
+  | { readonly do: "expire"; readonly back: number };
+
+/** A protocol under attack. */
+export interface Target<Request> {
+  readonly title: string;
+  /** Types served, and the kind in a snapshot of each. */
+  readonly types: readonly (readonly [type: string, kind: string])[];
+  readonly machine: (options: { prefix: string; limits: StreamLimits }) => StreamMachine<Request>;
+  /** Whether a type can be asked for anew on a stream. */
+  readonly reopens: boolean;
+  /** Whether every request holds all names, those that answer too. */
+  readonly namesAgain: boolean;
+  readonly request: (words: Words, type: string, nonce: string) => Request;
+}
+
+const LIMITS: StreamLimits = { types: 4, names: 5, characters: 60, typeLength: 100 };
+const NAMES = ["a", "b", "c", "d"];
+
+const names = fc.array(fc.constantFrom(...NAMES, "*", "", "x".repeat(40), "none"), {
+  maxLength: 5,
+});
+const version = fc.constantFrom("1", "2", "3", "");
+const words: fc.Arbitrary<Words> = fc.record({
+  type: fc.oneof(
+    { arbitrary: fc.nat(9), weight: 12 },
+    { arbitrary: fc.constantFrom("", "x", "type.googleapis.com/x", "y".repeat(101)), weight: 1 },
+  ),
+  nonce: fc.oneof(
+    { arbitrary: fc.constant("newest" as const), weight: 6 },
+    { arbitrary: fc.constantFrom("old", "another's", "none", "never"), weight: 4 },
+  ) as fc.Arbitrary<Words["nonce"]>,
+  names,
+  dropped: names,
+  versions: fc.oneof(
+    { arbitrary: fc.constant({}), weight: 4 },
+    { arbitrary: fc.dictionary(fc.constantFrom(...NAMES, "gone", ""), version), weight: 1 },
+  ),
+  refuses: fc.boolean(),
+  incremental: fc.boolean(),
+});
+
+/** Anything that may happen. */
+export const happening: fc.Arbitrary<Happening> = fc.oneof(
+  { arbitrary: fc.record({ do: fc.constant("say" as const), words }), weight: 6 },
+  { arbitrary: fc.constant<Happening>({ do: "write" }), weight: 6 },
+  {
+    arbitrary: fc.record({
+      do: fc.constant("publish" as const),
+      kind: fc.nat(9),
+      name: fc.constantFrom(...NAMES),
+      version,
+    }),
+    weight: 4,
+  },
+  {
+    arbitrary: fc.record({ do: fc.constant("renew" as const), type: fc.nat(9), names }),
+    weight: 1,
+  },
+  { arbitrary: fc.record({ do: fc.constant("expire" as const), back: fc.nat(2) }), weight: 1 },
+);
+
+/** One stream with a hostile peer. */
+export class Stream<Request> {
+  readonly #target: Target<Request>;
+  readonly #contents: Record<string, Record<string, string>> = {};
+  #machine: StreamMachine<Request>;
+  #snapshot: Snapshot;
+  #streams = 0;
+  readonly #nonces = new Set<string>();
+  /** Pushes of this stream by type, in their order. */
+  #pushed = new Map<string, Push[]>();
+
+  constructor(target: Target<Request>) {
+    this.#target = target;
+    for (const [, kind] of target.types) this.#contents[kind] = {};
+    this.#snapshot = snapshotOf(this.#contents);
+    this.#machine = this.#connect();
+  }
+
+  #connect(): StreamMachine<Request> {
+    this.#pushed = new Map();
+    const machine = this.#target.machine({ prefix: `s${++this.#streams}-`, limits: LIMITS });
+    machine.retarget(this.#snapshot);
+    return machine;
+  }
+
+  step(happening: Happening): void {
+    switch (happening.do) {
+      case "say":
+        return this.#say(happening.words);
+      case "write":
+        return void this.#write();
+      case "publish": {
+        const [, kind] = this.#typeAt(happening.kind);
+        return this.publish(kind, happening.name, happening.version);
+      }
+      case "renew":
+        return this.#machine.renew?.(this.#typeAt(happening.type)[0], happening.names);
+      case "expire": {
+        const { transition } = this.#machine;
+        if (transition !== undefined) this.#machine.expire?.(transition.number - happening.back);
+      }
+    }
+  }
+
+  publish(kind: string, name: string, version: string): void {
+    const contents = this.#contents[kind]!;
+    if (version === "") delete contents[name];
+    else contents[name] = version;
+    this.#snapshot = snapshotOf(this.#contents, this.#snapshot);
+    this.#machine.retarget(this.#snapshot);
+  }
+
+  /** With a peer that says nothing, everything is written that there is to write, and no more. */
+  checkQuiet(): void {
+    const { length } = this.#machine.status();
+    assert(length <= LIMITS.types, `${length} types are remembered`);
+    for (let pushes = 0; this.#write() !== undefined; pushes++) {
+      assert(pushes <= length, "more pushes than types without an answer");
+    }
+    for (const { names = 0 } of this.#machine.status()) {
+      assert(names <= LIMITS.names, `${names} names are remembered`);
+    }
+  }
+
+  /** The peer asks for every type anew, rightly, and accepts what comes: then it comes to rest, and is up to date. */
+  checkServed(): void {
+    // What was refused is not sent again, so let there be something else.
+    for (const [, kind] of this.#target.types) {
+      for (const name of NAMES) this.publish(kind, name, `new-${name}`);
+    }
+    const known = new Set(this.#target.types.map(([type]) => type));
+    const isOdd = this.#machine.status().some(({ type }) => !known.has(type));
+    // Types that are none take the place of others on a stream.
+    if (isOdd || !this.#target.reopens) this.#machine = this.#connect();
+    const all = { ...PROPER, names: NAMES };
+    const types = this.#target.types.slice(0, LIMITS.types);
+    const held = new Map<string, Map<string, string>>();
+    for (const [type] of types) this.#receive(this.#target.request(all, type, ""));
+    for (let pushes = 0;; pushes++) {
+      assert(pushes < 200, "it does not come to rest");
+      const push = this.#write();
+      if (push === undefined) break;
+      held.set(push.type, after(push, held.get(push.type) ?? new Map()));
+      const names = this.#target.namesAgain ? NAMES : [];
+      const answer = this.#target.request({ ...PROPER, names }, push.type, push.nonce);
+      this.#receive(answer);
+    }
+    for (const [type, kind] of types) {
+      const expected = Object.entries(this.#contents[kind]!).sort();
+      assertEquals([...held.get(type) ?? []].sort(), expected, `what a good peer holds of ${type}`);
+    }
+  }
+
+  #typeAt(index: number): readonly [type: string, kind: string] {
+    const { types } = this.#target;
+    return types[index % types.length]!;
+  }
+
+  #say(words: Words): void {
+    const type = typeof words.type === "string" ? words.type : this.#typeAt(words.type)[0];
+    const pushed = (this.#pushed.get(type) ?? []).map(({ nonce }) => nonce);
+    const nonces: Record<Words["nonce"], string | undefined> = {
+      "newest": pushed.at(-1),
+      "old": pushed.at(-2),
+      "another's": [...this.#nonces].at(-1),
+      "none": "",
+      "never": "never given",
+    };
+    const nonce = nonces[words.nonce] ?? "";
+    const before = this.#namesOf(type);
+    const received = this.#receive(this.#target.request(words, type, nonce));
+    if (!received.ok) {
+      this.#machine = this.#connect(); // the transport has ended the stream
+    } else if (nonce !== "" && pushed.length > 0 && nonce !== pushed.at(-1)) {
+      assertEquals(
+        received.events.map(({ kind }) => kind),
+        ["stale"],
+        "what answers nothing is stale",
+      );
+      if (this.#target.namesAgain) assertEquals(this.#namesOf(type), before, "and not heard");
+    }
+  }
+
+  #namesOf(type: string): number | undefined {
+    return this.#machine.status().find((one) => one.type === type)?.names;
+  }
+
+  #receive(request: Request): Received {
+    const received = this.#machine.receive(request);
+    if (!received.ok) assert(received.message.length < 1000, "what is said to the peer is short");
+    return received;
+  }
+
+  #write(): Push | undefined {
+    const waiting = this.#machine.status().filter(({ pending }) => pending).map(({ type }) => type);
+    const push = this.#machine.next();
+    if (push === undefined) return undefined;
+    assert(!waiting.includes(push.type), "a second push without an answer to the first");
+    assert(!this.#nonces.has(push.nonce), `the nonce ${push.nonce} comes twice`);
+    this.#nonces.add(push.nonce);
+    this.#pushed.set(push.type, [...this.#pushed.get(push.type) ?? [], push]);
+    return push;
+  }
+}
+
+/** What is said of a type by a peer that keeps to the protocol. */
+const PROPER: Words = {
+  type: 0,
+  nonce: "newest",
+  names: [],
+  dropped: [],
+  versions: {},
+  refuses: false,
+  incremental: true,
+};
+
+function after({ content }: Push, before: ReadonlyMap<string, string>): Map<string, string> {
+  if (content.kind === "full") {
+    return new Map([...content.collection].map(({ name, version }) => [name, version]));
+  }
+  const held = new Map(before);
+  for (const name of content.diff.removed) held.delete(name);
+  for (const { name, version } of content.diff.changed) held.set(name, version);
+  return held;
+}

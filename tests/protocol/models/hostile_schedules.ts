@@ -1,0 +1,140 @@
+/**
+ * The machines with a peer that keeps to no protocol. Whatever it does, a machine throws nothing, has at most
+ * one push without an answer for each type, gives no nonce twice, remembers no more than its limits allow,
+ * comes to rest when the peer falls silent, and serves it rightly as soon as it keeps to the protocol.
+ *
+ * @module
+ */
+import fc from "fast-check";
+import { DeltaMachine } from "../../../lib/protocol/xds/delta.ts";
+import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
+import {
+  IncrementalMeshConfigMachine,
+  MeshConfigMachine,
+  messageTypeResolver,
+} from "../../../lib/protocol/mcp/mesh_config.ts";
+import { collectionResolver } from "../../../lib/protocol/resolve.ts";
+import { SotwMachine } from "../../../lib/protocol/xds/sotw.ts";
+import type { Node } from "../../../lib/wire/messages.ts";
+import { ENVOY_TYPES, xdsResolverOf } from "../fixtures.ts";
+import { happening, Stream, type Target, type Words } from "./hostile_peer.ts";
+import type { Schedules } from "./schedules.ts";
+
+const NODE: Node = {
+  id: "hostile",
+  cluster: "",
+  userAgentName: "",
+  extensions: [],
+  clientFeatures: [],
+  listeningAddresses: [],
+  dynamicParameters: {},
+};
+const REFUSAL = { errorDetail: { code: 0, message: "", details: [] } };
+
+function against<Request>(target: Target<Request>): Schedules {
+  const property = fc.property(
+    fc.array(happening, { maxLength: 60, size: "max" }),
+    (happenings) => {
+      const stream = new Stream(target);
+      for (const happening of happenings) stream.step(happening);
+      stream.checkQuiet();
+      stream.checkServed();
+    },
+  );
+  return { title: `${target.title}: a peer that keeps to no protocol`, property };
+}
+
+const ENVOY = ["CDS", "EDS", "LDS", "RDS"].map((kind) => [ENVOY_TYPES.get(kind)!, kind] as const);
+const COLLECTIONS = ["ServiceEntry", "Gateway", "Sidecar"].map((kind) => {
+  const name = { ServiceEntry: "serviceentries", Gateway: "gateways", Sidecar: "sidecars" }[kind]!;
+  return [`istio/networking/v1alpha3/${name}`, kind] as const;
+});
+const MESSAGES = ["ServiceEntry", "Gateway", "Sidecar"].map((kind) =>
+  [`type.googleapis.com/istio.networking.v1alpha3.${kind}`, kind] as const
+);
+const collections = collectionResolver({ unknownCollection: "empty" });
+const error = ({ refuses }: Words) => refuses ? REFUSAL : {};
+const envoy = xdsResolverOf("envoy");
+
+/** The schedules of every protocol. */
+export const HOSTILE_SCHEDULES: readonly Schedules[] = [
+  against({
+    title: "sotw",
+    types: ENVOY,
+    reopens: true,
+    namesAgain: true,
+    machine: (options) => new SotwMachine({ ...options, resolver: envoy }),
+    request: (words, typeUrl, responseNonce) => ({
+      versionInfo: "",
+      node: NODE,
+      resourceNames: words.names,
+      typeUrl,
+      responseNonce,
+      resourceLocators: [],
+      ...error(words),
+    }),
+  }),
+  against({
+    title: "delta",
+    types: ENVOY,
+    reopens: false,
+    namesAgain: false,
+    machine: (options) => new DeltaMachine({ ...options, resolver: envoy }),
+    request: (words, typeUrl, responseNonce) => ({
+      node: NODE,
+      typeUrl,
+      resourceNamesSubscribe: words.names,
+      resourceNamesUnsubscribe: words.dropped,
+      initialResourceVersions: words.versions,
+      responseNonce,
+      resourceLocatorsSubscribe: [],
+      resourceLocatorsUnsubscribe: [],
+      ...error(words),
+    }),
+  }),
+  against({
+    title: "mcp",
+    types: COLLECTIONS,
+    reopens: true,
+    namesAgain: false,
+    machine: (options) => new McpSourceMachine({ ...options, resolver: collections }),
+    request: (words, collection, responseNonce) => ({
+      collection,
+      initialResourceVersions: words.versions,
+      responseNonce,
+      incremental: words.incremental,
+      ...error(words),
+    }),
+  }),
+  against({
+    title: "mesh config",
+    types: MESSAGES,
+    reopens: true,
+    namesAgain: false,
+    machine: (options) => {
+      return new MeshConfigMachine({ ...options, resolver: messageTypeResolver(collections) });
+    },
+    request: (words, typeUrl, responseNonce) => ({
+      typeUrl,
+      responseNonce,
+      versionInfo: "",
+      ...error(words),
+    }),
+  }),
+  against({
+    title: "mesh config incremental",
+    types: MESSAGES,
+    reopens: true,
+    namesAgain: false,
+    machine: (options) => {
+      const resolver = messageTypeResolver(collections);
+      return new IncrementalMeshConfigMachine({ ...options, resolver });
+    },
+    request: (words, typeUrl, responseNonce) => ({
+      typeUrl,
+      initialResourceVersions: words.versions,
+      responseNonce,
+      ...error(words),
+    }),
+  }),
+];

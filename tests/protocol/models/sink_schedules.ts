@@ -1,0 +1,203 @@
+/**
+ * Our sink and random sources. With one that keeps to no protocol, each push gets one answer, in the order of
+ * its collection. With our own source and a network between them that delivers late and breaks, the sink ends
+ * with the newest state that it did not refuse.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { McpSinkMachine } from "../../../lib/protocol/mcp/sink.ts";
+import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
+import { collectionResolver } from "../../../lib/protocol/resolve.ts";
+import type { Push } from "../../../lib/protocol/stream.ts";
+import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";
+import type { RequestResources } from "../../../lib/wire/messages.ts";
+import { AnySource, said } from "./any_source.ts";
+import { snapshotOf } from "../fixtures.ts";
+import type { Schedules } from "./schedules.ts";
+
+const KINDS = ["ServiceEntry", "Gateway"] as const;
+const COLLECTIONS = {
+  ServiceEntry: "istio/networking/v1alpha3/serviceentries",
+  Gateway: "istio/networking/v1alpha3/gateways",
+} as const;
+const ASKED: readonly string[] = Object.values(COLLECTIONS);
+const NAMES = ["a", "b", "c", "d"];
+const REFUSAL = { code: 3, message: "refused by the model", details: [] };
+
+type Moved =
+  | {
+    readonly do: "publish";
+    readonly kind: number;
+    readonly name: string;
+    readonly version: string | undefined;
+  }
+  | { readonly do: "write" | "to source" | "reconnect" }
+  | { readonly do: "to sink"; readonly refuses: boolean };
+
+const moved: fc.Arbitrary<Moved> = fc.oneof(
+  {
+    arbitrary: fc.record({
+      do: fc.constant("publish" as const),
+      kind: fc.nat(1),
+      name: fc.constantFrom(...NAMES),
+      version: fc.option(fc.constantFrom("1", "2", "3"), { nil: undefined }),
+    }),
+    weight: 4,
+  },
+  { arbitrary: fc.constantFrom<Moved>({ do: "write" }, { do: "to source" }), weight: 10 },
+  { arbitrary: fc.nat(3).map((n): Moved => ({ do: "to sink", refuses: n === 0 })), weight: 6 },
+  { arbitrary: fc.constant<Moved>({ do: "reconnect" }), weight: 1 },
+);
+
+/** How a sink asks. */
+interface Asking {
+  readonly incremental: boolean;
+  readonly resumes: boolean;
+  readonly cautious: boolean;
+}
+
+/** Our source, our sink, and a network between them. */
+class BothEnds {
+  readonly #asking: Asking;
+  readonly #contents: Record<string, Record<string, string>> = { ServiceEntry: {}, Gateway: {} };
+  readonly #held = new Map<string, Map<string, string>>(ASKED.map((name) => [name, new Map()]));
+  #snapshot: Snapshot = snapshotOf(this.#contents);
+  #streams = 0;
+  #source: McpSourceMachine;
+  #sink: McpSinkMachine;
+  #toSource: RequestResources[] = [];
+  #toSink: Push[] = [];
+  #refusals = 0;
+
+  constructor(asking: Asking) {
+    this.#asking = asking;
+    [this.#source, this.#sink] = this.#connect();
+  }
+
+  #connect(): [McpSourceMachine, McpSinkMachine] {
+    [this.#toSource, this.#toSink, this.#refusals] = [[], [], 0];
+    const resolver = collectionResolver({ unknownCollection: "empty" });
+    const source = new McpSourceMachine({ prefix: `s${++this.#streams}-`, resolver });
+    source.retarget(this.#snapshot);
+    const sink = new McpSinkMachine({
+      nodeId: "sink",
+      collections: ASKED,
+      initial: (collection) => Object.fromEntries(this.#held.get(collection)!),
+      ...this.#asking,
+    });
+    return [source, sink];
+  }
+
+  step(one: Moved): void {
+    switch (one.do) {
+      case "publish":
+        return this.publish(KINDS[one.kind]!, one.name, one.version);
+      case "write":
+        return void this.#write();
+      case "to source":
+        return void this.#toTheSource();
+      case "to sink":
+        return void this.#toTheSink(one.refuses);
+      case "reconnect":
+        [this.#source, this.#sink] = this.#connect();
+    }
+  }
+
+  publish(kind: string, name: string, version: string | undefined): void {
+    if (version === undefined) delete this.#contents[kind]![name];
+    else this.#contents[kind]![name] = version;
+    this.#snapshot = snapshotOf(this.#contents, this.#snapshot);
+    this.#source.retarget(this.#snapshot);
+  }
+
+  /** Lets everything arrive; where nothing was refused on this stream, the sink then holds what there is. */
+  settle(): void {
+    for (let steps = 0;; steps++) {
+      assert(steps < 500, "it does not come to rest");
+      const wrote = this.#write();
+      const read = this.#toTheSource();
+      if (!this.#toTheSink(false) && !wrote && !read) break;
+    }
+    if (this.#refusals > 0) return;
+    for (const kind of KINDS) {
+      const held = [...this.#held.get(COLLECTIONS[kind])!].sort();
+      assertEquals(
+        held,
+        Object.entries(this.#contents[kind]!).sort(),
+        `what the sink holds of ${kind}`,
+      );
+    }
+  }
+
+  #write(): boolean {
+    const push = this.#source.next();
+    const request = this.#sink.next();
+    if (push !== undefined) this.#toSink.push(push);
+    if (request !== undefined) this.#toSource.push(request);
+    return push !== undefined || request !== undefined;
+  }
+
+  #toTheSource(): boolean {
+    const request = this.#toSource.shift();
+    if (request === undefined) return false;
+    const received = this.#source.receive(request);
+    assert(received.ok);
+    assert(
+      received.events.every(({ kind }) => kind !== "stale"),
+      "every answer is to the push before",
+    );
+    return true;
+  }
+
+  #toTheSink(refuses: boolean): boolean {
+    const push = this.#toSink.shift();
+    if (push === undefined) return false;
+    const { type, nonce, version, content } = push;
+    const incremental = content.kind === "delta";
+    const received = this.#sink.receive({ type, nonce, version, incremental }, 1);
+    assertEquals(received.kind, "push", "our source does as our sink asks");
+    if (refuses) this.#refusals++;
+    else this.#apply(push);
+    this.#sink.settle(type, nonce, refuses ? REFUSAL : undefined);
+    return true;
+  }
+
+  #apply({ type, content }: Push): void {
+    const held = this.#held.get(type)!;
+    if (content.kind === "full") held.clear();
+    else for (const name of content.diff.removed) held.delete(name);
+    const changed = content.kind === "full" ? content.collection : content.diff.changed;
+    for (const { name, version } of changed) held.set(name, version);
+  }
+}
+
+function bothEnds(title: string, asking: Asking): Schedules {
+  const property = fc.property(fc.array(moved, { maxLength: 80, size: "max" }), (all) => {
+    const ends = new BothEnds(asking);
+    for (const one of all) ends.step(one);
+    ends.settle();
+    for (const kind of KINDS) for (const name of NAMES) ends.publish(kind, name, `new-${name}`);
+    ends.step({ do: "reconnect" });
+    ends.settle();
+  });
+  return { title: `mcp sink and source: ${title}, the sink ends with the newest state`, property };
+}
+
+/** The schedules of the sink. */
+export const SINK_SCHEDULES: readonly Schedules[] = [
+  {
+    title:
+      "mcp sink: whatever a source sends, each push gets one answer, in the order of its collection",
+    property: fc.property(fc.array(said, { maxLength: 60, size: "max" }), (all) => {
+      const source = new AnySource();
+      for (const one of all) source.step(one);
+      source.end();
+    }),
+  },
+  bothEnds("in full", { incremental: false, resumes: true, cautious: false }),
+  bothEnds("by differences", { incremental: true, resumes: true, cautious: false }),
+  bothEnds("one collection at a time", { incremental: true, resumes: true, cautious: true }),
+  bothEnds("without what was held", { incremental: true, resumes: false, cautious: false }),
+];

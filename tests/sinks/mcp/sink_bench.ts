@@ -1,0 +1,113 @@
+/**
+ * A sink dialer with fake streams and a fake clock.
+ *
+ * @module
+ */
+import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
+import { limitedResolver } from "../../../lib/protocol/limited_resolver.ts";
+import { collectionResolver } from "../../../lib/protocol/resolve.ts";
+import { Collection } from "../../../lib/snapshot/collection.ts";
+import { Hub } from "../../../lib/snapshot/cache.ts";
+import { Sender } from "../../../lib/net/grpc/sender.ts";
+import { Sessions } from "../../../lib/server/session/sessions.ts";
+import { SinkDialer } from "../../../lib/sinks/mcp/dialer.ts";
+import type { Dial, SinkTarget } from "../../../lib/sinks/mcp/link.ts";
+import {
+  mcpResourceCodec,
+  requestResourcesCodec,
+  resourcesCodec,
+} from "../../../lib/wire/messages.ts";
+import { snapshotOf } from "../../protocol/fixtures.ts";
+import { FakeClock, FakeStream, settle } from "../../net/fakes.ts";
+import { quietObserver } from "../../server/quiet_observer.ts";
+
+/** The sink that tests dial. */
+export const SINK: SinkTarget = {
+  name: "mesh-a",
+  host: "sink.example",
+  port: 9901,
+  headers: { "x-site": "fra" },
+  heartbeat: 30_000,
+  collections: [],
+  wave: 1,
+};
+
+/** The collection that it requests. */
+export const COLLECTION = "istio/networking/v1alpha3/serviceentries";
+
+/** A dialer whose sinks, addresses and streams are the test's. */
+export class Bench implements AsyncDisposable {
+  readonly hub = new Hub();
+  readonly clock = new FakeClock();
+  readonly dialled: { host: string | undefined; headers: Readonly<Record<string, string>> }[] = [];
+  readonly streams: FakeStream[] = [];
+  readonly log: string[] = [];
+  addresses: string[] | Error = ["192.0.2.1"];
+  refuse: Error | undefined;
+  looked = 0;
+  resolve = (_host: string): Promise<readonly string[]> => {
+    this.looked++;
+    const { addresses } = this;
+    return addresses instanceof Error ? Promise.reject(addresses) : Promise.resolve(addresses);
+  };
+  dial: Dial = ({ headers }, { host }, _path, { signal }) => {
+    this.dialled.push({ host, headers });
+    if (this.refuse !== undefined) return Promise.reject(this.refuse);
+    const stream = new FakeStream();
+    signal.addEventListener("abort", () => stream.leave());
+    this.streams.push(stream);
+    return Promise.resolve(stream);
+  };
+  readonly sender = new Sender({ now: () => this.clock.now() });
+  readonly sessions = new Sessions({
+    targets: this.hub,
+    sender: this.sender,
+    observer: quietObserver,
+    clock: this.clock,
+  });
+  readonly dialer = new SinkDialer({
+    sessions: this.sessions,
+    clock: this.clock,
+    random: () => 0,
+    resolver: ({ collections }) =>
+      limitedResolver(collectionResolver({ unknownCollection: "error" }), collections),
+    resolve: (host) => this.resolve(host),
+    instance: () => "edge-1",
+    dial: (...args) => this.dial(...args),
+    observer: {
+      up: (sink, address) => void this.log.push(`up ${sink} ${address}`),
+      down: (sink, address, reason) => void this.log.push(`down ${sink} ${address}: ${reason}`),
+    },
+    unresolved: (sink, host, reason) => void this.log.push(`unresolved ${sink} ${host}: ${reason}`),
+  });
+
+  /** The newest stream's sink asks for its collection. */
+  ask(stream = this.streams.at(-1)!): void {
+    stream.request(requestResourcesCodec.encode({ collection: COLLECTION }));
+  }
+
+  /** Publishes one ServiceEntry in this version. */
+  async publish(version: string): Promise<void> {
+    const name = "shop/a";
+    const bytes = mcpResourceCodec.encode({ metadata: { name, version } });
+    const entries = Collection.of(MCP_RESOURCE_TYPE_URL, [{ name, version, bytes }]);
+    const snapshot = { ...snapshotOf({}), collections: new Map([["ServiceEntry", entries]]) };
+    this.hub.publish({ snapshot, changedAt: this.clock.now() });
+    await settle();
+  }
+
+  /** Acknowledges the last push on a stream, or rejects it with `error`. */
+  async answer(stream: FakeStream, error?: string): Promise<void> {
+    await settle();
+    const { collection, nonce: responseNonce } = resourcesCodec.decode(stream.written.at(-1)!);
+    const nack = error === undefined ? {} : { errorDetail: { code: 3, message: error } };
+    stream.request(requestResourcesCodec.encode({ collection, responseNonce, ...nack }));
+    await settle();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.dialer[Symbol.asyncDispose]();
+    this.sender[Symbol.dispose]();
+    this.sessions[Symbol.dispose]();
+  }
+}

@@ -1,0 +1,224 @@
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
+import { disk, type FileLayer } from "../../lib/store/file_system.ts";
+import { openStore } from "../../lib/store/open_store.ts";
+import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
+import { StoreError, type StoreTrouble } from "../../lib/store/store.ts";
+import { lockStore, StoreLockedError } from "../../lib/store/store_lock.ts";
+import { LOOK_EVERY, StoreWatch } from "../../lib/store/store_watch.ts";
+import { until } from "../interop/lib/wait.ts";
+import { contentOf, stored } from "../ingest/sets.ts";
+import { FakeClock } from "../base/fake_clock.ts";
+import { snapshotOf } from "../snapshot/snapshots.ts";
+
+const { signal } = new AbortController();
+const US = { pid: 1, host: "edge-1", started: "2026-01-02T03:04:05.000Z" };
+const THEM = { ...US, pid: 2 };
+
+/** A watched store on the real disk, with one snapshot and one set; `fault` comes before each file is made. */
+async function bench() {
+  const parent = await Deno.makeTempDir();
+  const folder = `${parent}/store`;
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => Deno.remove(parent, { recursive: true }));
+  const state = { fault: () => {} };
+  const files: FileLayer = {
+    ...disk,
+    create(path) {
+      state.fault();
+      return disk.create(path);
+    },
+  };
+  const options = { files, lock: lockStore, owner: US, now: () => 0 };
+  const { hold, store } = stack.use(await openStore(folder, options));
+  const mayWrite = () => hold.verify();
+  const sources = stack.use(await FileSourceStore.open(folder, { files, mayWrite }));
+  const [one, set] = [snapshotOf({ "a/b": "1" }), stored("edge", { "a/b": "1" })];
+  await store.save(one, { signal });
+  await sources.save(set);
+  const clock = new FakeClock();
+  const troubles: (StoreTrouble | undefined)[] = [];
+  const remade: string[] = [];
+  stack.use(
+    new StoreWatch({
+      place: folder,
+      hold,
+      parts: [store, sources],
+      now: () => clock.now(),
+      sleep: (ms, until) => clock.sleep(ms, until),
+      onTrouble: (trouble) => troubles.push(trouble),
+      onRemade: (message) => remade.push(message),
+    }),
+  );
+  /** Looks once, whatever there is to do. */
+  const look = async () => {
+    await clock.advance(LOOK_EVERY);
+    await until("it has looked", () => clock.sleeping === 1, { every: 1 });
+  };
+  const all = stack.move();
+  const asyncDispose = () => all.disposeAsync();
+  return {
+    ...{ folder, store, sources, one, set, clock, troubles, remade, look, state },
+    [Symbol.asyncDispose]: asyncDispose,
+  };
+}
+
+/** The id of the snapshot that a start would serve, and the sets it would have. */
+async function onDisk(folder: string) {
+  const [newest] = storedFiles(folder);
+  await using sources = await FileSourceStore.open(folder, { files: disk });
+  return {
+    id: newest === undefined ? undefined : readSnapshotFile(newest).snapshot.id,
+    sets: (await sources.load()).map(contentOf),
+  };
+}
+
+Deno.test("store watch: a store that is well is left as it is, but for a file that comes and goes", async () => {
+  await using b = await bench();
+  const before = storedFiles(b.folder);
+  for (let i = 0; i < 3; i++) await b.look();
+  assertEquals([b.troubles, b.remade], [[], []]);
+  assertEquals(storedFiles(b.folder), before);
+  assertEquals([...Deno.readDirSync(`${b.folder}/snapshots`)].length, 1);
+});
+
+Deno.test("store watch: a folder that was removed is made anew, ours again, with what is served in it", async () => {
+  await using b = await bench();
+  for (const gone of ["", "/snapshots", "/received", "/lock"]) {
+    await Deno.remove(b.folder + gone, { recursive: true });
+    await b.look();
+    assertEquals(await onDisk(b.folder), { id: b.one.id, sets: [contentOf(b.set)] }, gone);
+    await assertRejects(() => lockStore(b.folder, THEM), StoreLockedError);
+  }
+  assertEquals([b.troubles, b.remade.length], [[], 4]);
+  assertStringIncludes(b.remade[0]!, b.folder);
+  const two = snapshotOf({ "a/b": "2" });
+  await b.store.save(two, { signal });
+  assertEquals((await onDisk(b.folder)).id, two.id);
+});
+
+Deno.test("store watch: files that were removed are saved again though their folders are there", async () => {
+  await using b = await bench();
+  for (const folder of ["snapshots", "received"]) {
+    for (const { name } of Deno.readDirSync(`${b.folder}/${folder}`)) {
+      await Deno.remove(`${b.folder}/${folder}/${name}`);
+    }
+  }
+  await b.look();
+  assertEquals(await onDisk(b.folder), { id: b.one.id, sets: [contentOf(b.set)] });
+});
+
+Deno.test("store watch: a push is not saved into a file that nobody finds any more", async () => {
+  await using b = await bench();
+  const next = stored("edge", { "a/b": "1", "a/c": "2" });
+  await b.sources.save(next);
+  await Deno.remove(`${b.folder}/received`, { recursive: true });
+  const later = stored("edge", { "a/b": "1", "a/c": "3" });
+  await assertRejects(() => b.sources.save(later), StoreError, "cannot be saved");
+  await b.look();
+  await b.sources.save(later);
+  assertEquals((await onDisk(b.folder)).sets, [contentOf(later)]);
+});
+
+Deno.test("store watch: a store that another process took meanwhile is not written to, until it lets go", async () => {
+  await using b = await bench();
+  const place = `${b.folder}/snapshots`;
+  await Deno.rename(b.folder, `${b.folder}.away`);
+  await Deno.mkdir(place, { recursive: true });
+  const theirs = await lockStore(b.folder, THEM);
+  const two = snapshotOf({ "a/b": "2" });
+  await assertRejects(() => b.store.save(two, { signal }), StoreError, "removed or replaced");
+  await b.look();
+  assertEquals(b.troubles.length, 1);
+  assertStringIncludes(b.troubles[0]!.message, "in use by process 2 on edge-1");
+  assertEquals([...Deno.readDirSync(place)], []);
+  await theirs[Symbol.asyncDispose]();
+  await b.look();
+  assertEquals([b.troubles.length, b.troubles[1]], [2, undefined]);
+  assertEquals(await onDisk(b.folder), { id: two.id, sets: [contentOf(b.set)] });
+});
+
+Deno.test("store watch: a disk without room is told once, and what was not saved is when there is room", async () => {
+  await using b = await bench();
+  b.state.fault = () => {
+    throw Object.assign(new Error("No space left on device (os error 28)"), { code: "ENOSPC" });
+  };
+  const two = snapshotOf({ "a/b": "2" });
+  await assertRejects(() => b.store.save(two, { signal }), StoreError);
+  const since = b.clock.now() + LOOK_EVERY;
+  for (let i = 0; i < 3; i++) await b.look();
+  const [trouble, ...more] = b.troubles;
+  assertEquals([trouble?.since, more], [since, []]);
+  assertStringIncludes(trouble!.message, "os error 28");
+  assertStringIncludes(trouble!.hint, "make room");
+  b.state.fault = () => {};
+  await b.look();
+  assertEquals(b.troubles.at(-1), undefined);
+  assertEquals((await onDisk(b.folder)).id, two.id);
+  assertEquals(b.remade, []);
+});
+
+Deno.test("store watch: permissions lost, read-only or failing for a while, it saves once that is over", async () => {
+  await using b = await bench();
+  for (const code of ["EACCES", "EROFS", "EIO"]) {
+    const before = await onDisk(b.folder);
+    b.state.fault = () => {
+      throw Object.assign(new Error(code), { code });
+    };
+    const next = snapshotOf({ "a/b": code });
+    await assertRejects(() => b.store.save(next, { signal }), StoreError);
+    for (let i = 0; i < 3; i++) await b.look();
+    assertStringIncludes(b.troubles.at(-1)!.message, code);
+    assertEquals(await onDisk(b.folder), before);
+    b.state.fault = () => {};
+    await b.look();
+    assertEquals(b.troubles.at(-1), undefined);
+    assertEquals(await onDisk(b.folder), { ...before, id: next.id });
+  }
+});
+
+Deno.test("store watch: each reason why nothing can be written has its hint", async () => {
+  const hints = {
+    EROFS: "mount its disk",
+    EACCES: "let the user",
+    EDQUOT: "make room",
+    EIO: "repair its disk",
+  };
+  await using b = await bench();
+  for (const [code, hint] of Object.entries(hints)) {
+    b.state.fault = () => {
+      throw Object.assign(new Error(code), { code });
+    };
+    await b.look();
+    assertStringIncludes(b.troubles.at(-1)!.hint, hint);
+  }
+  assert(b.troubles.every((trouble) => trouble?.since === b.troubles[0]!.since));
+});
+
+Deno.test("store watch: what cannot be saved though there is some room is tried ever more seldom", async () => {
+  const clock = new FakeClock();
+  const tries: number[] = [];
+  let fails = true;
+  const troubles: (StoreTrouble | undefined)[] = [];
+  await using _ = new StoreWatch({
+    place: "/var/store",
+    hold: { keep: () => Promise.resolve(false) },
+    parts: [{
+      check: () => Promise.resolve(!fails),
+      reopen() {
+        tries.push(clock.now() - 1_000_000);
+        return fails ? Promise.reject(new StoreError("no room")) : Promise.resolve();
+      },
+    }],
+    now: () => clock.now(),
+    sleep: (ms, until) => clock.sleep(ms, until),
+    onTrouble: (trouble) => troubles.push(trouble),
+    onRemade: () => {},
+  });
+  await clock.advance(300_000);
+  assertEquals(tries.slice(0, 5), [5_000, 15_000, 35_000, 75_000, 135_000]);
+  assertEquals(troubles.map((trouble) => trouble?.since), [1_005_000]);
+  fails = false;
+  await clock.advance(65_000);
+  assertEquals(troubles.at(-1), undefined);
+});

@@ -1,0 +1,60 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { TimedLayer } from "../../lib/store/timeout_file_system.ts";
+import { FakeClock, settle } from "../base/fake_clock.ts";
+import { SimulatedDisk } from "./simulated_disk.ts";
+
+/** A disk whose next call of `operation` waits to be let go of. */
+function slow(operation: string) {
+  const files = new SimulatedDisk();
+  const { promise, resolve: letGo } = Promise.withResolvers<void>();
+  files.fault = (done) => done === operation ? promise : undefined;
+  const clock = new FakeClock();
+  const timed = new TimedLayer(files, { sleep: (ms, signal) => clock.sleep(ms, signal) });
+  return { files, clock, timed, letGo };
+}
+
+Deno.test("timed layer: what answers in time passes as it is, and leaves nothing waiting", async () => {
+  const { timed, clock } = slow("nothing");
+  assertEquals(await timed.makeFolder("/a"), true);
+  {
+    await using file = await timed.create("/a/b");
+    await file.write(new Uint8Array([1, 2, 3]));
+    await file.sync();
+  }
+  await timed.rename("/a/b", "/a/c");
+  assertEquals(await timed.read("/a/c", 2), new Uint8Array([1, 2]));
+  assertEquals([await timed.size("/a/c"), await timed.list("/a")], [3, ["c"]]);
+  await assertRejects(() => timed.read("/a/b"), Deno.errors.NotFound);
+  await timed.remove("/a/c");
+  await timed.syncFolder("/a");
+  assertEquals(clock.sleeping, 0);
+});
+
+Deno.test("timed layer: what hangs fails after 30 s, all else at once as long as it does", async () => {
+  const { timed, clock, letGo } = slow("list");
+  const hanging = assertRejects(() => timed.list("/"), Deno.errors.TimedOut, "for 30 s");
+  await clock.advance(29_999);
+  await timed.makeFolder("/a");
+  await clock.advance(1);
+  await hanging;
+  await assertRejects(() => timed.makeFolder("/b"), Deno.errors.TimedOut, "does not answer");
+  letGo();
+  await settle();
+  assertEquals(await timed.makeFolder("/b"), true);
+});
+
+Deno.test("timed layer: a file that opens too late is closed", async () => {
+  const { files, timed, clock, letGo } = slow("create");
+  const create = files.create.bind(files);
+  let closed = 0;
+  files.create = async (path) => {
+    const file = await create(path);
+    return { ...file, [Symbol.asyncDispose]: () => Promise.resolve(void closed++) };
+  };
+  const hanging = assertRejects(() => timed.create("/a"), Deno.errors.TimedOut);
+  await clock.advance(30_000);
+  await hanging;
+  letGo();
+  await settle();
+  assertEquals(closed, 1);
+});

@@ -1,0 +1,269 @@
+import { policyFor } from "../../../lib/view/rules/traffic_policies.ts";
+import { unservedPolicies } from "../../../lib/view/rules/unserved_policies.ts";
+import { assertEquals } from "@std/assert";
+import { encodeResource } from "../../../lib/convert/encode_resource.ts";
+import { toDestinationRules } from "../../../lib/convert/traffic.ts";
+import { withFailoverLabels } from "../../../lib/convert/failover.ts";
+import { emptySnapshot } from "../../../lib/snapshot/snapshot.ts";
+import { unservedFindings } from "../../../lib/view/shared/served_parts.ts";
+import type { ClientPlace } from "../../../lib/view/client_place.ts";
+import { TrafficRules } from "../../../lib/view/rules/traffic_rules.ts";
+import {
+  type DestinationRule,
+  destinationRuleCodec,
+  type Partially,
+  type VirtualService,
+  virtualServiceCodec,
+} from "../../../lib/wire/messages.ts";
+import { SETTINGS } from "../../snapshot/snapshots.ts";
+import { anEndpoint, aService, CONTEXT } from "../services.ts";
+
+const HOST = "orders.shop.example.com";
+const orders = aService("shop/orders", { hosts: [HOST] });
+
+interface World {
+  readonly virtual?: Readonly<Record<string, Partially<VirtualService>>>;
+  readonly rules?: Readonly<Record<string, Partially<DestinationRule>>>;
+  /** When objects were made, by name; seconds. */
+  readonly created?: Readonly<Record<string, number>>;
+}
+
+/** How traffic to `orders` is directed where there are these rules. */
+function trafficIn(world: World, client?: ClientPlace) {
+  return rulesIn(world, client).of(orders);
+}
+
+function rulesIn(
+  { virtual = {}, rules = {}, created = {} }: World,
+  client?: ClientPlace,
+): TrafficRules {
+  const { collections } = emptySnapshot(SETTINGS);
+  const metadata = (key: string) => {
+    const [namespace, name] = key.split("/") as [string, string];
+    return { namespace, name, labels: {}, annotations: {} };
+  };
+  const timeOf = (key: string) => ({ seconds: created[key] ?? 0, nanos: 0 });
+  const virtualServices = Object.entries(virtual).map(([key, body]) =>
+    encodeResource(metadata(key), virtualServiceCodec.pack(body), timeOf(key))
+  );
+  const destinationRules = Object.entries(rules).map(([key, body]) =>
+    encodeResource(metadata(key), destinationRuleCodec.pack(body), timeOf(key))
+  );
+  const known = new TrafficRules(client);
+  known.take(
+    new Map([
+      ["VirtualService", collections.get("VirtualService")!.patch(virtualServices, [])],
+      ["DestinationRule", collections.get("DestinationRule")!.patch(destinationRules, [])],
+    ]),
+    CONTEXT,
+  );
+  return known;
+}
+
+function leadingTo(host: string, extra: Partially<VirtualService> = {}): Partially<VirtualService> {
+  return { hosts: [HOST], http: [{ route: [{ destination: { host } }] }], ...extra };
+}
+
+function targetIn(virtual: NonNullable<World["virtual"]>): string | undefined {
+  return trafficIn({ virtual }).http[0]?.to[0]?.host;
+}
+
+Deno.test("rulings: a VirtualService counts where it is exported to the service's namespace", () => {
+  const at = (key: string, ...exportTo: string[]) =>
+    targetIn({ [key]: leadingTo("x.y", { exportTo }) });
+  assertEquals(at("lab/x"), "x.y");
+  assertEquals(at("lab/x", "*"), "x.y");
+  assertEquals(at("lab/x", "far", "shop"), "x.y");
+  assertEquals(at("lab/x", "."), undefined);
+  assertEquals(at("lab/x", "lab"), undefined);
+  assertEquals(at("lab/x", "~"), undefined);
+  assertEquals(at("shop/x", "."), "x.y");
+  assertEquals(at("shop/x", "lab"), "x.y", "its own, though exported to another namespace");
+  assertEquals(at("shop/x", "~"), undefined);
+});
+
+Deno.test("rulings: the host itself goes before wildcards, then what is for fewer, and who loses is told", () => {
+  const virtual = {
+    "lab/a": leadingTo("lab.a"),
+    "lab/secret": leadingTo("lab.b", { exportTo: ["."] }),
+    "shop/orders": leadingTo("own.a", { exportTo: ["."] }),
+    "shop/zz": leadingTo("own.b"),
+    "shop/wide": leadingTo("own.c", { hosts: ["*.example.com"] }),
+  };
+  const traffic = trafficIn({ virtual });
+  assertEquals(traffic.http[0]?.to[0]?.host, "own.a");
+  assertEquals(traffic.overruled, [
+    "VirtualService lab/a is not, since shop/orders goes before it",
+    "VirtualService shop/zz is not, since shop/orders goes before it",
+  ]);
+  const [finding, ...more] = unservedFindings({ key: "shop/orders", service: orders, traffic });
+  assertEquals([finding?.rule, more], ["view/other-rules", []]);
+  const { "shop/wide": wide, "lab/a": foreign } = virtual;
+  assertEquals(targetIn({ "shop/wide": wide, "lab/a": foreign }), "lab.a");
+});
+
+Deno.test("rulings: of several for a host the oldest goes first, of one age by name, then by namespace", () => {
+  const virtual = {
+    "a/b": leadingTo("x.ab"),
+    "b/a": leadingTo("x.ba"),
+    "c/a": leadingTo("x.ca"),
+  };
+  assertEquals(targetIn(virtual), "x.ba");
+  const created = { "a/b": 30, "b/a": 20, "c/a": 10 };
+  assertEquals(trafficIn({ virtual, created }).http[0]?.to[0]?.host, "x.ca");
+  const rules = Object.fromEntries(["a", "b", "c"].map((name, i) => [`shop/${name}`, {
+    host: HOST,
+    trafficPolicy: { connectionPool: { tcp: { maxConnections: i + 1 } } },
+  }]));
+  const limit = (created?: Record<string, number>) =>
+    trafficIn({ rules, ...(created && { created }) }).policies!.get(HOST)!.of;
+  assertEquals(limit(), "shop/a");
+  assertEquals(limit({ "shop/a": 30, "shop/b": 10, "shop/c": 20 }), "shop/b");
+});
+
+Deno.test("rulings: a client that says its namespace goes by what is exported there, its own first", () => {
+  const virtual = {
+    "lab/orders": leadingTo("lab.only", { exportTo: ["."] }),
+    "shop/orders": leadingTo("shop.all"),
+    "shop/named": leadingTo("shop.far", { exportTo: ["far", "lab"] }),
+  };
+  const rules = {
+    "lab/orders": { host: "*.example.com", subsets: [{ name: "v1", labels: { version: "lab" } }] },
+    "lab/web": {
+      host: HOST,
+      workloadSelector: { matchLabels: { app: "web" } },
+      subsets: [{ name: "v1", labels: { version: "web" } }],
+    },
+    "shop/orders": { host: HOST, subsets: [{ name: "v1", labels: { version: "shop" } }] },
+  };
+  const at = (namespace?: string, labels = {}) => {
+    const client = namespace === undefined ? { labels } : { namespace, labels };
+    const { http, subsets } = trafficIn({ virtual, rules }, client);
+    return [http[0]?.to[0]?.host, subsets.get("v1")?.["version"]];
+  };
+  assertEquals(at("lab"), ["lab.only", "lab"]);
+  assertEquals(at("lab", { app: "web" }), ["lab.only", "web"]);
+  assertEquals(at("far", { app: "web" }), ["shop.far", "shop"]);
+  assertEquals(at("shop"), ["shop.all", "shop"]);
+  assertEquals(at("other"), ["shop.all", "shop"]);
+  assertEquals(at(), ["shop.all", "shop"]);
+});
+
+Deno.test("rulings: how each object stands to a service is told, in the order in which they count", () => {
+  const virtual = {
+    "lab/a": leadingTo("lab.a"),
+    "lab/secret": leadingTo("lab.b", { exportTo: ["."] }),
+    "shop/orders": leadingTo("own.a"),
+    "shop/wide": leadingTo("own.c", { hosts: ["*.example.com"] }),
+  };
+  const rules = { "lab/x": { host: HOST }, "shop/orders": { host: HOST } };
+  const standings = rulesIn({ virtual, rules }).standings(orders);
+  assertEquals(standings.map(({ kind, name, standing }) => `${kind} ${name} ${standing}`), [
+    "VirtualService lab/a followed",
+    "VirtualService shop/orders overruled",
+    "VirtualService shop/wide wider",
+    "DestinationRule shop/orders followed",
+    "DestinationRule lab/x followed",
+  ]);
+  assertEquals(rulesIn({}).standings(orders), []);
+});
+
+Deno.test("rulings: subsets of the service's namespace go before others of the same name", () => {
+  const subset = (name: string, version: string) => ({ name, labels: { version } });
+  const rules = {
+    "lab/hidden": { host: HOST, exportTo: ["."], subsets: [subset("v0", "bad")] },
+    "lab/x": { host: HOST, subsets: [subset("v1", "bad"), subset("v2", "2"), subset("v3", "3")] },
+    "shop/orders": { host: HOST, subsets: [subset("v1", "1"), subset("v2", "2")] },
+  };
+  const { subsets, overruled } = trafficIn({ rules });
+  assertEquals([...subsets], [
+    ["v1", { version: "1" }],
+    ["v2", { version: "2" }],
+    ["v3", { version: "3" }],
+  ]);
+  assertEquals(overruled, [
+    "subset v1 of DestinationRule lab/x is not, since shop/orders goes before it",
+  ]);
+});
+
+Deno.test("rulings: policies that a kind of client is not given are named, those of our failover are not", () => {
+  const rules = {
+    "lab/x": {
+      host: HOST,
+      trafficPolicy: {
+        tls: {},
+        connectionPool: {
+          tcp: { maxConnections: 1 },
+          http: { maxRetries: 1, http2MaxRequests: 0 },
+        },
+        loadBalancer: { simple: "RANDOM" as const },
+        outlierDetection: {},
+        portLevelSettings: [{ tls: {} }, { loadBalancer: { simple: "ROUND_ROBIN" as const } }],
+      },
+      subsets: [{ name: "v1", trafficPolicy: { tls: {} } }, { name: "v2", trafficPolicy: {} }],
+    },
+  };
+  const unserved = unservedPolicies(
+    trafficIn({ rules }),
+    (setting) => setting.endsWith("maxRetries"),
+  );
+  assertEquals(unserved, [
+    "the trafficPolicy of DestinationRule lab/x (connectionPool.tcp.maxConnections, " +
+    "loadBalancer.simple, outlierDetection, tls)",
+    "the trafficPolicy of subset v1 (tls)",
+  ]);
+  const failover = ["eu", "us"];
+  const endpoints = ["eu", "us"].map((locality) => anEndpoint(`192.0.2.1`, { locality }));
+  const labelled = withFailoverLabels(endpoints, { failover });
+  const made = toDestinationRules({ ...orders, failover, minHealthy: 0.5, endpoints }, labelled);
+  assertEquals(made.length, 1);
+  const own = Object.fromEntries(made.map(({ name, message }) => [`shop/${name}`, message]));
+  assertEquals(unservedPolicies(trafficIn({ rules: own }), () => false), []);
+});
+
+Deno.test("rulings: of a host, a subset and a port the nearest word counts, and a port's alone", () => {
+  const limited = (maxConnections: number) => ({ connectionPool: { tcp: { maxConnections } } });
+  const port = (number: number, maxConnections: number) => ({
+    port: { number },
+    ...limited(maxConnections),
+  });
+  const rules = {
+    "shop/a-subsets": {
+      host: HOST,
+      subsets: [
+        {
+          name: "v1",
+          labels: {},
+          trafficPolicy: { ...limited(3), portLevelSettings: [port(81, 4)] },
+        },
+        { name: "v2", labels: {} },
+      ],
+    },
+    "shop/b-host": {
+      host: HOST,
+      trafficPolicy: {
+        ...limited(1),
+        outlierDetection: {},
+        proxyProtocol: {},
+        portLevelSettings: [port(82, 2)],
+      },
+    },
+    "shop/c-late": { host: HOST, trafficPolicy: limited(8) },
+    "shop/d-wide": { host: "*", trafficPolicy: limited(9) },
+  };
+  const policies = trafficIn({ rules }).policies!.get(HOST);
+  const said = (number: number, subset?: string) => {
+    const policy = policyFor(policies, number, subset);
+    return [
+      policy?.connectionPool?.tcp?.maxConnections,
+      policy?.outlierDetection !== undefined,
+      policy?.proxyProtocol !== undefined,
+    ];
+  };
+  assertEquals(policies?.of, "shop/b-host");
+  assertEquals(said(80), [1, true, true]);
+  assertEquals(said(82), [2, false, false]);
+  assertEquals(said(80, "v1"), [3, true, true]);
+  assertEquals(said(81, "v1"), [4, false, true]);
+  assertEquals(said(82, "v2"), [2, false, false]);
+});

@@ -1,0 +1,112 @@
+import { assertEquals } from "@std/assert";
+import { Catalogues } from "../../../lib/view/catalogue.ts";
+import type { ClientPlace } from "../../../lib/view/client_place.ts";
+import { Reaches } from "../../../lib/view/rules/sidecar_scopes.ts";
+import { readWorld, snapshotOf } from "../world.ts";
+
+/** What is seen and followed from a place: the services, and where each one's first http route leads. */
+function seenIn(world: string) {
+  const snapshot = snapshotOf(readWorld(world));
+  const reaches = new Reaches();
+  reaches.take(snapshot);
+  return (namespace?: string, labels: ClientPlace["labels"] = {}) => {
+    const place = namespace === undefined ? { labels } : { namespace, labels };
+    const reach = reaches.reachOf(place);
+    const { services } = new Catalogues(reach).of(snapshot);
+    const seen = Array.from(services.values(), ({ key, traffic }) => {
+      const to = traffic.http[0]?.to[0]?.host;
+      return to === undefined ? key : `${key} to ${to}`;
+    });
+    return { key: reach?.key, seen };
+  };
+}
+
+const SERVICES = `
+services:
+  - { name: a, namespace: shop, hosts: [a.example.com], ports: [80/HTTP], endpoints: [192.0.2.1] }
+  - { name: b, namespace: lab, hosts: [b.example.com], ports: [80/HTTP], endpoints: [192.0.2.2] }
+`;
+
+Deno.test("reaches: where nothing is limited, it does not matter where a client is", () => {
+  const at = seenIn(`${SERVICES}
+virtualServices:
+  lab/public: { hosts: [a.example.com], exportTo: ["*"] }
+destinationRules:
+  shop/a: { host: a.example.com }
+`);
+  assertEquals(at("lab", { app: "web" }).key, undefined);
+  assertEquals(at("lab").seen, ["lab/b", "shop/a"]);
+});
+
+Deno.test("reaches: a service is seen by whom it is exported to, and hides no host from others", () => {
+  const at = seenIn(`${SERVICES}
+  - { name: "0", namespace: shop, hosts: [b.example.com, c.example.com], ports: [80/HTTP], exportTo: [.], endpoints: [192.0.2.3] }
+  - { name: d, namespace: lab, hosts: [b.example.com], ports: [80/HTTP], exportTo: [far, near], endpoints: [192.0.2.4] }
+`);
+  assertEquals(at("shop").seen, ["lab/b", "shop/0", "shop/a"]);
+  assertEquals(at("lab").seen, ["lab/b", "shop/a"]);
+  assertEquals(at("far").seen, ["lab/b", "shop/a"]);
+  assertEquals(at().seen, ["lab/b", "shop/0", "shop/a"]);
+});
+
+Deno.test("reaches: rules count for clients of the namespaces that they are exported to", () => {
+  const at = seenIn(`${SERVICES}
+virtualServices:
+  lab/a: { hosts: [a.example.com], exportTo: ["."], http: [{ route: [{ destination: { host: b.example.com } }] }] }
+`);
+  assertEquals(at("lab").seen, ["lab/b", "shop/a to b.example.com"]);
+  assertEquals(at("shop").seen, ["lab/b", "shop/a"]);
+  assertEquals(at().seen, ["lab/b", "shop/a"]);
+  assertEquals([at().key, at("shop").key], [undefined, at("other").key]);
+});
+
+Deno.test("reaches: namespaces that see the same share a view", () => {
+  const at = seenIn(`${SERVICES}
+  - { name: c, namespace: lab, hosts: [c.example.com], ports: [80/HTTP], exportTo: [far, near], endpoints: [192.0.2.4] }
+  - { name: d, namespace: shop, hosts: [d.example.com], ports: [80/HTTP], exportTo: [far, near, lab], endpoints: [192.0.2.4] }
+destinationRules:
+  # For a host of another namespace: its own clients follow it before that one's.
+  lab/a: { host: a.example.com }
+  near2/far: { host: "*.example.org" }
+`);
+  assertEquals(at("far").key, at("near").key);
+  assertEquals(at("one").key, at("other").key);
+  const keys = ["far", "lab", "one", "near2"].map((namespace) => at(namespace).key);
+  assertEquals(new Set(keys).size, 4);
+  assertEquals(at("near").seen, ["lab/b", "lab/c", "shop/a", "shop/d"]);
+});
+
+Deno.test("reaches: labels and namespaces matter where a route asks for them, and no further", () => {
+  const at = seenIn(`${SERVICES}
+virtualServices:
+  shop/a:
+    hosts: [a.example.com]
+    http:
+      - { match: [{ sourceLabels: { app: web } }], route: [{ destination: { host: b.example.com } }] }
+      - { match: [{ sourceNamespace: far }], route: [{ destination: { host: far.example.com } }] }
+      - { route: [{ destination: { host: a.example.com } }] }
+`);
+  const to = (...from: Parameters<typeof at>) => at(...from).seen.at(-1);
+  assertEquals(to(), "shop/a to a.example.com");
+  assertEquals(to(undefined, { app: "web", tier: "x" }), "shop/a to b.example.com");
+  assertEquals(to("far"), "shop/a to far.example.com");
+  assertEquals(to("far", { app: "web" }), "shop/a to b.example.com");
+  assertEquals(to("lab", { app: "api" }), "shop/a to a.example.com");
+  assertEquals(at("lab", { app: "api" }).key, at("other", { tier: "x" }).key);
+  assertEquals(at("lab", { app: "web" }).key, at("other", { app: "web", tier: "x" }).key);
+});
+
+Deno.test("reaches: what changes of limits is followed", () => {
+  const reaches = new Reaches();
+  const place = { namespace: "lab", labels: {} };
+  const world = (exportTo: string) =>
+    snapshotOf(readWorld(SERVICES.replace("[80/HTTP]", `[80/HTTP], exportTo: ${exportTo}`)));
+  const keys = ["['*']", "[lab]", "['*']", "[.]"].map((exportTo) => {
+    reaches.take(world(exportTo));
+    return reaches.reachOf(place)?.client;
+  });
+  assertEquals(keys, [undefined, { namespace: "lab", labels: {} }, undefined, {
+    namespace: "",
+    labels: {},
+  }]);
+});

@@ -1,0 +1,88 @@
+import { assertEquals } from "@std/assert";
+import { encodeResource } from "../../../lib/convert/convert.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
+import { Collection } from "../../../lib/snapshot/collection.ts";
+import { Catalogues } from "../../../lib/view/catalogue.ts";
+import { placeOf } from "../../../lib/view/client_place.ts";
+import { type Reach, Sidecars } from "../../../lib/view/rules/sidecars.ts";
+import { specCodec } from "../../../lib/wire/istio.ts";
+import { readWorld, snapshotOf } from "../world.ts";
+
+/** Sidecars by `namespace/name`: the hosts of each egress listener, and whom it is for. */
+type Written = Readonly<Record<string, { egress?: string[][]; labels?: Record<string, string> }>>;
+
+function sidecars(written: Written): Sidecars {
+  const resources = Object.entries(written).map(([key, { egress = [], labels }]) => {
+    const [namespace, name] = key.split("/") as [string, string];
+    const body = specCodec("Sidecar").pack({
+      egress: egress.map((hosts) => ({ hosts })),
+      ...(labels === undefined ? {} : { workloadSelector: { labels } }),
+    });
+    return encodeResource({ namespace, name, labels: {}, annotations: {} }, body);
+  });
+  const all = new Sidecars();
+  all.take(Collection.of(MCP_RESOURCE_TYPE_URL, resources));
+  return all;
+}
+
+const SEEN = ["shop a.b", "shop c.d.b", "lab a.b"];
+
+function seen(reach: Reach | undefined): string[] {
+  return SEEN.filter((text) => {
+    const [namespace, host] = text.split(" ") as [string, string];
+    return reach === undefined || reach.sees(namespace, host);
+  });
+}
+
+Deno.test("sidecars: a client sees what the one for it lets through, else that of its namespace, else the root's", () => {
+  const all = sidecars({
+    "istio-system/default": { egress: [["./*", "lab/*"]] },
+    "istio-system/some": { egress: [["*/*"]], labels: { app: "web" } },
+    "shop/a-web": { egress: [["shop/a.b"], ["*/*.d.b"]], labels: { app: "web" } },
+    "shop/default": { egress: [["./*"]] },
+    "open/default": {},
+    "closed/default": { egress: [["~/*"]] },
+  });
+  const at = (namespace: string, labels = {}) => seen(all.reachOf({ namespace, labels }));
+  assertEquals(at("shop", { app: "web", tier: "x" }), ["shop a.b", "shop c.d.b"]);
+  assertEquals(at("shop", { app: "api" }), ["shop a.b", "shop c.d.b"]);
+  assertEquals(at("other"), ["lab a.b"]);
+  assertEquals(at("other", { app: "web" }), ["lab a.b"]);
+  assertEquals(at("open"), SEEN);
+  assertEquals(at("closed"), []);
+  assertEquals(seen(sidecars({}).reachOf({ namespace: "shop", labels: {} })), SEEN);
+  const key = (namespace: string) => all.reachOf({ namespace, labels: {} })?.key;
+  assertEquals(key("other"), key("another"), "who sees the same shares a view");
+});
+
+Deno.test("sidecars: a client says where it is by NAMESPACE, or by its id as Istio's proxies do", () => {
+  const facts = { protocol: "xds" as const, metadata: {}, annotations: {}, identities: [] };
+  const id = "sidecar~192.0.2.1~web-1.blue.shop~shop.svc.cluster.local";
+  assertEquals(placeOf({ ...facts, id }), { namespace: "shop", labels: {} });
+  const metadata = { NAMESPACE: "lab" };
+  const labels = { app: "web" };
+  assertEquals(placeOf({ ...facts, id, metadata, labels }), { namespace: "lab", labels });
+  for (const id of ["", "web-1", "a~b", "sidecar~192.0.2.1~web~x"]) {
+    assertEquals(placeOf({ ...facts, id }), undefined, id);
+  }
+});
+
+Deno.test("sidecars: a catalogue has what is seen, and what the rules of that lead to", () => {
+  const world = readWorld(`
+services:
+  - { name: a, namespace: shop, hosts: [a.example.com], ports: [80/HTTP], endpoints: [192.0.2.1] }
+  - { name: b, namespace: lab, hosts: [b.example.com], ports: [80/HTTP], endpoints: [192.0.2.2] }
+  - { name: c, namespace: lab, hosts: [c.example.com], ports: [80/HTTP], endpoints: [192.0.2.3] }
+virtualServices:
+  shop/a: { hosts: [a.example.com], http: [{ route: [{ destination: { host: b.example.com } }] }] }
+`);
+  const { key, sees } = sidecars({ "shop/default": { egress: [["./*"]] } })
+    .reachOf({ namespace: "shop", labels: {} })!;
+  const keys = (reach?: Reach) => [...new Catalogues(reach).of(snapshotOf(world)).services.keys()];
+  assertEquals(keys({ key, sees }), ["lab/b", "shop/a"]);
+  assertEquals(keys(), ["lab/b", "lab/c", "shop/a"]);
+  const none = { ...world, virtualServices: {} };
+  const catalogues = new Catalogues({ key, sees });
+  assertEquals([...catalogues.of(snapshotOf(none)).services.keys()], ["shop/a"]);
+  assertEquals([...catalogues.of(snapshotOf(world)).services.keys()], ["lab/b", "shop/a"]);
+});

@@ -1,0 +1,118 @@
+import { assertEquals } from "@std/assert";
+import { Catalogues } from "../../../lib/view/catalogue.ts";
+import type { Reach } from "../../../lib/view/rules/sidecars.ts";
+import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
+import { grpcRecipe } from "../../../lib/view/grpc/recipe.ts";
+import { dubboRecipe } from "../../../lib/view/dubbo/recipe.ts";
+import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
+import { makerOf } from "../../../lib/view/view_maker.ts";
+import { readWorld, snapshotOf, type World } from "../world.ts";
+
+const WORLD = readWorld(`
+services:
+  - { name: orders, namespace: shop, hosts: [orders.example.com], ports: [8080/HTTP], endpoints: [192.0.2.1] }
+  - { name: web, namespace: shop, hosts: [web.example.com], ports: [80/HTTP], endpoints: [192.0.2.2] }
+  - { name: wild, namespace: lab, hosts: ["*.wild.example.com"], ports: [81/HTTP, 443/TLS], endpoints: [192.0.2.3] }
+virtualServices:
+  shop/api:
+    hosts: [api.example.com, web.example.com, more.example.com]
+    http: [{ route: [{ destination: { host: orders.example.com } }] }]
+  shop/deep:
+    hosts: [a.wild.example.com]
+    http:
+      - { match: [{ port: 81 }], route: [{ destination: { host: web.example.com } }] }
+    tls:
+      - { match: [{ sniHosts: [a.wild.example.com] }], route: [{ destination: { host: web.example.com } }] }
+  shop/all:
+    hosts: ["*.nobody.example.com", "*.example.com"]
+    http: [{ directResponse: { status: 418 } }]
+  shop/cluster:
+    hosts: [reviews]
+    http: [{ route: [{ destination: { host: reviews } }] }]
+  lab/own:
+    hosts: [own.example.com]
+    exportTo: ["."]
+    http: [{ route: [{ destination: { host: nothing.example.com } }] }]
+`);
+
+function straysIn(world: World, reach?: Reach): string[] {
+  const { services } = new Catalogues(reach).of(snapshotOf(world));
+  return [...services.values()].filter(({ routesOnly }) => routesOnly)
+    .map(({ key, service: { hosts, ports } }) =>
+      `${key} ${hosts.join()} ${ports.map(({ number }) => number).join()}`
+    );
+}
+
+function reachOf(namespace: string): Reach {
+  return { key: namespace, sees: () => true, client: { namespace, labels: {} } };
+}
+
+Deno.test("strays: hosts without a service are served on port 80, under a wildcard on its ports as well", () => {
+  const all = [
+    "VirtualService shop/all *.nobody.example.com 80",
+    "VirtualService shop/api api.example.com,more.example.com 80",
+    "VirtualService shop/deep a.wild.example.com 81",
+  ];
+  assertEquals(straysIn(WORLD), all);
+  assertEquals(straysIn(WORLD, reachOf("lab")), [
+    "VirtualService lab/own own.example.com 80",
+    ...all,
+  ]);
+  const none: Reach = { key: "none", sees: (namespace) => namespace === "lab" };
+  assertEquals(straysIn(WORLD, none), []);
+});
+
+Deno.test("strays: where no service has HTTP on port 80 it is said that they are not served", () => {
+  const [orders, , wild] = WORLD.services;
+  const world = { ...WORLD, services: [orders, wild] };
+  const catalogue = new Catalogues().of(snapshotOf(world));
+  const { findings } = makerOf(envoyRecipe).make(catalogue, NO_ADDRESSES);
+  const said = findings.filter(({ key }) => key === "VirtualService shop/api");
+  assertEquals(said.map(({ rule, message }) => `${rule}: ${message}`), [
+    "view/unserved-traffic: clients that are served by xDS do not get requests for " +
+    "api.example.com, more.example.com, web.example.com, which no service has: such hosts are " +
+    "served on port 80, and no service has HTTP there (VirtualService shop/api)",
+  ]);
+});
+
+Deno.test("strays: each kind of client gets their routes and no clusters; Dubbo applications nothing", () => {
+  const catalogue = new Catalogues().of(snapshotOf(WORLD));
+  const namesOf = (recipe: Parameters<typeof makerOf>[0]) => {
+    const { collections } = makerOf(recipe).make(catalogue, NO_ADDRESSES);
+    return [...collections].flatMap(([type, of]) =>
+      [...of].filter(({ name }) => /api|more|a\.wild/.test(name)).map(({ name }) =>
+        `${type} ${name}`
+      )
+    );
+  };
+  assertEquals(namesOf(envoyRecipe as Parameters<typeof makerOf>[0]), []);
+  assertEquals(namesOf(grpcRecipe as Parameters<typeof makerOf>[0]), [
+    "Listener a.wild.example.com",
+    "Listener a.wild.example.com:81",
+    "Listener api.example.com",
+    "Listener api.example.com:80",
+    "Listener more.example.com",
+    "Listener more.example.com:80",
+    "RouteConfiguration a.wild.example.com:81",
+    "RouteConfiguration api.example.com:80",
+  ]);
+  assertEquals(namesOf(dubboRecipe as Parameters<typeof makerOf>[0]), []);
+});
+
+Deno.test("strays: they follow what they lead to and whoever takes their hosts, and stay the same object else", () => {
+  const catalogues = new Catalogues();
+  const at = (world: World, key = "VirtualService shop/api") =>
+    catalogues.of(snapshotOf(world)).services.get(key);
+  const first = at(WORLD)!;
+  assertEquals(first.traffic.elsewhere?.get("orders.example.com")?.service.ports[0]?.number, 8080);
+  const [orders, web, wild] = WORLD.services as Record<string, unknown>[];
+  const grown = { ...WORLD, services: [orders, web, { ...wild, endpoints: ["192.0.2.9"] }] };
+  assertEquals(at(grown) === first, true);
+  const moved = { ...WORLD, services: [{ ...orders, ports: ["9090/HTTP"] }, web, wild] };
+  const ports = at(moved)!.traffic.elsewhere?.get("orders.example.com")?.service.ports;
+  assertEquals(ports?.[0]?.number, 9090);
+  const taken = { ...WORLD, services: [{ ...orders, hosts: ["api.example.com"] }, web, wild] };
+  assertEquals(at(taken)!.service.hosts, ["more.example.com"]);
+  assertEquals(at({ ...WORLD, virtualServices: {} }), undefined);
+  assertEquals(at(WORLD)!.service.hosts, ["api.example.com", "more.example.com"]);
+});

@@ -1,0 +1,177 @@
+import { assertEquals } from "@std/assert";
+import type { ClientPlace } from "../../../lib/view/client_place.ts";
+import { routesOf } from "../../../lib/view/rules/virtual_routes.ts";
+import {
+  type Partially,
+  type VirtualService,
+  virtualServiceCodec,
+} from "../../../lib/wire/messages.ts";
+
+function routesIn(object: Partially<VirtualService>, client?: ClientPlace) {
+  const bytes = virtualServiceCodec.encode({ hosts: ["a.b"], ...object });
+  return routesOf(virtualServiceCodec.decode(bytes), (host) => host, client);
+}
+
+const ROUTE = [{ destination: { host: "a.b" } }];
+const TO = [{ host: "a.b", weight: 1 }];
+
+Deno.test("virtual routes: a match is what Istio means by it, and a delegate that is not there nothing", () => {
+  const { http, unserved } = routesIn({
+    http: [
+      {
+        match: [
+          { uri: { prefix: "/b" } },
+          { uri: { exact: "/C" }, method: { exact: "GET" }, ignoreUriCase: true, port: 80 },
+        ],
+        route: ROUTE,
+        timeout: { seconds: 1 },
+      },
+      { match: [{ queryParams: { q: {} }, withoutHeaders: { X: { regex: "*" } } }], delegate: {} },
+      { route: ROUTE },
+    ],
+  });
+  const path = (value: string) => ({ path: { kind: "prefix" as const, value }, headers: {} });
+  const present = { kind: "present" as const };
+  assertEquals(http, [
+    {
+      matches: [
+        path("/b"),
+        {
+          path: { kind: "exact", value: "/C" },
+          anyCase: true,
+          method: { kind: "exact", value: "GET" },
+          headers: {},
+          port: 80,
+        },
+      ],
+      to: TO,
+      timeout: 1000,
+    },
+    { matches: [{ headers: {}, without: { x: present }, queryParams: { q: present } }], to: [] },
+    { matches: [], to: TO },
+  ]);
+  assertEquals(unserved, ["the delegate of http route 2: what the route matches gets an error"]);
+});
+
+Deno.test("virtual routes: a match by where a client is takes those that say that they are there, no others", () => {
+  const object: Partially<VirtualService> = {
+    http: [
+      {
+        match: [
+          { uri: { prefix: "/web" }, sourceLabels: { app: "web" }, sourceNamespace: "lab" },
+          { uri: { prefix: "/lab" }, sourceNamespace: "lab" },
+        ],
+        route: ROUTE,
+      },
+      { match: [{ sourceLabels: { app: "web" } }], route: ROUTE },
+      { match: [{ uri: { prefix: "/all" } }], route: ROUTE },
+    ],
+    tcp: [{ match: [{ port: 1, sourceLabels: { app: "web" } }], route: ROUTE }, { route: ROUTE }],
+    tls: [{ match: [{ sniHosts: ["a.b"], sourceNamespace: "lab" }], route: ROUTE }],
+  };
+  const at = (client?: ClientPlace) => {
+    const { http, streams, unserved } = routesIn(object, client);
+    assertEquals(unserved, []);
+    const paths = http.map(({ matches }) =>
+      matches.map(({ path }) => path?.kind === "prefix" ? path.value : "").join()
+    );
+    return [paths, streams.map(({ kind, port }) => `${kind} ${port ?? "any"}`)];
+  };
+  const labels = { app: "web", tier: "x" };
+  assertEquals(at(), [["/all"], ["tcp any"]]);
+  assertEquals(at({ namespace: "far", labels: {} }), [["/all"], ["tcp any"]]);
+  assertEquals(at({ namespace: "lab", labels: {} }), [["/lab", "/all"], ["tcp any", "tls any"]]);
+  assertEquals(at({ labels }), [["", "/all"], ["tcp 1", "tcp any"]]);
+  assertEquals(at({ namespace: "lab", labels }), [
+    ["/web,/lab", "", "/all"],
+    ["tcp 1", "tcp any", "tls any"],
+  ]);
+});
+
+Deno.test("virtual routes: matches for gateways alone are not for these clients", () => {
+  const gateways = ["ingress"];
+  const { http, streams, unserved } = routesIn({
+    http: [
+      { match: [{ gateways }], redirect: {} },
+      { match: [{ gateways, uri: { exact: "/a" } }, { uri: { exact: "/b" } }], route: ROUTE },
+    ],
+    tcp: [{ match: [{ gateways }], route: ROUTE }],
+    tls: [
+      { match: [{ gateways, sniHosts: ["a.b"] }], route: ROUTE },
+      { match: [{ sniHosts: ["other.b"] }], route: ROUTE },
+    ],
+  });
+  assertEquals(http.map(({ matches }) => matches.map(({ path }) => path)), [[
+    { kind: "exact", value: "/b" },
+  ]]);
+  assertEquals([streams, unserved], [[], []]);
+});
+
+Deno.test("virtual routes: connections that a match may be of that cannot be told apart fail", () => {
+  const { streams, unserved } = routesIn({
+    hosts: ["a.b", "c.b"],
+    tcp: [
+      { match: [{ port: 1, sourceSubnet: "10.0.0.0/8" }, { port: 2 }], route: ROUTE },
+      { route: ROUTE },
+    ],
+    tls: [
+      { match: [{ port: 3, sniHosts: ["a.b"] }, { port: 4, sniHosts: [] }], route: ROUTE },
+      { match: [{ port: 5, sniHosts: ["*.b"] }], route: ROUTE },
+      { match: [{ sniHosts: ["*.b"], destinationSubnets: ["10.0.0.0/8"] }], route: ROUTE },
+    ],
+  });
+  assertEquals(streams, [
+    { kind: "tcp", port: 2, to: TO },
+    { kind: "tcp", port: 1, to: [] },
+    { kind: "tcp", to: TO },
+    { kind: "tls", port: 3, names: ["a.b"], to: TO },
+    { kind: "tls", port: 4, to: TO },
+    { kind: "tls", port: 5, to: TO },
+    { kind: "tls", to: [] },
+  ]);
+  assertEquals(unserved.length, 2);
+});
+
+Deno.test("virtual routes: what a route asks is kept, and what asks nothing is not", () => {
+  const { http } = routesIn({
+    http: [
+      {
+        route: [{ destination: { host: "a.b" }, headers: { request: { remove: ["x"] } } }],
+        fault: { abort: { httpStatus: 500 } },
+        mirror: { host: "c.d", port: { number: 81 } },
+        mirrorPercentage: { value: 10 },
+        mirrors: [{ destination: { host: "e.f", subset: "v1" } }, { percentage: { value: 1 } }],
+        retries: { attempts: 0 },
+        rewrite: { uri: "/x" },
+      },
+      {
+        route: [{ destination: { host: "a.b" }, headers: {} }],
+        fault: {},
+        mirrors: [{ destination: { host: "c.d" }, percentage: { value: 0 } }],
+        rewrite: {},
+        headers: {},
+      },
+    ],
+  });
+  const [asking, silent] = http;
+  assertEquals(Object.keys(asking!.asks!), ["of", "rewrite", "retries", "fault", "mirrors"]);
+  assertEquals(asking!.asks!.of, "http route 1");
+  assertEquals(asking!.asks!.mirrors, [
+    { to: { host: "c.d", port: 81 }, percent: 10 },
+    { to: { host: "e.f", subset: "v1" }, percent: 100 },
+  ]);
+  assertEquals(asking!.to[0]!.headers?.request?.remove, ["x"]);
+  assertEquals(silent, { matches: [], to: TO });
+});
+
+Deno.test("virtual routes: timeouts are within what clients take", () => {
+  const timed = (seconds: number, nanos = 0) => {
+    const { http, unserved } = routesIn({ http: [{ route: ROUTE, timeout: { seconds, nanos } }] });
+    return [http[0]!.timeout, unserved.length];
+  };
+  assertEquals(timed(0), [undefined, 0]);
+  assertEquals(timed(-5), [undefined, 0]);
+  assertEquals(timed(0, 1), [1, 0]);
+  assertEquals(timed(86400), [86_400_000, 0]);
+  for (const seconds of [86401, 1e10, 315576000000]) assertEquals(timed(seconds), [86_400_000, 1]);
+});
