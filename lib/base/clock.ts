@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { steadyNow } from "./monotonic_time.ts";
+import { monotonicNow } from "./monotonic_time.ts";
 
 /** A clock that can also be waited on. */
 export interface Clock {
@@ -30,4 +30,4 @@ export const systemClock: Clock = {
 };
 
 /** For all that measures how long something takes: goes on evenly when the machine's clock is set. Its times are shown through `wallTimeOf`. */
-export const steadyClock: Clock = { ...systemClock, now: steadyNow };
+export const monotonicClock: Clock = { ...systemClock, now: monotonicNow };

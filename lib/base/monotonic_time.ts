@@ -12,12 +12,12 @@ const ORIGIN = Date.now() - performance.now();
  * Milliseconds since the epoch by the machine's clock as it was set when this thread began. Not for
  * certificates and tokens, nor to be compared with a time of another thread or process.
  */
-export function steadyNow(): number {
+export function monotonicNow(): number {
   return Math.floor(ORIGIN + performance.now());
 }
 
 /** A steady time by the machine's clock as it is set now, to half a second. Milliseconds since the epoch. */
 export function wallTimeOf(steady: number): number {
   // In whole seconds, so that one time is shown alike each time.
-  return steady + 1000 * Math.round((Date.now() - steadyNow()) / 1000);
+  return steady + 1000 * Math.round((Date.now() - monotonicNow()) / 1000);
 }

@@ -11,7 +11,7 @@ export interface Rate {
 }
 
 /** A bucket of tokens that fills again with time. The clock is the caller's. */
-export class Allowance {
+export class TokenBucket {
   readonly #rate: Rate;
   #tokens: number;
   #at: number | undefined;

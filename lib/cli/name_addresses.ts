@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { steadyClock } from "../base/clock.ts";
+import { monotonicClock } from "../base/clock.ts";
 import { NameLookUp } from "../net/dns/lookup.ts";
 import type { Addresses } from "../view/served_service.ts";
 
@@ -40,7 +40,7 @@ export async function findAddresses(
       const host = name;
       onNext(all - left.length - 1, all);
       try {
-        const addresses = await new NameLookUp(() => look(host), steadyClock).find(signal);
+        const addresses = await new NameLookUp(() => look(host), monotonicClock).find(signal);
         found.set(host, addresses.toSorted());
       } catch (error) {
         signal.throwIfAborted();

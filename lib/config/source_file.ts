@@ -28,7 +28,6 @@ import {
 } from "./yaml/parse.ts";
 import { type Path, type Problem, problem, toFinding } from "./problem.ts";
 import {
-  type Allowance,
   equal,
   type FileBytes,
   type FileInfo,
@@ -37,6 +36,7 @@ import {
   readBounded,
   refuse,
   stampOf,
+  type TokenBucket,
 } from "./files/read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
 import { parseByItems } from "./yaml/service_list.ts";
@@ -161,7 +161,7 @@ export class SourceFile implements ConfigFile {
   }
 
   /** Reads the file, unless it has the stamp with which it has just been found unchanged. */
-  refresh(allowance: Allowance, stamp?: string): void {
+  refresh(allowance: TokenBucket, stamp?: string): void {
     const isAllowed = this.#bytes !== undefined && !refuse(this.#bytes.length, allowance);
     if (isAllowed && stamp !== undefined && stamp === stampOf(this.path)) return;
     const now = readBounded(this.path, allowance);
@@ -173,7 +173,7 @@ export class SourceFile implements ConfigFile {
   }
 
   /** Whether the file differs from what was last read. */
-  differs(allowance: Allowance): boolean {
+  differs(allowance: TokenBucket): boolean {
     return !this.#isSame(readBounded(this.path, allowance));
   }
 

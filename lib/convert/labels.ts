@@ -44,16 +44,16 @@ export function dropLabels(service: Service): { service: Service; findings: read
 }
 
 /** Who judges keys and values. */
-interface Judge {
+interface PushValidator {
   readonly isKey: (key: string) => boolean;
   readonly isValue: (value: string) => boolean;
 }
 
 /** Labels of an object, as the Kubernetes API takes them. */
-const KUBERNETES: Judge = { isKey: isQualifiedName, isValue: isLabelValue };
+const KUBERNETES: PushValidator = { isKey: isQualifiedName, isValue: isLabelValue };
 
 /** Labels of an endpoint, as Istio's validation takes them. */
-const ISTIO: Judge = { isKey: isIstioTagKey, isValue: isIstioTagValue };
+const ISTIO: PushValidator = { isKey: isIstioTagKey, isValue: isIstioTagValue };
 
 /** Collects what was left out. */
 class Dropped {
@@ -72,7 +72,7 @@ class Dropped {
       : this.#findings;
   }
 
-  labels(labels: StringMap, path: Path, { isKey, isValue }: Judge): StringMap {
+  labels(labels: StringMap, path: Path, { isKey, isValue }: PushValidator): StringMap {
     return this.#filter(labels, (key) => {
       const value = labels[key]!;
       if (isKey(key) && isValue(value)) return true;

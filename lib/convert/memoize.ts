@@ -8,7 +8,7 @@
  * `check`, answered from the last call where the list is the same, item for item, in all that `outline`
  * gives of an item. That has to hold all that `check` reads.
  */
-export function remembering<T, R>(
+export function memoize<T, R>(
   check: (items: readonly T[]) => R,
   outline: (item: T) => unknown,
 ): (items: readonly T[]) => R {

@@ -16,7 +16,7 @@ import { Keyring } from "../net/auth/keyring.ts";
 import type { ListenersOptions, OpenPort } from "../net/listen/listeners.ts";
 
 /** Where the door finds its files, and whom it tells what happens. */
-export interface AdminDoorOptions extends Pick<ListenersOptions, "folder" | "hooks" | "ports"> {
+export interface AdminListenerOptions extends Pick<ListenersOptions, "folder" | "hooks" | "ports"> {
   /** `limits.adminConnections`, as in effect. Absent: its default. */
   readonly connections?: () => number;
 }
@@ -24,9 +24,9 @@ export interface AdminDoorOptions extends Pick<ListenersOptions, "folder" | "hoo
 const NO_RULES: AdminAccess = { allow: [] };
 
 /** One admin listener. Disposing it closes it. */
-export class AdminDoor implements AsyncDisposable {
+export class AdminListener implements AsyncDisposable {
   readonly #configured: string;
-  readonly #options: AdminDoorOptions;
+  readonly #options: AdminListenerOptions;
   readonly #keyring: Keyring;
   readonly #callers = new WeakMap<Request, Caller>();
   #access = NO_RULES;
@@ -34,7 +34,7 @@ export class AdminDoor implements AsyncDisposable {
   #server: AdminServer | undefined;
 
   /** `configured` is the address as written. */
-  constructor(configured: string, options: AdminDoorOptions) {
+  constructor(configured: string, options: AdminListenerOptions) {
     this.#configured = configured;
     this.#options = options;
     this.#keyring = new Keyring({

@@ -20,15 +20,15 @@ import { type AdminToken, loadToken } from "../admin/token.ts";
 import type { Finding } from "../model/finding.ts";
 import type { AdminAccess, Settings } from "../model/settings.ts";
 import { CONTEST_RULES } from "../publish/merge/conflict_findings.ts";
-import { steadyClock } from "../base/clock.ts";
+import { monotonicClock } from "../base/clock.ts";
 import type { Alert, Publisher } from "../publish/publisher.ts";
 import type { Rollout } from "../rollout/rollout.ts";
-import type { Hub } from "../snapshot/cache.ts";
+import type { SnapshotCache } from "../snapshot/cache.ts";
 import type { SnapshotStore } from "../store/store.ts";
 import type { SessionInfo } from "../server/session/session.ts";
 import type { SinkStatus } from "../sinks/mcp/dialer.ts";
 import type { WithholdingReason } from "../server/session/withholding.ts";
-import { AdminDoor, type AdminDoorOptions } from "./admin_listener.ts";
+import { AdminListener, type AdminListenerOptions } from "./admin_listener.ts";
 import type { OpenPort } from "../net/listen/listeners.ts";
 import { fixedPart } from "../net/listen/live_access.ts";
 import type { ReloadState } from "./config/reloader.ts";
@@ -36,8 +36,8 @@ import { VERSION } from "../base/version.ts";
 
 /** What is shown. */
 export interface OfficeSources {
-  readonly door: () => AdminDoorOptions;
-  readonly hub: Hub;
+  readonly door: () => AdminListenerOptions;
+  readonly cache: SnapshotCache;
   readonly store: SnapshotStore;
   readonly publisher: () => Publisher;
   readonly rollout: () => Rollout;
@@ -70,15 +70,15 @@ export interface OfficeSources {
 }
 
 /** Shows what there is to see. Disposing it closes the admin listener. */
-export class Office implements AsyncDisposable {
+export class AdminService implements AsyncDisposable {
   readonly metrics: Metrics;
   readonly #sources: OfficeSources;
-  readonly #startedAt = steadyClock.now();
+  readonly #startedAt = monotonicClock.now();
   readonly #heartbeat: Heartbeat;
   #instance = "";
   #hasPorts = true;
   #configured: string | undefined;
-  #server: AdminDoor | undefined;
+  #server: AdminListener | undefined;
 
   constructor(sources: OfficeSources) {
     this.#sources = sources;
@@ -86,8 +86,8 @@ export class Office implements AsyncDisposable {
     this.metrics = new Metrics({
       version: VERSION,
       startedAt: this.#startedAt,
-      now: steadyClock.now,
-      snapshot: () => sources.hub.current?.snapshot,
+      now: monotonicClock.now,
+      snapshot: () => sources.cache.current?.snapshot,
       publisher: () => sources.publisher().status(),
       rollout: () => sources.rollout().status(),
       alerts: sources.alerts,
@@ -140,12 +140,12 @@ export class Office implements AsyncDisposable {
     await this.metrics[Symbol.asyncDispose]();
   }
 
-  async #listen(admin: string, access: AdminAccess | undefined): Promise<AdminDoor> {
+  async #listen(admin: string, access: AdminAccess | undefined): Promise<AdminListener> {
     const at = expandAddress(admin);
     if (!at.ok) throw new AdminListenError(`\`admin\`: ${at.message}; ${at.hint}`);
     const { publisher } = this.#sources;
     const token = await this.#token();
-    const door = new AdminDoor(admin, this.#sources.door());
+    const door = new AdminListener(admin, this.#sources.door());
     try {
       await door.open({
         host: at.host,
@@ -186,9 +186,9 @@ export class Office implements AsyncDisposable {
   }
 
   #ready(): Health {
-    const { hub, ports } = this.#sources;
+    const { cache, ports } = this.#sources;
     const { listen, receive } = ports();
-    if (hub.current === undefined) return { ok: false, reason: "there is nothing to serve yet" };
+    if (cache.current === undefined) return { ok: false, reason: "there is nothing to serve yet" };
     // None is needed where sinks are only dialled.
     if (this.#hasPorts && listen.length === 0) return { ok: false, reason: "no port is open" };
     const dead = [...listen, ...receive].find(({ alive }) => !alive);
@@ -198,16 +198,16 @@ export class Office implements AsyncDisposable {
   }
 
   #status(): Status {
-    const { hub, publisher, reload, sessions, sinks, ports, sources, events } = this.#sources;
+    const { cache, publisher, reload, sessions, sinks, ports, sources, events } = this.#sources;
     const { listen, receive } = ports();
     const publishing = publisher().status();
     return buildStatus({
       instance: this.#instance,
       version: VERSION,
       startedAt: this.#startedAt,
-      now: steadyClock.now(),
+      now: monotonicClock.now(),
       listen: [...listen.map(shown("peers")), ...receive.map(shown("sources"))],
-      snapshot: hub.current?.snapshot,
+      snapshot: cache.current?.snapshot,
       publisher: publishing,
       withheld: this.#sources.withheld(),
       rollout: this.#sources.rollout().status(),
@@ -245,13 +245,13 @@ export class Office implements AsyncDisposable {
   }
 
   #published() {
-    const snapshot = this.#sources.hub.current?.snapshot;
+    const snapshot = this.#sources.cache.current?.snapshot;
     return snapshot && { snapshot, instance: this.#instance };
   }
 
   async #snapshots(): Promise<readonly ListedSnapshot[]> {
-    const { store, hub } = this.#sources;
-    const published = hub.current?.snapshot.id;
+    const { store, cache } = this.#sources;
+    const published = cache.current?.snapshot.id;
     return (await store.list()).map(({ id, savedAt, sequence, resources }) => ({
       id,
       savedAt: new Date(savedAt).toISOString(),

@@ -6,7 +6,7 @@
 import type { Log, Logger } from "../log/log.ts";
 import type { Settings } from "../model/settings.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
-import { steadyClock } from "../base/clock.ts";
+import { monotonicClock } from "../base/clock.ts";
 import { type Alert, LOGGED_ALERTS } from "../publish/publishing.ts";
 import { postJson } from "../net/http/json_call.ts";
 import { Webhook } from "./webhook.ts";
@@ -37,7 +37,7 @@ export class Alerting implements AsyncDisposable {
     this.#alerts = alerts;
     this.#logger = log.logger("alert");
     this.webhook = new Webhook({
-      clock: steadyClock,
+      clock: monotonicClock,
       random: Math.random,
       post: async (notice, signal) => {
         const { webhook } = this.#settings!;

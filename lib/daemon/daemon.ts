@@ -12,12 +12,12 @@ import type { Settings } from "../model/settings.ts";
 import type { Resolver } from "../protocol/resolve.ts";
 import type { SourceStore } from "../ingest/received.ts";
 import type { WarmupMarker } from "../ingest/store/warmup_marker.ts";
-import { steadyClock, systemClock } from "../base/clock.ts";
+import { monotonicClock, systemClock } from "../base/clock.ts";
 import { Publisher, type PublisherEvent } from "../publish/publisher.ts";
 import type { RolloutStore } from "../rollout/rollout_store.ts";
-import { Hub, type Publication } from "../snapshot/cache.ts";
+import { type Publication, SnapshotCache } from "../snapshot/cache.ts";
 import type { SnapshotStore } from "../store/store.ts";
-import { ConnectionRoom } from "../net/listen/connection_limiter.ts";
+import { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
 import { ListenError } from "../net/listen/listener.ts";
 import { takesFromUs } from "../sources/xds/node.ts";
 import { Sender } from "../net/grpc/sender.ts";
@@ -30,23 +30,23 @@ import { collectionsFor } from "../server/collections.ts";
 import { ConfigFollower } from "./config/config_follower.ts";
 import { ConfigState, type ConfigStateOptions } from "./config/config_state.ts";
 import { dialWith, resolveHost } from "../net/dial/system_dial.ts";
-import { Front } from "../server/discovery_server.ts";
-import { Intake } from "./source_manager.ts";
+import { DiscoveryServer } from "../server/discovery_server.ts";
+import { SourceManager } from "./source_manager.ts";
 import { type Ports, portsOf, withAccess, withPorts } from "../net/listen/live_access.ts";
 import { observers } from "./telemetry/observers.ts";
-import { observe, type Observing } from "./telemetry/telemetry.ts";
-import { Office } from "./admin_service.ts";
-import { Outlet } from "./sink_manager.ts";
+import { observe, type Telemetry } from "./telemetry/telemetry.ts";
+import { AdminService } from "./admin_service.ts";
+import { SinkManager } from "./sink_manager.ts";
 import { logPorts } from "./telemetry/port_log.ts";
 import { RestartNeeds } from "./config/restart_needs.ts";
 import { logTokenProblems, logUndialable, reportWarmup } from "./telemetry/source_log.ts";
-import { Staging } from "./rollout_controller.ts";
+import { RolloutController } from "./rollout_controller.ts";
 import { folderOf } from "./config/store_place.ts";
-import { Uniting } from "../publish/merge/merge_controller.ts";
+import { MergeController } from "../publish/merge/merge_controller.ts";
 import { openOnes, refuseIdle } from "../net/listen/waiting_port.ts";
 
 /** What the program is started with. */
-export interface AppOptions extends Pick<ConfigStateOptions, "config" | "record" | "records"> {
+export interface DaemonOptions extends Pick<ConfigStateOptions, "config" | "record" | "records"> {
   readonly store: SnapshotStore;
   /** Where the sets of other sources are kept. */
   readonly sources: SourceStore;
@@ -66,35 +66,35 @@ export class NothingToServeError extends Error {
 const DRAIN = 3000;
 
 /** The running program. Disposing it drains it, within 5 s. */
-export class App implements AsyncDisposable {
-  readonly #options: AppOptions;
+export class Daemon implements AsyncDisposable {
+  readonly #options: DaemonOptions;
   readonly #log: Log;
   readonly #folder: string;
-  readonly #hub = new Hub();
+  readonly #cache = new SnapshotCache();
   readonly #publisher: Publisher;
-  readonly #staging: Staging;
+  readonly #rollouts: RolloutController;
   readonly #alerting: Alerting;
   readonly #alerts = () => [
     ...this.#publisher.status().alerts,
-    ...this.#staging.alerts(),
+    ...this.#rollouts.alerts(),
     ...this.#configState.alerts(),
-    ...this.#outlet.alerts(),
-    ...this.#intake.alerts(() => this.#uniting.overlaps()),
+    ...this.#sinks.alerts(),
+    ...this.#sources.alerts(() => this.#merge.overlaps()),
   ];
   readonly #files: ConfigFollower;
   readonly #configState: ConfigState;
   /** Of all ports that peers and sources dial. */
-  readonly #room = new ConnectionRoom();
+  readonly #limiter = new ConnectionLimiter();
   readonly #sender = new Sender({ now: () => performance.now() });
   readonly #serving = new ServingState();
-  readonly #front: Front;
-  readonly #outlet: Outlet;
-  readonly #intake: Intake;
-  readonly #office: Office;
-  readonly #observing: Observing;
+  readonly #discovery: DiscoveryServer;
+  readonly #sinks: SinkManager;
+  readonly #sources: SourceManager;
+  readonly #adminService: AdminService;
+  readonly #telemetry: Telemetry;
   readonly #restartNeeds: RestartNeeds;
   readonly #dial: Dial = dialWith(() => this.#settings!.limits);
-  readonly #uniting: Uniting;
+  readonly #merge: MergeController;
   readonly #clientCertificates = new ClientCertificates(systemClock);
   #settings: Settings | undefined;
   /** As configured; what is fixed at the start may differ from what is in effect. */
@@ -104,107 +104,107 @@ export class App implements AsyncDisposable {
   #bounds = boundsOf();
   #started = false;
 
-  /** Puts the parts together; nothing runs before {@link App.start}. */
-  constructor(options: AppOptions) {
+  /** Puts the parts together; nothing runs before {@link Daemon.start}. */
+  constructor(options: DaemonOptions) {
     const { log } = options;
     this.#options = options;
     this.#log = log;
     this.#folder = folderOf(options.config);
     this.#restartNeeds = new RestartNeeds(log.logger("config"));
-    this.#uniting = new Uniting(log);
-    this.#office = this.#makeOffice();
-    this.#observing = observe(log, this.#office.metrics, this.#hub);
-    this.#hub.subscribe(() => this.#serving.set(true));
+    this.#merge = new MergeController(log);
+    this.#adminService = this.#makeAdminService();
+    this.#telemetry = observe(log, this.#adminService.metrics, this.#cache);
+    this.#cache.subscribe(() => this.#serving.set(true));
     this.#publisher = this.#makePublisher();
-    this.#staging = this.#makeStaging();
+    this.#rollouts = this.#makeRolloutController();
     this.#alerting = new Alerting({ log, folder: this.#folder, alerts: this.#alerts });
     this.#configState = new ConfigState({
       ...options,
-      hub: this.#hub,
+      cache: this.#cache,
       publisher: this.#publisher,
       digest: () => this.#files.digest(),
-      withhold: (reason) => this.#front.sessions.withholding.set("config", reason),
-      onMayDial: () => this.#settings && this.#outlet.configure(this.#settings),
+      withhold: (reason) => this.#discovery.sessions.withholding.set("config", reason),
+      onMayDial: () => this.#settings && this.#sinks.configure(this.#settings),
       warn: (message) => log.logger("store").warn(message),
     });
     this.#files = new ConfigFollower({
       ...options,
       publisher: this.#publisher,
       seed: () => {
-        const snapshot = this.#hub.current?.snapshot;
+        const snapshot = this.#cache.current?.snapshot;
         return snapshot && makeSeed(snapshot, snapshot.settings);
       },
       settings: () => this.#settings,
-      serving: () => this.#hub.current !== undefined,
+      serving: () => this.#cache.current !== undefined,
       hostName: () => this.#configState.defaultInstance,
       loaded: (result) => {
-        this.#office.metrics.reloaded(result.ok);
+        this.#adminService.metrics.reloaded(result.ok);
         this.#configState.loaded(result);
       },
       read: (settings) => this.#read(settings),
     });
-    this.#front = new Front({
+    this.#discovery = new DiscoveryServer({
       ...this.#portOptions("listen"),
       log,
-      targets: this.#staging.rollout,
+      targets: this.#rollouts.rollout,
       sender: this.#sender,
-      observer: observers(this.#observing.sessions, this.#staging.observer),
+      observer: observers(this.#telemetry.sessions, this.#rollouts.observer),
       collections: () => this.#collections(),
       state: this.#serving,
     });
-    const { withholding } = this.#front.sessions;
-    withholding.subscribe(() => this.#staging.rollout.bypass(withholding.active));
-    this.#outlet = this.#makeOutlet();
-    this.#intake = this.#makeIntake();
+    const { withholding } = this.#discovery.sessions;
+    withholding.subscribe(() => this.#rollouts.rollout.bypass(withholding.active));
+    this.#sinks = this.#makeSinkManager();
+    this.#sources = this.#makeSourceManager();
   }
 
   /** Loads the configuration now, whether or not a file seems to have changed. Does not reject. */
   reload(): Promise<void> {
-    return this.#files.reload(steadyClock.now());
+    return this.#files.reload(monotonicClock.now());
   }
 
   /** Where sinks and clients can dial us. */
   get addresses(): readonly string[] {
-    return openOnes(this.#front.ports);
+    return openOnes(this.#discovery.ports);
   }
 
   /** Where sources can dial us. */
   get receiving(): readonly string[] {
-    return openOnes(this.#intake.ports);
+    return openOnes(this.#sources.ports);
   }
 
   /** URL of the admin listener. */
   get admin(): string | undefined {
-    return this.#office.url;
+    return this.#adminService.url;
   }
 
   /** What is served. */
   get publication(): Publication | undefined {
-    return this.#hub.current;
+    return this.#cache.current;
   }
 
   /** Where each dial-out stands. */
   get sinks(): readonly SinkStatus[] {
-    return this.#outlet.status();
+    return this.#sinks.status();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#serving.set(false);
     await Promise.all([
-      this.#staging[Symbol.asyncDispose](),
+      this.#rollouts[Symbol.asyncDispose](),
       this.#alerting[Symbol.asyncDispose](),
       this.#files[Symbol.asyncDispose](),
       this.#configState[Symbol.asyncDispose](),
-      this.#outlet[Symbol.asyncDispose](),
-      this.#front.drain(DRAIN),
-      this.#intake[Symbol.asyncDispose](),
-      this.#office[Symbol.asyncDispose](),
+      this.#sinks[Symbol.asyncDispose](),
+      this.#discovery.drain(DRAIN),
+      this.#sources[Symbol.asyncDispose](),
+      this.#adminService[Symbol.asyncDispose](),
       this.#publisher[Symbol.asyncDispose](),
     ]);
-    await this.#front[Symbol.asyncDispose]();
+    await this.#discovery[Symbol.asyncDispose]();
     this.#sender[Symbol.dispose]();
-    this.#observing[Symbol.dispose]();
-    this.#uniting[Symbol.dispose]();
+    this.#telemetry[Symbol.dispose]();
+    this.#merge[Symbol.dispose]();
   }
 
   /**
@@ -217,7 +217,7 @@ export class App implements AsyncDisposable {
     await this.#files.first();
     await this.#configState.flush();
     await this.#publisher.idle();
-    const current = this.#hub.current;
+    const current = this.#cache.current;
     if (current === undefined) {
       await this.#files.settled();
       throw new NothingToServeError("there is nothing to serve: see the findings above");
@@ -225,19 +225,19 @@ export class App implements AsyncDisposable {
     const { settings } = current.snapshot;
     await this.#apply(withPorts(settings, this.#ports ?? settings));
     this.#started = true;
-    this.#hub.subscribe(({ snapshot }) => this.#reconfigure(snapshot.settings));
-    this.#reconfigure(this.#hub.current!.snapshot.settings); // what came while ports were opened
+    this.#cache.subscribe(({ snapshot }) => this.#reconfigure(snapshot.settings));
+    this.#reconfigure(this.#cache.current!.snapshot.settings); // what came while ports were opened
   }
 
   /** Restores the store. Its ports, sinks and credentials are used only if the files are unchanged. */
   async #restore(): Promise<void> {
-    await this.#staging.rollout.restore();
+    await this.#rollouts.rollout.restore();
     const stored = await this.#publisher.restore({ held: this.#options.record?.held ?? false });
     await this.#configState.begin(stored);
     {
       using _ = this.#publisher.pause(); // all sources go out as one
-      await this.#intake.load(stored?.snapshot);
-      this.#uniting.settle();
+      await this.#sources.load(stored?.snapshot);
+      this.#merge.settle();
     }
     // A source may have been told that something is kept before a snapshot had it: nobody is to see less.
     await this.#publisher.idle();
@@ -256,12 +256,12 @@ export class App implements AsyncDisposable {
     this.#configured = settings;
     this.#applyLive(settings);
     const { connections, stalled } = this.#bounds = boundsOf(settings.limits);
-    this.#room.resize(connections);
+    this.#limiter.resize(connections);
     this.#sender.cutAfter(stalled);
-    await this.#front.open(settings);
-    await this.#intake.open(settings);
-    refuseIdle({ listen: this.#front.ports, receive: this.#intake.ports }, settings);
-    await this.#office.open(settings);
+    await this.#discovery.open(settings);
+    await this.#sources.open(settings);
+    refuseIdle({ listen: this.#discovery.ports, receive: this.#sources.ports }, settings);
+    await this.#adminService.open(settings);
     this.#allow(settings);
     this.#restartNeeds.applied(settings);
   }
@@ -293,61 +293,68 @@ export class App implements AsyncDisposable {
   }
 
   #allow(settings: Settings): void {
-    for (const part of [this.#front, this.#intake, this.#office]) part.allow(settings);
+    for (const part of [this.#discovery, this.#sources, this.#adminService]) part.allow(settings);
   }
 
   #applyLive(settings: Settings): void {
     this.#settings = settings;
     this.#log.configure(settings.log);
-    this.#staging.configure(settings);
+    this.#rollouts.configure(settings);
     this.#alerting.configure(settings);
-    if (this.#configState.mayDial) this.#outlet.configure(settings);
+    if (this.#configState.mayDial) this.#sinks.configure(settings);
     this.#clientCertificates.configure(clientUses(settings, this.#folder));
-    this.#intake.configure(settings);
-    if (this.#uniting.configure(settings.receive)) this.#publisher.reunited();
+    this.#sources.configure(settings);
+    if (this.#merge.configure(settings.receive)) this.#publisher.reunited();
   }
 
   #collections(): Resolver {
     return collectionsFor(this.#settings!.unknownCollection);
   }
 
-  #makeOffice(): Office {
-    return new Office({
+  #makeAdminService(): AdminService {
+    return new AdminService({
       door: () => ({
         ...this.#portOptions("admin"),
         connections: () => this.#bounds.adminConnections,
       }),
-      hub: this.#hub,
+      cache: this.#cache,
       store: this.#options.store,
       publisher: () => this.#publisher,
-      rollout: () => this.#staging.rollout,
-      withheld: () => this.#front.sessions.withholding.reasons,
+      rollout: () => this.#rollouts.rollout,
+      withheld: () => this.#discovery.sessions.withholding.reasons,
       alerts: this.#alerts,
       notices: () => this.#alerting.webhook.counts,
       reload: () => this.#files.state,
-      sessions: () => this.#front.sessions.list(),
+      sessions: () => this.#discovery.sessions.list(),
       sinks: () => this.sinks,
-      ports: () => ({ listen: this.#front.ports, receive: this.#intake.ports }),
+      ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.ports }),
       clientCertificates: () => this.#clientCertificates.list(),
-      sources: () => this.#intake.statuses(this.#publisher.status().heldParts ?? []),
-      forget: (name) => this.#intake.sources.forget(name),
-      events: () => this.#observing.events,
+      sources: () => this.#sources.statuses(this.#publisher.status().heldParts ?? []),
+      forget: (name) => this.#sources.sources.forget(name),
+      events: () => this.#telemetry.events,
       findings: () => [
-        ...this.#uniting.findings(),
+        ...this.#merge.findings(),
         ...this.#options.sources.findings(),
         ...this.#options.rollouts.findings(),
-        ...this.#front.findings(),
+        ...this.#discovery.findings(),
       ],
-      connections: () => this.#front.connections,
+      connections: () => this.#discovery.connections,
       pushLoop: () => this.#sender.state,
       warn: (message) => this.#log.logger("admin").warn(message),
     });
   }
 
-  #makeStaging(): Staging {
+  #makeRolloutController(): RolloutController {
     const { log, rollouts: store, store: history } = this.#options;
-    const sessions = () => this.#front.sessions.list();
-    return new Staging({ log, store, history, sessions, hub: this.#hub, folder: this.#folder });
+    const sessions = () => this.#discovery.sessions.list();
+    return new RolloutController({
+      log,
+      store,
+      history,
+      sessions,
+      cache: this.#cache,
+      folder: this.#folder,
+    });
   }
 
   #makePublisher(): Publisher {
@@ -355,62 +362,62 @@ export class App implements AsyncDisposable {
     const tell = (event: PublisherEvent) => {
       if (event.kind === "restored") this.#log.configure(event.stored.snapshot.settings.log);
       if (event.kind === "released" && event.why === "confirmed" && event.part !== undefined) {
-        this.#intake.sources.confirmed(event.part);
+        this.#sources.sources.confirmed(event.part);
       }
       this.#configState.observe(event);
-      this.#observing.publisher(event);
-      if (event.kind === "published") this.#uniting.say();
+      this.#telemetry.publisher(event);
+      if (event.kind === "published") this.#merge.say();
     };
     return new Publisher({
-      hub: this.#hub,
+      cache: this.#cache,
       store,
-      clock: steadyClock,
-      unite: this.#uniting.unite,
+      clock: monotonicClock,
+      unite: this.#merge.unite,
       onEvent: tell,
     });
   }
 
   #portOptions(use: "listen" | "receive" | "admin") {
     const ports = logPorts(this.#log, use);
-    return { folder: this.#folder, hooks: this.#observing.listeners, ports, room: this.#room };
+    return { folder: this.#folder, hooks: this.#telemetry.listeners, ports, room: this.#limiter };
   }
 
-  #makeIntake(): Intake {
+  #makeSourceManager(): SourceManager {
     const { sources, workerUrl } = this.#options;
-    return new Intake({
+    return new SourceManager({
       ...this.#portOptions("receive"),
       store: sources,
       warmup: {
         marker: this.#options.warmup,
         flushed: () => this.#publisher.flushed(),
-        withhold: reportWarmup(this.#log, this.#front.sessions.withholding),
+        withhold: reportWarmup(this.#log, this.#discovery.sessions.withholding),
       },
       workerUrl,
       sender: this.#sender,
       offer: (name, collections, options) => this.#publisher.offer(name, collections, options),
       pause: () => this.#publisher.pause(),
       allowed: (name, namespaces) => {
-        if (this.#uniting.allow(name, namespaces)) this.#publisher.reunited();
+        if (this.#merge.allow(name, namespaces)) this.#publisher.reunited();
       },
-      onEvent: this.#observing.sources,
-      observer: this.#observing.receiver,
-      pullObserver: this.#observing.pulls,
+      onEvent: this.#telemetry.sources,
+      observer: this.#telemetry.receiver,
+      pullObserver: this.#telemetry.pulls,
       undialable: logUndialable(this.#log, "pull"),
       tokenProblem: logTokenProblems(this.#log),
       state: this.#serving,
       dial: this.#dial,
       resolve: resolveHost,
-      serves: (node, address) => takesFromUs(this.#front.sessions.list(), node, address),
+      serves: (node, address) => takesFromUs(this.#discovery.sessions.list(), node, address),
     });
   }
 
-  #makeOutlet(): Outlet {
-    return new Outlet({
+  #makeSinkManager(): SinkManager {
+    return new SinkManager({
       log: this.#log,
       folder: this.#folder,
-      sessions: this.#front.sessions,
+      sessions: this.#discovery.sessions,
       dial: this.#dial,
-      observer: this.#observing.links,
+      observer: this.#telemetry.links,
       instance: () => this.#settings!.instance,
       collections: () => this.#collections(),
     });

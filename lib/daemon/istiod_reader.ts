@@ -12,7 +12,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Member } from "../rollout/member.ts";
 import { type HeldObject, ReadBack } from "../rollout/read_back.ts";
 import { HttpCallError } from "../net/http/json_call.ts";
-import type { Goal } from "../server/session/membership.ts";
+import type { DesiredState } from "../server/session/membership.ts";
 import type { SessionInfo } from "../server/session/session_info.ts";
 
 /** Pause between two looks at whether a reading is due, and after one that failed. Milliseconds. */
@@ -127,7 +127,10 @@ export class IstiodReader implements AsyncDisposable {
 }
 
 /** An older istiod knows fewer kinds. */
-function askedFor(session: SessionInfo, { view }: Goal): Goal["view"]["collections"] {
+function askedFor(
+  session: SessionInfo,
+  { view }: DesiredState,
+): DesiredState["view"]["collections"] {
   const kinds = new Set(session.subscriptions().map(({ type }) => kindByTypeUrl(type)?.kind));
   return new Map(view.collections.entries().filter(([kind]) => kinds.has(kind)));
 }

@@ -7,7 +7,7 @@ import type { Log } from "../log/log.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { VerifySettings } from "../model/rollout_settings.ts";
 import type { Settings } from "../model/settings.ts";
-import { steadyClock } from "../base/clock.ts";
+import { monotonicClock } from "../base/clock.ts";
 import type { Member } from "../rollout/member.ts";
 import type { Alert } from "../publish/publishing.ts";
 import { Rollout, type RolloutOptions } from "../rollout/rollout.ts";
@@ -17,8 +17,9 @@ import type { SessionInfo, SessionObserver } from "../server/session/session.ts"
 import { httpTarget } from "../net/http/target.ts";
 import { observers } from "./telemetry/observers.ts";
 
-/** What {@link Staging} works with. */
-export interface StagingOptions extends Pick<RolloutOptions, "hub" | "store" | "history"> {
+/** What {@link RolloutController} works with. */
+export interface RolloutControllerOptions
+  extends Pick<RolloutOptions, "cache" | "store" | "history"> {
   readonly log: Log;
   /** Folder that relative paths start from. Absolute. */
   readonly folder: string;
@@ -26,7 +27,7 @@ export interface StagingOptions extends Pick<RolloutOptions, "hub" | "store" | "
 }
 
 /** Runs the rollout and what reads back for it. */
-export class Staging implements AsyncDisposable {
+export class RolloutController implements AsyncDisposable {
   readonly rollout: Rollout;
   /** Tells the rollout of each NACK. */
   readonly observer: SessionObserver = {
@@ -38,17 +39,17 @@ export class Staging implements AsyncDisposable {
       this.rollout.refused(member);
     },
   };
-  readonly #options: StagingOptions;
+  readonly #options: RolloutControllerOptions;
   readonly #nacked = new WeakSet<SessionInfo>();
   /** By their settings. */
   readonly #readers = new Map<string, { readonly url: string; readonly reader: IstiodReader }>();
 
-  constructor(options: StagingOptions) {
+  constructor(options: RolloutControllerOptions) {
     this.#options = options;
     const logger = options.log.logger("rollout");
     this.rollout = new Rollout({
       ...options,
-      clock: steadyClock,
+      clock: monotonicClock,
       members: () => this.#membersOf(options.sessions()),
       onServed: (wave, id) => logger.info("a wave is served", { wave, id }),
     });
@@ -102,6 +103,6 @@ export class Staging implements AsyncDisposable {
     };
     const onRefusal = (what: string) =>
       log.logger("rollout").warn("refused by the peer (read back)", { istiod: settings.url, what });
-    return new IstiodReader({ ...settings, clock: steadyClock, sessions, ask, onRefusal });
+    return new IstiodReader({ ...settings, clock: monotonicClock, sessions, ask, onRefusal });
   }
 }

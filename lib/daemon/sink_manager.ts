@@ -7,7 +7,7 @@ import type { Log } from "../log/log.ts";
 import type { Settings } from "../model/settings.ts";
 import { limitedResolver } from "../protocol/limited_resolver.ts";
 import type { Resolver } from "../protocol/resolve.ts";
-import { steadyClock } from "../base/clock.ts";
+import { monotonicClock } from "../base/clock.ts";
 import type { Alert } from "../publish/publishing.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { SinkDialer, type SinkStatus } from "../sinks/mcp/dialer.ts";
@@ -30,7 +30,7 @@ export function sinkAlerts(sinks: readonly SinkStatus[], now: number): Alert[] {
 }
 
 /** What the outlet works with. */
-export interface OutletOptions {
+export interface SinkManagerOptions {
   readonly log: Log;
   /** Folder that relative paths start from. Absolute. */
   readonly folder: string;
@@ -44,19 +44,19 @@ export interface OutletOptions {
 }
 
 /** Dials sinks. Disposing it ends all streams. */
-export class Outlet implements AsyncDisposable {
+export class SinkManager implements AsyncDisposable {
   readonly #folder: string;
   readonly #dialer: SinkDialer;
   readonly #undialable: ReturnType<typeof logUndialable>;
   #instance: string | undefined;
 
-  constructor(options: OutletOptions) {
+  constructor(options: SinkManagerOptions) {
     const { log, folder, sessions, dial, observer, instance } = options;
     this.#folder = folder;
     this.#undialable = logUndialable(log, "sink");
     this.#dialer = new SinkDialer({
       sessions,
-      clock: steadyClock,
+      clock: monotonicClock,
       random: Math.random,
       resolver: ({ collections }) => limitedResolver(options.collections(), collections),
       instance,
@@ -74,7 +74,7 @@ export class Outlet implements AsyncDisposable {
 
   /** Returns the `sinkBehind` alerts that are firing. */
   alerts(): readonly Alert[] {
-    return sinkAlerts(this.status(), steadyClock.now());
+    return sinkAlerts(this.status(), monotonicClock.now());
   }
 
   /** Dials these sinks from now on, and no others. */

@@ -6,7 +6,7 @@
  */
 import type { StatusSource } from "../admin/status.ts";
 import type { PullSettings, Settings } from "../model/settings.ts";
-import { JudgeWorker } from "../ingest/validate/push_validator.ts";
+import { ValidationWorker } from "../ingest/validate/push_validator.ts";
 import type { SourceStore } from "../ingest/received.ts";
 import type { SourceEvent } from "../ingest/source_events.ts";
 import type { SourceRules } from "../ingest/source_rules.ts";
@@ -14,7 +14,7 @@ import { Sources, type SourcesOptions } from "../ingest/sources.ts";
 import { staleSourceAlerts } from "../ingest/stale_sources.ts";
 import type { Overlap } from "../publish/merge/union.ts";
 import { Warmup, type WarmupOptions } from "../ingest/warmup.ts";
-import { steadyClock } from "../base/clock.ts";
+import { monotonicClock } from "../base/clock.ts";
 import type { Alert, HeldCandidate } from "../publish/publishing.ts";
 import type { Collections } from "../publish/source_states.ts";
 import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
@@ -24,10 +24,10 @@ import { Pulls } from "../sources/xds/puller.ts";
 import { pullTargets } from "../net/dial/targets.ts";
 import type { OpenPort } from "../net/listen/listeners.ts";
 import { sourceStatuses } from "./source_status.ts";
-import { ReceiverDoor, type ReceiverDoorOptions } from "../sources/mcp/listener.ts";
+import { ReceiverListener, type ReceiverListenerOptions } from "../sources/mcp/listener.ts";
 
 /** What the intake works with. */
-export interface IntakeOptions extends Omit<ReceiverDoorOptions, "registry" | "judge"> {
+export interface SourceManagerOptions extends Omit<ReceiverListenerOptions, "registry" | "judge"> {
   readonly store: SourceStore;
   readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
   /** Puts what a source gives into effect; `Publisher.offer` does. */
@@ -48,21 +48,21 @@ export interface IntakeOptions extends Omit<ReceiverDoorOptions, "registry" | "j
 }
 
 /** Takes what other sources give. Disposing it ends all streams. */
-export class Intake implements AsyncDisposable {
+export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
-  readonly #options: IntakeOptions;
+  readonly #options: SourceManagerOptions;
   readonly #warmup: Warmup;
-  readonly #judge: JudgeWorker;
-  readonly #door: ReceiverDoor;
+  readonly #judge: ValidationWorker;
+  readonly #listener: ReceiverListener;
   #pulls: { readonly instance: string; readonly pulls: Pulls } | undefined;
   /** What is pulled from, as last configured. */
   #configured: readonly PullSettings[] = [];
 
-  constructor(options: IntakeOptions) {
+  constructor(options: SourceManagerOptions) {
     this.#options = options;
     this.sources = new Sources({
       store: options.store,
-      clock: steadyClock,
+      clock: monotonicClock,
       offer: options.offer,
       pause: options.pause,
       allowed: options.allowed,
@@ -72,25 +72,25 @@ export class Intake implements AsyncDisposable {
         if (event.kind === "forgotten") this.#warmup.forgotten(event.name);
       },
     });
-    this.#warmup = new Warmup({ ...options.warmup, clock: steadyClock, sources: this.sources });
+    this.#warmup = new Warmup({ ...options.warmup, clock: monotonicClock, sources: this.sources });
     const { workerUrl } = options;
-    this.#judge = new JudgeWorker({
+    this.#judge = new ValidationWorker({
       createWorker: () => new Worker(workerUrl, { type: "module", name: "judge" }),
     });
     const { judge } = this.#judge;
-    this.#door = new ReceiverDoor({ ...options, registry: this.sources, judge });
+    this.#listener = new ReceiverListener({ ...options, registry: this.sources, judge });
   }
 
   /** Ports that sources can dial. */
   get ports(): readonly OpenPort[] {
-    return this.#door.ports;
+    return this.#listener.ports;
   }
 
   /** Where each source stands; `held`: sets of sources that wait for a person. */
   statuses(held: readonly HeldCandidate[]): readonly StatusSource[] {
     return sourceStatuses({
       known: this.sources.status(),
-      streams: this.#door.streams,
+      streams: this.#listener.streams,
       pulls: this.#pulls?.pulls.status() ?? [],
       held,
     });
@@ -98,7 +98,7 @@ export class Intake implements AsyncDisposable {
 
   /** Returns the alerts about sources. `overlaps` counts their conflicts. */
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
-    const stale = staleSourceAlerts(this.sources.status(), overlaps, steadyClock.now());
+    const stale = staleSourceAlerts(this.sources.status(), overlaps, monotonicClock.now());
     return [...this.#warmup.alerts(), ...stale];
   }
 
@@ -123,12 +123,12 @@ export class Intake implements AsyncDisposable {
 
   /** Who may come in at the open port from now on; open streams are held to it too. */
   allow({ receive }: Settings): void {
-    this.#door.allow(receive);
+    this.#listener.allow(receive);
   }
 
   /** Opens the port that sources dial, if there is to be one, and no other. Rejects with a ListenError that names the setting to change. */
   async open(settings: Settings): Promise<void> {
-    await this.#door.open(settings);
+    await this.#listener.open(settings);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -136,7 +136,7 @@ export class Intake implements AsyncDisposable {
     this.#warmup[Symbol.dispose]();
     await Promise.all([
       this.#pulls?.pulls[Symbol.asyncDispose](),
-      this.#door[Symbol.asyncDispose](),
+      this.#listener[Symbol.asyncDispose](),
     ]);
     await this.#judge[Symbol.asyncDispose]();
     await this.sources[Symbol.asyncDispose]();
@@ -155,7 +155,7 @@ export class Intake implements AsyncDisposable {
       dial,
       resolve,
       observer: pullObserver,
-      clock: steadyClock,
+      clock: monotonicClock,
       random: Math.random,
       instance,
       serves,

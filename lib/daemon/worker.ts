@@ -29,7 +29,7 @@ export async function workerOf(role: string): Promise<(thread: WorkerThread) => 
       return (thread) => startWorker(thread, { converter: istioConverter() });
     }
     case "judge":
-      return (await import("../ingest/validate/worker.ts")).startJudging;
+      return (await import("../ingest/validate/worker.ts")).startValidationWorker;
     case "watch":
       return (await import("../config/watch/watch_thread.ts")).startWatching;
   }

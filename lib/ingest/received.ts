@@ -27,7 +27,7 @@ export interface ReceivedResource {
 }
 
 /** What a push came to. Plain data: it travels from a worker. */
-export type Judgement =
+export type ValidationResult =
   /** Not a message of the protocol. The stream is to end. */
   | { readonly kind: "unreadable"; readonly message: string }
   /** All of it is refused, since a sink takes a push as a whole or not at all. */
@@ -62,11 +62,11 @@ export interface JudgeOptions {
 }
 
 /** Judges pushes: reads, checks and encodes them anew; takes a worker's time, not ours. Calls may be answered in any order: whoever wants one waits for each. */
-export type Judge = (
+export type PushValidator = (
   bytes: Uint8Array,
   options: JudgeOptions,
   signal: AbortSignal,
-) => Promise<Judgement>;
+) => Promise<ValidationResult>;
 
 /** Everything that one source has given, by kind. Immutable, structurally shared. */
 export interface SourceSet {

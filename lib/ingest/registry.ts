@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Judgement } from "./received.ts";
+import type { ValidationResult } from "./received.ts";
 
 /** A source whose stream has been opened. */
 export interface SourceIntroduction {
@@ -46,9 +46,12 @@ export interface SourceConnection extends Disposable {
   /** The source's own versions of what is held, by MCP collection or type URL: `initial_resource_versions`. */
   held(type: string): Readonly<Record<string, string>>;
   /** Keeps what it pushed; resolves when that is saved, or will not be for now. Does not reject. */
-  take(judgement: Extract<Judgement, { kind: "accepted" }>, signal: AbortSignal): Promise<Taken>;
+  take(
+    judgement: Extract<ValidationResult, { kind: "accepted" }>,
+    signal: AbortSignal,
+  ): Promise<Taken>;
   /** It was told that its push is refused. */
-  refused(judgement: Extract<Judgement, { kind: "refused" }>): void;
+  refused(judgement: Extract<ValidationResult, { kind: "refused" }>): void;
 }
 
 /** Knows every source. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { kindByCollection, kindByTypeUrl } from "../model/kind.ts";
-import type { Judgement, SourceSet, SourceState, StoredSource } from "./received.ts";
+import type { SourceSet, SourceState, StoredSource, ValidationResult } from "./received.ts";
 import type { SourceConnection, SourceIntroduction, Taken } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
 import type { OfferOptions } from "../publish/publishing.ts";
@@ -287,7 +287,7 @@ export class KnownSource {
 
   async #take(
     live: Live,
-    judgement: Extract<Judgement, { kind: "accepted" }>,
+    judgement: Extract<ValidationResult, { kind: "accepted" }>,
     signal: AbortSignal,
   ): Promise<Taken> {
     // Of two streams of one source only the newer counts.
@@ -355,7 +355,7 @@ export class KnownSource {
     return this.#saver.save(this.#state);
   }
 
-  #noteRefusal({ head, message }: Extract<Judgement, { kind: "refused" }>): void {
+  #noteRefusal({ head, message }: Extract<ValidationResult, { kind: "refused" }>): void {
     this.#lastPushAt = this.#context.clock.now();
     this.#live?.progress?.rejected(head.type);
     const kind = kindOf(head.type);

@@ -3,16 +3,16 @@
  *
  * @module
  */
-import type { Judgement } from "./received.ts";
+import type { ValidationResult } from "./received.ts";
 import type { SourceConnection, SourceRegistry } from "./registry.ts";
 
 export type { SourceConnection, SourceIntroduction, SourceRegistry } from "./registry.ts";
 
 /** A push that can be taken. */
-export type AcceptedPush = Extract<Judgement, { readonly kind: "accepted" }>;
+export type AcceptedPush = Extract<ValidationResult, { readonly kind: "accepted" }>;
 
 /** A push that cannot. */
-export type RefusedPush = Extract<Judgement, { readonly kind: "refused" }>;
+export type RefusedPush = Extract<ValidationResult, { readonly kind: "refused" }>;
 
 /** Whether a registry let a source in. */
 export function isConnection(

@@ -6,11 +6,11 @@
 import { kindByCollection, kindByTypeUrl, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { Collection } from "../snapshot/collection.ts";
-import type { Judgement, ReceivedResource, SourceSet } from "./received.ts";
-import { ToldVersions } from "./upstream_versions.ts";
+import type { ReceivedResource, SourceSet, ValidationResult } from "./received.ts";
+import { UpstreamVersions } from "./upstream_versions.ts";
 
 const NONE = Collection.empty(MCP_RESOURCE_TYPE_URL);
-const UNTOLD = ToldVersions.of(new Map());
+const UNTOLD = UpstreamVersions.of(new Map());
 
 /** The bytes of resources are kept together up to this size. Bytes. */
 const BLOCK = 16 * 1024;
@@ -27,12 +27,12 @@ export function emptySet(): SourceSet {
  */
 export function applyPush(
   set: SourceSet,
-  push: Extract<Judgement, { readonly kind: "accepted" }>,
+  push: Extract<ValidationResult, { readonly kind: "accepted" }>,
 ): SourceSet {
   const { kindName, resources } = push;
   if (kindName === undefined) return set;
   const held = set.collections.get(kindName) ?? NONE;
-  const told = ToldVersions.of(set.told.get(kindName) ?? UNTOLD);
+  const told = UpstreamVersions.of(set.told.get(kindName) ?? UNTOLD);
   const removed = push.head.incremental ? push.removed : missing(told, resources);
   const collection = held.patch(copyChanged(held, resources), removed);
   const versions = told.patch(resources.map((one) => [one.resource.name, one.told]), removed);
@@ -82,7 +82,7 @@ export function sizeProblem(
 }
 
 /** Names held that are not among those of a full push. */
-function missing(told: ToldVersions, resources: readonly ReceivedResource[]): string[] {
+function missing(told: UpstreamVersions, resources: readonly ReceivedResource[]): string[] {
   const named = new Set(resources.map(({ resource }) => resource.name));
   return [...told.keys()].filter((name) => !named.has(name));
 }

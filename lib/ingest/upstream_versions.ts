@@ -12,7 +12,7 @@ const SHARE = 64;
  * A map made of a base and of what changed since. A change of few names costs in proportion to the
  * recent ones, not to all: every so often they become part of a new base.
  */
-export class ToldVersions implements ReadonlyMap<string, string> {
+export class UpstreamVersions implements ReadonlyMap<string, string> {
   readonly size: number;
   readonly #base: ReadonlyMap<string, string>;
   /** What differs from the base; undefined: gone. */
@@ -29,15 +29,15 @@ export class ToldVersions implements ReadonlyMap<string, string> {
   }
 
   /** The map as one that is patched at little cost; itself if it is one already. It must not change any more. */
-  static of(map: ReadonlyMap<string, string>): ToldVersions {
-    return map instanceof ToldVersions ? map : new ToldVersions(map, new Map(), map.size);
+  static of(map: ReadonlyMap<string, string>): UpstreamVersions {
+    return map instanceof UpstreamVersions ? map : new UpstreamVersions(map, new Map(), map.size);
   }
 
   /** The map with these entries put in and these names taken out; itself where that changes nothing. */
   patch(
     entries: Iterable<readonly [name: string, version: string]>,
     removed: Iterable<string>,
-  ): ToldVersions {
+  ): UpstreamVersions {
     const edits = new Map<string, string | undefined>();
     for (const name of removed) if (this.has(name)) edits.set(name, undefined);
     for (const [name, version] of entries) {
@@ -51,9 +51,9 @@ export class ToldVersions implements ReadonlyMap<string, string> {
       size += Number(version !== undefined) - Number(this.has(name));
       changes.set(name, version);
     }
-    const next = new ToldVersions(this.#base, changes, size);
+    const next = new UpstreamVersions(this.#base, changes, size);
     const isSmall = changes.size <= Math.max(LEAST_CHANGES, this.#base.size / SHARE);
-    return isSmall ? next : ToldVersions.of(new Map(next));
+    return isSmall ? next : UpstreamVersions.of(new Map(next));
   }
 
   /** Names whose versions differ from those of `from`, with the version now; undefined: gone. */
@@ -63,7 +63,7 @@ export class ToldVersions implements ReadonlyMap<string, string> {
       const version = this.get(name);
       if (version !== from.get(name)) out.set(name, version);
     };
-    if (from instanceof ToldVersions && from.#base === this.#base) {
+    if (from instanceof UpstreamVersions && from.#base === this.#base) {
       for (const name of from.#changes.keys()) look(name);
       for (const name of this.#changes.keys()) look(name);
     } else {

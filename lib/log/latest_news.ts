@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Clock, steadyClock } from "../base/clock.ts";
+import { type Clock, monotonicClock } from "../base/clock.ts";
 
 /** How much is said. */
 export interface LatestNewsOptions {
@@ -38,7 +38,7 @@ export class LatestNews implements Disposable {
   /** In the order of their beginning. */
   readonly #topics = new Map<string, Topic>();
 
-  constructor({ clock = steadyClock, period = 10_000, topics = 2000 }: LatestNewsOptions = {}) {
+  constructor({ clock = monotonicClock, period = 10_000, topics = 2000 }: LatestNewsOptions = {}) {
     this.#clock = clock;
     this.#period = period;
     this.#most = topics;

@@ -22,7 +22,7 @@ export interface InterestChange {
 const selections = new WeakMap<readonly string[], WeakMap<Collection, Collection>>();
 
 /** What a peer asks for, and the selection of the newest collection that this gives. */
-export class Interest implements NameFilter {
+export class SubscribedResources implements NameFilter {
   readonly #nothing: Collection;
   readonly #wildcardAllowed: boolean;
   readonly #names = new Set<string>();

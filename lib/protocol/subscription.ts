@@ -8,7 +8,7 @@
 import type { Status } from "../wire/messages.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { doubted, heldCollection, isInDoubt } from "./held.ts";
-import { Interest } from "./subscribed_resources.ts";
+import { SubscribedResources } from "./subscribed_resources.ts";
 import { named } from "./named.ts";
 import { Parking, type Proposal } from "./parking.ts";
 import { Renewals } from "./renewals.ts";
@@ -46,7 +46,7 @@ export class Subscription {
   /** Exactly as the peer asked for it. */
   readonly type: string;
   readonly served: ServedType;
-  readonly interest: Interest;
+  readonly interest: SubscribedResources;
   /** Whether pushes are to hold only what changed; the latest request says so. */
   incremental = false;
   readonly #traits: PeerTraits;
@@ -81,7 +81,10 @@ export class Subscription {
   constructor(type: string, served: ServedType, traits: PeerTraits) {
     this.type = type;
     this.served = served;
-    this.interest = new Interest({ nothing: served.nothing, wildcardAllowed: served.wildcard });
+    this.interest = new SubscribedResources({
+      nothing: served.nothing,
+      wildcardAllowed: served.wildcard,
+    });
     this.#traits = traits;
   }
 

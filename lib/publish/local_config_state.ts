@@ -51,7 +51,7 @@ export function mergeDue(a: Due | undefined, { changedAt, causes }: Due): Due {
 }
 
 /** Our own configuration. Snapshots here hold nothing of other sources. */
-export class OwnPart {
+export class LocalConfigState {
   readonly #now: () => number;
   readonly #hooks: OwnPartHooks;
   /** What all loads so far add up to, in effect or not. */

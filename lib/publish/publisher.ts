@@ -7,18 +7,18 @@
  */
 import type { Cause } from "../model/cause.ts";
 import { runThrough } from "../base/run_through.ts";
-import type { Hub, Publication } from "../snapshot/cache.ts";
+import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
 import { makeSnapshot, ownCollections, type Snapshot } from "../snapshot/snapshot.ts";
 import type { SnapshotStore, StoredSnapshot } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
-import { type Due, mergeDue, OwnPart } from "./local_config_state.ts";
+import { type Due, LocalConfigState, mergeDue } from "./local_config_state.ts";
 import {
   type Collections,
+  type Merger,
   type Offered,
   OWN_PART,
   ownOnly,
-  Parts,
-  type Uniter,
+  SourceStates,
 } from "./source_states.ts";
 import type {
   Alert,
@@ -45,26 +45,26 @@ export type {
 
 /** What a {@link Publisher} is made of. */
 export interface PublisherOptions {
-  readonly hub: Hub;
+  readonly cache: SnapshotCache;
   readonly store: SnapshotStore;
   readonly clock: Clock;
   /** Makes what unites our own resources with those of other sources; `stored` is what the store gave, if anything. Default: there are no other sources. */
-  readonly unite?: (stored: Snapshot | undefined) => Uniter;
+  readonly unite?: (stored: Snapshot | undefined) => Merger;
   /** Told what happens. Must not throw. */
   readonly onEvent?: (event: PublisherEvent) => void;
 }
 
 /** Turns loads into publications. The only one to publish on its hub. */
 export class Publisher implements AsyncDisposable {
-  readonly #hub: Hub;
+  readonly #cache: SnapshotCache;
   readonly #store: SnapshotStore;
   readonly #clock: Clock;
   readonly #onEvent: (event: PublisherEvent) => void;
   readonly #saver: Saver;
-  readonly #parts: Parts;
-  readonly #unite: (stored: Snapshot | undefined) => Uniter;
-  #uniter: Uniter | undefined;
-  readonly #own: OwnPart;
+  readonly #parts: SourceStates;
+  readonly #unite: (stored: Snapshot | undefined) => Merger;
+  #uniter: Merger | undefined;
+  readonly #own: LocalConfigState;
   /** What has changed since the last publication. */
   #due: Due | undefined;
   readonly #created: number;
@@ -76,18 +76,18 @@ export class Publisher implements AsyncDisposable {
   #pump = Promise.resolve();
   #closed = false;
 
-  constructor({ hub, store, clock, unite = ownOnly, onEvent = () => {} }: PublisherOptions) {
-    this.#hub = hub;
+  constructor({ cache, store, clock, unite = ownOnly, onEvent = () => {} }: PublisherOptions) {
+    this.#cache = cache;
     this.#store = store;
     this.#clock = clock;
     this.#created = clock.now();
     this.#onEvent = onEvent;
     this.#unite = unite;
-    this.#own = new OwnPart(() => clock.now(), {
+    this.#own = new LocalConfigState(() => clock.now(), {
       held: (id, verdict) => onEvent({ kind: "held", id, verdict }),
       released: (id, why) => onEvent({ kind: "released", id, why }),
     });
-    this.#parts = new Parts({
+    this.#parts = new SourceStates({
       held: ({ id, part, verdict }) => onEvent({ kind: "held", id, part: part!, verdict }),
       released: ({ id, part }, why) => onEvent({ kind: "released", id, part: part!, why }),
     });
@@ -226,7 +226,7 @@ export class Publisher implements AsyncDisposable {
   /** How publishing stands. */
   status(): PublisherStatus {
     return describePublishing({
-      current: this.#hub.current,
+      current: this.#cache.current,
       publishedAt: this.#publishedAt,
       held: this.#own.held,
       heldParts: this.#parts.held,
@@ -285,11 +285,11 @@ export class Publisher implements AsyncDisposable {
     const { collections, origins } = this.#union;
     const parts = { collections, services, ...(manifests && { manifests }), settings };
     const snapshot = makeSnapshot(origins === undefined ? parts : { ...parts, origins });
-    if (snapshot.id === this.#hub.current?.snapshot.id) return undefined;
+    if (snapshot.id === this.#cache.current?.snapshot.id) return undefined;
     return { snapshot, ...due };
   }
 
-  get #union(): Uniter {
+  get #union(): Merger {
     return this.#uniter ??= this.#unite(undefined);
   }
 
@@ -302,9 +302,9 @@ export class Publisher implements AsyncDisposable {
 
   #publish(publication: Publication, outcome: SaveOutcome): void {
     const save = this.#store.durable ? outcome : "memory";
-    const before = this.#hub.current?.snapshot;
+    const before = this.#cache.current?.snapshot;
     this.#publishedAt = this.#clock.now();
-    this.#hub.publish(publication);
+    this.#cache.publish(publication);
     this.#onEvent({ kind: "published", publication, save, ...(before && { before }) });
   }
 

@@ -16,7 +16,7 @@ export type Collections = ReadonlyMap<string, Collection>;
 export const OWN_PART = "";
 
 /** Makes one set of collections of what several parts give. */
-export interface Uniter {
+export interface Merger {
   /** Makes these a part's collections; undefined: the part is gone. {@link OWN_PART} is our own. */
   set(part: string, collections: Collections | undefined): void;
   /** Everything together, by kind; the same objects as long as nothing changes. */
@@ -44,7 +44,7 @@ export interface PartHooks {
 const NONE: Collections = new Map();
 
 /** The parts of other sources. */
-export class Parts {
+export class SourceStates {
   readonly #hooks: PartHooks;
   readonly #parts = new Map<string, Part>();
 
@@ -113,7 +113,7 @@ export class Parts {
 }
 
 /** Without other sources, everything is our own. */
-export function ownOnly(): Uniter {
+export function ownOnly(): Merger {
   let own: Collections = NONE;
   return {
     set(part, collections) {

@@ -5,7 +5,7 @@
  */
 
 /** That a peer does not hold what it was sent. */
-export interface Refusal {
+export interface Nack {
   /** The step of its wave of which this is known. */
   readonly step: number;
   /** Grows with each refusal of something new; 0: of what the peer was given when it came. */
@@ -27,5 +27,5 @@ export interface Member {
   readonly wave: number;
   /** The newest step of its wave of which it has answered everything; 0: none. */
   readonly answered: number;
-  readonly refusal?: Refusal | undefined;
+  readonly refusal?: Nack | undefined;
 }

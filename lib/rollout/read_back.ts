@@ -5,7 +5,7 @@
  * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
-import type { Member, Refusal } from "./member.ts";
+import type { Member, Nack } from "./member.ts";
 import { some } from "./rollout_status.ts";
 
 /** An object that the peer holds. */
@@ -33,7 +33,7 @@ export class ReadBack {
   #told = new Set<string>();
   #count = 0;
   #answered = 0;
-  #refusal: Refusal | undefined;
+  #refusal: Nack | undefined;
   #isOpen = true;
 
   /** `within`: how long a difference may last before it counts. Milliseconds. */
@@ -57,7 +57,7 @@ export class ReadBack {
     { step, collections }: Acked,
     held: readonly HeldObject[],
     now: number,
-  ): Refusal | undefined {
+  ): Nack | undefined {
     const differences = this.#compare(collections, held);
     this.#seen = new Map(differences.keys().map((key) => [key, this.#seen.get(key) ?? now]));
     this.#isOpen = this.#seen.values().some((since) => now - since < this.#within);

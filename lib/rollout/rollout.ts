@@ -5,7 +5,7 @@
  * @module
  */
 import { viewSettings } from "../snapshot/difference.ts";
-import type { Hub, Publication } from "../snapshot/cache.ts";
+import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { reasonOf, type SnapshotStore } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
@@ -26,7 +26,7 @@ const ACTION_BUDGET = 5000;
 
 /** What a {@link Rollout} works with. */
 export interface RolloutOptions {
-  readonly hub: Hub;
+  readonly cache: SnapshotCache;
   readonly store: RolloutStore;
   readonly history: Pick<SnapshotStore, "list" | "read">;
   readonly clock: Clock;
@@ -70,7 +70,7 @@ export class Rollout implements AsyncDisposable {
   constructor(options: RolloutOptions) {
     this.#options = options;
     this.#saver = new Saver(options.store, options.clock);
-    this.#subscription = options.hub.subscribe(({ snapshot }) => this.#take(snapshot));
+    this.#subscription = options.cache.subscribe(({ snapshot }) => this.#take(snapshot));
     this.#loop = this.#run();
   }
 
@@ -105,7 +105,9 @@ export class Rollout implements AsyncDisposable {
    */
   bypass(bypassed: boolean): void {
     this.#bypassed = bypassed;
-    if (this.#plan !== undefined && !this.#closed) this.#take(this.#options.hub.current!.snapshot);
+    if (this.#plan !== undefined && !this.#closed) {
+      this.#take(this.#options.cache.current!.snapshot);
+    }
   }
 
   /** A member has just refused something. */
@@ -120,7 +122,7 @@ export class Rollout implements AsyncDisposable {
   inUse(): ReadonlyMap<string, Snapshot> {
     const plan = this.#plan;
     if (plan === undefined) return new Map();
-    const others = [this.#options.hub.current!.snapshot, ...plan.waves.map((one) => one.target)];
+    const others = [this.#options.cache.current!.snapshot, ...plan.waves.map((one) => one.target)];
     const { snapshots } = recordOf(plan.state);
     return new Map([...snapshots, ...others.map((one) => [one.id, one] as const)]);
   }
@@ -159,7 +161,7 @@ export class Rollout implements AsyncDisposable {
   status(members: readonly Member[] = this.#options.members()): RolloutStatus {
     if (this.#plan === undefined) return { waves: [], alerts: [] };
     return this.#report.of(this.#plan, {
-      newest: this.#options.hub.current!.snapshot,
+      newest: this.#options.cache.current!.snapshot,
       members,
       save: this.#saver.status,
       lost: this.#lost,
@@ -249,8 +251,8 @@ export class Rollout implements AsyncDisposable {
   }
 
   #serve(aims: readonly Aim[]): void {
-    const { hub, clock, onServed } = this.#options;
-    const newest = hub.current!;
+    const { cache, clock, onServed } = this.#options;
+    const newest = cache.current!;
     const before = this.#served;
     this.#served = aims.map((aim) => {
       const { number, target, candidate, step } = aim;

@@ -7,7 +7,7 @@
  */
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
-import { type FileLayer, makeFolders } from "../store/file_system.ts";
+import { type FileSystem, makeFolders } from "../store/file_system.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { decodeSnapshot, encodeSnapshot } from "../store/snapshot_file.ts";
 import { type SaveOptions, type SaveReport, StoreError, storeError } from "../store/store.ts";
@@ -27,7 +27,7 @@ const STATE = "state";
 
 /** Options of {@link RolloutStore}. */
 export interface RolloutStoreOptions {
-  readonly files: FileLayer;
+  readonly files: FileSystem;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   /** Asked before anything is written; rejects where the store is not ours. */

@@ -9,7 +9,7 @@
 import type { WaveSettings } from "../model/rollout_settings.ts";
 import { Difference, sameContent } from "../snapshot/difference.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import type { Member, Refusal } from "./member.ts";
+import type { Member, Nack } from "./member.ts";
 import { Trial } from "./trial.ts";
 
 /** How long members are waited for after a restart: istiod's longest pause between two attempts. Milliseconds. */
@@ -49,7 +49,7 @@ export const PHASES = ["settled", "returning", "pushing", "holding", "manual", "
 export type Phase = typeof PHASES[number];
 
 /** A refusal that was acted on. */
-interface Known extends Refusal {
+interface Known extends Nack {
   /** Whether what it is about may be among what is parked. */
   readonly parked: boolean;
   /** Whether it is of what the wave had passed already: then no change is to blame. */
@@ -243,7 +243,7 @@ export class Wave {
     for (const [key, { parked }] of this.#known) if (parked) this.#known.delete(key);
   }
 
-  #knows(key: number, { count, total, spared, step }: Refusal): boolean {
+  #knows(key: number, { count, total, spared, step }: Nack): boolean {
     const known = this.#known.get(key);
     if (known?.count !== count) return false;
     // Who has accepted nothing counts no refusals; that it refuses without what is parked is news.

@@ -30,7 +30,7 @@ import {
 import { fixedPart } from "../net/listen/live_access.ts";
 
 /** What the doors lead to. */
-export interface DoorsOptions extends Omit<ListenersOptions, "server"> {
+export interface DiscoveryListenersOptions extends Omit<ListenersOptions, "server"> {
   readonly sessions: Sessions;
   /** What MCP collections stand for now. */
   readonly collections: () => Resolver;
@@ -44,15 +44,15 @@ export interface DoorsOptions extends Omit<ListenersOptions, "server"> {
 const REPLACE = 500;
 
 /** Opens what the settings say; made once, opened when there is something to serve. */
-export class Doors {
-  readonly #options: DoorsOptions;
+export class DiscoveryListeners {
+  readonly #options: DiscoveryListenersOptions;
   #unacked: Disposable | undefined;
   #identity: string | undefined;
   #server: PushServer | undefined;
   #listeners: Listeners | undefined;
   #access: ListenerAccess | undefined;
 
-  constructor(options: DoorsOptions) {
+  constructor(options: DiscoveryListenersOptions) {
     this.#options = options;
   }
 

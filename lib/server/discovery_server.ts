@@ -8,20 +8,20 @@ import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Resolver } from "../protocol/resolve.ts";
-import { steadyClock, systemClock } from "../base/clock.ts";
+import { monotonicClock, systemClock } from "../base/clock.ts";
 import { ClientWatch } from "./services/client_watch.ts";
 import type { Sender } from "../net/grpc/sender.ts";
 import type { ServingState } from "../net/grpc/serving_state.ts";
 import type { SessionObserver } from "./session/session.ts";
 import { Sessions } from "./session/sessions.ts";
 import type { Targets } from "./session/wave_assignments.ts";
-import { Doors } from "./discovery_listeners.ts";
+import { DiscoveryListeners } from "./discovery_listeners.ts";
 import type { ListenersOptions, OpenPort } from "../net/listen/listeners.ts";
 import { observers } from "../daemon/telemetry/observers.ts";
-import { Viewing } from "./view_manager.ts";
+import { ViewManager } from "./view_manager.ts";
 
 /** What the front is made with. */
-export interface FrontOptions extends Omit<ListenersOptions, "server"> {
+export interface DiscoveryServerOptions extends Omit<ListenersOptions, "server"> {
   readonly log: Log;
   readonly targets: Targets;
   readonly sender: Sender;
@@ -33,23 +33,23 @@ export interface FrontOptions extends Omit<ListenersOptions, "server"> {
 }
 
 /** Serves what is published. Made once, opened when there is something to serve. */
-export class Front implements AsyncDisposable {
+export class DiscoveryServer implements AsyncDisposable {
   readonly sessions: Sessions;
-  readonly #viewing: Viewing;
-  readonly #doors: Doors;
+  readonly #viewing: ViewManager;
+  readonly #doors: DiscoveryListeners;
 
-  constructor(options: FrontOptions) {
+  constructor(options: DiscoveryServerOptions) {
     const { log, targets, sender, observer } = options;
-    this.#viewing = new Viewing({ log, onChange: () => this.sessions.refresh() });
+    this.#viewing = new ViewManager({ log, onChange: () => this.sessions.refresh() });
     const watch = new ClientWatch(systemClock);
     this.sessions = new Sessions({
       targets,
       sender,
       observer: observers(watch, observer),
-      clock: steadyClock,
+      clock: monotonicClock,
       views: this.#viewing.views,
     });
-    this.#doors = new Doors({ ...options, sessions: this.sessions, watch });
+    this.#doors = new DiscoveryListeners({ ...options, sessions: this.sessions, watch });
   }
 
   /** The ports that are open, and those that wait for their TLS files. */

@@ -7,7 +7,7 @@ import type { Denial, Grant } from "../model/access.ts";
 import type { ListenSettings } from "../model/settings.ts";
 import { systemClock } from "../base/clock.ts";
 import type { PushStream } from "../net/grpc/push_stream.ts";
-import { Warden } from "../net/auth/stream_authorizer.ts";
+import { StreamAuthorizer } from "../net/auth/stream_authorizer.ts";
 import { Keyring } from "../net/auth/keyring.ts";
 import type { ListenersOptions } from "../net/listen/listeners.ts";
 
@@ -15,7 +15,7 @@ type Options = Pick<ListenersOptions, "folder" | "hooks" | "ports">;
 
 /** Holds the streams of one server to the rules of the ports that they came in at. Disposing it ends that. */
 export class ListenerAccess implements AsyncDisposable {
-  readonly warden: Warden;
+  readonly warden: StreamAuthorizer;
   readonly #options: Options;
   /** By address; addresses change only at the start. */
   readonly #keyrings = new Map<string, Keyring>();
@@ -23,7 +23,7 @@ export class ListenerAccess implements AsyncDisposable {
 
   constructor(options: Options) {
     this.#options = options;
-    this.warden = new Warden({
+    this.warden = new StreamAuthorizer({
       clock: systemClock,
       decide: (stream) => this.#decide(stream),
       denied: ({ peer }, message) => options.hooks.refused?.("allow", peer.address, message),

@@ -6,8 +6,8 @@
  */
 import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
-import { steadyClock } from "../base/clock.ts";
-import { AddressBook, type NameStatus } from "../net/dns/dns_cache.ts";
+import { monotonicClock } from "../base/clock.ts";
+import { DnsCache, type NameStatus } from "../net/dns/dns_cache.ts";
 import { systemLookUps } from "../net/dns/shared_lookups.ts";
 import { ClientViews, type ViewKind } from "../view/client_views.ts";
 import type { ViewFinding } from "../view/translator.ts";
@@ -18,26 +18,26 @@ import { CLIENT_NAMES, VIEW_MAKERS } from "../view/view_makers.ts";
 /** Findings of one kind of client that are shown; of more, how many there are. */
 const SHOWN = 100;
 
-/** Options of {@link Viewing}. */
-export interface ViewingOptions {
+/** Options of {@link ViewManager}. */
+export interface ViewManagerOptions {
   readonly log: Log;
   /** Views are to be asked for again: one is ready, or addresses of names changed. */
   readonly onChange: () => void;
 }
 
 /** Makes client views as long as it lives. Disposing it ends all look-ups. */
-export class Viewing implements AsyncDisposable {
+export class ViewManager implements AsyncDisposable {
   readonly views: ClientViews;
-  readonly #book: AddressBook;
+  readonly #book: DnsCache;
   readonly #findings: FindingLog;
   /** Names that are wanted and beyond what is looked up. */
   #leftOut = 0;
 
-  constructor({ log, onChange }: ViewingOptions) {
+  constructor({ log, onChange }: ViewManagerOptions) {
     this.#findings = new FindingLog(log, { category: "view" });
-    this.#book = new AddressBook({
+    this.#book = new DnsCache({
       resolve: (host) => systemLookUps.find(host),
-      clock: steadyClock,
+      clock: monotonicClock,
       random: Math.random,
       onChange,
       onTried: onChange,

@@ -24,7 +24,7 @@ export interface Publication {
 export type Subscriber = (publication: Publication) => void;
 
 /** Holds the published snapshot. Nothing is served before the first publication. */
-export class Hub {
+export class SnapshotCache {
   #current: Publication | undefined;
   readonly #subscribers = new Set<Subscriber>();
 

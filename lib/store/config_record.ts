@@ -5,7 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import type { FileLayer } from "./file_system.ts";
+import type { FileSystem } from "./file_system.ts";
 import { decodeJsonFile, encodeJsonFile } from "./json_file.ts";
 import type { SaveOptions, SaveReport } from "./store.ts";
 import { StoreFolder } from "./store_folder.ts";
@@ -43,7 +43,7 @@ export interface StoredConfigRecord extends ConfigRecord {
 /** The record of the store at `place`, if any. Throws `StoredFileError` or the file system's error. */
 export async function readConfigRecord(
   place: string,
-  files: FileLayer,
+  files: FileSystem,
 ): Promise<StoredConfigRecord | undefined> {
   try {
     const path = join(place, CONFIG_RECORD);
@@ -64,12 +64,12 @@ export async function readConfigRecord(
 /** Writes the record, and again if the file disappears. */
 export class ConfigRecordStore implements WatchedStore {
   readonly #folder: StoreFolder;
-  readonly #files: FileLayer;
+  readonly #files: FileSystem;
   readonly #mayWrite: () => Promise<void>;
   #last: string | undefined;
 
   /** `mayWrite` rejects unless this process holds the store's lock. */
-  constructor(readonly place: string, files: FileLayer, mayWrite: () => Promise<void>) {
+  constructor(readonly place: string, files: FileSystem, mayWrite: () => Promise<void>) {
     this.#folder = new StoreFolder(place, { files, what: CONFIG_RECORD, isAside: () => false });
     this.#files = files;
     this.#mayWrite = mayWrite;

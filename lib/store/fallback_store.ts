@@ -18,7 +18,7 @@ import type {
 } from "./store.ts";
 import type { WatchedStore } from "./store_watch.ts";
 
-/** What a {@link LateStore} is made of. */
+/** What a {@link FallbackStore} is made of. */
 export interface LateStoreOptions {
   readonly memory: MemoryStore;
   /** What the folder gave to read, if anything. */
@@ -28,7 +28,7 @@ export interface LateStoreOptions {
 }
 
 /** Is the one store until it can be the other; not back again. */
-export class LateStore implements SnapshotStore, WatchedStore {
+export class FallbackStore implements SnapshotStore, WatchedStore {
   /** Set by who watches it. */
   trouble: StoreTrouble | undefined;
   readonly #memory: MemoryStore;

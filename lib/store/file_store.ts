@@ -10,7 +10,7 @@
  */
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
-import { type FileLayer, makeFolders } from "./file_system.ts";
+import { type FileSystem, makeFolders } from "./file_system.ts";
 import { lacksBases, type Lineage, nextFile } from "./lineage.ts";
 import { probeFolder } from "./probe_folder.ts";
 import { nextRestorePoints, type RestorePoint, withinHistory } from "./restore_points.ts";
@@ -41,7 +41,7 @@ export const KEEP = 20;
 
 /** Options of {@link FileStore.open}. */
 export interface FileStoreOptions {
-  readonly files: FileLayer;
+  readonly files: FileSystem;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   /** Number of snapshots kept; default {@link KEEP}. */
@@ -65,7 +65,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
   /** Set by who watches it. */
   trouble: StoreTrouble | undefined;
   readonly #folder: StoreFolder;
-  readonly #files: FileLayer;
+  readonly #files: FileSystem;
   readonly #options: FileStoreOptions;
   /** Oldest first. */
   #entries: Entry[] = [];

@@ -15,7 +15,7 @@ export interface NewFile extends AsyncDisposable {
 }
 
 /** File operations, each of them one step that a crash can come before or after. */
-export interface FileLayer {
+export interface FileSystem {
   /** Makes a folder whose parent exists; false if there is one already. */
   makeFolder(path: string): Promise<boolean>;
   /** Makes a file that must not exist yet, for writing. Readable by its owner only. */
@@ -36,7 +36,7 @@ export interface FileLayer {
 }
 
 /** The real disk. */
-export const disk: FileLayer = {
+export const disk: FileSystem = {
   async makeFolder(path) {
     try {
       await Deno.mkdir(path, { mode: 0o700 });
@@ -100,7 +100,7 @@ export const disk: FileLayer = {
  * Makes a folder and those above it, and flushes each one's entry in the one above, so that what is
  * later flushed inside can be found. Throws the file system's error.
  */
-export async function makeFolders(folder: string, files: FileLayer): Promise<void> {
+export async function makeFolders(folder: string, files: FileSystem): Promise<void> {
   const made = await makeMissing(folder, files);
   for (let path = folder; dirname(path) !== path; path = dirname(path)) {
     try {
@@ -113,7 +113,7 @@ export async function makeFolders(folder: string, files: FileLayer): Promise<voi
 }
 
 /** Makes a folder and those above it; gives back those that were not there. */
-async function makeMissing(folder: string, files: FileLayer): Promise<string[]> {
+async function makeMissing(folder: string, files: FileSystem): Promise<string[]> {
   try {
     return await files.makeFolder(folder) ? [folder] : [];
   } catch (error) {

@@ -5,9 +5,9 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { FileLayer } from "./file_system.ts";
+import type { FileSystem } from "./file_system.ts";
 import { FileStore, KEEP } from "./file_store.ts";
-import { LateStore } from "./fallback_store.ts";
+import { FallbackStore } from "./fallback_store.ts";
 import { MemoryStore } from "./memory_store.ts";
 import { reasonOf, type SnapshotStore, type StoredSnapshot, type StoreTrouble } from "./store.ts";
 import { LateHold, StoreHold } from "./store_hold.ts";
@@ -16,7 +16,7 @@ import type { WatchedStore } from "./store_watch.ts";
 
 /** Options of {@link openStore}. */
 export interface OpenStoreOptions {
-  readonly files: FileLayer;
+  readonly files: FileSystem;
   /** Takes the lock: `lockStore`, or a test's. */
   readonly lock: typeof lockStore;
   /** Who this process is, for a second one that finds the store taken. */
@@ -89,7 +89,7 @@ async function openInMemory(
   const hold = opened.use(new LateHold(folder, options));
   const mayWrite = () => hold.verify();
   const open = () => FileStore.open(folder, { ...options, mayWrite });
-  const store = opened.use(new LateStore({ memory, seed, open }));
+  const store = opened.use(new FallbackStore({ memory, seed, open }));
   const all = opened.move();
   return {
     store,

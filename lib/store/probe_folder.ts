@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "node:path";
-import type { FileLayer } from "./file_system.ts";
+import type { FileSystem } from "./file_system.ts";
 
 /** Name of the file that is written, and removed. */
 export const PROBE = "probe.tmp";
@@ -16,7 +16,7 @@ const BLOCK = new Uint8Array(4096);
  * Writes a file into `folder` and removes it; nothing is flushed, so it seldom reaches the disk.
  * Throws the file system's error where that fails: NotFound where there is no such folder.
  */
-export async function probeFolder(folder: string, files: FileLayer): Promise<void> {
+export async function probeFolder(folder: string, files: FileSystem): Promise<void> {
   const path = join(folder, PROBE);
   await removeIfThere(path, files); // a process that was killed leaves it
   try {
@@ -29,7 +29,7 @@ export async function probeFolder(folder: string, files: FileLayer): Promise<voi
   await files.remove(path);
 }
 
-async function removeIfThere(path: string, files: FileLayer): Promise<void> {
+async function removeIfThere(path: string, files: FileSystem): Promise<void> {
   try {
     await files.remove(path);
   } catch (error) {

@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
-import type { FileLayer } from "./file_system.ts";
+import type { FileSystem } from "./file_system.ts";
 import { StoredFileError } from "./sections.ts";
 import { reasonOf } from "./store.ts";
 import { StoreFindings } from "./store_findings.ts";
@@ -23,7 +23,7 @@ const WRITE = 64 * 1024;
 
 /** What a {@link StoreFolder} is made of. */
 export interface StoreFolderOptions {
-  readonly files: FileLayer;
+  readonly files: FileSystem;
   /** What is in a file, for people: `the snapshot`. */
   readonly what: string;
   /** Whether the file of this name was set aside. */

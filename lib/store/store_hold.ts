@@ -4,13 +4,13 @@
  *
  * @module
  */
-import { type FileLayer, makeFolders } from "./file_system.ts";
+import { type FileSystem, makeFolders } from "./file_system.ts";
 import { StoreError } from "./store.ts";
 import type { lockStore, StoreLock, StoreOwner } from "./store_lock.ts";
 
 /** What a {@link StoreHold} is made of. */
 export interface StoreHoldOptions {
-  readonly files: FileLayer;
+  readonly files: FileSystem;
   /** Takes the lock: `lockStore`, or a test's. */
   readonly lock: typeof lockStore;
   readonly owner: StoreOwner;

@@ -4,12 +4,12 @@
  *
  * @module
  */
-import type { FileLayer, NewFile } from "./file_system.ts";
+import type { FileSystem, NewFile } from "./file_system.ts";
 
 /** How long one call may take: reading the largest file from a slow disk takes less. Milliseconds. */
 export const ANSWER_WITHIN = 30_000;
 
-/** What a {@link TimedLayer} works with. */
+/** What a {@link TimeoutFileSystem} works with. */
 export interface TimedLayerOptions {
   /** Resolves after `ms` milliseconds, or at once when the signal is aborted. */
   readonly sleep: (ms: number, signal: AbortSignal) => Promise<void>;
@@ -17,14 +17,14 @@ export interface TimedLayerOptions {
   readonly within?: number;
 }
 
-/** A {@link FileLayer} over another. What takes too long is rejected with `Deno.errors.TimedOut`; it may still happen. */
-export class TimedLayer implements FileLayer {
-  readonly #files: FileLayer;
+/** A {@link FileSystem} over another. What takes too long is rejected with `Deno.errors.TimedOut`; it may still happen. */
+export class TimeoutFileSystem implements FileSystem {
+  readonly #files: FileSystem;
   readonly #options: Required<TimedLayerOptions>;
   /** Calls that took too long and have not ended. */
   #hanging = 0;
 
-  constructor(files: FileLayer, { sleep, within = ANSWER_WITHIN }: TimedLayerOptions) {
+  constructor(files: FileSystem, { sleep, within = ANSWER_WITHIN }: TimedLayerOptions) {
     this.#files = files;
     this.#options = { sleep, within };
   }

@@ -16,7 +16,7 @@ import { runThrough } from "../base/run_through.ts";
 import type { Service } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { type Snapshot } from "../snapshot/snapshot.ts";
-import { Aims, foreignHosts } from "./rules/destination_index.ts";
+import { DestinationIndex, foreignHosts } from "./rules/destination_index.ts";
 import type {
   Catalogue,
   Elsewhere,
@@ -27,7 +27,7 @@ import type {
 import { knownService } from "./known_service.ts";
 import { hasUsualPort, straysOf } from "./rules/unmatched_virtual_services.ts";
 import { TrafficRules } from "./rules/traffic_rules.ts";
-import type { Reach } from "./rules/sidecars.ts";
+import type { SidecarScope } from "./rules/sidecars.ts";
 import { touchedIn, writtenIn } from "./touched.ts";
 import { Workloads } from "./workloads.ts";
 import { writtenOf } from "./zero_weighted.ts";
@@ -55,7 +55,7 @@ export class Catalogues {
   readonly #owners = new Map<string, string[]>();
   readonly #traffic: TrafficRules;
   readonly #workloads = new Workloads();
-  readonly #aims = new Aims();
+  readonly #aims = new DestinationIndex();
   /** Keys of services that select their endpoints by label. */
   readonly #selecting = new Set<string>();
   /** Keys of services with HTTP on port 80. */
@@ -64,12 +64,12 @@ export class Catalogues {
   #strayKeys: ReadonlySet<string> = new Set();
   /** Keys of which something changed since the last catalogue. */
   readonly #stale = new Set<string>();
-  readonly #reach: Reach | undefined;
+  readonly #reach: SidecarScope | undefined;
   #snapshot: Snapshot | undefined;
   #catalogue: Catalogue | undefined;
 
   /** `reach`: what clients see; absent: everything. */
-  constructor(reach?: Reach) {
+  constructor(reach?: SidecarScope) {
     this.#reach = reach;
     this.#traffic = new TrafficRules(reach?.client);
   }
@@ -129,7 +129,7 @@ export class Catalogues {
 
   /** What is seen, and what the rules of that lead to. */
   #serveReached(
-    { sees }: Reach,
+    { sees }: SidecarScope,
     strays: readonly ServedService[],
     serve: (key: string) => void,
   ): void {

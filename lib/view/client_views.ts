@@ -12,7 +12,7 @@ import { Catalogues } from "./catalogue.ts";
 import { type ViewFinding } from "./translator.ts";
 import type { Addresses } from "./served_service.ts";
 import { keyOf, type Select } from "./select.ts";
-import type { Reach } from "./rules/sidecars.ts";
+import type { SidecarScope } from "./rules/sidecars.ts";
 import type { Sliced, Slices } from "../base/slices.ts";
 import type { Maker, XdsView } from "./view_maker.ts";
 
@@ -58,7 +58,7 @@ export class ClientViews {
    * long as no address changed that it is made of. A view that takes long is made little by little;
    * until it is ready the one before it is given. `reach`: which services they see; absent: all.
    */
-  of(kind: ViewKind, select: Select, snapshot: Snapshot, reach?: Reach): ClientView {
+  of(kind: ViewKind, select: Select, snapshot: Snapshot, reach?: SidecarScope): ClientView {
     const key = limitOf(select, reach);
     let views = this.#bySelect.get(key);
     if (views === undefined) {
@@ -75,7 +75,7 @@ export class ClientViews {
   }
 
   /** Forgets the views of every other kind and select, since no peer has them any more. */
-  retain(used: Iterable<readonly [ViewKind, Select, Reach?]>): void {
+  retain(used: Iterable<readonly [ViewKind, Select, SidecarScope?]>): void {
     const kinds = new Map<string, Set<ViewKind>>();
     for (const [kind, select, reach] of used) {
       const key = limitOf(select, reach);
@@ -121,7 +121,7 @@ export class ClientViews {
 }
 
 /** Equal where the same is seen. */
-function limitOf(select: Select, reach: Reach | undefined): string {
+function limitOf(select: Select, reach: SidecarScope | undefined): string {
   return reach === undefined ? keyOf(select) : `${keyOf(select)} ${reach.key}`;
 }
 
@@ -152,7 +152,7 @@ class SelectClientViews {
   readonly #catalogues: Catalogues;
   readonly #made = new Map<ViewKind, Made>();
 
-  constructor(options: ClientViewsOptions, reach: Reach | undefined) {
+  constructor(options: ClientViewsOptions, reach: SidecarScope | undefined) {
     this.#options = options;
     this.#catalogues = new Catalogues(reach);
   }

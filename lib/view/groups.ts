@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { XdsTypeName } from "../model/xds_type.ts";
 import { attempt, failed } from "./attempt.ts";
-import type { Assembled, OwnedPart, Part, Recipe, ViewFinding } from "./translator.ts";
+import type { Assembled, OwnedPart, Part, Translator, ViewFinding } from "./translator.ts";
 import type { ViewContext } from "./served_service.ts";
 import type { Outcome } from "./view_maker.ts";
 
@@ -22,11 +22,11 @@ export interface Group<Data> {
 
 /** The shared resources of a view. */
 export class Groups<Data> {
-  readonly #recipe: Recipe<Data>;
+  readonly #recipe: Translator<Data>;
   readonly #byId = new Map<string, Group<Data>>();
   readonly #touched = new Set<Group<Data>>();
 
-  constructor(recipe: Recipe<Data>) {
+  constructor(recipe: Translator<Data>) {
     this.#recipe = recipe;
   }
 

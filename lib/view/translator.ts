@@ -52,7 +52,7 @@ export interface Assembled {
 }
 
 /** How one kind of client is served. */
-export interface Recipe<Data> {
+export interface Translator<Data> {
   /** What is there whatever the services, even without any; its parts have the key "". Absent: nothing. */
   standing?(context: ViewContext): Pick<Contribution<Data>, "resources" | "parts">;
   /** What the service adds. `addresses` is asked only for names that are among the contribution's `lookUps`. */

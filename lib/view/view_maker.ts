@@ -11,7 +11,7 @@ import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { attempt, failed } from "./attempt.ts";
 import { Claims } from "./claims.ts";
-import type { Contribution, Recipe, ViewFinding } from "./translator.ts";
+import type { Contribution, Translator, ViewFinding } from "./translator.ts";
 import { Groups } from "./groups.ts";
 import type { Addresses, Catalogue, ServedService, ViewContext } from "./served_service.ts";
 
@@ -41,7 +41,7 @@ export interface Maker {
 const STRIDE = 20;
 
 /** A maker that goes by this recipe. */
-export function makerOf<Data>(recipe: Recipe<Data>): Maker {
+export function makerOf<Data>(recipe: Translator<Data>): Maker {
   return new ViewMaker(recipe);
 }
 
@@ -60,7 +60,7 @@ type Given<Data> = Pick<Contribution<Data>, "resources" | "parts">;
 const STANDING = "";
 
 class ViewMaker<Data> implements Maker {
-  readonly #recipe: Recipe<Data>;
+  readonly #recipe: Translator<Data>;
   readonly #contributed = new Map<string, Contributed<Data>>();
   readonly #claims = new Claims();
   readonly #groups: Groups<Data>;
@@ -74,7 +74,7 @@ class ViewMaker<Data> implements Maker {
   #changed = false;
   #view: XdsView = emptyView();
 
-  constructor(recipe: Recipe<Data>) {
+  constructor(recipe: Translator<Data>) {
     this.#recipe = recipe;
     this.#groups = new Groups(recipe);
   }

@@ -11,13 +11,13 @@ import {
 import type { SourceSet, StoredSource } from "../../lib/ingest/received.ts";
 import { SetSaver } from "../../lib/ingest/store/set_saver.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { type OpenedStore, openStore } from "../../lib/store/open_store.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import type { StoreTrouble } from "../../lib/store/store.ts";
 import type { lockStore } from "../../lib/store/store_lock.ts";
 import { LOOK_EVERY, StoreWatch } from "../../lib/store/store_watch.ts";
-import { TimedLayer } from "../../lib/store/timeout_file_system.ts";
+import { TimeoutFileSystem } from "../../lib/store/timeout_file_system.ts";
 import { stored } from "../ingest/sets.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { loadOf } from "../publish/loads.ts";
@@ -78,7 +78,7 @@ const freeLock: typeof lockStore = () =>
 /** A process that serves, saves and looks after its store. It is dropped, as by a kill, not disposed. */
 export class DiskLife {
   readonly clock = new FakeClock();
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly progress: StoreProgress;
   /** Why nothing can be saved, as the watch last said. */
   trouble: StoreTrouble | undefined;
@@ -113,7 +113,7 @@ export class DiskLife {
   }
 
   async #open(): Promise<Publisher> {
-    const files = new TimedLayer(this.#disk, this.#sleeper());
+    const files = new TimeoutFileSystem(this.#disk, this.#sleeper());
     const owner = { pid: 1, host: "edge-1", started: "" };
     const now = () => this.clock.now();
     this.#opened = await openStore(PLACE, { files, lock: freeLock, owner, now, keep: KEEP });
@@ -121,7 +121,7 @@ export class DiskLife {
     const mayWrite = () => hold.verify();
     this.#sources = await openSourceStore(PLACE, { files, durable: store.durable, mayWrite });
     const publisher = new Publisher({
-      hub: this.hub,
+      cache: this.cache,
       store,
       clock: this.clock,
       onEvent: (event) => {
@@ -156,7 +156,7 @@ export class DiskLife {
     });
     this.#saveSet(revision);
     await this.clock.advance(SERVED_WITHIN);
-    const served = this.hub.current?.snapshot.id;
+    const served = this.cache.current?.snapshot.id;
     if (served !== snapshotAt(revision).id) {
       throw new Error(`revision ${revision} is not served ${SERVED_WITHIN} ms after it came`);
     }

@@ -3,11 +3,11 @@ import { AdminListenError } from "../../lib/admin/http.ts";
 import { EventLog } from "../../lib/admin/events.ts";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
 import type { OpenPort } from "../../lib/net/listen/listeners.ts";
-import { Office, type OfficeSources } from "../../lib/daemon/admin_service.ts";
+import { AdminService, type OfficeSources } from "../../lib/daemon/admin_service.ts";
 import { logPorts } from "../../lib/daemon/telemetry/port_log.ts";
 import { systemClock } from "../../lib/base/clock.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { MemoryStore } from "../../lib/store/memory_store.ts";
 import type { SnapshotStore } from "../../lib/store/store.ts";
 import { rolloutOn } from "../rollout/site.ts";
@@ -18,19 +18,19 @@ const OPEN = { ...SETTINGS, admin: "127.0.0.1:0" };
 
 /** An office over real parts, and what can be asked of it. */
 class Bench implements AsyncDisposable {
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly warnings: string[] = [];
-  readonly office: Office;
+  readonly office: AdminService;
   readonly #publisher: Publisher;
-  readonly #rollout = rolloutOn(this.hub);
+  readonly #rollout = rolloutOn(this.cache);
   listen: readonly OpenPort[] = [];
 
   constructor(store: SnapshotStore = new MemoryStore({ keep: 3, now: Date.now })) {
-    const { hub } = this;
-    this.#publisher = new Publisher({ hub, store, clock: systemClock, onEvent: () => {} });
+    const { cache } = this;
+    this.#publisher = new Publisher({ cache, store, clock: systemClock, onEvent: () => {} });
     const sources: OfficeSources = {
       door: () => ({ folder: "/", hooks: {}, ports: logPorts(logBench().log, "admin") }),
-      hub,
+      cache,
       store,
       publisher: () => this.#publisher,
       rollout: () => this.#rollout,
@@ -50,12 +50,12 @@ class Bench implements AsyncDisposable {
       pushLoop: () => ({ waiting: false, progressedAt: 0 }),
       warn: (message) => this.warnings.push(message),
     };
-    this.office = new Office(sources);
+    this.office = new AdminService(sources);
   }
 
   /** Publishes a snapshot of one entry. */
   publish(): void {
-    this.hub.publish({ snapshot: snapshotOf({ "shop/a": "x" }), changedAt: Date.now() });
+    this.cache.publish({ snapshot: snapshotOf({ "shop/a": "x" }), changedAt: Date.now() });
   }
 
   ask(path: string, init: RequestInit = {}): Promise<Response> {

@@ -5,7 +5,7 @@
  */
 import * as grpc from "@grpc/grpc-js";
 import { rawMethod, writeMetadata } from "../../lib/net/grpc/grpc_bytes.ts";
-import { gatedCredentials } from "../../lib/net/dial/credentials.ts";
+import { filteredCredentials } from "../../lib/net/dial/credentials.ts";
 import { Pinnace, type PinnaceConfig } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Issuer, jwks, TRUST } from "../net/tls/issuer.ts";
@@ -71,7 +71,7 @@ export class Guarded implements AsyncDisposable {
     this.admin = `https://localhost:${admin}`;
     this.#client = new grpc.Client(
       pinnace.address,
-      gatedCredentials({ now: () => performance.now() }),
+      filteredCredentials({ now: () => performance.now() }),
     );
   }
 

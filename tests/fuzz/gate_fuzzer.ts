@@ -10,7 +10,7 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
 import { FrameScanner, type Scanned } from "../../lib/net/http2/frame_scanner.ts";
-import { Gate } from "../../lib/net/http2/filter.ts";
+import { Http2Filter } from "../../lib/net/http2/filter.ts";
 import { Chance } from "../interop/validation/chance.ts";
 import { concat, FrameType } from "../net/http2/frames.ts";
 import { shorter } from "./byte_mutation.ts";
@@ -222,7 +222,7 @@ async function checkGate(log: Log, cuts: readonly number[], uncut: Result): Prom
   const socket = new FakeSocket();
   const said: unknown[] = [];
   let now = 0;
-  const gate = new Gate(socket as unknown as Socket, {
+  const gate = new Http2Filter(socket as unknown as Socket, {
     side: log.side,
     now: () => now,
     hooks: {

@@ -10,8 +10,8 @@ import { renderResource } from "../../lib/convert/render.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Finding } from "../../lib/model/finding.ts";
 import type { Resource } from "../../lib/model/resource.ts";
-import { judge } from "../../lib/ingest/validate/validate_push.ts";
-import type { Judgement, JudgeOptions } from "../../lib/ingest/received.ts";
+import { validatePush } from "../../lib/ingest/validate/validate_push.ts";
+import type { JudgeOptions, ValidationResult } from "../../lib/ingest/received.ts";
 import { MAX_FINDINGS, MAX_MESSAGE } from "../../lib/ingest/validate/finding_collector.ts";
 import { specCodec } from "../../lib/wire/istio.ts";
 import {
@@ -65,10 +65,10 @@ export const pushFuzzer: CaseFuzzer<Pushed> = {
     const options = { protocol, namespaces: [] };
     const before = bytes.slice();
     let least = Infinity;
-    let judgement: Judgement | undefined;
+    let judgement: ValidationResult | undefined;
     for (let tries = 0; tries < TRIES && least > MOST; tries++) {
       const start = cpuTime();
-      judgement = judge(bytes, options);
+      judgement = validatePush(bytes, options);
       least = Math.min(least, cpuTime() - start);
     }
     assert(least <= MOST, `judging it took ${Math.round(least)} ms`);
@@ -137,7 +137,7 @@ function encoded(
   return deltaDiscoveryResponseCodec.encode({ systemVersionInfo: "7", ...message });
 }
 
-function checkJudgement(judgement: Judgement): void {
+function checkJudgement(judgement: ValidationResult): void {
   if (judgement.kind !== "accepted") {
     const { message } = judgement;
     assert(message.length > 0 && message.length <= MAX_MESSAGE, "the reason is there, and short");
@@ -165,7 +165,7 @@ function checkShown(resource: Resource, kind: string | undefined): void {
   }
 }
 
-function checkAccepted(judgement: Extract<Judgement, { kind: "accepted" }>): void {
+function checkAccepted(judgement: Extract<ValidationResult, { kind: "accepted" }>): void {
   const { resources, removed, kindName } = judgement;
   const names = resources.map(({ resource }) => resource.name);
   assertEquals(new Set([...names, ...removed]).size, names.length + new Set(removed).size);
@@ -177,7 +177,7 @@ function checkAccepted(judgement: Extract<Judgement, { kind: "accepted" }>): voi
     nonce: "2",
     resources: resources.map(({ resource }) => mcpResourceCodec.decode(resource.bytes)),
   });
-  const again = judge(bytes, { protocol: "mcp", namespaces: [] });
+  const again = validatePush(bytes, { protocol: "mcp", namespaces: [] });
   assert(again.kind === "accepted", "what is accepted is accepted again");
   const versions = (all: typeof resources) =>
     all.map(({ resource }) => `${resource.name} ${resource.version}`);

@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import fc from "fast-check";
-import type { Judgement, ReceivedResource, SourceSet } from "../../lib/ingest/received.ts";
+import type { ReceivedResource, SourceSet, ValidationResult } from "../../lib/ingest/received.ts";
 import { applyPush, emptySet, heldVersions } from "../../lib/ingest/source_set.ts";
-import { ToldVersions } from "../../lib/ingest/upstream_versions.ts";
+import { UpstreamVersions } from "../../lib/ingest/upstream_versions.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import { COLLECTION, received, TYPE_URL } from "./pushes.ts";
 
-type Accepted = Extract<Judgement, { kind: "accepted" }>;
+type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 function push(
   resources: readonly ReceivedResource[],
@@ -119,10 +119,10 @@ Deno.test("told versions: changes since another map are those that a comparison 
   });
   fc.assert(
     fc.property(edits, edits, fc.boolean(), (first, second, same) => {
-      const apply = (map: ToldVersions, list: typeof first) =>
+      const apply = (map: UpstreamVersions, list: typeof first) =>
         list.reduce((m, [k, v]) => v === null ? m.patch([], [k]) : m.patch([[k, v]], []), map);
-      const from = apply(ToldVersions.of(new Map([["1", "0"], ["500", "0"]])), first);
-      const base = same ? from : ToldVersions.of(new Map(from));
+      const from = apply(UpstreamVersions.of(new Map([["1", "0"], ["500", "0"]])), first);
+      const base = same ? from : UpstreamVersions.of(new Map(from));
       const to = apply(base, second);
       const rebuilt = new Map(from);
       for (const [name, version] of to.changesSince(from)) {

@@ -5,11 +5,11 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import type { PullSettings, ReceiveSettings } from "../../lib/model/settings.ts";
-import type { Judgement, SourceStore, StoredSource } from "../../lib/ingest/received.ts";
+import type { SourceStore, StoredSource, ValidationResult } from "../../lib/ingest/received.ts";
 import type { SourceConnection, SourceIntroduction } from "../../lib/ingest/registry.ts";
 import type { SourceEvent } from "../../lib/ingest/source_events.ts";
 import { Sources } from "../../lib/ingest/sources.ts";
-import { type Collections, Parts } from "../../lib/publish/source_states.ts";
+import { type Collections, SourceStates } from "../../lib/publish/source_states.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { resource } from "../snapshot/snapshots.ts";
 
@@ -32,7 +32,7 @@ export const PULL: PullSettings = {
 };
 
 /** A push that holds these names and nothing else. */
-export function push(...names: string[]): Extract<Judgement, { kind: "accepted" }> {
+export function push(...names: string[]): Extract<ValidationResult, { kind: "accepted" }> {
   return {
     kind: "accepted",
     head: { type: TYPE, nonce: "n", version: "v", incremental: false },
@@ -71,7 +71,7 @@ export class Bench implements AsyncDisposable {
   /** What is in effect, by source. */
   readonly effect = new Map<string, Collections>();
   readonly offers: string[] = [];
-  readonly parts = new Parts({ held: () => {}, released: () => {} });
+  readonly parts = new SourceStates({ held: () => {}, released: () => {} });
   readonly sources: Sources;
 
   constructor(readonly disk = new Disk()) {

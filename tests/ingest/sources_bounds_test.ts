@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import type { Judgement } from "../../lib/ingest/received.ts";
+import type { ValidationResult } from "../../lib/ingest/received.ts";
 import type { SourceConnection } from "../../lib/ingest/registry.ts";
 import { MemorySourceStore } from "../../lib/ingest/store/memory_source_store.ts";
 import { MAX_SOURCES } from "../../lib/ingest/store/source_store.ts";
 import { Sources } from "../../lib/ingest/sources.ts";
-import { Parts } from "../../lib/publish/source_states.ts";
+import { SourceStates } from "../../lib/publish/source_states.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 import { resource } from "../snapshot/snapshots.ts";
 
@@ -14,7 +14,7 @@ const SIGNAL = new AbortController().signal;
 function push(
   names: readonly string[],
   removed: readonly string[] = [],
-): Extract<Judgement, { kind: "accepted" }> {
+): Extract<ValidationResult, { kind: "accepted" }> {
   const type = "istio/networking/v1alpha3/serviceentries";
   return {
     kind: "accepted",
@@ -27,7 +27,7 @@ function push(
 }
 
 function registry({ guard = 1, mostBytes }: { guard?: number; mostBytes?: number } = {}) {
-  const parts = new Parts({ held: () => {}, released: () => {} });
+  const parts = new SourceStates({ held: () => {}, released: () => {} });
   const offered = new Map<string, number>();
   const sources = new Sources({
     store: new MemorySourceStore(),

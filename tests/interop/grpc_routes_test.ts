@@ -25,7 +25,7 @@ function publish(source: ProbedServer, http: Partially<VirtualService>["http"]):
   const collections = new Map(empty.collections);
   collections.set("VirtualService", Collection.of(MCP_RESOURCE_TYPE_URL, [resource]));
   const snapshot = makeSnapshot({ ...empty, collections });
-  source.hub.publish({ snapshot, changedAt: Date.now() });
+  source.cache.publish({ snapshot, changedAt: Date.now() });
 }
 
 const to = (subset: string) => [{ destination: { host: HOST, subset } }];

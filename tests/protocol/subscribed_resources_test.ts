@@ -1,14 +1,14 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import fc from "fast-check";
-import { Interest } from "../../lib/protocol/subscribed_resources.ts";
+import { SubscribedResources } from "../../lib/protocol/subscribed_resources.ts";
 import type { Collection } from "../../lib/snapshot/collection.ts";
 import { collectionOf, type Contents } from "./fixtures.ts";
 
 const NOTHING = collectionOf({});
 const NAMES = ["a", "b", "c", "d", "e"];
 
-function interest(wildcardAllowed = true): Interest {
-  return new Interest({ nothing: NOTHING, wildcardAllowed });
+function interest(wildcardAllowed = true): SubscribedResources {
+  return new SubscribedResources({ nothing: NOTHING, wildcardAllowed });
 }
 
 function plain(collection: Collection): Contents {

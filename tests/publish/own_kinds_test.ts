@@ -5,7 +5,7 @@ import { Origins } from "../../lib/publish/merge/origins.ts";
 import { Union } from "../../lib/publish/merge/union.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../lib/store/snapshot_file.ts";
 import type { StoredSnapshot } from "../../lib/store/store.ts";
@@ -40,7 +40,7 @@ function loadOf(entries: Entries) {
 
 /** A publisher that unites our own with other sources', from what is stored. */
 function publisherOf(stored?: StoredSnapshot) {
-  const hub = new Hub();
+  const cache = new SnapshotCache();
   const unite = (snapshot: Snapshot | undefined) => {
     const union = new Union({
       merge: "refuse",
@@ -58,13 +58,13 @@ function publisherOf(stored?: StoredSnapshot) {
     };
   };
   const publisher = new Publisher({
-    hub,
+    cache,
     store: new ScriptedStore(stored),
     clock: new FakeClock(),
     onEvent: () => {},
     unite,
   });
-  return { publisher, hub };
+  return { publisher, cache };
 }
 
 function reopened(snapshot: Snapshot): StoredSnapshot {
@@ -100,7 +100,7 @@ for (const others of [false, true]) {
       first.publisher.offer("edge", new Map([["VirtualService", theirs]]), { changedAt: 1 });
     }
     await first.publisher.idle();
-    const published = first.hub.current!.snapshot;
+    const published = first.cache.current!.snapshot;
     const expected = others
       ? EVERYTHING.toSpliced(1, 0, "VirtualService edge/x theirs")
       : EVERYTHING;
@@ -108,7 +108,7 @@ for (const others of [false, true]) {
 
     const second = publisherOf(reopened(published));
     await second.publisher.restore();
-    assertEquals(contents(second.hub.current!.snapshot), expected);
+    assertEquals(contents(second.cache.current!.snapshot), expected);
     // The file says less by now: what it no longer says goes, and nothing of the others'.
     second.publisher.take(loadOf(PLAIN), { changedAt: 2, full: true });
     if (others) {
@@ -118,7 +118,7 @@ for (const others of [false, true]) {
     await second.publisher.idle();
     const left = ["ServiceEntry shop/a entry"];
     assertEquals(
-      contents(second.hub.current!.snapshot),
+      contents(second.cache.current!.snapshot),
       others ? [...left, "VirtualService edge/x theirs"] : left,
     );
     await first.publisher[Symbol.asyncDispose]();

@@ -3,7 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { Guard } from "../../lib/publish/guard.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
@@ -43,17 +43,17 @@ class World {
   readonly clock = new FakeClock();
   readonly store = new ScriptedStore();
   readonly #confirmed = new Set<string>();
-  #hub!: Hub;
+  #cache!: SnapshotCache;
   #publisher!: Publisher;
   /** What the configuration says. */
   #configured: Record<string, string> = {};
   #taken = false;
 
   async start(): Promise<void> {
-    this.#hub = new Hub();
+    this.#cache = new SnapshotCache();
     this.#taken = false;
     let before: Snapshot | undefined;
-    this.#hub.subscribe(({ snapshot }) => {
+    this.#cache.subscribe(({ snapshot }) => {
       assert(snapshot.id !== before?.id, "published twice");
       const served = before?.collections ?? new Map();
       const { pass } = new Guard().check(served, snapshot.collections, { limit: 0.5, now: 0 });
@@ -61,7 +61,7 @@ class World {
       before = snapshot;
     });
     const { clock, store } = this;
-    this.#publisher = new Publisher({ hub: this.#hub, store, clock });
+    this.#publisher = new Publisher({ cache: this.#cache, store, clock });
     await this.#publisher.restore();
   }
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import type { Clock } from "../../lib/base/clock.ts";
 import { Publisher, type PublisherEvent } from "../../lib/publish/publisher.ts";
-import { Hub, type Publication } from "../../lib/snapshot/cache.ts";
+import { type Publication, SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { MemoryStore } from "../../lib/store/memory_store.ts";
 import type { SnapshotStore } from "../../lib/store/store.ts";
 import { contentOf, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
@@ -10,7 +10,7 @@ import { changeOf, entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
 
 interface Bench extends AsyncDisposable {
   readonly clock: FakeClock;
-  readonly hub: Hub;
+  readonly cache: SnapshotCache;
   readonly publisher: Publisher;
   readonly published: Publication[];
   readonly events: PublisherEvent[];
@@ -20,15 +20,15 @@ interface Bench extends AsyncDisposable {
 
 function bench(store: SnapshotStore): Bench {
   const clock = new FakeClock();
-  const hub = new Hub();
+  const cache = new SnapshotCache();
   const published: Publication[] = [];
-  hub.subscribe((publication) => published.push(publication));
+  cache.subscribe((publication) => published.push(publication));
   const events: PublisherEvent[] = [];
   const onEvent = (event: PublisherEvent) => void events.push(event);
-  const publisher = new Publisher({ hub, store, clock, onEvent });
+  const publisher = new Publisher({ cache, store, clock, onEvent });
   return {
     clock,
-    hub,
+    cache,
     publisher,
     published,
     events,
@@ -204,7 +204,7 @@ Deno.test("publisher: a load that changes nothing saves and publishes nothing", 
   b.publisher.take(loadOf({}), { changedAt: 2 });
   await b.publisher.idle();
   assertEquals([b.published.length, store.begun.length], [1, 0]);
-  assert(b.hub.current?.snapshot === snapshot);
+  assert(b.cache.current?.snapshot === snapshot);
 });
 
 Deno.test("publisher: a change that is taken back while another saves is not published", async () => {
@@ -247,16 +247,16 @@ Deno.test("publisher: the first load holds everything; what it does not name is 
   b.publisher.take(loadOf({ "a/b": "1", "a/c": "1" }), { changedAt: 1 });
   await b.publisher.idle();
   const expected = snapshotOf({ "a/b": "1", "a/c": "1" });
-  assertEquals(contentOf(b.hub.current!.snapshot), contentOf(expected));
+  assertEquals(contentOf(b.cache.current!.snapshot), contentOf(expected));
   b.publisher.take(loadOf({ "a/d": "1" }, ["a/b"]), { changedAt: 1 });
   await b.publisher.idle();
-  assertEquals(b.hub.current!.snapshot.id, snapshotOf({ "a/c": "1", "a/d": "1" }).id);
+  assertEquals(b.cache.current!.snapshot.id, snapshotOf({ "a/c": "1", "a/d": "1" }).id);
   b.publisher.take(loadOf({ "a/e": "1" }), { changedAt: 1, full: true });
   await b.publisher.idle();
-  assertEquals(b.hub.current!.snapshot.id, snapshotOf({ "a/e": "1" }).id);
+  assertEquals(b.cache.current!.snapshot.id, snapshotOf({ "a/e": "1" }).id);
   b.publisher.take({ usable: true, settings: SETTINGS, changes: [] }, { changedAt: 1, full: true });
   await b.publisher.idle();
-  assertEquals(b.hub.current!.snapshot.id, snapshotOf({}).id);
+  assertEquals(b.cache.current!.snapshot.id, snapshotOf({}).id);
 });
 
 Deno.test("publisher: changes that do not fit together are an error and change nothing", async () => {
@@ -305,8 +305,8 @@ Deno.test("publisher: what would remove too much is held until it is confirmed",
   await b.clock.advance(5000);
   assertEquals(b.publisher.confirm(id), { ok: true });
   await b.publisher.idle();
-  assertEquals(b.hub.current?.snapshot.id, id);
-  assertEquals(b.hub.current?.changedAt, b.clock.now());
+  assertEquals(b.cache.current?.snapshot.id, id);
+  assertEquals(b.cache.current?.changedAt, b.clock.now());
   assertEquals(store.savedId, id);
   assertEquals(b.publisher.status().alerts, []);
   const again = b.publisher.confirm(id);
@@ -347,7 +347,7 @@ Deno.test("publisher: other changes wait with what is held, and pass once it is 
   b.publisher.take(loadOf(entriesOf(names(10, 100))), { changedAt: 4 });
   await b.publisher.idle();
   const expected = snapshotOf({ ...entriesOf(names(0, 100)), "a/svc-0": "changed" });
-  assertEquals(b.hub.current?.snapshot.id, expected.id);
+  assertEquals(b.cache.current?.snapshot.id, expected.id);
 });
 
 Deno.test("publisher: the guard holds across restarts", async () => {
@@ -380,11 +380,11 @@ Deno.test("publisher: what is confirmed goes out although a newer candidate has 
 });
 
 Deno.test("publisher: who is told of a held candidate may confirm it, and load anew, then and there", async () => {
-  const hub = new Hub();
+  const cache = new SnapshotCache();
   const clock = new FakeClock();
   const told: string[] = [];
   await using publisher: Publisher = new Publisher({
-    hub,
+    cache,
     store: new ScriptedStore(),
     clock,
     onEvent: (event) => {
@@ -433,8 +433,8 @@ Deno.test("publisher: at its end it saves what is not saved, publishes nothing m
 
 Deno.test("publisher: one changed service among 10,000 costs the main thread little", async () => {
   const clock: Clock = { now: () => 0, sleep: () => new Promise(() => {}) };
-  const hub = new Hub();
-  const publisher = new Publisher({ hub, store: new ScriptedStore(), clock });
+  const cache = new SnapshotCache();
+  const publisher = new Publisher({ cache, store: new ScriptedStore(), clock });
   publisher.take(loadOf(entriesOf(names(0, 10_000), "x".repeat(300))), { changedAt: 1 });
   await publisher.idle();
   let best = Infinity;
@@ -446,7 +446,7 @@ Deno.test("publisher: one changed service among 10,000 costs the main thread lit
     best = Math.min(best, performance.now() - start);
   }
   assert(best < 5, `${best} ms`);
-  assertEquals(hub.current?.snapshot.collections.get("ServiceEntry")?.size, 10_000);
+  assertEquals(cache.current?.snapshot.collections.get("ServiceEntry")?.size, 10_000);
 });
 
 Deno.test("publisher: a large load is taken in steps, and nothing of it shows before the last", async () => {

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
-import { Parts } from "../../lib/publish/source_states.ts";
+import { SourceStates } from "../../lib/publish/source_states.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
-import type { Collections, Uniter } from "../../lib/publish/source_states.ts";
+import type { Collections, Merger } from "../../lib/publish/source_states.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { resource, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
@@ -21,7 +21,7 @@ function parts() {
   const told: string[] = [];
   return {
     told,
-    parts: new Parts({
+    parts: new SourceStates({
       held: ({ part, verdict }) => told.push(`held ${part} ${verdict.removed}/${verdict.of}`),
       released: ({ part }, why) => told.push(`released ${part} ${why}`),
     }),
@@ -61,7 +61,7 @@ Deno.test("parts: a source that is no longer configured is held like one that is
 });
 
 /** Unites by name; of two with one name the later part's counts. */
-class Overlay implements Uniter {
+class Overlay implements Merger {
   readonly #parts = new Map<string, Collections>();
   set(part: string, collections: Collections | undefined): void {
     if (collections === undefined) this.#parts.delete(part);
@@ -79,19 +79,19 @@ class Overlay implements Uniter {
 }
 
 function bench(store = new ScriptedStore()) {
-  const hub = new Hub();
+  const cache = new SnapshotCache();
   const publisher = new Publisher({
-    hub,
+    cache,
     store,
     clock: new FakeClock(),
     unite: () => new Overlay(),
   });
-  const served = () => hub.current?.snapshot.collections.get("ServiceEntry")?.size;
-  return { hub, store, publisher, served };
+  const served = () => cache.current?.snapshot.collections.get("ServiceEntry")?.size;
+  return { cache, store, publisher, served };
 }
 
 Deno.test("publisher: other sources' resources are published with our own, and survive a restart", async () => {
-  const { publisher, store, served, hub } = bench();
+  const { publisher, store, served, cache } = bench();
   publisher.offer("edge", entries(100, 103), { changedAt: 1 });
   await settle();
   assertEquals(served(), undefined, "there are no settings yet");
@@ -101,15 +101,15 @@ Deno.test("publisher: other sources' resources are published with our own, and s
   publisher.offer("edge", entries(100, 104), { changedAt: 3 });
   await publisher.idle();
   assertEquals(served(), 6);
-  assertEquals(hub.current?.causes, [{ kind: "source", name: "edge" }]);
-  const { id } = hub.current!.snapshot;
+  assertEquals(cache.current?.causes, [{ kind: "source", name: "edge" }]);
+  const { id } = cache.current!.snapshot;
   const next = bench(store);
   await next.publisher.restore();
   assertEquals(next.served(), 6, "before anything is known of the source");
   next.publisher.offer("edge", entries(100, 104), { changedAt: 4, trusted: true });
   next.publisher.take(loadOf(entriesOf(names(0, 2))), { changedAt: 5, full: true });
   await next.publisher.idle();
-  assertEquals(next.hub.current?.snapshot.id, id);
+  assertEquals(next.cache.current?.snapshot.id, id);
   assertEquals(store.begun.length, 2, "nothing was published anew");
 });
 
@@ -131,11 +131,11 @@ Deno.test("publisher: a source that is held holds up nobody else, and goes out w
 });
 
 Deno.test("publisher: several offers during a pause go out as one", async () => {
-  const { publisher, hub, served } = bench();
+  const { publisher, cache, served } = bench();
   publisher.take(loadOf(entriesOf(names(0, 2))), { changedAt: 1 });
   await publisher.idle();
   const sizes: (number | undefined)[] = [];
-  hub.subscribe(() => sizes.push(served()));
+  cache.subscribe(() => sizes.push(served()));
   {
     using _ = publisher.pause();
     publisher.offer("a", entries(100, 103), { changedAt: 3 });
@@ -144,7 +144,7 @@ Deno.test("publisher: several offers during a pause go out as one", async () => 
     assertEquals(sizes, []);
   }
   await publisher.idle();
-  assertEquals([sizes, hub.current?.changedAt], [[8], 2]);
+  assertEquals([sizes, cache.current?.changedAt], [[8], 2]);
 });
 
 Deno.test("publisher: a pause holds also what came while something was being saved", async () => {
@@ -166,13 +166,13 @@ Deno.test("publisher: a pause holds also what came while something was being sav
 });
 
 Deno.test("publisher: settings take effect while what came with them is held, over a restart too", async () => {
-  const { publisher, hub, served, store } = bench();
+  const { publisher, cache, served, store } = bench();
   publisher.take(loadOf(entriesOf(names(0, 40))), { changedAt: 1 });
   await publisher.idle();
   const changed = { ...SETTINGS, instance: "another" };
   publisher.take(loadOf({}, names(0, 30), changed), { changedAt: 2 });
   await publisher.idle();
-  assertEquals([served(), hub.current?.snapshot.settings.instance], [40, "another"]);
+  assertEquals([served(), cache.current?.snapshot.settings.instance], [40, "another"]);
   const next = bench(store);
   const stored = await next.publisher.restore();
   assertEquals(stored?.snapshot.settings.instance, "another");

@@ -6,7 +6,7 @@ import type { Member } from "../../lib/rollout/member.ts";
 import { Rollout, type RolloutOptions } from "../../lib/rollout/rollout.ts";
 import { RolloutStore } from "../../lib/rollout/rollout_store.ts";
 import type { Collection } from "../../lib/snapshot/collection.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { MemoryStore } from "../../lib/store/memory_store.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { Membership } from "../../lib/server/session/membership.ts";
@@ -18,13 +18,13 @@ import { FakeClock } from "../base/fake_clock.ts";
 /** The hold of a {@link Site}. Milliseconds. */
 export const HOLD = 1000;
 
-/** A rollout that follows a hub; by default nobody is in its waves and its time stands still. */
-export function rolloutOn(hub: Hub, options: Partial<RolloutOptions> = {}): Rollout {
+/** A rollout that follows a cache; by default nobody is in its waves and its time stands still. */
+export function rolloutOn(cache: SnapshotCache, options: Partial<RolloutOptions> = {}): Rollout {
   const { clock = new FakeClock() } = options;
   const now = () => clock.now();
   const store = new RolloutStore("/store", { files: new SimulatedDisk(), now });
   const history = new MemoryStore({ keep: 3, now });
-  return new Rollout({ hub, clock, store, history, members: () => [], ...options });
+  return new Rollout({ cache, clock, store, history, members: () => [], ...options });
 }
 
 /** Settings that name these waves. */
@@ -106,7 +106,7 @@ export class Site implements AsyncDisposable {
   sinks = [1, 2, 3].flatMap((wave) => [..."abcde"].map((one) => new ModelSink(wave, wave + one)));
   store!: RolloutStore;
   rollout!: Rollout;
-  #hub!: Hub;
+  #cache!: SnapshotCache;
   #newest!: Snapshot;
 
   private constructor(public settings: Settings) {}
@@ -143,7 +143,7 @@ export class Site implements AsyncDisposable {
   async publish(entries: Readonly<Record<string, string>>): Promise<string> {
     this.#newest = snapshotOf(entries, this.settings);
     await this.history.save(this.#newest, { signal: new AbortController().signal });
-    this.#hub.publish({ snapshot: this.#newest, changedAt: this.clock.now() });
+    this.#cache.publish({ snapshot: this.#newest, changedAt: this.clock.now() });
     return this.#newest.id;
   }
 
@@ -160,7 +160,7 @@ export class Site implements AsyncDisposable {
     await this[Symbol.asyncDispose]();
     this.disk = disk;
     await this.#open();
-    this.#hub.publish({ snapshot: this.#newest, changedAt: this.clock.now() });
+    this.#cache.publish({ snapshot: this.#newest, changedAt: this.clock.now() });
     for (const sink of this.sinks) sink.reconnect();
   }
 
@@ -169,11 +169,11 @@ export class Site implements AsyncDisposable {
   }
 
   async #open(): Promise<void> {
-    this.#hub = new Hub();
+    this.#cache = new SnapshotCache();
     this.store = new RolloutStore("/store", { files: this.disk, now: () => 0 });
     const { clock, history, store } = this;
     const members = () => this.sinks.map(({ member }) => member);
-    this.rollout = rolloutOn(this.#hub, { clock, history, store, members });
+    this.rollout = rolloutOn(this.#cache, { clock, history, store, members });
     await this.rollout.restore();
   }
 }

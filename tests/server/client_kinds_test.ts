@@ -9,7 +9,7 @@ import { McpSourceMachine } from "../../lib/protocol/mcp/source.ts";
 import { collectionResolver } from "../../lib/protocol/resolve.ts";
 import { SotwMachine } from "../../lib/protocol/xds/sotw.ts";
 import { xdsResolvers } from "../../lib/protocol/xds/resolver.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { emptySnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { deltaCodec, mcpCodec, sotwCodec } from "../../lib/server/session/codecs.ts";
 import { Sender } from "../../lib/net/grpc/sender.ts";
@@ -41,12 +41,12 @@ function as(kind: ClientKind): PeerRule {
 /** Sessions over fake streams. */
 class Bench implements Disposable {
   readonly clock = new FakeClock();
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly sender = new Sender({ now: () => this.clock.now() });
   readonly overdue: string[] = [];
   readonly closed: (string | undefined)[] = [];
   readonly sessions = new Sessions({
-    targets: this.hub,
+    targets: this.cache,
     sender: this.sender,
     clock: this.clock,
     observer: {
@@ -64,7 +64,7 @@ class Bench implements Disposable {
   ): Promise<void> {
     const before = { ...this.#snapshot, settings: { ...SETTINGS, peers } };
     this.#snapshot = snapshotOf(contents, before);
-    this.hub.publish({ snapshot: this.#snapshot, changedAt: this.clock.now() });
+    this.cache.publish({ snapshot: this.#snapshot, changedAt: this.clock.now() });
     await settle();
   }
 

@@ -15,7 +15,7 @@ import { collectionResolver, typeUrlResolver } from "../../lib/protocol/resolve.
 import { SotwMachine } from "../../lib/protocol/xds/sotw.ts";
 import type { Push, StreamMachine } from "../../lib/protocol/stream.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
 import {
   deltaCodec,
@@ -198,10 +198,10 @@ const SPEAKERS: Readonly<Record<string, Speaker>> = {
 /** Sessions over fake streams. */
 class Bench implements Disposable {
   readonly clock = new FakeClock();
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly sender = new Sender({ now: () => this.clock.now() });
   readonly sessions = new Sessions({
-    targets: this.hub,
+    targets: this.cache,
     sender: this.sender,
     clock: this.clock,
     observer: quietObserver,
@@ -209,7 +209,7 @@ class Bench implements Disposable {
 
   async publish(names: readonly string[], peers?: readonly PeerRule[]): Promise<Snapshot> {
     const snapshot = snapshotOf(names, peers);
-    this.hub.publish({ snapshot, changedAt: this.clock.now() });
+    this.cache.publish({ snapshot, changedAt: this.clock.now() });
     await settle();
     return snapshot;
   }

@@ -7,10 +7,10 @@ import type { Resource } from "../../lib/model/resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import { collectionResolver, typeUrlResolver } from "../../lib/protocol/resolve.ts";
 import type { Event } from "../../lib/protocol/stream.ts";
-import { judge } from "../../lib/ingest/validate/validate_push.ts";
+import { validatePush } from "../../lib/ingest/validate/validate_push.ts";
 import { systemClock } from "../../lib/base/clock.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
-import { Hub } from "../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { emptySnapshot } from "../../lib/snapshot/snapshot.ts";
 import type { Ping } from "../../lib/net/dial/dial.ts";
 import { dialTarget } from "../../lib/net/dial/dial_target.ts";
@@ -32,7 +32,7 @@ export class Upstream implements AsyncDisposable {
   /** Resources in each push of service entries. */
   readonly pushes: number[] = [];
   streams = 0;
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
   readonly sessions: Sessions;
   #serving: Serving | undefined;
@@ -49,7 +49,7 @@ export class Upstream implements AsyncDisposable {
       },
       event: (_session, event) => void this.events.push(event),
     };
-    const targets = this.hub;
+    const targets = this.cache;
     const sender = this.#sender;
     this.sessions = new Sessions({ targets, sender, observer, clock: systemClock });
   }
@@ -78,7 +78,7 @@ export class Upstream implements AsyncDisposable {
     const empty = emptySnapshot(SETTINGS);
     const all = Collection.of(MCP_RESOURCE_TYPE_URL, entries);
     const collections = new Map([...empty.collections, ["ServiceEntry", all]]);
-    this.hub.publish({ snapshot: { ...empty, collections }, changedAt: Date.now() });
+    this.cache.publish({ snapshot: { ...empty, collections }, changedAt: Date.now() });
   }
 
   /** Ends every stream. */
@@ -110,7 +110,7 @@ export class Downstream implements AsyncDisposable {
     this.pulls = new Pulls({
       instance,
       registry: this.registry,
-      judge: (bytes, options) => Promise.resolve(judge(bytes, options)),
+      judge: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
       sender: this.#sender,
       clock: systemClock,
       random: () => 1, // the shortest pauses

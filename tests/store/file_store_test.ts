@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { disk, type FileLayer } from "../../lib/store/file_system.ts";
+import { disk, type FileSystem } from "../../lib/store/file_system.ts";
 import { FileStore, type FileStoreOptions } from "../../lib/store/file_store.ts";
 import { StoreError } from "../../lib/store/store.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
@@ -295,7 +295,7 @@ Deno.test("file store: a disk that is full of our own history gives it up rather
   const used = () =>
     [...Deno.readDirSync(`${folder}/snapshots`)]
       .reduce((sum, { name }) => sum + Deno.statSync(`${folder}/snapshots/${name}`).size, 0);
-  const small: FileLayer = {
+  const small: FileSystem = {
     ...disk,
     async create(path) {
       const file = await disk.create(path);

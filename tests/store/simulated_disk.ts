@@ -4,7 +4,7 @@
  * rubbish; each change of a folder may have come through or not, whatever came after it.
  */
 import { basename, dirname } from "node:path";
-import type { FileLayer, NewFile } from "../../lib/store/file_system.ts";
+import type { FileSystem, NewFile } from "../../lib/store/file_system.ts";
 
 interface FileNode {
   readonly kind: "file";
@@ -34,8 +34,8 @@ export class Crash extends Error {
   override readonly name = "Crash";
 }
 
-/** A {@link FileLayer} in memory. The folder `/` is there. */
-export class SimulatedDisk implements FileLayer {
+/** A {@link FileSystem} in memory. The folder `/` is there. */
+export class SimulatedDisk implements FileSystem {
   fault: Fault = () => {};
   /** A flush that does nothing, though it says so. */
   lie: "sync" | "syncFolder" | undefined;

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
-import { disk, type FileLayer } from "../../lib/store/file_system.ts";
+import { disk, type FileSystem } from "../../lib/store/file_system.ts";
 import { openStore } from "../../lib/store/open_store.ts";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
 import { StoreError, type StoreTrouble } from "../../lib/store/store.ts";
@@ -22,7 +22,7 @@ async function bench() {
   await using stack = new AsyncDisposableStack();
   stack.defer(() => Deno.remove(parent, { recursive: true }));
   const state = { fault: () => {} };
-  const files: FileLayer = {
+  const files: FileSystem = {
     ...disk,
     create(path) {
       state.fault();

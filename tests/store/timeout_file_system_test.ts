@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { TimedLayer } from "../../lib/store/timeout_file_system.ts";
+import { TimeoutFileSystem } from "../../lib/store/timeout_file_system.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
 
@@ -9,7 +9,7 @@ function slow(operation: string) {
   const { promise, resolve: letGo } = Promise.withResolvers<void>();
   files.fault = (done) => done === operation ? promise : undefined;
   const clock = new FakeClock();
-  const timed = new TimedLayer(files, { sleep: (ms, signal) => clock.sleep(ms, signal) });
+  const timed = new TimeoutFileSystem(files, { sleep: (ms, signal) => clock.sleep(ms, signal) });
   return { files, clock, timed, letGo };
 }
 

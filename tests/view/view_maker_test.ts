@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { Resource } from "../../lib/model/resource.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
-import { type Contribution, NO_ADDRESSES, type Recipe } from "../../lib/view/translator.ts";
+import { type Contribution, NO_ADDRESSES, type Translator } from "../../lib/view/translator.ts";
 import type { Addresses, Catalogue, ServedService } from "../../lib/view/served_service.ts";
 import { PLAIN_TRAFFIC } from "../../lib/view/rules/traffic_rules.ts";
 import { makerOf, type XdsView } from "../../lib/view/view_maker.ts";
@@ -14,7 +14,7 @@ function resource(name: string, text: string): Resource {
 }
 
 /** Makes a cluster per host, and a route configuration `all` of every name; counts what it is asked. */
-class Counting implements Recipe<string> {
+class Counting implements Translator<string> {
   contributed: string[] = [];
   assembled = 0;
 

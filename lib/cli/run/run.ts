@@ -11,7 +11,7 @@ import type { Finding } from "../../model/finding.ts";
 import { openSourceStore } from "../../ingest/store/open_source_store.ts";
 import type { SourceStore } from "../../ingest/received.ts";
 import { WarmupMarker } from "../../ingest/store/warmup_marker.ts";
-import { steadyClock } from "../../base/clock.ts";
+import { monotonicClock } from "../../base/clock.ts";
 import { RolloutStore } from "../../rollout/rollout_store.ts";
 import { ConfigRecordStore, type StoredConfigRecord } from "../../store/config_record.ts";
 import { disk } from "../../store/file_system.ts";
@@ -20,9 +20,9 @@ import { type OpenedStore, openStore } from "../../store/open_store.ts";
 import { type SnapshotStore, StoreError } from "../../store/store.ts";
 import { lockStore } from "../../store/store_lock.ts";
 import { StoreWatch, type WatchedStore } from "../../store/store_watch.ts";
-import { TimedLayer } from "../../store/timeout_file_system.ts";
+import { TimeoutFileSystem } from "../../store/timeout_file_system.ts";
 import { ListenError } from "../../net/listen/listener.ts";
-import { App, NothingToServeError } from "../../daemon/daemon.ts";
+import { Daemon, NothingToServeError } from "../../daemon/daemon.ts";
 import { EXIT } from "../exit.ts";
 import { chooseStore, type StoreFlags } from "../../daemon/config/store_choice.ts";
 
@@ -51,11 +51,11 @@ export async function run(options: RunOptions): Promise<number> {
 
 async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
   // First of all: a runtime that is out of files when it first wants a signal panics.
-  const running: { app?: App } = {};
+  const running: { app?: Daemon } = {};
   using signals = new Signals(() => void running.app?.reload());
   await using stores = await openStores(options, log);
   const store = stores.snapshots;
-  await using app = new App({ ...options, ...stores, store, log });
+  await using app = new Daemon({ ...options, ...stores, store, log });
   running.app = app;
   const started = app.start();
   const signal = await Promise.race([signals.stop, started]);
@@ -79,7 +79,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const onFinding = ({ message, hint }: Finding) =>
     logger.warn(message, hint === undefined ? {} : { hint });
   await using opening = new AsyncDisposableStack();
-  const files = new TimedLayer(disk, steadyClock);
+  const files = new TimeoutFileSystem(disk, monotonicClock);
   const { place, record } = await chooseStore(flags, files, (message) => logger.warn(message));
   const snapshots = opening.use(
     await openStore(place, {
@@ -117,7 +117,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
 }
 
 /** `lockStore` for a disk that need not be waited for. */
-function lockInTime(files: TimedLayer): typeof lockStore {
+function lockInTime(files: TimeoutFileSystem): typeof lockStore {
   return async (folder, owner) => {
     const lock = await files.inTime(
       folder,
@@ -142,7 +142,7 @@ function watch(
     place,
     hold,
     parts: [store, ...others, new TokenKeeper(place)],
-    ...steadyClock,
+    ...monotonicClock,
     onTrouble: (trouble) => {
       store.trouble = trouble;
       if (trouble === undefined) logger.info("the store can be written again");
@@ -159,7 +159,7 @@ function isExpected(error: unknown): error is Error {
   );
 }
 
-function announce(app: App, store: SnapshotStore, log: Log): void {
+function announce(app: Daemon, store: SnapshotStore, log: Log): void {
   const logger = log.logger("pinnace");
   const { snapshot } = app.publication!;
   const fields = { services: snapshot.services.size, resources: resourceCount(snapshot) };

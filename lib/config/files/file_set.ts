@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import type { ConfigFile } from "./files.ts";
-import { type Allowance, stampOf } from "./read_file.ts";
+import { stampOf, type TokenBucket } from "./read_file.ts";
 import type { SeedRecords } from "../worker/seed.ts";
 import { type FileSeed, type ReadContext, SourceFile } from "../source_file.ts";
 
@@ -27,7 +27,7 @@ export class FileSet {
   readonly #context: ReadContext;
   readonly #files = new Map<string, SourceFile>();
   /** Of the files that were taken in this load, or in the last one. */
-  readonly #allowances = new Map<SourceFile, Allowance>();
+  readonly #allowances = new Map<SourceFile, TokenBucket>();
   /** Bytes of the files taken in this load. */
   #taken = 0;
   #stamps: Stamps | undefined;

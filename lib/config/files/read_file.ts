@@ -9,7 +9,7 @@ import { type Problem, problem } from "../problem.ts";
 import { formatSize } from "../settings/units.ts";
 
 /** How much may be read of a file. */
-export interface Allowance {
+export interface TokenBucket {
   /** Bytes that the file may have. */
   readonly file: number;
   /** Bytes that are left for it of what all files together may have. */
@@ -35,7 +35,7 @@ export interface FileInfo {
 export const MAX_VALUES = 6_000_000;
 
 /** Reads a file unless it is larger than allowed, or none. Does not wait for pipes. */
-export function readBounded(path: string, allowance: Allowance): FileBytes {
+export function readBounded(path: string, allowance: TokenBucket): FileBytes {
   try {
     const info = Deno.statSync(path);
     if (!info.isFile) return { failure: problem("config/read", [], `${path} is not a file`) };
@@ -69,7 +69,7 @@ export function stampOf(path: string): string | undefined {
 }
 
 /** Why a file of so many bytes is not read, if it is not. */
-export function refuse(size: number, { file, left }: Allowance): Problem | undefined {
+export function refuse(size: number, { file, left }: TokenBucket): Problem | undefined {
   if (size > file) {
     const message = `the file is ${formatSize(size)} large, more than ${formatSize(file)}`;
     const hint = "spread the services over several files, or raise limits.file for included ones";

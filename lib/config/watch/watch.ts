@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { steadyNow } from "../../base/monotonic_time.ts";
+import { monotonicNow } from "../../base/monotonic_time.ts";
 import { MAX_FILES } from "../files/files.ts";
 import type { FsEvent, Writes, WriteState } from "./watch_messages.ts";
 import { findWatchTargets, type WatchTargets } from "./watch_targets.ts";
@@ -210,7 +210,7 @@ export class ConfigWatcher implements AsyncDisposable {
   /** Something may have changed: waits until it is quiet, then reports. */
   #notice(): void {
     if (this.#isClosed) return;
-    const now = steadyNow();
+    const now = monotonicNow();
     this.#since ??= now;
     const { quiet, max } = this.#times;
     const wait = Math.max(0, Math.min(quiet, this.#since + max - now));
@@ -228,7 +228,7 @@ export class ConfigWatcher implements AsyncDisposable {
     this.#isRunning = true;
     do {
       this.#isDue = false;
-      const since = this.#since ?? steadyNow();
+      const since = this.#since ?? monotonicNow();
       this.#since = undefined;
       try {
         await this.#options.onChange(since);

@@ -8,7 +8,7 @@
 import { basename, dirname, join, resolve, sep } from "node:path";
 
 /** What is of interest in one folder. */
-interface Interest {
+interface SubscribedResources {
   readonly names: Set<string>;
   /** Whether the folder is itself part of the configuration, so that new files in it count. */
   whole: boolean;
@@ -34,7 +34,7 @@ export async function findWatchTargets(paths: readonly string[]): Promise<WatchT
 }
 
 class TargetFinder {
-  readonly #interests = new Map<string, Interest>();
+  readonly #interests = new Map<string, SubscribedResources>();
   readonly #infos = new Map<string, Promise<Deno.FileInfo | undefined>>();
 
   /** Follows `path` from the root, part by part: every link on the way is something that can be changed. */
@@ -82,7 +82,7 @@ class TargetFinder {
     };
   }
 
-  #interest(folder: string): Interest {
+  #interest(folder: string): SubscribedResources {
     let interest = this.#interests.get(folder);
     if (interest === undefined) {
       interest = { names: new Set(), whole: false };

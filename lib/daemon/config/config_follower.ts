@@ -10,7 +10,7 @@ import { ConfigWatcher, type WatchTimes } from "../../config/watch/watch.ts";
 import { watchInWorker } from "../../config/watch/watch_worker.ts";
 import { explain, type Log } from "../../log/log.ts";
 import type { Settings } from "../../model/settings.ts";
-import { steadyClock } from "../../base/clock.ts";
+import { monotonicClock } from "../../base/clock.ts";
 import type { Publisher } from "../../publish/publisher.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 import { logLoad, logUnfinished } from "../telemetry/load_log.ts";
@@ -71,7 +71,7 @@ export class ConfigFollower implements AsyncDisposable {
     this.#reloader = new Reloader({
       loader: this.#loader,
       publisher,
-      now: steadyClock.now,
+      now: monotonicClock.now,
       onLoaded: (result, state) => this.#loaded(result, state),
     });
     this.#watcher = new ConfigWatcher({
@@ -95,8 +95,8 @@ export class ConfigFollower implements AsyncDisposable {
   /** The first load; it waits for files that are being written. Rejects with an AbortError when disposed meanwhile. */
   async first(): Promise<void> {
     do {
-      if (this.#wait !== undefined) await steadyClock.sleep(this.#wait, this.#waiting.signal);
-      await this.#reloader.reload(steadyClock.now());
+      if (this.#wait !== undefined) await monotonicClock.sleep(this.#wait, this.#waiting.signal);
+      await this.#reloader.reload(monotonicClock.now());
     } while (!this.#started);
   }
 
@@ -141,8 +141,8 @@ export class ConfigFollower implements AsyncDisposable {
     this.#started ||= result.usable || wait === undefined;
     if (!this.#started) return;
     if (wait !== undefined) {
-      void steadyClock.sleep(wait, signal).then(async () => {
-        if (!signal.aborted) await this.reload(steadyClock.now());
+      void monotonicClock.sleep(wait, signal).then(async () => {
+        if (!signal.aborted) await this.reload(monotonicClock.now());
       });
     }
     loaded(result);

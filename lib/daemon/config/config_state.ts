@@ -8,7 +8,7 @@ import { relative } from "node:path";
 import { readDigest } from "../../config/files/digest.ts";
 import type { DigestResult, LoadResult } from "../../config/worker/messages.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
-import { steadyClock } from "../../base/clock.ts";
+import { monotonicClock } from "../../base/clock.ts";
 import {
   type Alert,
   type Publisher,
@@ -22,7 +22,7 @@ import {
   type ConfigRecordStore,
   type StoredConfigRecord,
 } from "../../store/config_record.ts";
-import type { Hub } from "../../snapshot/cache.ts";
+import type { SnapshotCache } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StoredSnapshot } from "../../store/store.ts";
 import { contentHash } from "../../wire/hash.ts";
@@ -41,7 +41,7 @@ export interface ConfigStateOptions {
   /** The record found at the start. */
   readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
-  readonly hub: Hub;
+  readonly cache: SnapshotCache;
   readonly publisher: Publisher;
   readonly digest: () => Promise<DigestResult | undefined>;
   /** Sets or clears the reason to withhold responses and pushes. */
@@ -61,7 +61,7 @@ export class ConfigState implements AsyncDisposable {
   /** Why responses are withheld. */
   #lacking: string | undefined;
   #hasLoaded = false;
-  readonly #since = steadyClock.now();
+  readonly #since = monotonicClock.now();
   /** Id of the last load, if it used every file as read. */
   #cleanLoad: number | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -77,7 +77,7 @@ export class ConfigState implements AsyncDisposable {
       outdated: record !== undefined && (record.outdated || record.copied),
       config: { absolute: config, relative: relative(records.place, config) },
     };
-    this.#saver = new Saver(records, steadyClock, {
+    this.#saver = new Saver(records, monotonicClock, {
       saved: () => {},
       saveFailed: (_id, _error, { failures, message }) => {
         if (failures === 1) warn(`cannot save ${CONFIG_RECORD}; retrying: ${message}`);
@@ -97,7 +97,7 @@ export class ConfigState implements AsyncDisposable {
 
   /** Fires while responses are withheld, or sinks not dialled, because of the configuration. */
   alerts(): readonly Alert[] {
-    const hasSinks = (this.#options.hub.current?.snapshot.settings.sinks.length ?? 0) > 0;
+    const hasSinks = (this.#options.cache.current?.snapshot.settings.sinks.length ?? 0) > 0;
     const isPaused = this.#hasLoaded && hasSinks && !this.mayDial;
     const message = this.#lacking ?? (isPaused ? OUTDATED : undefined);
     return message === undefined ? [] : [{ kind: "configIncomplete", since: this.#since, message }];
@@ -147,12 +147,12 @@ export class ConfigState implements AsyncDisposable {
 
   /** Records the last load now. */
   async flush(): Promise<void> {
-    const { digest, hub } = this.#options;
+    const { digest, cache } = this.#options;
     clearTimeout(this.#timer);
     const hashed = this.#cleanLoad === undefined ? undefined : await digest();
     await this.#updateFlags();
-    if (hashed === undefined || hashed.load !== this.#cleanLoad || !hub.current) return;
-    const published = localHash(hub.current.snapshot);
+    if (hashed === undefined || hashed.load !== this.#cleanLoad || !cache.current) return;
+    const published = localHash(cache.current.snapshot);
     await this.#update({ loaded: { ...hashed.digest, published } });
   }
 

@@ -8,7 +8,7 @@ import { Analysis } from "../../convert/analysis/analyse.ts";
 import { conflicts } from "../../convert/conflicts.ts";
 import { convertService } from "../../convert/convert.ts";
 import { convertManifest } from "../../convert/manifest/manifest.ts";
-import { remembering } from "../../convert/memoize.ts";
+import { memoize } from "../../convert/memoize.ts";
 import { checkTogether } from "../../convert/together.ts";
 
 /** Turns services and manifests into Istio's objects, by its rules and ours. For one reader: it keeps what it read of objects. */
@@ -17,11 +17,11 @@ export function istioConverter(): Converter {
   return {
     convertService,
     convertManifest,
-    conflicts: remembering(
+    conflicts: memoize(
       conflicts,
       (one) => "kind" in one ? [one.kind, one.name, one.hosts] : { ...one, endpoints: [] },
     ),
-    checkTogether: remembering(checkTogether, (one) => ({ ...one, endpoints: [] })),
+    checkTogether: memoize(checkTogether, (one) => ({ ...one, endpoints: [] })),
     analyse: (objects, context) => analysis.run(objects, context),
   };
 }

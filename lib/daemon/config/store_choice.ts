@@ -15,7 +15,7 @@ import {
   readConfigRecord,
   type StoredConfigRecord,
 } from "../../store/config_record.ts";
-import type { FileLayer } from "../../store/file_system.ts";
+import type { FileSystem } from "../../store/file_system.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { reasonOf, StoreError } from "../../store/store.ts";
 import { readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
@@ -38,7 +38,7 @@ export interface ChosenStore {
 /** `config` is absolute. Throws {@link StoreError} if `--store` names the store of another configuration. */
 export async function chooseStore(
   { config, store, adoptStore = false }: StoreFlags,
-  files: FileLayer,
+  files: FileSystem,
   warn: (message: string) => void,
 ): Promise<ChosenStore> {
   const place = resolve(store ?? defaultStore(config));

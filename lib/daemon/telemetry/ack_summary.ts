@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type Clock, steadyClock } from "../../base/clock.ts";
+import { type Clock, monotonicClock } from "../../base/clock.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 
 /** How a change fared with the peers connected. */
@@ -84,7 +84,7 @@ class AckSummary implements SessionObserver, Disposable {
 
   constructor(say: (summary: Summary) => void, options: SummaryOptions) {
     this.#say = say;
-    this.#clock = options.clock ?? steadyClock;
+    this.#clock = options.clock ?? monotonicClock;
     this.#patience = options.patience ?? 10_000;
     this.#settle = options.settle ?? 50;
   }

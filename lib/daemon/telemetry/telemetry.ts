@@ -6,9 +6,9 @@
 import { EventLog } from "../../admin/events.ts";
 import type { Metrics } from "../../admin/metrics.ts";
 import type { Log } from "../../log/log.ts";
-import { steadyClock } from "../../base/clock.ts";
+import { monotonicClock } from "../../base/clock.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
-import type { Hub } from "../../snapshot/cache.ts";
+import type { SnapshotCache } from "../../snapshot/cache.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
 import type { PullObserver } from "../../sources/xds/link.ts";
@@ -40,7 +40,7 @@ import { logPublisher } from "./publish_log.ts";
 import { logPulls, logReceiver, logSources } from "./source_log.ts";
 
 /** Whom each part tells. Disposing it ends what waits to be said. */
-export interface Observing extends Disposable {
+export interface Telemetry extends Disposable {
   readonly events: EventLog;
   readonly sessions: SessionObserver;
   readonly links: LinkObserver;
@@ -52,9 +52,9 @@ export interface Observing extends Disposable {
 }
 
 /** Puts observers together. To be called before anything else follows the hub: the history has to know a change before it is sent. */
-export function observe(log: Log, metrics: Metrics, hub: Hub): Observing {
-  const events = new EventLog({ now: steadyClock.now });
-  const following = hub.subscribe((publication) => void events.published(publication));
+export function observe(log: Log, metrics: Metrics, cache: SnapshotCache): Telemetry {
+  const events = new EventLog({ now: monotonicClock.now });
+  const following = cache.subscribe((publication) => void events.published(publication));
   const summaries = summariseAcks(logSummaries(log));
   const news = new LatestNews();
   const publisher = [logPublisher(log, news), meterPublisher(metrics)];

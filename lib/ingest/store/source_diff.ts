@@ -7,10 +7,10 @@ import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import type { SourceSet } from "../received.ts";
-import { ToldVersions } from "../upstream_versions.ts";
+import { UpstreamVersions } from "../upstream_versions.ts";
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
-const UNTOLD = ToldVersions.of(new Map());
+const UNTOLD = UpstreamVersions.of(new Map());
 
 /** What turns one set into another. */
 export interface SourceDiff {
@@ -51,7 +51,7 @@ function diffKind(kind: string, from: SourceSet, to: SourceSet): KindDiff {
   const [before, after] = [from.told.get(kind) ?? UNTOLD, to.told.get(kind) ?? UNTOLD];
   const retold = before === after
     ? new Map<string, string>()
-    : ToldVersions.of(after).changesSince(before);
+    : UpstreamVersions.of(after).changesSince(before);
   for (const { name } of changed) retold.delete(name);
   for (const name of removed) retold.delete(name);
   const entries = [...retold].map(([name, version]) => [name, version ?? ""] as const);

@@ -42,7 +42,7 @@ import { packSets, unpackSets } from "./held_set.ts";
 import type { StoredSource } from "../received.ts";
 import type { SourceDiff } from "./source_diff.ts";
 import { endOfSeal, isSealedBehind, joinRecord, recordAt, sealOf } from "./source_record.ts";
-import { ToldVersions } from "../upstream_versions.ts";
+import { UpstreamVersions } from "../upstream_versions.ts";
 
 /** The highest format that is read and written. */
 export const SOURCE_FORMAT = 3;
@@ -81,7 +81,7 @@ interface SetIndex extends RunIndex {
 }
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
-const UNTOLD = ToldVersions.of(new Map());
+const UNTOLD = UpstreamVersions.of(new Map());
 
 /** The file's bytes, a bounded piece at a time; the last piece is the checksum. */
 export function encodeSource(source: StoredSource): Generator<Uint8Array, void, void> {
@@ -249,14 +249,14 @@ class Reading {
   source(): StoredSource {
     const { kinds, held } = this.#summary!;
     const collections = new Map<string, Collection>();
-    const told = new Map<string, ToldVersions>();
+    const told = new Map<string, UpstreamVersions>();
     for (const [kind, expected] of kinds) {
       const collection = EMPTY.patch(this.#resources.get(kind)?.values() ?? [], []);
       if (collection.version !== expected.version || collection.size !== expected.size) {
         throw damaged(`its ${kind} resources are not those it was written with`);
       }
       collections.set(kind, collection);
-      told.set(kind, ToldVersions.of(this.#told.get(kind) ?? new Map()));
+      told.set(kind, UpstreamVersions.of(this.#told.get(kind) ?? new Map()));
     }
     const set = { collections, told };
     return { ...metadataOf(this.#summary!), ...(held ? unpackSets(set) : { set }) };

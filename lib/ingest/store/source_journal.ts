@@ -4,7 +4,7 @@
  * @module
  */
 import { dirname } from "node:path";
-import type { FileLayer, NewFile } from "../../store/file_system.ts";
+import type { FileSystem, NewFile } from "../../store/file_system.ts";
 import type { StoredSource } from "../received.ts";
 import type { SourceDiff } from "./source_diff.ts";
 import { encodeRecord, encodeSource, type SourceTail } from "./source_file.ts";
@@ -15,12 +15,12 @@ const LEAST_JOURNAL = 64 * 1024;
 
 /** A file to append to. Disposing it closes the file, which {@link SourceJournal.open} opens again. */
 export class SourceJournal implements AsyncDisposable {
-  readonly #files: FileLayer;
+  readonly #files: FileSystem;
   readonly #path: string;
   #file: NewFile | undefined;
   #tail: SourceTail;
 
-  private constructor(files: FileLayer, path: string, tail: SourceTail, file?: NewFile) {
+  private constructor(files: FileSystem, path: string, tail: SourceTail, file?: NewFile) {
     this.#files = files;
     this.#path = path;
     this.#tail = tail;
@@ -28,7 +28,7 @@ export class SourceJournal implements AsyncDisposable {
   }
 
   /** The journal of a file that has been read; not opened yet. */
-  static of(files: FileLayer, path: string, tail: SourceTail): SourceJournal {
+  static of(files: FileSystem, path: string, tail: SourceTail): SourceJournal {
     return new SourceJournal(files, path, tail);
   }
 
@@ -37,7 +37,11 @@ export class SourceJournal implements AsyncDisposable {
    * Throws the file system's error; then `path` is as it was, or (where only the last flush failed) new.
    * What is left at `<path>.tmp` is of no use.
    */
-  static async write(files: FileLayer, path: string, source: StoredSource): Promise<SourceJournal> {
+  static async write(
+    files: FileSystem,
+    path: string,
+    source: StoredSource,
+  ): Promise<SourceJournal> {
     await using opened = new AsyncDisposableStack();
     const file = opened.use(await files.create(`${path}.tmp`));
     let base = 0;

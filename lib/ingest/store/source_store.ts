@@ -11,7 +11,7 @@
  */
 import { join } from "node:path";
 import type { Finding } from "../../model/finding.ts";
-import { type FileLayer, makeFolders } from "../../store/file_system.ts";
+import { type FileSystem, makeFolders } from "../../store/file_system.ts";
 import { damaged } from "../../store/sections.ts";
 import { probeFolder } from "../../store/probe_folder.ts";
 import { reasonOf, StoreError, storeError } from "../../store/store.ts";
@@ -32,7 +32,7 @@ const MAX_OPEN = 64;
 
 /** Options of {@link FileSourceStore.open}. */
 export interface SourceStoreOptions {
-  readonly files: FileLayer;
+  readonly files: FileSystem;
   /** Told of each finding as it is made. Must not throw. */
   readonly onFinding?: (finding: Finding) => void;
   /** Asked before anything is written; rejects where the store is not ours (any more). */
@@ -55,7 +55,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   readonly durable = true;
   /** Where it is, for people. */
   readonly place: string;
-  readonly #files: FileLayer;
+  readonly #files: FileSystem;
   readonly #options: SourceStoreOptions;
   readonly #folder: StoreFolder;
   /** By name; the one used last comes last. */

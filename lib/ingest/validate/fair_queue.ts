@@ -17,7 +17,7 @@ interface Waiting<T> {
  * as what waits before it in its queue. So nobody who comes again and again, with one piece of work at a
  * time or with many in one queue, gets more done before another's turn than that other one asks for.
  */
-export class Turns<T> {
+export class FairQueue<T> {
   #waiting: Waiting<T>[] = [];
   #now = 0;
 

@@ -22,7 +22,7 @@ const MAX_PART = 600;
 const MAX_KEY = 80;
 
 /** Collects findings. */
-export class Verdict {
+export class FindingCollector {
   readonly errors: Finding[] = [];
   readonly warnings: Finding[] = [];
   #refused = 0;

@@ -5,7 +5,7 @@
  * @module
  */
 import type { CollectionChange } from "../../model/change.ts";
-import type { Judgement, JudgeOptions, ReceivedResource } from "../received.ts";
+import type { JudgeOptions, ReceivedResource, ValidationResult } from "../received.ts";
 
 /** To the worker: judge a push. */
 export interface JudgeRequest {
@@ -33,11 +33,11 @@ export interface JudgeFailure {
   readonly message: string;
 }
 
-type Accepted = Extract<Judgement, { readonly kind: "accepted" }>;
+type Accepted = Extract<ValidationResult, { readonly kind: "accepted" }>;
 
 /** A judgement with one buffer for all its resources: ten thousand small ones would be copied each. */
 export type PackedJudgement =
-  | Exclude<Judgement, Accepted>
+  | Exclude<ValidationResult, Accepted>
   | (Omit<Accepted, "resources" | "removed"> & {
     /** Its `kind` is empty where the judgement has none. */
     readonly change: CollectionChange;
@@ -46,7 +46,7 @@ export type PackedJudgement =
   });
 
 /** A judgement, ready to be posted. */
-export function packJudgement(judgement: Judgement): PackedJudgement {
+export function packJudgement(judgement: ValidationResult): PackedJudgement {
   if (judgement.kind !== "accepted") return judgement;
   const { resources, removed, ...rest } = judgement;
   const lengths = resources.map(({ resource }) => resource.bytes.length);
@@ -73,7 +73,7 @@ export function buffersOf(judgement: PackedJudgement): ArrayBuffer[] {
 }
 
 /** The judgement again; the bytes of its resources are views of one buffer. */
-export function unpackJudgement(packed: PackedJudgement): Judgement {
+export function unpackJudgement(packed: PackedJudgement): ValidationResult {
   if (packed.kind !== "accepted") return packed;
   const { change, told, ...rest } = packed;
   let at = 0;

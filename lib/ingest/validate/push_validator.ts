@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { judge } from "./validate_push.ts";
+import { validatePush } from "./validate_push.ts";
 import { type JudgeReply, type JudgeRequest, unpackJudgement } from "./messages.ts";
-import type { Judge, Judgement, JudgeOptions } from "../received.ts";
-import { Turns } from "./fair_queue.ts";
+import type { JudgeOptions, PushValidator, ValidationResult } from "../received.ts";
+import { FairQueue } from "./fair_queue.ts";
 
 /** How pushes are judged. */
 export interface JudgeWorkerOptions {
@@ -28,7 +28,7 @@ export const SMALL_PUSH = 4 * 1024;
 const DEADLINE = 60_000;
 
 /** We failed to judge: it says nothing about the push. The push is to be refused for now (UNAVAILABLE), and may be sent again. */
-export class JudgeError extends Error {
+export class ValidationWorkerError extends Error {
   override readonly name = "JudgeError";
 }
 
@@ -38,7 +38,7 @@ interface Asked {
   readonly options: JudgeOptions;
   /** Aborted when nobody waits for the answer any more. */
   readonly over: AbortSignal;
-  readonly resolve: (judgement: Judgement) => void;
+  readonly resolve: (judgement: ValidationResult) => void;
   readonly reject: (reason: unknown) => void;
 }
 
@@ -47,10 +47,10 @@ interface Asked {
  * small pushes do not wait at all, and of others the next is whose turn it is by its size and by what its
  * source has waiting besides. How many may wait is up to who asks: each holds its push.
  */
-export class JudgeWorker implements AsyncDisposable {
+export class ValidationWorker implements AsyncDisposable {
   readonly #options: Required<JudgeWorkerOptions>;
   readonly #closed = new AbortController();
-  readonly #turns = new Turns<Asked>();
+  readonly #turns = new FairQueue<Asked>();
   #worker: Worker | undefined;
   #lastId = 0;
   #busy = false;
@@ -66,14 +66,14 @@ export class JudgeWorker implements AsyncDisposable {
 
   /**
    * Judges a push. `bytes` must not change until then; they stay the caller's. Throws
-   * {@link JudgeError} where the worker failed or was too slow; the signal's reason; an AbortError once
+   * {@link ValidationWorkerError} where the worker failed or was too slow; the signal's reason; an AbortError once
    * this is disposed.
    */
-  readonly judge: Judge = async (bytes, options, signal) => {
+  readonly judge: PushValidator = async (bytes, options, signal) => {
     const over = AbortSignal.any([this.#closed.signal, signal]);
     over.throwIfAborted();
     if (bytes.length <= this.#options.small) return judgeHere(bytes, options);
-    const { promise, resolve, reject } = Promise.withResolvers<Judgement>();
+    const { promise, resolve, reject } = Promise.withResolvers<ValidationResult>();
     const asked = { bytes, options, over, resolve, reject };
     const giveUp = () => {
       this.#turns.delete(asked);
@@ -104,16 +104,16 @@ export class JudgeWorker implements AsyncDisposable {
     });
   }
 
-  #ask({ bytes, options }: Asked): Promise<Judgement> {
+  #ask({ bytes, options }: Asked): Promise<ValidationResult> {
     const worker = this.#worker ??= this.#start();
     const id = ++this.#lastId;
-    const { promise, resolve, reject } = Promise.withResolvers<Judgement>();
+    const { promise, resolve, reject } = Promise.withResolvers<ValidationResult>();
     const ended = new AbortController();
     const until = { signal: ended.signal };
     const { deadline } = this.#options;
     const fail = (message: string) => {
       if (this.#worker === worker) this.#terminate();
-      reject(new JudgeError(`the push could not be judged: ${message}`));
+      reject(new ValidationWorkerError(`the push could not be judged: ${message}`));
     };
     const timer = setTimeout(() => fail(`no answer within ${deadline / 1000} s`), deadline);
     this.#closed.signal.addEventListener("abort", () => reject(this.#closed.signal.reason), until);
@@ -153,11 +153,11 @@ export class JudgeWorker implements AsyncDisposable {
   }
 }
 
-function judgeHere(bytes: Uint8Array, options: JudgeOptions): Judgement {
+function judgeHere(bytes: Uint8Array, options: JudgeOptions): ValidationResult {
   try {
-    return judge(bytes, options);
+    return validatePush(bytes, options);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new JudgeError(`the push could not be judged: ${reason}`, { cause });
+    throw new ValidationWorkerError(`the push could not be judged: ${reason}`, { cause });
   }
 }

@@ -7,10 +7,10 @@ import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
 import { isTrigger } from "../../model/kind.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import { judgeResource, subjectOf } from "./validate_resource.ts";
+import { subjectOf, validateResource } from "./validate_resource.ts";
 import { type Push, readPush } from "./read_push.ts";
-import type { Judgement, JudgeOptions, ReceivedResource } from "../received.ts";
-import { describeFinding, Verdict } from "./finding_collector.ts";
+import type { JudgeOptions, ReceivedResource, ValidationResult } from "../received.ts";
+import { describeFinding, FindingCollector } from "./finding_collector.ts";
 
 /** Rules for what other sources send; besides these, Istio's own (`istio/*`) refuse a push, and ours (`pinnace/*`) warn. */
 export const RECEIVE_RULES: readonly RuleInfo[] = [
@@ -32,7 +32,7 @@ export const RECEIVE_RULES: readonly RuleInfo[] = [
  * answers looks at `head.type`. So is an empty push of a type that is unknown here; one with resources
  * is refused.
  */
-export function judge(bytes: Uint8Array, options: JudgeOptions): Judgement {
+export function validatePush(bytes: Uint8Array, options: JudgeOptions): ValidationResult {
   let push: Push;
   try {
     push = readPush(bytes, options.protocol);
@@ -42,11 +42,11 @@ export function judge(bytes: Uint8Array, options: JudgeOptions): Judgement {
   }
   const { head, kind } = push;
   if (kind === undefined) return judgeUnknown(push, options);
-  const verdict = new Verdict();
+  const verdict = new FindingCollector();
   const resources: ReceivedResource[] = [];
   const names = new Names(push.removed);
   for (const item of push.items) {
-    const { received, findings } = judgeResource(item, { ...options, kind });
+    const { received, findings } = validateResource(item, { ...options, kind });
     verdict.add([...findings, ...names.claim(item.resource?.metadata?.name)]);
     if (received !== undefined) resources.push(received);
   }
@@ -66,7 +66,7 @@ export function judge(bytes: Uint8Array, options: JudgeOptions): Judgement {
 }
 
 /** A push of no kind that we know. */
-function judgeUnknown(push: Push, { protocol }: JudgeOptions): Judgement {
+function judgeUnknown(push: Push, { protocol }: JudgeOptions): ValidationResult {
   const { head } = push;
   const triggers = protocol === "mcp" && isTrigger(head.type);
   if (push.count > 0 && !triggers) return refuseKind(push);
@@ -74,7 +74,7 @@ function judgeUnknown(push: Push, { protocol }: JudgeOptions): Judgement {
   return { kind: "accepted", head, kindName: undefined, ...nothing };
 }
 
-function refuseKind({ head, count }: Push): Judgement {
+function refuseKind({ head, count }: Push): ValidationResult {
   const finding: Finding = {
     severity: "error",
     rule: "receive/kind",

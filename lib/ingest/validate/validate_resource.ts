@@ -51,7 +51,7 @@ const LAST_SECOND = 253402300799;
 const OUR_VERSION = /^[0-9a-f]{16}$/;
 
 /** Judges one resource. Pure. */
-export function judgeResource(item: PushItem, context: ResourceContext): ResourceVerdict {
+export function validateResource(item: PushItem, context: ResourceContext): ResourceVerdict {
   const subject = subjectOf(item.label);
   const metadata = item.resource?.metadata;
   if (item.problem !== undefined || item.resource === undefined) {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { judge } from "./validate_push.ts";
+import { validatePush } from "./validate_push.ts";
 import { buffersOf, type JudgeReply, type JudgeRequest, packJudgement } from "./messages.ts";
 
 /** What is used of a worker's global scope. */
@@ -16,7 +16,7 @@ export interface JudgeScope {
  * Answers the {@link JudgeRequest}s that come to this worker's scope, for ever; other messages are
  * somebody else's. To be called once, at the start of a worker.
  */
-export function startJudging(scope: JudgeScope): void {
+export function startValidationWorker(scope: JudgeScope): void {
   scope.addEventListener("message", ({ data }: MessageEvent<{ readonly kind: string }>) => {
     if (data.kind === "judge") answer(scope, data as JudgeRequest);
   });
@@ -24,7 +24,7 @@ export function startJudging(scope: JudgeScope): void {
 
 function answer(scope: JudgeScope, { id, bytes, options }: JudgeRequest): void {
   try {
-    const judgement = packJudgement(judge(bytes, options));
+    const judgement = packJudgement(validatePush(bytes, options));
     scope.postMessage({ kind: "judged", id, judgement }, buffersOf(judgement));
   } catch (error) {
     const message = error instanceof Error ? error.stack ?? error.message : String(error);

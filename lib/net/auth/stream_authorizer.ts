@@ -26,7 +26,7 @@ export interface WardenOptions {
 }
 
 /** Keeps out, and puts out, who does not belong. Disposing it ends the checking, and no stream. */
-export class Warden implements Disposable {
+export class StreamAuthorizer implements Disposable {
   readonly #options: WardenOptions;
   readonly #live = new Map<PushStream, Grant>();
   readonly #closing = new AbortController();

@@ -7,12 +7,12 @@ import type { Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";
 import type { FrameLimits, Violation } from "../http2/frame_rules.ts";
 import type { DrainNotice } from "../http2/frame_scanner.ts";
-import { Gate } from "../http2/filter.ts";
+import { Http2Filter } from "../http2/filter.ts";
 
 /** Told how connections fare. None of it may throw. */
 export interface ChannelHooks {
   /** A connection stands; HTTP/2 begins. */
-  connected?(gate: Gate): void;
+  connected?(gate: Http2Filter): void;
   /** A connection came to nothing before HTTP/2 began; grpc-js may try another address. */
   failed?(error: unknown): void;
   /** The server said GOAWAY. The connection is closed, and grpc-js opens another for the next call. */
@@ -36,7 +36,7 @@ export interface GatedCredentialsOptions {
 type ConnectorOf = grpc.ChannelCredentials["_createSecureConnector"];
 
 /** Credentials for channels: `new grpc.Client(address, gatedCredentials({ now }))`. */
-export function gatedCredentials(options: GatedCredentialsOptions): grpc.ChannelCredentials {
+export function filteredCredentials(options: GatedCredentialsOptions): grpc.ChannelCredentials {
   return new GatedCredentials(options);
 }
 
@@ -67,7 +67,7 @@ class GatedCredentials extends grpc.ChannelCredentials {
     const { secure = false } = this.#options;
     return {
       connect: async (socket) => {
-        const gate = this.#gate(await this.#prepare(socket));
+        const gate = this.#filter(await this.#prepare(socket));
         // grpc-js asks for a net.Socket and uses what a Duplex has
         return { socket: gate as unknown as Socket, secure };
       },
@@ -87,9 +87,9 @@ class GatedCredentials extends grpc.ChannelCredentials {
     }
   }
 
-  #gate(socket: Socket): Gate {
+  #filter(socket: Socket): Http2Filter {
     const { now, limits, hooks } = this.#options;
-    const gate = new Gate(socket, {
+    const gate = new Http2Filter(socket, {
       side: "client",
       now,
       ...(limits === undefined ? {} : { limits }),

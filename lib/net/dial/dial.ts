@@ -8,11 +8,11 @@ import type { NetConnectOpts, Socket } from "node:net";
 import { formatHostPort } from "../../base/host_port.ts";
 import { type ClientTlsMaterial, explainTls, secureClient } from "../tls/client_tls.ts";
 import { connectThrough, type Proxy } from "./connect_proxy.ts";
-import { gatedCredentials } from "./credentials.ts";
+import { filteredCredentials } from "./credentials.ts";
 import { drainReason, failureOf, notGrpc, violationReason, wrongProtocol } from "./dial_failure.ts";
 import type { FrameLimits } from "../http2/frame_rules.ts";
 import { RECEIVE_WINDOW } from "../http2/frames.ts";
-import type { Gate } from "../http2/filter.ts";
+import type { Http2Filter } from "../http2/filter.ts";
 import { asBuffer, readMetadata, writeMetadata } from "../grpc/grpc_bytes.ts";
 import { ClientWire, CLOSING } from "./dial_wire.ts";
 import { keepAlive, type Ping } from "../http2/keepalive.ts";
@@ -94,7 +94,7 @@ class DialledCall {
   readonly #closed: (() => void)[] = [];
   readonly #opening = Promise.withResolvers<PushStream>();
   #stream: PieceStream | undefined;
-  #gate: Gate | undefined;
+  #filter: Http2Filter | undefined;
   #reason: string | undefined;
   #contentType: string | undefined;
   #over = false;
@@ -144,14 +144,14 @@ class DialledCall {
 
   #credentials(): grpc.ChannelCredentials {
     const { now, limits, tls } = this.#options;
-    return gatedCredentials({
+    return filteredCredentials({
       now,
       ...(limits === undefined ? {} : { limits }),
       prepare: (socket) => this.#prepare(socket),
       secure: tls !== undefined,
       hooks: {
         connected: (gate) => {
-          this.#gate = gate;
+          this.#filter = gate;
           gate.traffic.of(STREAM_ID);
           this.#reason = undefined; // of another address
         },
@@ -199,7 +199,7 @@ class DialledCall {
 
   #open(path: string): void {
     const { host, port } = this.#address;
-    const gate = this.#gate!;
+    const gate = this.#filter!;
     this.#keepAlive(gate);
     const wire = new ClientWire(this.#call, {
       over: () => this.#over,
@@ -227,7 +227,7 @@ class DialledCall {
   #failureOf(status: grpc.StatusObject): string | undefined {
     // grpc-js reports the write that was cancelled instead of what cancelled it.
     if (status.details.startsWith("Write error")) {
-      return this.#gate?.readable
+      return this.#filter?.readable
         ? "the peer reset the stream (RST_STREAM)"
         : "UNAVAILABLE: Connection dropped";
     }
@@ -236,7 +236,7 @@ class DialledCall {
     return failure !== undefined && unreached ? `the proxy is not reached: ${failure}` : failure;
   }
 
-  #keepAlive(gate: Gate): void {
+  #keepAlive(gate: Http2Filter): void {
     const { ping = PING } = this.#options;
     keepAlive(gate, ping, () => {
       this.#shut(`the server did not answer a keepalive within ${ping.within / 1000} s`);
@@ -244,14 +244,14 @@ class DialledCall {
   }
 
   #wrongProtocol(): string | undefined {
-    if (this.#options.tls !== undefined || this.#gate === undefined) return undefined;
-    return wrongProtocol(this.#gate.greeting);
+    if (this.#options.tls !== undefined || this.#filter === undefined) return undefined;
+    return wrongProtocol(this.#filter.greeting);
   }
 
   /** A server may refuse our certificate without a word: it closes the connection before it says anything. */
   #refusedAfterTls(): string | undefined {
     const { tls } = this.#options;
-    if (tls === undefined || this.#gate === undefined || this.#stream !== undefined) {
+    if (tls === undefined || this.#filter === undefined || this.#stream !== undefined) {
       return undefined;
     }
     return tls.cert === undefined
@@ -272,7 +272,7 @@ class DialledCall {
     this.#stream?.closed(failure);
     this.#call.cancel();
     this.#client.close();
-    const gate = this.#gate;
+    const gate = this.#filter;
     if (gate !== undefined && !gate.destroyed) {
       const timer = setTimeout(() => gate.destroy(), CLOSING);
       gate.once("close", () => clearTimeout(timer));

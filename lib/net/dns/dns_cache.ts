@@ -10,7 +10,7 @@ import type { Addresses } from "../../view/served_service.ts";
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 
 /** What an address book works with. */
-export interface AddressBookOptions {
+export interface DnsCacheOptions {
   /** Looks one name up; rejects where it has no address. May hang. */
   readonly resolve: (host: string) => Promise<readonly string[]>;
   readonly clock: Clock;
@@ -21,7 +21,7 @@ export interface AddressBookOptions {
   /** A look-up gave nothing, the first since the name was wanted or since one gave something. Must not throw. */
   readonly onFailure?: (host: string) => void;
   /**
-   * Names are not {@link AddressBook.pending} any more, of which none has addresses that
+   * Names are not {@link DnsCache.pending} any more, of which none has addresses that
    * `onChange` told of just now. Must not throw.
    */
   readonly onTried?: () => void;
@@ -79,8 +79,8 @@ interface Entry {
  * Looks up the names that are wanted. A name that is not found any more keeps its last addresses: a
  * resolver that fails must not take endpoints away. Disposing it looks nothing up any more.
  */
-export class AddressBook implements Addresses, AsyncDisposable {
-  readonly #options: AddressBookOptions;
+export class DnsCache implements Addresses, AsyncDisposable {
+  readonly #options: DnsCacheOptions;
   readonly #entries = new Map<string, Entry>();
   /** Those that are due, in their order. */
   readonly #waiting = new Set<Entry>();
@@ -96,7 +96,7 @@ export class AddressBook implements Addresses, AsyncDisposable {
   readonly #loop: Promise<void>;
   #woken = new AbortController();
 
-  constructor(options: AddressBookOptions) {
+  constructor(options: DnsCacheOptions) {
     this.#options = options;
     this.#loop = this.#run();
   }

@@ -7,7 +7,7 @@
  */
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { type Clock, steadyClock } from "../../base/clock.ts";
+import { type Clock, monotonicClock } from "../../base/clock.ts";
 
 /**
  * How many look-ups may run, the new one included, for one of a name that answered last time, of a name
@@ -119,5 +119,5 @@ function remember<T>(known: Map<string, T>, key: string, value: T): void {
 /** The look-ups of this process, with the system's resolver: the threads they take are the process's. */
 export const systemLookUps: SharedLookUps = new SharedLookUps(
   async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
-  steadyClock,
+  monotonicClock,
 );

@@ -6,8 +6,8 @@
  */
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import type { Bounds, LimitName } from "../../model/bounds.ts";
-import { Allowance } from "../../base/token_bucket.ts";
-import type { Gate } from "../http2/filter.ts";
+import { TokenBucket } from "../../base/token_bucket.ts";
+import type { Http2Filter } from "../http2/filter.ts";
 import { type EndStatus, type PushStream, STATUS_CODES } from "./push_stream.ts";
 import { StreamTraffic } from "../http2/traffic.ts";
 
@@ -48,23 +48,23 @@ interface Silent {
 
 /** The limits of one connection. They end with its gate. */
 export class CallLimits {
-  readonly #gate: Gate;
+  readonly #filter: Http2Filter;
   readonly #address: string;
   readonly #options: CallLimitsOptions;
-  readonly #requests: Allowance;
+  readonly #requests: TokenBucket;
   readonly #unused: ReturnType<typeof setTimeout>;
   readonly #silent = new Map<ServerHttp2Stream, Silent>();
   readonly #refused = new Set<ServerHttp2Stream>();
   #release: ReturnType<typeof setTimeout> | undefined;
   #streams = 0;
 
-  constructor(gate: Gate, options: CallLimitsOptions) {
+  constructor(gate: Http2Filter, options: CallLimitsOptions) {
     const { bounds: { requests, firstRequest }, hasty, now } = this.#options = options;
-    this.#gate = gate;
+    this.#filter = gate;
     this.#address = gate.remoteAddress ?? "";
     const rate = { perSecond: requests, burst: BURST * requests };
     const known = now() - (hasty.get(this.#address) ?? -Infinity) < REMEMBERED_FOR;
-    this.#requests = new Allowance(rate, known ? SMALL_START : rate.burst);
+    this.#requests = new TokenBucket(rate, known ? SMALL_START : rate.burst);
     this.#unused = setTimeout(() => {
       this.reached("firstRequest");
       gate.dismiss(this.#late().message);
@@ -89,7 +89,7 @@ export class CallLimits {
     const id = http2.id!;
     this.#silent.set(http2, { timer: this.#awaitFirst(http2) });
     http2.once("close", () => {
-      this.#gate.traffic.forget(id);
+      this.#filter.traffic.forget(id);
       this.#streams--;
       this.excuse(http2);
     });
@@ -101,7 +101,7 @@ export class CallLimits {
     // A destroyed stream may emit no "close", so the connection must not keep counters for it.
     return http2.destroyed
       ? new StreamTraffic(this.#options.now)
-      : this.#gate.traffic.of(http2.id!);
+      : this.#filter.traffic.of(http2.id!);
   }
 
   /** Names the stream that is to be ended if no message comes. */
@@ -121,7 +121,7 @@ export class CallLimits {
   /** Counts a message of so many bytes, decompressed; gives how its stream is to end, if it is. */
   message(http2: ServerHttp2Stream, bytes: number): EndStatus | undefined {
     this.excuse(http2);
-    this.#gate.charge(bytes);
+    this.#filter.charge(bytes);
     return this.#spend();
   }
 
@@ -141,7 +141,7 @@ export class CallLimits {
     hasty.delete(this.#address);
     hasty.set(this.#address, now());
     if (hasty.size > REMEMBERED) hasty.delete(hasty.keys().next().value!);
-    this.#gate.rest(REST); // refusing costs time too
+    this.#filter.rest(REST); // refusing costs time too
     return exhausted("requests", `more than ${bounds.requests} requests a second`);
   }
 

@@ -9,13 +9,13 @@ import { setImmediate } from "node:timers";
 import * as grpc from "@grpc/grpc-js";
 import type { DataWriter } from "../http2/data_writer.ts";
 import { RECEIVE_WINDOW } from "../http2/frames.ts";
-import type { Gate } from "../http2/filter.ts";
+import type { Http2Filter } from "../http2/filter.ts";
 import { tidyHeaders } from "./tidy_headers.ts";
 
 /** What lies below a call. */
 export interface Below {
   readonly stream: ServerHttp2Stream;
-  readonly gate: Gate;
+  readonly gate: Http2Filter;
 }
 
 /** Whether a new stream goes on to grpc-js; whoever says no answers it. */
@@ -30,9 +30,9 @@ export class GrpcInternalsError extends Error {
 export class HookedServer {
   readonly server: grpc.Server;
   readonly #injector: grpc.ConnectionInjector;
-  readonly #gates = new WeakMap<Http2Session, Gate>();
+  readonly #gates = new WeakMap<Http2Session, Http2Filter>();
   readonly #admit: Admit;
-  #injecting: Gate | undefined;
+  #injecting: Http2Filter | undefined;
   #opening: ServerHttp2Stream | undefined;
 
   constructor(options: grpc.ServerOptions, admit: Admit = () => true) {
@@ -53,7 +53,7 @@ export class HookedServer {
   }
 
   /** Starts an HTTP/2 session on a gate whose preface is complete. */
-  inject(gate: Gate): void {
+  inject(gate: Http2Filter): void {
     this.#injecting = gate;
     try {
       this.#injector.injectConnection(gate);

@@ -9,7 +9,7 @@ import * as grpc from "@grpc/grpc-js";
 import type { Grant } from "../../model/access.ts";
 import { type Bounds, boundsOf } from "../../model/bounds.ts";
 import { CallLimits, type CallLimitsOptions, RELEASE_AFTER } from "./call_limits.ts";
-import type { Gate } from "../http2/filter.ts";
+import type { Http2Filter } from "../http2/filter.ts";
 import { presentable, rawMethod, readMetadata } from "./grpc_bytes.ts";
 import { HookedServer } from "./hooked_server.ts";
 import { keepAlive, type Ping } from "../http2/keepalive.ts";
@@ -64,8 +64,8 @@ export class CallError extends Error {
 export class PushServer implements AsyncDisposable {
   readonly #hooked: HookedServer;
   readonly #now: () => number;
-  readonly #gates = new Map<Gate, Set<PieceStream>>();
-  readonly #limits = new WeakMap<Gate, CallLimits>();
+  readonly #gates = new Map<Http2Filter, Set<PieceStream>>();
+  readonly #limits = new WeakMap<Http2Filter, CallLimits>();
   readonly #limiting: CallLimitsOptions;
   readonly #paths = new Set<string>();
   readonly #admit: PushServerOptions["admit"];
@@ -158,7 +158,7 @@ export class PushServer implements AsyncDisposable {
   }
 
   /** Takes over a connection whose preface is complete. */
-  inject(gate: Gate): void {
+  inject(gate: Http2Filter): void {
     if (this.#draining) {
       gate.destroy();
       return;
@@ -198,7 +198,7 @@ export class PushServer implements AsyncDisposable {
   }
 
   /** The runtime does not close every stream of a connection that is lost, so we do. */
-  #lost(gate: Gate): void {
+  #lost(gate: Http2Filter): void {
     for (const stream of this.#gates.get(gate) ?? []) stream.closed();
     this.#gates.delete(gate);
   }
@@ -263,7 +263,7 @@ function openGranted(
   }
 }
 
-function peerOf(gate: Gate): Peer {
+function peerOf(gate: Http2Filter): Peer {
   const { remoteAddress = "", remotePort = 0, identity, listener } = gate;
   return {
     address: remoteAddress,

@@ -7,7 +7,7 @@ import { constants, type ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
 import type { Message } from "../../wire/compose.ts";
 import type { CallLimits } from "./call_limits.ts";
-import type { Gate } from "../http2/filter.ts";
+import type { Http2Filter } from "../http2/filter.ts";
 import { presentable, writeMetadata } from "./grpc_bytes.ts";
 import type { Wire } from "./piece_stream.ts";
 import { GRPC_HEAD, grpcHead } from "./pieces.ts";
@@ -20,13 +20,13 @@ export type Call = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
 export class ServerWire implements Wire {
   readonly #call: Call;
   readonly #http2: ServerHttp2Stream;
-  readonly #gate: Gate;
+  readonly #filter: Http2Filter;
   readonly #limits: CallLimits;
 
-  constructor(call: Call, http2: ServerHttp2Stream, gate: Gate, limits: CallLimits) {
+  constructor(call: Call, http2: ServerHttp2Stream, gate: Http2Filter, limits: CallLimits) {
     this.#call = call;
     this.#http2 = http2;
-    this.#gate = gate;
+    this.#filter = gate;
     this.#limits = limits;
   }
 
@@ -38,7 +38,7 @@ export class ServerWire implements Wire {
   write(message: Message, taken: (bytes: number) => void): void {
     if (!this.#http2.headersSent) this.#call.sendMetadata(new grpc.Metadata());
     const pieces = [grpcHead(message), ...message.pieces];
-    this.#gate.data!.send(this.#http2.id!, { pieces, length: GRPC_HEAD + message.length, taken });
+    this.#filter.data!.send(this.#http2.id!, { pieces, length: GRPC_HEAD + message.length, taken });
   }
 
   sendHeaders(headers: Readonly<Record<string, string>>): void {
@@ -80,7 +80,7 @@ export class ServerWire implements Wire {
   /** Where not even the connection takes anything, resetting the stream would wait in vain. */
   cut(): void {
     this.#limits.reached("stalled");
-    if (this.#gate.blocked) this.#gate.destroy();
+    if (this.#filter.blocked) this.#filter.destroy();
     else if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
   }
 }

@@ -107,7 +107,7 @@ export class DataFrames {
 
   /** Whether {@link fill} would give anything. Nothing may come between the frames of a header block. */
   get ready(): boolean {
-    return this.#ready.size > 0 && this.#room > 0 && !this.#inHeaders;
+    return this.#ready.size > 0 && this.#limiter > 0 && !this.#inHeaders;
   }
 
   /** The peer sent a frame. */
@@ -175,7 +175,7 @@ export class DataFrames {
     let at = 0;
     // A stream that is placed anew comes again in this loop, after the others.
     for (const stream of this.#ready) {
-      const room = Math.min(buffer.length - at - FRAME_HEADER_LENGTH, this.#room);
+      const room = Math.min(buffer.length - at - FRAME_HEADER_LENGTH, this.#limiter);
       if (room <= 0) break;
       const length = Math.min(
         room,
@@ -194,7 +194,7 @@ export class DataFrames {
     return { length: at, shares };
   }
 
-  get #room(): number {
+  get #limiter(): number {
     return INITIAL_WINDOW + this.#connection.balance;
   }
 

@@ -7,7 +7,7 @@
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
 import type { Socket } from "node:net";
-import { Allowance } from "../../base/token_bucket.ts";
+import { TokenBucket } from "../../base/token_bucket.ts";
 import { DataWriter } from "./data_writer.ts";
 import { ENHANCE_YOUR_CALM, goaway, PATIENCE } from "./goaway.ts";
 import { type FrameLimits, type Side, type Violation, violation } from "./frame_rules.ts";
@@ -25,7 +25,7 @@ export interface PeerIdentity {
 /** What a gate tells. None of it may throw. */
 export interface GateHooks {
   /** Server only: the preface is complete; the session is to be made now. */
-  preface?(gate: Gate): void;
+  preface?(gate: Http2Filter): void;
   /** Client only: the server wants to end the connection; the gate closes it at once. */
   drain?(notice: DrainNotice): void;
   /** The peer broke the rules; the gate destroys the connection. */
@@ -35,23 +35,23 @@ export interface GateHooks {
 }
 
 /** How a gate is made. */
-export interface GateOptions {
+export interface Http2FilterOptions {
   readonly side: Side;
   /** Milliseconds; only differences count. */
   readonly now: () => number;
   readonly limits?: FrameLimits;
-  /** Bytes a second that may be charged, see {@link Gate.charge}. Default: any number. */
+  /** Bytes a second that may be charged, see {@link Http2Filter.charge}. Default: any number. */
   readonly inbound?: number | undefined;
   readonly identity?: PeerIdentity;
   /** `listen` address that was dialled, as configured. */
   readonly listener?: string;
-  /** Whether DATA is sent by {@link Gate.data}; then the runtime must send none. Servers only. */
+  /** Whether DATA is sent by {@link Http2Filter.data}; then the runtime must send none. Servers only. */
   readonly sendsData?: boolean;
   readonly hooks?: GateHooks;
 }
 
 /** The transport of an HTTP/2 session. It lives as long as its socket: each destroys the other. */
-export class Gate extends Duplex {
+export class Http2Filter extends Duplex {
   /** Who the peer proved to be, if it did. */
   readonly identity: PeerIdentity | undefined;
   /** `listen` address that was dialled, as configured; undefined where we dialled. */
@@ -67,7 +67,7 @@ export class Gate extends Duplex {
   readonly #waiting: (() => void)[] = []; // for room
   #written: ((error?: Error | null) => void) | undefined; // of a write that waits for the socket
   readonly #side: Side;
-  readonly #inbound: Allowance | undefined;
+  readonly #inbound: TokenBucket | undefined;
   #resting: ReturnType<typeof setTimeout> | undefined;
   #dismissed = false;
   #drained = false;
@@ -77,7 +77,7 @@ export class Gate extends Duplex {
   #blockedAt = 0;
   #greeting = "";
 
-  constructor(socket: Socket, options: GateOptions) {
+  constructor(socket: Socket, options: Http2FilterOptions) {
     super({ allowHalfOpen: false, writableHighWaterMark: ROOM });
     this.#socket = socket;
     this.#activeAt = options.now();
@@ -91,7 +91,7 @@ export class Gate extends Duplex {
     this.#side = options.side;
     const { inbound: perSecond } = options;
     if (perSecond !== undefined) {
-      this.#inbound = new Allowance({ perSecond, burst: BURST * perSecond });
+      this.#inbound = new TokenBucket({ perSecond, burst: BURST * perSecond });
     }
     this.#now = options.now;
     this.#hooks = options.hooks ?? {};
@@ -329,10 +329,10 @@ export class Gate extends Duplex {
 /** A write that completes sooner may only have reached the local send buffer. Milliseconds. */
 const MIN_BLOCKED = 100;
 
-/** Length of {@link Gate.greeting}. Bytes. */
+/** Length of {@link Http2Filter.greeting}. Bytes. */
 const GREETING = 8;
 
-/** How much may wait for the socket before {@link Gate.whenRoom} makes writers wait. Bytes. */
+/** How much may wait for the socket before {@link Http2Filter.whenRoom} makes writers wait. Bytes. */
 const ROOM = 262_144;
 
 /** A peer that asks for more while so much waits for it does not mean to read. Bytes. */

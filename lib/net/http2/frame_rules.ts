@@ -6,7 +6,7 @@
  * @module
  */
 import { type Bounds, DEFAULT_BOUNDS, type LimitName } from "../../model/bounds.ts";
-import { Allowance, type Rate } from "../../base/token_bucket.ts";
+import { type Rate, TokenBucket } from "../../base/token_bucket.ts";
 import { DEFAULT_MAX_FRAME_SIZE, FrameFlag, type FrameHeader, FrameType } from "./frames.ts";
 
 /** Which end of the connection we are. */
@@ -94,10 +94,10 @@ const MOST_FAREWELL = 4096;
 export class FrameRules {
   readonly #side: Side;
   readonly #limits: FrameLimits;
-  readonly #resets: Allowance;
-  readonly #settings: Allowance;
-  readonly #pings: Allowance;
-  readonly #idle: Allowance;
+  readonly #resets: TokenBucket;
+  readonly #settings: TokenBucket;
+  readonly #pings: TokenBucket;
+  readonly #idle: TokenBucket;
   #begun: boolean;
   #block: { stream: number; size: number; continuations: number } | undefined;
   #maxFrame = DEFAULT_MAX_FRAME_SIZE;
@@ -110,10 +110,10 @@ export class FrameRules {
     this.#side = side;
     this.#limits = limits;
     this.#begun = side === "server";
-    this.#resets = new Allowance(limits.resets);
-    this.#settings = new Allowance(limits.settings);
-    this.#pings = new Allowance(limits.pings);
-    this.#idle = new Allowance(limits.idle);
+    this.#resets = new TokenBucket(limits.resets);
+    this.#settings = new TokenBucket(limits.settings);
+    this.#pings = new TokenBucket(limits.pings);
+    this.#idle = new TokenBucket(limits.idle);
   }
 
   /** Takes note of a frame that we send. */

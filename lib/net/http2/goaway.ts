@@ -23,7 +23,7 @@ export const PATIENCE = 500;
  * before it, for with them gRPC clients take the connection for a good one and come back at once,
  * without any back-off. Does not reject; the socket is to be destroyed then.
  */
-export async function farewell(
+export async function sendGoAway(
   socket: Socket,
   message: string,
   code: number = INADEQUATE_SECURITY,
@@ -31,8 +31,8 @@ export async function farewell(
   await lastWords(socket, goaway(code, 0, message));
 }
 
-/** As {@link farewell}, to a client that speaks HTTP/1.1. */
-export async function farewellHttp1(socket: Socket, error: string): Promise<void> {
+/** As {@link sendGoAway}, to a client that speaks HTTP/1.1. */
+export async function sendHttp1Rejection(socket: Socket, error: string): Promise<void> {
   const body = JSON.stringify({ error });
   const encoder = new TextEncoder();
   const head = "HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-type: application/json\r\n" +

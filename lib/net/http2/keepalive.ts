@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Gate } from "./filter.ts";
+import type { Http2Filter } from "./filter.ts";
 
 /** Keepalive times in milliseconds. */
 export interface Ping {
@@ -15,7 +15,7 @@ export interface Ping {
 }
 
 /** Watches a connection until it closes. Calls `dead` at most once. */
-export function keepAlive(gate: Gate, { every, within }: Ping, dead: () => void): void {
+export function keepAlive(gate: Http2Filter, { every, within }: Ping, dead: () => void): void {
   let timer = setTimeout(check, every);
   gate.once("close", () => clearTimeout(timer));
 

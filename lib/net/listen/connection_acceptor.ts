@@ -5,9 +5,9 @@
  */
 import type { Socket } from "node:net";
 import { DEFAULT_BOUNDS, type LimitName } from "../../model/bounds.ts";
-import { ConnectionRoom, type PortRoom } from "./connection_limiter.ts";
-import { ENHANCE_YOUR_CALM, farewell } from "../http2/goaway.ts";
-import { Gate } from "../http2/filter.ts";
+import { ConnectionLimiter, type PortRoom } from "./connection_limiter.ts";
+import { ENHANCE_YOUR_CALM, sendGoAway } from "../http2/goaway.ts";
+import { Http2Filter } from "../http2/filter.ts";
 import type { ConnectionTaker, ListenOptions, RefusalReason, Secured } from "./listener.ts";
 import { ClientLeftError, HandshakeError } from "../tls/server_handshake.ts";
 
@@ -36,19 +36,19 @@ export const REFUSAL_LIMITS: Readonly<Partial<Record<RefusalReason, LimitName>>>
 const MOST_LEAVING = 16;
 
 /** Counts connections, and lets in those that get ready in time. */
-export class Doorkeeper {
+export class ConnectionAcceptor {
   readonly #taker: ConnectionTaker;
   readonly #options: ListenOptions;
   /** The oldest first. */
   readonly #unfinished = new Map<Socket, Unfinished>();
   readonly #perAddress = new Map<string, number>();
   readonly #leaving = new Set<Socket>();
-  readonly #room: PortRoom;
+  readonly #limiter: PortRoom;
 
   constructor(taker: ConnectionTaker, options: ListenOptions) {
     this.#taker = taker;
     this.#options = options;
-    this.#room = (options.room ?? new ConnectionRoom()).port();
+    this.#limiter = (options.room ?? new ConnectionLimiter()).port();
   }
 
   /** Takes a connection that was accepted. */
@@ -75,14 +75,14 @@ export class Doorkeeper {
     this.#unfinished.set(socket, { address, giveWay });
     if (secure === undefined) {
       socket.once("close", settled);
-      return this.#gate({ socket }, address, settled);
+      return this.#filter({ socket }, address, settled);
     }
     // A handshake that fails closes the socket itself; it is settled by what `secure` comes to.
     secure(socket).then(
       (secured) => {
         if (socket.destroyed) return void settled();
         socket.once("close", settled);
-        this.#gate(secured, address, settled);
+        this.#filter(secured, address, settled);
       },
       (error) => {
         if (error instanceof ClientLeftError) settled(); // a health probe, for example
@@ -93,13 +93,13 @@ export class Doorkeeper {
 
   /** Nobody comes in any more; drops whoever did not get ready. */
   close(): void {
-    this.#room.close();
+    this.#limiter.close();
     for (const socket of [...this.#unfinished.keys(), ...this.#leaving]) socket.destroy();
   }
 
-  #gate({ socket, identity }: Secured, address: string, settled: () => boolean): void {
+  #filter({ socket, identity }: Secured, address: string, settled: () => boolean): void {
     const { now, limits, inbound, hooks, name } = this.#options;
-    new Gate(socket, {
+    new Http2Filter(socket, {
       side: "server",
       sendsData: true,
       now,
@@ -128,8 +128,8 @@ export class Doorkeeper {
     const share = Math.max(1, Math.ceil(maxUnfinished * SHARE));
     const full = this.#unfinished.size >= maxUnfinished;
     if (full && !this.#makeRoom(address, share)) return "unfinished";
-    if (this.#room.take()) return undefined;
-    return this.#makeRoom(address, share) && this.#room.take() ? undefined : "connections";
+    if (this.#limiter.take()) return undefined;
+    return this.#makeRoom(address, share) && this.#limiter.take() ? undefined : "connections";
   }
 
   /** The oldest unfinished connection of the address with most gives way to one of an address with few. */
@@ -151,7 +151,7 @@ export class Doorkeeper {
     const leave = () => {
       if (!counted) return;
       counted = false;
-      this.#room.give();
+      this.#limiter.give();
       const left = this.#perAddress.get(address)! - 1;
       if (left > 0) this.#perAddress.set(address, left);
       else this.#perAddress.delete(address);
@@ -167,10 +167,12 @@ export class Doorkeeper {
     const mute = this.#options.secure !== undefined || this.#leaving.size >= MOST_LEAVING;
     if (limit === undefined || mute) return void socket.destroy();
     this.#leaving.add(socket);
-    farewell(socket, `the connection is refused (limits.${limit})`, ENHANCE_YOUR_CALM).then(() => {
-      this.#leaving.delete(socket);
-      socket.destroy();
-    });
+    sendGoAway(socket, `the connection is refused (limits.${limit})`, ENHANCE_YOUR_CALM).then(
+      () => {
+        this.#leaving.delete(socket);
+        socket.destroy();
+      },
+    );
   }
 }
 

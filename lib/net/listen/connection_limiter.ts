@@ -25,7 +25,7 @@ interface Port {
 }
 
 /** The room of all ports. */
-export class ConnectionRoom {
+export class ConnectionLimiter {
   #most: number;
   readonly #open = new Set<Port>();
   #taken = 0;

@@ -7,16 +7,16 @@
 import net from "node:net";
 import type { Bounds, LimitName } from "../../model/bounds.ts";
 import { formatHostPort } from "../../base/host_port.ts";
-import type { ConnectionRoom } from "./connection_limiter.ts";
-import { Doorkeeper } from "./connection_acceptor.ts";
+import type { ConnectionLimiter } from "./connection_limiter.ts";
+import { ConnectionAcceptor } from "./connection_acceptor.ts";
 import { type FrameLimits, frameLimitsOf, type Violation } from "../http2/frame_rules.ts";
-import type { Gate, PeerIdentity } from "../http2/filter.ts";
+import type { Http2Filter, PeerIdentity } from "../http2/filter.ts";
 import { PortWatch } from "./port_watch.ts";
 
 /** Where connections go. {@link PushServer} is one. */
 export interface ConnectionTaker {
   /** Takes over a connection whose preface is complete. */
-  inject(gate: Gate): void;
+  inject(gate: Http2Filter): void;
 }
 
 /** Where to listen. */
@@ -71,7 +71,7 @@ export interface ListenOptions {
    * How many connections this port and others take together. Default: a room of its own, of 20,000, or
    * fewer where the process may not have as many files open and that can be found out.
    */
-  readonly room?: ConnectionRoom;
+  readonly room?: ConnectionLimiter;
   /** Connections of one IP address. Default 10,000; Infinity: no cap. */
   readonly maxPerAddress?: number;
   readonly limits?: FrameLimits;
@@ -129,7 +129,7 @@ const WATCH_EVERY = 10_000;
 
 class OpenPort implements Listener {
   readonly #options: ListenOptions;
-  readonly #doorkeeper: Doorkeeper;
+  readonly #doorkeeper: ConnectionAcceptor;
   #server: net.Server | undefined;
   #watch: PortWatch | undefined;
   #bound: net.AddressInfo | undefined;
@@ -137,7 +137,7 @@ class OpenPort implements Listener {
 
   constructor(taker: ConnectionTaker, options: ListenOptions) {
     this.#options = options;
-    this.#doorkeeper = new Doorkeeper(taker, options);
+    this.#doorkeeper = new ConnectionAcceptor(taker, options);
   }
 
   get address(): { readonly host: string; readonly port: number } {

@@ -10,7 +10,7 @@ import { expandTlsFiles } from "../../config/settings/expand_files.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { isLoopback } from "../../base/loopback.ts";
 import type { TlsFiles } from "../../model/settings.ts";
-import { ConnectionRoom } from "./connection_limiter.ts";
+import { ConnectionLimiter } from "./connection_limiter.ts";
 import {
   listen,
   type Listener,
@@ -50,7 +50,7 @@ export interface ListenersOptions {
   readonly folder: string;
   readonly ports: PortObserver;
   /** How many connections these ports and others take together. Default: a room for these alone. */
-  readonly room?: ConnectionRoom;
+  readonly room?: ConnectionLimiter;
   /** What connections are held to. Default: the defaults of `limits`. */
   readonly bounds?: Partial<Bounds>;
   /** How often a port that waits for its TLS files is tried. Milliseconds; default 2 s. */
@@ -101,7 +101,7 @@ interface Held extends AsyncDisposable {
 /** Opens and closes the ports of one server. Disposing it closes them; live streams stay. */
 export class Listeners implements AsyncDisposable {
   readonly #options: ListenersOptions;
-  readonly #room: ConnectionRoom;
+  readonly #limiter: ConnectionLimiter;
   #open = new Map<string, Held>();
   /** Who may come in now, by the key of the port. */
   #allowed = new Map<string, Port>();
@@ -110,7 +110,7 @@ export class Listeners implements AsyncDisposable {
 
   constructor(options: ListenersOptions) {
     this.#options = options;
-    this.#room = options.room ?? new ConnectionRoom();
+    this.#limiter = options.room ?? new ConnectionLimiter();
   }
 
   /** The ports that are open, and those that wait for their TLS files. */
@@ -197,7 +197,7 @@ export class Listeners implements AsyncDisposable {
         hooks: { ...hooks, dead: () => ports.dead(address), revived: () => ports.revived(address) },
         ...portLimitsOf(boundsOf(this.#options.bounds)),
         name: address,
-        room: this.#room,
+        room: this.#limiter,
         ...(secure === undefined ? {} : { secure: secure.secure }),
       });
       for (const exposure of exposures) ports.exposed(address, exposure);

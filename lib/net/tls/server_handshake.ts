@@ -6,7 +6,7 @@
 import type { Socket } from "node:net";
 import tls from "node:tls";
 import { fitsIdentity } from "../../model/identity_pattern.ts";
-import { farewell, farewellHttp1 } from "../http2/goaway.ts";
+import { sendGoAway, sendHttp1Rejection } from "../http2/goaway.ts";
 import type { PeerIdentity } from "../http2/filter.ts";
 import { holdBack } from "./hold_back.ts";
 import type { Secured } from "../listen/listener.ts";
@@ -64,7 +64,7 @@ export async function shakeHands(
   const secured = await handshake(socket, material, protocol);
   const verdict = material.ca === undefined ? {} : await judge(secured, material.ca, policy);
   if (!("reason" in verdict)) return { socket: secured, ...verdict };
-  await (protocol === "h2" ? farewell : farewellHttp1)(secured, verdict.said);
+  await (protocol === "h2" ? sendGoAway : sendHttp1Rejection)(secured, verdict.said);
   secured.destroy();
   socket.destroy();
   throw new HandshakeError(verdict.reason, verdict.message);

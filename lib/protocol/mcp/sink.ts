@@ -71,7 +71,7 @@ export class McpSinkMachine {
   readonly #doubted = new Set<Watch>();
   /** Asked for last and not answered yet; only where we are cautious or in doubt. */
   #awaited: string | undefined;
-  #gate: "open" | "shut" = "open";
+  #filter: "open" | "shut" = "open";
 
   constructor(options: McpSinkOptions) {
     this.#options = options;
@@ -89,7 +89,7 @@ export class McpSinkMachine {
 
   /** The next request: first those that ask, then answers in the order in which they became due. It counts as sent. */
   next(): RequestResources | undefined {
-    if (this.#gate === "open" && this.#toAsk.length > 0) return this.#ask(this.#toAsk.shift()!);
+    if (this.#filter === "open" && this.#toAsk.length > 0) return this.#ask(this.#toAsk.shift()!);
     const due = this.#due.shift();
     if (due === undefined) return undefined;
     due.watch?.wrote();
@@ -114,7 +114,7 @@ export class McpSinkMachine {
     }
     if (this.#awaited === collection) {
       this.#awaited = undefined;
-      this.#gate = "open";
+      this.#filter = "open";
     }
     if (unfit) return { kind: "difference", collection, message: ALL_WAS_ASKED_FOR };
     return { kind: "push", collection };
@@ -142,7 +142,7 @@ export class McpSinkMachine {
 
   /** Where we are cautious: asks for the next collection although the one before was not answered. */
   goOn(): void {
-    this.#gate = "open";
+    this.#filter = "open";
   }
 
   /** Asks for a collection that was to be skipped: the source may have learned it since. */
@@ -174,7 +174,7 @@ export class McpSinkMachine {
     watch.asked = true;
     if (cautious || this.#doubted.delete(watch)) {
       this.#awaited = collection;
-      this.#gate = "shut";
+      this.#filter = "shut";
     }
     if (!incremental) return this.#askAll(watch);
     const held = initial(collection);

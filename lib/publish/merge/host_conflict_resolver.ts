@@ -11,7 +11,7 @@
 import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import type { Collection } from "../../snapshot/collection.ts";
-import { type Contender, contenderOf } from "./host_claim.ts";
+import { type HostClaim, hostClaimOf } from "./host_claim.ts";
 import { HostIndex } from "./host_index.ts";
 import { HostRanking } from "./host_ranking.ts";
 import type { Limits } from "./limits.ts";
@@ -28,27 +28,27 @@ import type { Refusal } from "./refusal.ts";
 /** How hosts are kept apart. */
 export interface HostContestOptions {
   readonly merge: MergeMode;
-  /** Who may fill what. Of a change there {@link HostContest.relimit} is to be told. */
+  /** Who may fill what. Of a change there {@link HostConflictResolver.relimit} is to be told. */
   readonly limits: Limits;
   readonly bounds?: MergeBounds;
 }
 
 /** What was under a name before a change. */
 interface Before {
-  readonly contender: Contender | undefined;
+  readonly contender: HostClaim | undefined;
   readonly led: boolean;
   readonly overreached: boolean;
 }
 
 /** Keeps hosts apart. Work for a change is in proportion to the entries that it puts in, or out, of their hosts. */
-export class HostContest {
+export class HostConflictResolver {
   readonly #index: HostIndex;
   readonly #limits: Limits;
   readonly #bounds: MergeBounds;
-  readonly #contenders = new Map<string, Contender>();
-  readonly #byKey = new Map<string, Set<Contender>>();
+  readonly #contenders = new Map<string, HostClaim>();
+  readonly #byKey = new Map<string, Set<HostClaim>>();
   /** Those that want a host of an entry where their source has no say. */
-  readonly #overreaching = new Set<Contender>();
+  readonly #overreaching = new Set<HostClaim>();
   /** Names of entries that are not served, in the order in which they came to be that. */
   readonly #refused = new Set<string>();
   /** By key; where merging is wanted and someone might be merged. */
@@ -80,7 +80,7 @@ export class HostContest {
   reset(offers: Iterable<Offer>): void {
     const all = [this.#contenders, this.#byKey, this.#overreaching, this.#refused, this.#groups];
     for (const each of [...all, this.#before, this.#stale, this.#index]) each.clear();
-    for (const offer of offers) this.#add(contenderOf(offer), true);
+    for (const offer of offers) this.#add(hostClaimOf(offer), true);
   }
 
   /** This, or nothing, is what the parts offer under a name from now on; {@link resolve} tells what follows. */
@@ -93,7 +93,7 @@ export class HostContest {
       this.#before.set(name, { contender: was, led, overreached });
     }
     if (was !== undefined) this.#delete(was);
-    if (offer !== undefined) this.#add(contenderOf(offer), false);
+    if (offer !== undefined) this.#add(hostClaimOf(offer), false);
   }
 
   /** What becomes of hosts that are contested; {@link resolve} tells what follows. */
@@ -137,7 +137,7 @@ export class HostContest {
     return results;
   }
 
-  #add(contender: Contender, leads: boolean): void {
+  #add(contender: HostClaim, leads: boolean): void {
     this.#contenders.set(contender.resource.name, contender);
     this.#index.add(contender, leads);
     if (contender.hosts.length === 0) return;
@@ -146,7 +146,7 @@ export class HostContest {
     else equal.add(contender);
   }
 
-  #delete(contender: Contender): void {
+  #delete(contender: HostClaim): void {
     this.#contenders.delete(contender.resource.name);
     this.#overreaching.delete(contender);
     this.#index.delete(contender);
@@ -172,7 +172,7 @@ export class HostContest {
   }
 
   /** Whether what is known of it changes. */
-  #reach(contender: Contender): boolean {
+  #reach(contender: HostClaim): boolean {
     const overreaches = this.#index.overreaches(contender);
     if (overreaches === this.#overreaching.has(contender)) return false;
     if (overreaches) this.#overreaching.add(contender);
@@ -190,10 +190,10 @@ export class HostContest {
   }
 
   /** Everyone who shares contested hosts with what changed, and so on, is to be decided; gives those who led. */
-  #unseat(ranking: HostRanking): ReadonlySet<Contender> {
+  #unseat(ranking: HostRanking): ReadonlySet<HostClaim> {
     const now = [...this.#before.keys()].flatMap((name) => this.#contenders.get(name) ?? []);
     const left = [...this.#before.values()].flatMap(({ contender }) => contender?.hosts ?? []);
-    const had = new Set<Contender>();
+    const had = new Set<HostClaim>();
     for (const contender of this.#index.field(now, left)) {
       if (this.#index.leads(contender)) had.add(contender);
       this.#index.lead(contender, false);
@@ -203,7 +203,7 @@ export class HostContest {
   }
 
   /** The least goes first: our own; then who has all contested hosts already, has some of them, has none. */
-  #strength(contender: Contender, served: Collection | undefined): number {
+  #strength(contender: HostClaim, served: Collection | undefined): number {
     const { part, resource: { name, version } } = contender;
     if (part.order === 0) return 0;
     const later = this.#overreaching.has(contender) ? 3 : 0;
@@ -212,7 +212,7 @@ export class HostContest {
     return later + (before === undefined ? 3 : before.version === version ? 1 : 2);
   }
 
-  #hold(contender: Contender): number {
+  #hold(contender: HostClaim): number {
     const { part, resource: { name }, hosts, key } = contender;
     const before = this.#before.get(name);
     if (before === undefined) return this.#index.leads(contender) ? 1 : 3;
@@ -226,7 +226,7 @@ export class HostContest {
   }
 
   /** What follows from who leads now. */
-  #settle(decided: ReadonlySet<Contender>): ReadonlyMap<string, Resource | undefined> {
+  #settle(decided: ReadonlySet<HostClaim>): ReadonlyMap<string, Resource | undefined> {
     const results = new Map<string, Resource | undefined>();
     const subjects = new Set(decided);
     for (const [name, { contender: was }] of this.#before) {
@@ -254,8 +254,8 @@ export class HostContest {
     const before = this.#groups.get(key);
     const isWanted = this.#mode === "endpoints";
     if (!isWanted && before === undefined) return;
-    let leader: Contender | undefined;
-    const followers: Contender[] = [];
+    let leader: HostClaim | undefined;
+    const followers: HostClaim[] = [];
     for (const one of this.#byKey.get(key) ?? []) {
       if (!this.#index.leads(one)) followers.push(one);
       else if (leader === undefined || one.resource.name < leader.resource.name) leader = one;
@@ -278,7 +278,7 @@ export class HostContest {
     }
   }
 
-  #isThere(contender: Contender): boolean {
+  #isThere(contender: HostClaim): boolean {
     return this.#contenders.get(contender.resource.name) === contender &&
       this.#index.leads(contender);
   }

@@ -3,19 +3,19 @@
  *
  * @module
  */
-import type { Contender } from "./host_claim.ts";
+import type { HostClaim } from "./host_claim.ts";
 import type { Limits } from "./limits.ts";
 import type { Part } from "./offer.ts";
 
 /** The entries of one part that name one host. */
 export class Share {
-  readonly leaders: Set<Contender> = new Set();
-  readonly followers: Set<Contender> = new Set();
+  readonly leaders: Set<HostClaim> = new Set();
+  readonly followers: Set<HostClaim> = new Set();
   /** How many of these are in namespaces that another part may not fill; for each limited one of this host, unless 0. */
   readonly outside: Map<Part, number> = new Map();
 
   /** All of them. */
-  *members(): Iterable<Contender> {
+  *members(): Iterable<HostClaim> {
     yield* this.leaders;
     yield* this.followers;
   }
@@ -28,8 +28,8 @@ export type Sharers = ReadonlyMap<Part, Share>;
 export class HostIndex {
   readonly #limits: Limits;
   /** Most hosts are named once. */
-  readonly #byHost = new Map<string, Contender | Map<Part, Share>>();
-  readonly #leaders = new Set<Contender>();
+  readonly #byHost = new Map<string, HostClaim | Map<Part, Share>>();
+  readonly #leaders = new Set<HostClaim>();
   readonly #touched = new Set<Share>();
 
   constructor(limits: Limits) {
@@ -42,7 +42,7 @@ export class HostIndex {
   }
 
   /** Puts a contender in. */
-  add(contender: Contender, leads = false): void {
+  add(contender: HostClaim, leads = false): void {
     if (leads) this.#leaders.add(contender);
     for (const host of contender.hosts) {
       const at = this.#byHost.get(host);
@@ -58,7 +58,7 @@ export class HostIndex {
   }
 
   /** Takes a contender out. */
-  delete(contender: Contender): void {
+  delete(contender: HostClaim): void {
     this.#leaders.delete(contender);
     for (const host of contender.hosts) {
       const at = this.#byHost.get(host);
@@ -68,12 +68,12 @@ export class HostIndex {
   }
 
   /** Whether it has its hosts. */
-  leads(contender: Contender): boolean {
+  leads(contender: HostClaim): boolean {
     return this.#leaders.has(contender);
   }
 
   /** Says whether it has its hosts. */
-  lead(contender: Contender, leads: boolean): void {
+  lead(contender: HostClaim, leads: boolean): void {
     if (leads === this.leads(contender)) return;
     if (leads) this.#leaders.add(contender);
     else this.#leaders.delete(contender);
@@ -100,7 +100,7 @@ export class HostIndex {
   }
 
   /** Someone of another part who has one of the contender's hosts. */
-  holder({ hosts, part }: Contender): { host: string; leader: Contender } | undefined {
+  holder({ hosts, part }: HostClaim): { host: string; leader: HostClaim } | undefined {
     for (const host of hosts) {
       for (const [other, { leaders }] of this.sharers(host) ?? []) {
         const [leader] = other === part ? [] : leaders;
@@ -114,7 +114,7 @@ export class HostIndex {
    * Whether it wants a host of an entry in a namespace that its own part may not fill, while that entry's
    * part may fill the namespace of this one.
    */
-  overreaches({ hosts, part, namespace }: Contender): boolean {
+  overreaches({ hosts, part, namespace }: HostClaim): boolean {
     if (!this.#limits.isLimited(part.name)) return false;
     return hosts.some((host) => {
       for (const [other, { outside }] of this.sharers(host) ?? []) {
@@ -125,7 +125,7 @@ export class HostIndex {
   }
 
   /** These, who names these hosts, and who shares a contested host with one of them, and so on. */
-  field(contenders: Iterable<Contender>, hosts: Iterable<string>): ReadonlySet<Contender> {
+  field(contenders: Iterable<HostClaim>, hosts: Iterable<string>): ReadonlySet<HostClaim> {
     const field = new Set(contenders);
     const done = new Set<string>();
     const addSharers = (host: string) => {
@@ -151,7 +151,7 @@ export class HostIndex {
   }
 
   /** Counts anew what is outside of the namespaces of the contender's part, which have changed. */
-  relimit({ hosts, part }: Contender): void {
+  relimit({ hosts, part }: HostClaim): void {
     for (const host of hosts) {
       const sharers = this.sharers(host);
       for (const [other, share] of sharers ?? []) {
@@ -161,7 +161,7 @@ export class HostIndex {
     }
   }
 
-  #join(sharers: Map<Part, Share>, contender: Contender): void {
+  #join(sharers: Map<Part, Share>, contender: HostClaim): void {
     const { part, namespace } = contender;
     let share = sharers.get(part);
     if (share === undefined) {
@@ -177,7 +177,7 @@ export class HostIndex {
     }
   }
 
-  #leave(sharers: Map<Part, Share>, contender: Contender): void {
+  #leave(sharers: Map<Part, Share>, contender: HostClaim): void {
     const { part, namespace } = contender;
     const share = sharers.get(part)!;
     share.leaders.delete(contender);

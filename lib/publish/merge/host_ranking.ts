@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Contender } from "./host_claim.ts";
+import type { HostClaim } from "./host_claim.ts";
 import type { HostIndex, Share } from "./host_index.ts";
 import { compareOffers, type Part } from "./offer.ts";
 import { SortedQueue } from "./sorted_queue.ts";
@@ -15,25 +15,25 @@ import { SortedQueue } from "./sorted_queue.ts";
  */
 export class HostRanking {
   readonly #index: HostIndex;
-  readonly #strengthOf: (contender: Contender) => number;
-  readonly #strengths = new Map<Contender, number>();
-  readonly #added = new Set<Contender>();
-  readonly #queue: SortedQueue<Contender>;
+  readonly #strengthOf: (contender: HostClaim) => number;
+  readonly #strengths = new Map<HostClaim, number>();
+  readonly #added = new Set<HostClaim>();
+  readonly #queue: SortedQueue<HostClaim>;
   /** Whose followers have all been added. */
   readonly #spread = new Set<Share>();
   /** Of whom it was said anew whether they lead. */
-  readonly changed = new Set<Contender>();
-  #batch: Contender[] = [];
+  readonly changed = new Set<HostClaim>();
+  #batch: HostClaim[] = [];
 
   /** `strengthOf`: the least goes first; asked once for each contender, before it is decided. */
-  constructor(index: HostIndex, strengthOf: (contender: Contender) => number) {
+  constructor(index: HostIndex, strengthOf: (contender: HostClaim) => number) {
     this.#index = index;
     this.#strengthOf = strengthOf;
     this.#queue = new SortedQueue((a, b) => this.#compare(a, b));
   }
 
   /** Someone is to be decided. */
-  add(contender: Contender): void {
+  add(contender: HostClaim): void {
     if (this.#added.has(contender)) return;
     this.#added.add(contender);
     this.#batch.push(contender);
@@ -62,14 +62,14 @@ export class HostRanking {
     }
   }
 
-  #decide(contender: Contender): void {
+  #decide(contender: HostClaim): void {
     const weaker = this.#weakerHolders(contender);
     if (weaker === undefined) return this.#lead(contender, false);
     this.#lead(contender, true);
     for (const other of weaker) this.#lead(other, false);
   }
 
-  #lead(contender: Contender, leads: boolean): void {
+  #lead(contender: HostClaim, leads: boolean): void {
     if (this.#index.leads(contender) === leads) return;
     this.#index.lead(contender, leads);
     this.changed.add(contender);
@@ -77,8 +77,8 @@ export class HostRanking {
   }
 
   /** Those of other parts who lead with one of its hosts; undefined where one of them is stronger. */
-  #weakerHolders(contender: Contender): Iterable<Contender> | undefined {
-    const weaker = new Set<Contender>();
+  #weakerHolders(contender: HostClaim): Iterable<HostClaim> | undefined {
+    const weaker = new Set<HostClaim>();
     for (const host of contender.hosts) {
       for (const [part, { leaders }] of this.#index.sharers(host) ?? []) {
         if (part === contender.part) continue;
@@ -91,11 +91,11 @@ export class HostRanking {
     return weaker;
   }
 
-  #compare(a: Contender, b: Contender): number {
+  #compare(a: HostClaim, b: HostClaim): number {
     return this.#strength(a) - this.#strength(b) || compareOffers(a, b);
   }
 
-  #strength(contender: Contender): number {
+  #strength(contender: HostClaim): number {
     let strength = this.#strengths.get(contender);
     if (strength === undefined) {
       this.#strengths.set(contender, strength = this.#strengthOf(contender));

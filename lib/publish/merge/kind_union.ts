@@ -7,7 +7,7 @@ import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import { Collection } from "../../snapshot/collection.ts";
-import { HostContest, type HostContestOptions } from "./host_conflict_resolver.ts";
+import { HostConflictResolver, type HostContestOptions } from "./host_conflict_resolver.ts";
 import type { Offer, Part } from "./offer.ts";
 import type { Refusal } from "./refusal.ts";
 
@@ -39,10 +39,10 @@ export class KindUnion {
   #collection = NOTHING;
   /** Who has a name that several offer. */
   readonly #holders = new Map<string, Part>();
-  readonly #hosts: HostContest | undefined;
+  readonly #hosts: HostConflictResolver | undefined;
 
   constructor({ hosts }: KindUnionOptions) {
-    this.#hosts = hosts && new HostContest(hosts);
+    this.#hosts = hosts && new HostConflictResolver(hosts);
   }
 
   /** What is served. */

@@ -9,12 +9,12 @@ import type { Finding } from "../../model/finding.ts";
 import type { MergeMode, ReceiveSettings } from "../../model/settings.ts";
 import { Origins } from "./origins.ts";
 import { type Overlap, Union } from "./union.ts";
-import type { Uniter } from "../source_states.ts";
+import type { Merger } from "../source_states.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 
 /** Puts resources together, once the publisher asks for it. Disposing it ends what waits to be said. */
-export class Uniting implements Disposable {
+export class MergeController implements Disposable {
   readonly #said: FindingLog;
   /** What was said before there was a union. */
   readonly #allowed = new Map<string, readonly string[]>();
@@ -25,7 +25,7 @@ export class Uniting implements Disposable {
   }
 
   /** For the publisher, which asks once. What a stored snapshot served is served on in the same way. */
-  readonly unite = (stored: Snapshot | undefined): Uniter => {
+  readonly unite = (stored: Snapshot | undefined): Merger => {
     const served = stored === undefined ? {} : { served: stored.collections };
     const union = new Union({ merge: mergeOf(stored?.settings.receive), ...served });
     for (const [part, namespaces] of this.#allowed) union.allow(part, namespaces);

@@ -5,7 +5,7 @@
  */
 import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
-import type { Contender } from "./host_claim.ts";
+import type { HostClaim } from "./host_claim.ts";
 import type { Limits } from "./limits.ts";
 import { mergeEndpoints, whyNotMerged } from "./merge_endpoints.ts";
 import { compareOffers } from "./offer.ts";
@@ -24,16 +24,16 @@ export const MERGE_BOUNDS: MergeBounds = { entries: 1000, bytes: 1_048_576 };
 
 /** An entry that leads, with those whose endpoints it has. */
 export class MergeGroup {
-  readonly leader: Contender;
+  readonly leader: HostClaim;
   /** In the order of parts and names. */
-  readonly merged: ReadonlySet<Contender>;
+  readonly merged: ReadonlySet<HostClaim>;
   /** What is served: the leader's own where none is merged. */
   readonly resource: Resource;
 
   /** `before` is what the group was until now: where nothing changed in it, nothing is made anew. */
   constructor(
-    leader: Contender,
-    others: Iterable<Contender>,
+    leader: HostClaim,
+    others: Iterable<HostClaim>,
     limits: Limits,
     bounds: MergeBounds,
     before?: MergeGroup,
@@ -50,12 +50,12 @@ export class MergeGroup {
 }
 
 function choose(
-  leader: Contender,
-  others: Iterable<Contender>,
+  leader: HostClaim,
+  others: Iterable<HostClaim>,
   limits: Limits,
   bounds: MergeBounds,
-): ReadonlySet<Contender> {
-  const chosen = new Set<Contender>();
+): ReadonlySet<HostClaim> {
+  const chosen = new Set<HostClaim>();
   let bytes = 0;
   const able = [...others].filter((other) => whyApart(leader, other, limits) === undefined);
   for (const other of able.sort(compareOffers)) {
@@ -70,8 +70,8 @@ function choose(
 
 /** Why an entry's endpoints are not in the one that leads with equal hosts, though it is wanted. */
 export function whyLeftOut(
-  leader: Contender,
-  other: Contender,
+  leader: HostClaim,
+  other: HostClaim,
   limits: Limits,
   bounds: MergeBounds,
 ): Difference {
@@ -84,8 +84,8 @@ export function whyLeftOut(
 
 /** Why an entry is not merged into one that has a host of it, but not the same hosts; undefined where merging is not wanted. */
 export function whyNoGroup(
-  leader: Contender,
-  other: Contender,
+  leader: HostClaim,
+  other: HostClaim,
   limits: Limits,
   mode: MergeMode,
 ): Difference | undefined {
@@ -94,19 +94,19 @@ export function whyNoGroup(
 }
 
 /** Why the two can never be one; undefined where they can. */
-function whyApart(leader: Contender, other: Contender, limits: Limits): Difference | undefined {
+function whyApart(leader: HostClaim, other: HostClaim, limits: Limits): Difference | undefined {
   const limited = whyLimited(leader, other, limits);
   if (limited !== undefined) return limited;
   const text = whyNotMerged(leader.resource, other.resource);
   return text === undefined ? undefined : { kind: "differs", text };
 }
 
-function whyLimited(leader: Contender, other: Contender, limits: Limits): Difference | undefined {
+function whyLimited(leader: HostClaim, other: HostClaim, limits: Limits): Difference | undefined {
   if (limits.mayFill(other.part.name, leader.namespace)) return undefined;
   return { kind: "limited", text: `may not fill the namespace ${leader.namespace}` };
 }
 
-function haveSame(a: ReadonlySet<Contender>, b: ReadonlySet<Contender>): boolean {
+function haveSame(a: ReadonlySet<HostClaim>, b: ReadonlySet<HostClaim>): boolean {
   if (a.size !== b.size) return false;
   const others = b.values();
   for (const one of a) if (one !== others.next().value) return false;

@@ -12,8 +12,8 @@ import type { ClientViews, ViewKind } from "../../view/client_views.ts";
 import { type ClientPlace, placeOf } from "../../view/client_place.ts";
 import { NO_REVISION, revisionOf, Revisions } from "../../view/revisions.ts";
 import { LimitedSelects, type Select, Views } from "../../view/select.ts";
-import { Reaches } from "../../view/rules/sidecar_scopes.ts";
-import type { Reach } from "../../view/rules/sidecars.ts";
+import { SidecarScopes } from "../../view/rules/sidecar_scopes.ts";
+import type { SidecarScope } from "../../view/rules/sidecars.ts";
 
 /** What is settled for one peer. */
 export interface Assignment {
@@ -36,7 +36,7 @@ export const UNASSIGNED: Assignment = { kind: "istio", select: EVERYTHING };
 type ByKind = Map<string, Snapshot>;
 
 /** A view that was asked for. */
-type Asked = readonly [kind: ViewKind, select: Select, reach?: Reach];
+type Asked = readonly [kind: ViewKind, select: Select, reach?: SidecarScope];
 
 /** Knows the newest publication and its rules, and makes each view once for all peers that share it. */
 export class Assignments {
@@ -46,7 +46,7 @@ export class Assignments {
   /** Client views that were asked for since the newest publication. */
   readonly #asked = new Map<Select, Map<string, Asked>>();
   readonly #limited = new LimitedSelects();
-  readonly #reaches = new Reaches();
+  readonly #reaches = new SidecarScopes();
   readonly #revisions = new Revisions();
   /** Selects of a rule (or of none), by the revision of the peer. */
   readonly #selects = new Map<PeerRule | undefined, Map<string, Select>>();

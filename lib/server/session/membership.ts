@@ -9,7 +9,7 @@ import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 
 /** What a stream is to bring its peer to. */
-export interface Goal {
+export interface DesiredState {
   readonly wave: number;
   readonly step: number;
   /** Id of the wave's snapshot. */
@@ -19,14 +19,14 @@ export interface Goal {
 }
 
 /** The last word of a stream. */
-export type Word = Pick<Member, "answered" | "refusal">;
+export type AckState = Pick<Member, "answered" | "refusal">;
 
-const NO_WORD: Word = { answered: 0 };
+const NO_WORD: AckState = { answered: 0 };
 
 /** Keeps the last word of one stream. Costs nothing until it is asked, or a NACK comes. */
 export class Membership {
   readonly #answers: () => Answers;
-  #goal: Goal | undefined;
+  #goal: DesiredState | undefined;
   #word = NO_WORD;
   #spared = false;
 
@@ -35,7 +35,7 @@ export class Membership {
   }
 
   /** Absent until there is a view for the peer. */
-  get goal(): Goal | undefined {
+  get goal(): DesiredState | undefined {
     return this.#goal;
   }
 
@@ -50,7 +50,7 @@ export class Membership {
   }
 
   /** The stream's machine has been given this. */
-  aim(goal: Goal): void {
+  aim(goal: DesiredState): void {
     if (goal.wave !== this.#goal?.wave) this.#word = NO_WORD;
     this.#goal = goal;
   }
@@ -63,7 +63,7 @@ export class Membership {
   }
 
   /** The last word on the steps of a wave. */
-  wordOn(wave: number): Word {
+  wordOn(wave: number): AckState {
     if (this.#goal?.wave !== wave) return NO_WORD;
     const { step } = this.#goal;
     const { complete, refusal } = this.#answers();

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Clock } from "../../base/clock.ts";
-import { Allowance, type Rate } from "../../base/token_bucket.ts";
+import { type Rate, TokenBucket } from "../../base/token_bucket.ts";
 
 /** Reopenings and refusals that are answered at once. Changes that are accepted do not count. */
 const PACE: Rate = { burst: 20, perSecond: 2 };
@@ -22,9 +22,9 @@ export interface PacingOptions {
 }
 
 /** The pace of one stream. */
-export class Pacing {
+export class ResponseThrottle {
   readonly #options: PacingOptions;
-  readonly #allowance = new Allowance(PACE);
+  readonly #allowance = new TokenBucket(PACE);
   #holding = false;
 
   constructor(options: PacingOptions) {

@@ -14,8 +14,8 @@ import type { Message } from "../../wire/compose.ts";
 import { type Assignment, UNASSIGNED } from "./assignments.ts";
 import { DubboStart, type DubboStarts } from "./dubbo_start.ts";
 import { InFlight } from "./in_flight.ts";
-import { type Goal, Membership } from "./membership.ts";
-import { Pacing } from "./response_throttle.ts";
+import { type DesiredState, Membership } from "./membership.ts";
+import { ResponseThrottle } from "./response_throttle.ts";
 import { factsOf, identitiesOf } from "./peer_facts.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Attachment, Sender } from "../../net/grpc/sender.ts";
@@ -62,7 +62,7 @@ export class Session<Request> implements SessionInfo {
   readonly #machine: StreamMachine<Request>;
   readonly #attachment: Attachment;
   readonly #inFlight: InFlight;
-  readonly #pacing: Pacing;
+  readonly #pacing: ResponseThrottle;
   readonly #transitions: TransitionTimer;
   readonly #start: DubboStart;
   readonly #membership = new Membership(() => this.#machine.answers());
@@ -91,7 +91,7 @@ export class Session<Request> implements SessionInfo {
     this.#attachment = parts.sender.attach(parts.stream, () => this.#next(), {
       onCut: () => parts.observer.cut(this),
     });
-    this.#pacing = new Pacing({
+    this.#pacing = new ResponseThrottle({
       clock: parts.clock,
       signal: parts.stream.signal,
       held: () => parts.observer.paced(this),
@@ -157,7 +157,7 @@ export class Session<Request> implements SessionInfo {
     return transition && since !== undefined ? { phase: transition.phase, since } : undefined;
   }
 
-  get goal(): Goal | undefined {
+  get goal(): DesiredState | undefined {
     return this.#membership.goal;
   }
 

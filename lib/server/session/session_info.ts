@@ -8,7 +8,7 @@ import type { Event, Push, SubscriptionStatus, TransitionPhase } from "../../pro
 import type { Member } from "../../rollout/member.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { BriefNode } from "./brief_node.ts";
-import type { Goal } from "./membership.ts";
+import type { DesiredState } from "./membership.ts";
 
 /** The wire protocols a session can speak. */
 export type ProtocolName =
@@ -103,7 +103,7 @@ export interface SessionInfo {
   /** The transition under way; absent: none. */
   readonly transition?: SessionTransition | undefined;
   /** What it is to bring its peer to; absent: there is nothing for it yet. */
-  readonly goal?: Goal | undefined;
+  readonly goal?: DesiredState | undefined;
   /** What a rollout is to know of it; undefined before its first request. */
   member?(): Member | undefined;
   subscriptions(): readonly SubscriptionStatus[];

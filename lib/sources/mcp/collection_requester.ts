@@ -12,7 +12,7 @@ import { answerDeadline } from "../../net/grpc/answer_deadline.ts";
 import type { StreamEnd } from "./source_memory.ts";
 import type { Traffic } from "../../net/http2/traffic.ts";
 
-/** What {@link Asking} works with. */
+/** What {@link CollectionRequester} works with. */
 export interface AskingOptions {
   readonly machine: McpSinkMachine;
   /** Whether one collection is asked for at a time. */
@@ -34,7 +34,7 @@ const PATIENCE = 10_000;
 const AT_ONCE = 30_000;
 
 /** Asks on one stream. */
-export class Asking {
+export class CollectionRequester {
   readonly #options: AskingOptions;
   #askedAt = -Infinity;
 

@@ -7,9 +7,9 @@ import { takesBearers } from "../../model/access.ts";
 import { boundsOf } from "../../model/bounds.ts";
 import { KINDS } from "../../model/kind.ts";
 import type { LimitSettings, ReceiveSettings, Settings } from "../../model/settings.ts";
-import type { Judge } from "../../ingest/received.ts";
+import type { PushValidator } from "../../ingest/received.ts";
 import type { SourceRegistry } from "../../ingest/registry.ts";
-import { steadyClock } from "../../base/clock.ts";
+import { monotonicClock } from "../../base/clock.ts";
 import { ListenError } from "../../net/listen/listener.ts";
 import { Receiver } from "./receiver.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
@@ -27,9 +27,9 @@ import { fixedPart } from "../../net/listen/live_access.ts";
 import { SourceAccess } from "./source_access.ts";
 
 /** What the door leads to. */
-export interface ReceiverDoorOptions extends Omit<ListenersOptions, "server"> {
+export interface ReceiverListenerOptions extends Omit<ListenersOptions, "server"> {
   readonly registry: SourceRegistry;
-  readonly judge: Judge;
+  readonly judge: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
   /** Told of a token file that cannot be used, and when it can again (undefined). Must not throw. */
@@ -51,12 +51,12 @@ interface Open extends AsyncDisposable {
 }
 
 /** Lets sources in, where the settings say so. */
-export class ReceiverDoor implements AsyncDisposable {
-  readonly #options: ReceiverDoorOptions;
+export class ReceiverListener implements AsyncDisposable {
+  readonly #options: ReceiverListenerOptions;
   #configured: string | undefined;
   #open: Open | undefined;
 
-  constructor(options: ReceiverDoorOptions) {
+  constructor(options: ReceiverListenerOptions) {
     this.#options = options;
   }
 
@@ -130,7 +130,7 @@ export class ReceiverDoor implements AsyncDisposable {
         judge,
         sender,
         observer,
-        clock: steadyClock,
+        clock: monotonicClock,
         inbox: { bytes: Math.max(LEAST_WAITING, 4 * maxReceive) },
       }),
     );

@@ -6,13 +6,13 @@
 import { rightsKey } from "../../model/access.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { kindByCollection } from "../../model/kind.ts";
-import type { Judge } from "../../ingest/received.ts";
+import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
 import { relationOf } from "../../protocol/mcp/duplicate_streams.ts";
 import { type InboxLimits, InboxRoom } from "../../base/inbox.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
-import { Receiving } from "./receiver_stream.ts";
+import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
 import { RESOURCE_SINK_PATH } from "../../sinks/mcp/link.ts";
@@ -38,7 +38,7 @@ export interface ReceiverOptions {
   /** MCP collections to ask for. */
   readonly collections: readonly string[];
   readonly registry: SourceRegistry;
-  readonly judge: Judge;
+  readonly judge: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
   readonly clock: Clock;
@@ -57,8 +57,8 @@ const HOW_TO_NAME = `certificate, by token, or by the header ${INSTANCE_HEADER}`
 export class Receiver implements AsyncDisposable {
   readonly #options: ReceiverOptions;
   readonly #inbox: InboxLimits;
-  readonly #room: InboxRoom;
-  readonly #live = new Map<PushStream, Receiving>();
+  readonly #limiter: InboxRoom;
+  readonly #live = new Map<PushStream, ReceiverStream>();
   /** What each stream was let in with. */
   readonly #rights = new WeakMap<PushStream, string>();
   readonly #working = new Set<Promise<void>>();
@@ -73,7 +73,7 @@ export class Receiver implements AsyncDisposable {
       bytes: 64 * 1024 * 1024,
       ...options.inbox,
     };
-    this.#room = new InboxRoom(options.room ?? 4 * this.#inbox.bytes);
+    this.#limiter = new InboxRoom(options.room ?? 4 * this.#inbox.bytes);
   }
 
   /** Adds ResourceSink to a server. */
@@ -192,11 +192,11 @@ export class Receiver implements AsyncDisposable {
     const { skip } = memory;
     const cautious = connection.cautious || memory.cautious;
     const key = ++this.#keys;
-    const receiving = new Receiving({
+    const receiving = new ReceiverStream({
       ...{ key, stream, connection, skip, cautious, namedBy: by, instance, resumes, nodeId },
       ...{ collections, answered: (collection) => memory.answered(collection) },
       ...{ judge, sender, observer, clock, unsaved: memory.unsaved },
-      inbox: (givenUp) => this.#room.open(this.#inbox, givenUp),
+      inbox: (givenUp) => this.#limiter.open(this.#inbox, givenUp),
     });
     const working = receiving.done.finally(() => this.#working.delete(working));
     this.#working.add(working);

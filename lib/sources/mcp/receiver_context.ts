@@ -4,7 +4,7 @@
  * @module
  */
 import { McpSinkMachine } from "../../protocol/mcp/sink.ts";
-import type { Judge } from "../../ingest/received.ts";
+import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Inbox } from "../../base/inbox.ts";
 import type { Retries } from "../../base/pace.ts";
@@ -30,7 +30,7 @@ export interface ReceivingParts {
   /** `sink_node.id`. */
   readonly nodeId: string;
   readonly collections: readonly string[];
-  readonly judge: Judge;
+  readonly judge: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
   readonly clock: Clock;

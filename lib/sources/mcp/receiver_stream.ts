@@ -7,10 +7,10 @@
 import { formatHostPort } from "../../base/host_port.ts";
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
-import type { Judgement, PushHead } from "../../ingest/received.ts";
+import type { PushHead, ValidationResult } from "../../ingest/received.ts";
 import { requestResourcesCodec } from "../../wire/messages.ts";
 import { readResourcesHead, type ResourcesHead } from "../../wire/resources_head.ts";
-import { Asking } from "./collection_requester.ts";
+import { CollectionRequester } from "./collection_requester.ts";
 import type { Inbox } from "../../base/inbox.ts";
 import { Pace } from "../../base/pace.ts";
 import { PushAnswers } from "./push_answers.ts";
@@ -41,14 +41,14 @@ const TOO_MANY = "more than can be kept: wait for the answer before the next pus
 const NO_ROOM = "sources send more than can be kept for now, this one the most: come again later";
 
 /** One stream of a source at work. It ends with its stream. */
-export class Receiving implements ReceivedStreamInfo {
+export class ReceiverStream implements ReceivedStreamInfo {
   readonly key: number;
   readonly openedAt: number;
   /** Resolves when the stream is over and nothing of it is worked on any more. */
   readonly done: Promise<void>;
   readonly #parts: ReceivingParts;
   readonly #machine: McpSinkMachine;
-  readonly #asking: Asking;
+  readonly #asking: CollectionRequester;
   readonly #attachment: Attachment;
   readonly #inbox: Inbox;
   readonly #answers: PushAnswers;
@@ -70,7 +70,12 @@ export class Receiving implements ReceivedStreamInfo {
     const wake = () => this.#attachment.wake();
     const shared = { machine: this.#machine, clock, signal: stream.signal, wake };
     const { traffic } = stream;
-    this.#asking = new Asking({ ...shared, traffic, cautious: parts.cautious, skip: parts.skip });
+    this.#asking = new CollectionRequester({
+      ...shared,
+      traffic,
+      cautious: parts.cautious,
+      skip: parts.skip,
+    });
     this.#answers = new PushAnswers({ ...shared, failed: (error) => this.#fail(error) });
     this.#unsaved = new Unsaved({
       clock,
@@ -239,7 +244,7 @@ export class Receiving implements ReceivedStreamInfo {
       namespaces: connection.namespaces,
       queue: connection.name,
     } as const;
-    let judgement: Judgement;
+    let judgement: ValidationResult;
     try {
       judgement = await judge(bytes, options, this.#signal);
     } catch (error) {

@@ -12,15 +12,15 @@ import { systemClock } from "../../base/clock.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import { nameSource, type NamingOptions } from "./source_name.ts";
 import type { TokenIndex } from "../../net/auth/token_index.ts";
-import { Warden } from "../../net/auth/stream_authorizer.ts";
+import { StreamAuthorizer } from "../../net/auth/stream_authorizer.ts";
 import { Keyring } from "../../net/auth/keyring.ts";
-import type { ReceiverDoorOptions } from "./listener.ts";
+import type { ReceiverListenerOptions } from "./listener.ts";
 
-type Options = Pick<ReceiverDoorOptions, "folder" | "ports" | "observer" | "tokenProblem">;
+type Options = Pick<ReceiverListenerOptions, "folder" | "ports" | "observer" | "tokenProblem">;
 
 /** How sources are named now, and a warden that goes by it. Disposing it ends watching. */
 export class SourceAccess implements NamingOptions, AsyncDisposable {
-  readonly warden: Warden;
+  readonly warden: StreamAuthorizer;
   readonly unproven: boolean;
   readonly #keyring: Keyring;
   #receive: ReceiveSettings;
@@ -38,7 +38,7 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
       },
       onChange: () => this.#changed(),
     });
-    this.warden = new Warden({
+    this.warden = new StreamAuthorizer({
       clock: systemClock,
       decide: (stream) => this.#decide(stream),
       denied: ({ peer }, why) => observer.denied(formatHostPort(peer.address, peer.port), why),

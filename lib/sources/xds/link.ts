@@ -6,7 +6,7 @@
  */
 import { formatHostPort } from "../../base/host_port.ts";
 import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
-import type { Judge } from "../../ingest/received.ts";
+import type { PushValidator } from "../../ingest/received.ts";
 import type { SourceConnection, SourceRegistry } from "../../ingest/registry.ts";
 import type { Clock } from "../../base/clock.ts";
 import { Redial } from "../../base/backoff.ts";
@@ -15,7 +15,7 @@ import type { DialTarget } from "../../net/dial/dial_target.ts";
 import { ADS_PATHS } from "../../net/grpc/method_paths.ts";
 import { NameLookUp } from "../../net/dns/lookup.ts";
 import type { Serves } from "./node.ts";
-import { PullKnowledge } from "./server_capabilities.ts";
+import { ServerCapabilities } from "./server_capabilities.ts";
 import { PullStream } from "./stream.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
@@ -51,7 +51,7 @@ export interface PullObserver {
 /** What all links share. */
 export interface PullContext {
   readonly registry: SourceRegistry;
-  readonly judge: Judge;
+  readonly judge: PushValidator;
   readonly sender: Sender;
   readonly dial: PullDial;
   readonly resolve: Resolve;
@@ -97,7 +97,7 @@ export class PullLink implements AsyncDisposable {
   readonly #done: Promise<void>;
   readonly #lookUp: NameLookUp;
   /** By address. */
-  #knowledge = new Map<string, PullKnowledge>();
+  #knowledge = new Map<string, ServerCapabilities>();
   /** Counts up at each failure, so that the next address is tried. */
   #turn = 0;
   /** Addresses behind the name. */
@@ -160,7 +160,7 @@ export class PullLink implements AsyncDisposable {
 
   /** Dials and stays until the stream is over; gives the reason and, where back-off is not to decide, the delay. */
   async #once(signal: AbortSignal): Promise<Lost> {
-    let knowledge: PullKnowledge | undefined;
+    let knowledge: ServerCapabilities | undefined;
     try {
       const host = await this.#pick(signal);
       this.#address = formatHostPort(host ?? this.target.host, this.target.port);
@@ -198,10 +198,10 @@ export class PullLink implements AsyncDisposable {
     return found[this.#turn % found.length];
   }
 
-  #know(address: string): PullKnowledge {
+  #know(address: string): ServerCapabilities {
     let knowledge = this.#knowledge.get(address);
     if (knowledge === undefined) {
-      knowledge = new PullKnowledge();
+      knowledge = new ServerCapabilities();
       this.#knowledge.set(address, knowledge);
     }
     return knowledge;
@@ -224,7 +224,7 @@ export class PullLink implements AsyncDisposable {
 
   async #stay(
     stream: PushStream,
-    knowledge: PullKnowledge,
+    knowledge: ServerCapabilities,
     signal: AbortSignal,
   ): Promise<Lost> {
     const { registry, clock } = this.#context;
@@ -255,7 +255,7 @@ export class PullLink implements AsyncDisposable {
     }
   }
 
-  #open(stream: PushStream, source: SourceConnection, knowledge: PullKnowledge): PullStream {
+  #open(stream: PushStream, source: SourceConnection, knowledge: ServerCapabilities): PullStream {
     const { judge, sender, clock, instance, observer, serves = () => false } = this.#context;
     const { url } = this.target;
     const { variant } = knowledge;

@@ -60,7 +60,7 @@ const NO_NAMED_TYPE: ReadonlySet<StatusName> = new Set(["INVALID_ARGUMENT", "NOT
 const MOST_FRUITLESS = 12;
 
 /** The knowledge of one server's address. */
-export class PullKnowledge {
+export class ServerCapabilities {
   #variant: AdsVariant = "delta";
   #oneByOne = false;
   /** Streams in a row without any response, though types were left out. */

@@ -10,18 +10,18 @@ import {
   type AdsRequest,
   type AdsTypeStatus,
 } from "../../protocol/xds/ads_client.ts";
-import type { Judge, Judgement } from "../../ingest/received.ts";
+import type { PushValidator, ValidationResult } from "../../ingest/received.ts";
 import type { SourceConnection } from "../../ingest/registry.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Message } from "../../wire/compose.ts";
 import { type DiscoveryHead, readDiscoveryHead } from "../../wire/discovery_head.ts";
 import { deltaDiscoveryRequestCodec, discoveryRequestCodec } from "../../wire/messages.ts";
-import { Allowance } from "../../base/token_bucket.ts";
+import { TokenBucket } from "../../base/token_bucket.ts";
 import { answerDeadline } from "../../net/grpc/answer_deadline.ts";
 import { PullInbox, type UnjudgedResponse } from "./inbox.ts";
 import { circleWith, pullNode, type Serves } from "./node.ts";
 import { PullVersions } from "./versions.ts";
-import type { PullKnowledge, StreamEnd } from "./server_capabilities.ts";
+import type { ServerCapabilities, StreamEnd } from "./server_capabilities.ts";
 import { type PushStream, STATUS_CODES, type StatusName } from "../../net/grpc/push_stream.ts";
 import type { Attachment, Sender } from "../../net/grpc/sender.ts";
 import { WITHHELD_HEADER } from "../../server/session/withholding.ts";
@@ -30,8 +30,8 @@ import { WITHHELD_HEADER } from "../../server/session/withholding.ts";
 export interface PullStreamParts {
   readonly stream: PushStream;
   readonly source: SourceConnection;
-  readonly knowledge: PullKnowledge;
-  readonly judge: Judge;
+  readonly knowledge: ServerCapabilities;
+  readonly judge: PushValidator;
   readonly sender: Sender;
   readonly clock: Clock;
   /** Our name: a server that has it too is ourselves. */
@@ -50,7 +50,7 @@ const ONE_BY_ONE = 5000;
 /** Responses of other types are ignored, so they fill no queue and need a limit of their own. */
 const UNASKED_RATE = { burst: 1000, perSecond: 100 };
 
-type Accepted = Extract<Judgement, { kind: "accepted" }>;
+type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 /** One stream at work, until it is over. */
 export class PullStream {
@@ -62,7 +62,7 @@ export class PullStream {
   readonly #versions: PullVersions;
   /** Types of which a difference was refused, so that the next builds upon what we do not have. */
   readonly #inDoubt = new Set<string>();
-  readonly #unasked = new Allowance(UNASKED_RATE);
+  readonly #unasked = new TokenBucket(UNASKED_RATE);
   #wake: () => void = () => {};
   #answered = false;
   /** Whether answers of older versions are no longer waited for, and that is to be acted on. */
@@ -199,7 +199,7 @@ export class PullStream {
     this.#attachment.wake();
   }
 
-  #refuse(judgement: Extract<Judgement, { kind: "refused" }>): Refusal {
+  #refuse(judgement: Extract<ValidationResult, { kind: "refused" }>): Refusal {
     const { head: { type }, message } = judgement;
     this.#versions.refused(kindByTypeUrl(type)?.kind, type);
     this.#parts.source.refused(judgement);

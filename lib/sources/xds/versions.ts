@@ -6,10 +6,10 @@
  *
  * @module
  */
-import type { Judgement } from "../../ingest/received.ts";
-import type { PullKnowledge } from "./server_capabilities.ts";
+import type { ValidationResult } from "../../ingest/received.ts";
+import type { ServerCapabilities } from "./server_capabilities.ts";
 
-type Accepted = Extract<Judgement, { kind: "accepted" }>;
+type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 /** What becomes of an accepted response. */
 export interface VersionVerdict {
@@ -29,11 +29,11 @@ interface KindState {
 
 /** The versions of every kind on one stream. */
 export class PullVersions {
-  readonly #knowledge: PullKnowledge;
+  readonly #knowledge: ServerCapabilities;
   readonly #kinds = new Map<string, KindState>();
   #patient = true;
 
-  constructor(knowledge: PullKnowledge) {
+  constructor(knowledge: ServerCapabilities) {
     this.#knowledge = knowledge;
   }
 

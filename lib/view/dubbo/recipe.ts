@@ -5,13 +5,13 @@
  *
  * @module
  */
-import type { Recipe } from "../translator.ts";
+import type { Translator } from "../translator.ts";
 import { DubboApplication } from "./application.ts";
 import { DUBBO_ROUTES, dubboListener } from "./listener.ts";
 import { type DubboHost, dubboRoutes } from "./routes.ts";
 
 /** How Dubbo applications are served. */
-export const dubboRecipe: Recipe<DubboHost | undefined> = {
+export const dubboRecipe: Translator<DubboHost | undefined> = {
   standing() {
     return {
       resources: { Listener: [dubboListener()] },

@@ -12,7 +12,7 @@ import type {
   Contribution,
   OwnedPart,
   Part,
-  Recipe,
+  Translator,
   ViewFinding,
 } from "../translator.ts";
 import type { ServedService, Traffic, ViewContext } from "../served_service.ts";
@@ -28,7 +28,7 @@ import { RouteAssembler, type RoutePart, routePart, routesName } from "./route.t
 /** What a service adds to resources that it shares with others. */
 export type EnvoyPart = ListenerPart | RoutePart;
 
-class EnvoyRecipe implements Recipe<EnvoyPart> {
+class EnvoyRecipe implements Translator<EnvoyPart> {
   readonly #routes = new RouteAssembler();
 
   contribute(served: ServedService, context: ViewContext): Contribution<EnvoyPart> {
@@ -57,7 +57,7 @@ class EnvoyRecipe implements Recipe<EnvoyPart> {
 }
 
 /** The recipe of Envoys' views. */
-export const envoyRecipe: Recipe<EnvoyPart> = new EnvoyRecipe();
+export const envoyRecipe: Translator<EnvoyPart> = new EnvoyRecipe();
 
 /** What one service adds, port by port. */
 class Gathered {

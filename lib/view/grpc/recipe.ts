@@ -12,7 +12,7 @@
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
 import { routeConfigurationCodec } from "../../wire/messages.ts";
-import type { Contribution, Part, Recipe } from "../translator.ts";
+import type { Contribution, Part, Translator } from "../translator.ts";
 import type { Addresses, ServedService } from "../served_service.ts";
 import { settleDomains } from "../shared/domains.ts";
 import { isIpAddress, lookedUp } from "../shared/looked_up.ts";
@@ -34,7 +34,7 @@ import { type GrpcListener, grpcListener, listenerParts } from "./listeners.ts";
 import { grpcRoutes, leadsNowhere, nowhere, routesName } from "./routes.ts";
 
 /** How gRPC programs are served. */
-export const grpcRecipe: Recipe<GrpcListener> = {
+export const grpcRecipe: Translator<GrpcListener> = {
   contribute(served, _context, addresses) {
     return new GrpcService(served, addresses).contribution();
   },

@@ -7,7 +7,7 @@
 import type { Target, Traffic } from "../served_service.ts";
 
 /** Who aims at which host. */
-export class Aims {
+export class DestinationIndex {
   readonly #byHost = new Map<string, Set<string>>();
   readonly #byKey = new Map<string, readonly string[]>();
 

@@ -58,7 +58,7 @@ export function namespaceOf(objectName: string): string {
 }
 
 /** The objects of one kind, by the hosts that they are of. */
-export class Rulings<Content> {
+export class HostRuleIndex<Content> {
   readonly #options: RulingsOptions<Content>;
   /** Namespace of the clients; undefined: they say none. */
   readonly #client: string | undefined;

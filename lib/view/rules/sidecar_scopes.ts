@@ -7,10 +7,10 @@
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { ClientPlace } from "../client_place.ts";
 import { Limits } from "../limits.ts";
-import { type Reach, Sidecars } from "./sidecars.ts";
+import { Sidecars, type SidecarScope } from "./sidecars.ts";
 
 /** Knows the reaches of the snapshot taken last. */
-export class Reaches {
+export class SidecarScopes {
   readonly #sidecars = new Sidecars();
   readonly #limits = new Limits();
 
@@ -21,7 +21,7 @@ export class Reaches {
   }
 
   /** What a client at this place sees; undefined: everything, by rules that ask nothing of it. */
-  reachOf(place: ClientPlace): Reach | undefined {
+  reachOf(place: ClientPlace): SidecarScope | undefined {
     const sidecar = this.#sidecars.reachOf(place);
     const client = this.#limits.placeOf(place);
     if (client === undefined) return sidecar;

@@ -14,7 +14,7 @@ import { namespaceOf } from "./host_rule_index.ts";
 import { covers } from "./virtual_routes.ts";
 
 /** What a client sees. */
-export interface Reach {
+export interface SidecarScope {
   /** The same for all who see the same. */
   readonly key: string;
   /** Whether it sees a service of this namespace with this host. */
@@ -32,7 +32,7 @@ interface Sidecar {
   /** Absent: it is for every client of its namespace. */
   readonly labels?: Readonly<Record<string, string>>;
   /** Absent: they see everything. */
-  readonly reach?: Reach;
+  readonly reach?: SidecarScope;
 }
 
 /** Knows the Sidecars of the collection taken last. */
@@ -51,7 +51,7 @@ export class Sidecars {
   }
 
   /** What a client at this place sees; undefined: everything. */
-  reachOf(client: ClientPlace): Reach | undefined {
+  reachOf(client: ClientPlace): SidecarScope | undefined {
     const { namespace } = client;
     if (namespace === undefined) return undefined;
     const here = this.#byNamespace.get(namespace) ?? [];
@@ -81,7 +81,10 @@ function sidecarOf({ name, bytes }: Resource): Sidecar | undefined {
 }
 
 /** What all its listeners together let through: which port one is for is not heeded. */
-function reachOf(egress: readonly { readonly hosts: readonly string[] }[], own: string): Reach {
+function reachOf(
+  egress: readonly { readonly hosts: readonly string[] }[],
+  own: string,
+): SidecarScope {
   const texts = egress.flatMap(({ hosts }) => hosts).map((text) => {
     const slash = text.indexOf("/");
     const namespace = text.slice(0, Math.max(0, slash));

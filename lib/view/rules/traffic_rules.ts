@@ -20,7 +20,7 @@ import type { Collection } from "../../snapshot/collection.ts";
 import type { TrafficPolicy } from "../../wire/messages.ts";
 import type { ClientPlace } from "../client_place.ts";
 import { type Destination, destinationRuling, routesRuling } from "./rule_objects.ts";
-import { namespaceOf, type Ruling, Rulings, type Standpoint } from "./host_rule_index.ts";
+import { HostRuleIndex, namespaceOf, type Ruling, type Standpoint } from "./host_rule_index.ts";
 import { ROOT_NAMESPACE } from "./sidecars.ts";
 import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";
@@ -42,17 +42,17 @@ export interface RuleStanding {
 
 /** Knows the rules of the snapshot taken last. */
 export class TrafficRules {
-  readonly #routes: Rulings<VirtualRoutes>;
-  readonly #destinations: Rulings<Destination>;
+  readonly #routes: HostRuleIndex<VirtualRoutes>;
+  readonly #destinations: HostRuleIndex<Destination>;
 
   /** `client`: for clients at this place alone; absent: for those that say nothing of where they are. */
   constructor(client?: ClientPlace) {
-    this.#routes = new Rulings<VirtualRoutes>({
+    this.#routes = new HostRuleIndex<VirtualRoutes>({
       parse: (resource, context) => routesRuling(resource, context, client),
       distance: audienceDistance,
       nearerFirst: false,
     }, client?.namespace);
-    this.#destinations = new Rulings<Destination>({
+    this.#destinations = new HostRuleIndex<Destination>({
       parse: (resource, context) => destinationRuling(resource, context, client),
       distance: homeDistance,
       nearerFirst: true,

@@ -12,7 +12,7 @@ import { protocolClass } from "../shared/names.ts";
 import type { TrafficRules } from "./traffic_rules.ts";
 
 /** A VirtualService with hosts that no service has. */
-export interface Stray {
+export interface UnmatchedVirtualService {
   /** `VirtualService namespace/name`: the key of no service. */
   readonly key: string;
   /** Its hosts that no service has, and the ports on which they are served. No endpoints. */
@@ -49,7 +49,7 @@ export function hasUsualPort({ ports }: Service): boolean {
 }
 
 /** The VirtualServices with hosts that no service has, each once, in no order. */
-export function straysOf(options: StraysOptions): readonly Stray[] {
+export function straysOf(options: StraysOptions): readonly UnmatchedVirtualService[] {
   const { rules, client = "" } = options;
   const lost = [...rules.ruledHosts()].filter((host) => isLost(host, options.homes));
   const byRule = Map.groupBy(lost, (host) => {
@@ -77,7 +77,7 @@ function strayOf(
   name: string,
   hosts: readonly string[],
   options: StraysOptions,
-): Stray | undefined {
+): UnmatchedVirtualService | undefined {
   const { rules, homes, client = "" } = options;
   const traffic = rules.of({ hosts, namespace: client });
   const wanted = portsFor(hosts, homes);

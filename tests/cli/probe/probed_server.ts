@@ -1,5 +1,5 @@
 /**
- * Servers to probe: our own over a hub, and ones that misbehave.
+ * Servers to probe: our own over a cache, and ones that misbehave.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { listen, type Listener, type ListenOptions } from "../../../lib/net/listen/listener.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
@@ -30,9 +30,9 @@ export function entry(name: string, host: string): Resource {
   return { name, version, bytes };
 }
 
-/** Our own server, on a loopback port, over a hub. */
+/** Our own server, on a loopback port, over a cache. */
 export class ProbedServer implements AsyncDisposable {
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly sessions: Sessions;
   readonly #sender = new Sender({ now: () => performance.now() });
   readonly #server: PushServer;
@@ -42,7 +42,7 @@ export class ProbedServer implements AsyncDisposable {
     this.#server = server;
     this.#listener = listener;
     this.sessions = new Sessions({
-      targets: this.hub,
+      targets: this.cache,
       sender: this.#sender,
       observer: observers(),
       clock: systemClock,
@@ -74,7 +74,7 @@ export class ProbedServer implements AsyncDisposable {
     const collections = new Map(empty.collections);
     collections.set("ServiceEntry", Collection.of(MCP_RESOURCE_TYPE_URL, resources));
     const snapshot = makeSnapshot({ ...empty, collections });
-    this.hub.publish({ snapshot, changedAt: Date.now() });
+    this.cache.publish({ snapshot, changedAt: Date.now() });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

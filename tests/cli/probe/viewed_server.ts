@@ -11,7 +11,7 @@ import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import { xdsResolvers } from "../../../lib/protocol/xds/resolver.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { applyChanges } from "../../../lib/snapshot/apply.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { listen, type Listener } from "../../../lib/net/listen/listener.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
@@ -27,7 +27,7 @@ import { folder } from "../command.ts";
 
 /** A server on a loopback port. Disposing it ends it. */
 export class ViewedServer implements AsyncDisposable {
-  readonly #hub = new Hub();
+  readonly #cache = new SnapshotCache();
   readonly #sender = new Sender({ now: () => performance.now() });
   readonly #server: PushServer;
   readonly #listener: Listener;
@@ -37,7 +37,7 @@ export class ViewedServer implements AsyncDisposable {
     this.#server = server;
     this.#listener = listener;
     this.sessions = new Sessions({
-      targets: this.#hub,
+      targets: this.#cache,
       sender: this.#sender,
       observer: observers(),
       clock: systemClock,
@@ -77,9 +77,9 @@ export class ViewedServer implements AsyncDisposable {
     const { result, findings } = readConfig(`${dir.path}/pinnace.yaml`);
     const { changes, settings } = result;
     if (settings === undefined) throw new Error(JSON.stringify(findings));
-    const before = this.#hub.current?.snapshot ?? emptySnapshot(settings);
+    const before = this.#cache.current?.snapshot ?? emptySnapshot(settings);
     const snapshot = applyChanges(before, changes, settings, { full: true });
-    this.#hub.publish({ snapshot, changedAt: Date.now() });
+    this.#cache.publish({ snapshot, changedAt: Date.now() });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -5,7 +5,7 @@ import {
   type FsEvents,
   type WatcherOptions,
 } from "../../../lib/config/watch/watch.ts";
-import { steadyNow } from "../../../lib/base/monotonic_time.ts";
+import { monotonicNow } from "../../../lib/base/monotonic_time.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
 
@@ -62,9 +62,9 @@ class Watched implements AsyncDisposable {
   }
 
   async #until(holds: () => boolean, found: () => string): Promise<void> {
-    const deadline = steadyNow() + 10_000;
+    const deadline = monotonicNow() + 10_000;
     while (!holds()) {
-      assert(steadyNow() < deadline, `waited in vain: ${found()}`);
+      assert(monotonicNow() < deadline, `waited in vain: ${found()}`);
       await delay(10);
     }
   }
@@ -91,11 +91,11 @@ const delay = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 Deno.test("watch: a file saved in place", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")));
-  const before = steadyNow();
+  const before = monotonicNow();
   folder.write("c.yaml", text("a", "b"));
   await watched.until("a", "b");
   const since = watched.sinceTimes[0]!;
-  assert(since >= before && since <= steadyNow(), "the time is that of the first event");
+  assert(since >= before && since <= monotonicNow(), "the time is that of the first event");
 });
 
 Deno.test("watch: a file saved under another name and renamed over", async () => {
@@ -183,9 +183,9 @@ Deno.test("watch: files come and go in an included folder, which goes and comes 
 Deno.test("watch: many saves a second are merged, but none waits longer than max", async () => {
   using folder = new TempFolder();
   await using watched = await started(folder.write("c.yaml", text("a")), { quiet: 100, max: 300 });
-  const start = steadyNow();
+  const start = monotonicNow();
   let count = 0;
-  while (steadyNow() - start < 1200) {
+  while (monotonicNow() - start < 1200) {
     folder.write("c.yaml", text(`n${++count}`));
     await delay(5);
   }

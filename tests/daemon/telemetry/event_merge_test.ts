@@ -3,21 +3,21 @@ import { assertEquals } from "@std/assert";
 import { EventLog } from "../../../lib/admin/events.ts";
 import { type Cause, MAX_CAUSES } from "../../../lib/model/cause.ts";
 import { Publisher } from "../../../lib/publish/publisher.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { FakeClock, settle } from "../../base/fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "../../publish/loads.ts";
 
 class Bench implements AsyncDisposable {
   readonly clock = new FakeClock();
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly events = new EventLog({ now: () => this.clock.now() });
   readonly store = new ScriptedStore();
   readonly publisher: Publisher;
 
   constructor() {
-    const { hub, store, clock } = this;
-    hub.subscribe((publication) => void this.events.published(publication));
-    this.publisher = new Publisher({ hub, store, clock });
+    const { cache, store, clock } = this;
+    cache.subscribe((publication) => void this.events.published(publication));
+    this.publisher = new Publisher({ cache, store, clock });
   }
 
   /** A file says this of `a/<file>`. */
@@ -102,11 +102,11 @@ Deno.test("events: what comes out of the store says so", async () => {
   before.change("first", "x");
   await before.publisher.idle();
   const stored = await before.store.load();
-  const hub = new Hub();
+  const cache = new SnapshotCache();
   const events = new EventLog({ now: () => 0 });
-  hub.subscribe((publication) => void events.published(publication));
+  cache.subscribe((publication) => void events.published(publication));
   const store = new ScriptedStore(stored);
-  await using publisher = new Publisher({ hub, store, clock: new FakeClock() });
+  await using publisher = new Publisher({ cache, store, clock: new FakeClock() });
   await publisher.restore();
   assertEquals(events.list().map(({ causes }) => causes), [[{ kind: "start" }]]);
 });

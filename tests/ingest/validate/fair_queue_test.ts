@@ -1,15 +1,15 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { Turns } from "../../../lib/ingest/validate/fair_queue.ts";
+import { FairQueue } from "../../../lib/ingest/validate/fair_queue.ts";
 
-function all<T>(turns: Turns<T>): T[] {
+function all<T>(turns: FairQueue<T>): T[] {
   const out: T[] = [];
   for (let one = turns.take(); one !== undefined; one = turns.take()) out.push(one);
   return out;
 }
 
 Deno.test("turns: the smaller goes first, equals in the order in which they came", () => {
-  const turns = new Turns<string>();
+  const turns = new FairQueue<string>();
   for (const [name, size] of [["a", 9], ["b", 2], ["c", 9], ["d", 1]] as const) {
     turns.add(name, size);
   }
@@ -18,7 +18,7 @@ Deno.test("turns: the smaller goes first, equals in the order in which they came
 });
 
 Deno.test("turns: how many wait in one queue holds up nobody else", () => {
-  const turns = new Turns<string>();
+  const turns = new FairQueue<string>();
   for (let i = 0; i < 4; i++) turns.add(`a${i}`, 5, "a");
   for (let i = 0; i < 2; i++) turns.add(`b${i}`, 7, "b");
   turns.add("alone", 6);
@@ -41,7 +41,7 @@ Deno.test("turns: nobody who comes again and again overtakes by more than the ot
   const sizes = fc.array(fc.integer({ min: 1, max: 1000 }), { minLength: 1 });
   const some = fc.array(sizes, { minLength: 2, maxLength: 8 });
   fc.assert(fc.property(some, fc.integer({ min: 1, max: 4 }), (parties, atOnce) => {
-    const turns = new Turns<Piece>();
+    const turns = new FairQueue<Piece>();
     const waiting: Piece[] = [];
     const come = (of: number) => {
       const size = parties[of]!.shift();

@@ -1,8 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { judge } from "../../../lib/ingest/validate/validate_push.ts";
+import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
 import type { JudgeRequest } from "../../../lib/ingest/validate/messages.ts";
-import { JudgeError, JudgeWorker } from "../../../lib/ingest/validate/push_validator.ts";
-import type { Judgement, JudgeOptions } from "../../../lib/ingest/received.ts";
+import {
+  ValidationWorker,
+  ValidationWorkerError,
+} from "../../../lib/ingest/validate/push_validator.ts";
+import type { JudgeOptions, ValidationResult } from "../../../lib/ingest/received.ts";
 import { mcpPush, mcpResource } from "../pushes.ts";
 
 const REAL = new URL("./validation_worker.ts", import.meta.url);
@@ -18,13 +21,13 @@ type Post = (message: JudgeRequest, transfer: Transferable[]) => void;
 const push = (count: number, name = "svc") =>
   mcpPush(Array.from({ length: count }, (_, i) => mcpResource(`shop/${name}-${i}`)));
 
-function firstName(judgement: Judgement): string | undefined {
+function firstName(judgement: ValidationResult): string | undefined {
   assert(judgement.kind === "accepted");
   return judgement.resources[0]?.resource.name;
 }
 
 Deno.test("judge worker: a worker judges as this thread does", async () => {
-  await using worker = new JudgeWorker({ createWorker: start(REAL), small: 0 });
+  await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const pushes = [
     push(500),
     mcpPush([mcpResource("shop/a"), mcpResource("/b")]),
@@ -34,7 +37,7 @@ Deno.test("judge worker: a worker judges as this thread does", async () => {
   ];
   for (const bytes of pushes) {
     const before = bytes.slice();
-    assertEquals(await worker.judge(bytes, OPTIONS, signal), judge(bytes, OPTIONS));
+    assertEquals(await worker.judge(bytes, OPTIONS, signal), validatePush(bytes, OPTIONS));
     assertEquals(bytes, before, "the caller's bytes stay");
   }
   const judgement = await worker.judge(pushes[0]!, OPTIONS, signal);
@@ -45,7 +48,7 @@ Deno.test("judge worker: a worker judges as this thread does", async () => {
 
 Deno.test("judge worker: who sends little is not held up by those who send much", async () => {
   let workers = 0;
-  await using worker = new JudgeWorker({
+  await using worker = new ValidationWorker({
     createWorker: () => {
       workers++;
       return start(REAL)();
@@ -65,7 +68,7 @@ Deno.test("judge worker: who sends little is not held up by those who send much"
 });
 
 Deno.test("judge worker: how many pushes one source has waiting holds up no other", async () => {
-  await using worker = new JudgeWorker({ createWorker: start(REAL), small: 0 });
+  await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const order: (string | undefined)[] = [];
   const ask = (name: string, queue: string) =>
     worker.judge(push(50, name), { ...OPTIONS, queue }, signal)
@@ -80,7 +83,11 @@ Deno.test("judge worker: its deadline is for the worker, not for the wait", asyn
     const judgement = { kind: "unreadable", message: "seen" };
     postMessage({ kind: "judged", id: data.id, judgement });
   }, 400));`);
-  await using worker = new JudgeWorker({ createWorker: start(slow), small: 0, deadline: 3000 });
+  await using worker = new ValidationWorker({
+    createWorker: start(slow),
+    small: 0,
+    deadline: 3000,
+  });
   const all = Array.from({ length: 10 }, () => worker.judge(push(2), OPTIONS, signal));
   const kinds = (await Promise.all(all)).map(({ kind }) => kind);
   assertEquals(kinds, new Array(10).fill("unreadable"));
@@ -88,7 +95,7 @@ Deno.test("judge worker: its deadline is for the worker, not for the wait", asyn
 
 Deno.test("judge worker: what nobody waits for any more is not piled up in the worker", async () => {
   const noted: number[] = [];
-  await using worker = new JudgeWorker({
+  await using worker = new ValidationWorker({
     small: 0,
     createWorker: () => {
       const started = start(REAL)();
@@ -114,17 +121,25 @@ Deno.test("judge worker: what nobody waits for any more is not piled up in the w
 
 Deno.test("judge worker: one that dies is our failure, not the push's, and is replaced", async () => {
   let url = FAILING;
-  await using worker = new JudgeWorker({ createWorker: () => start(url)(), small: 0 });
-  await assertRejects(() => worker.judge(push(2), OPTIONS, signal), JudgeError, "made to fail");
+  await using worker = new ValidationWorker({ createWorker: () => start(url)(), small: 0 });
+  await assertRejects(
+    () => worker.judge(push(2), OPTIONS, signal),
+    ValidationWorkerError,
+    "made to fail",
+  );
   url = REAL;
   assertEquals(firstName(await worker.judge(push(2), OPTIONS, signal)), "shop/svc-0");
 });
 
 Deno.test("judge worker: an error of ours while judging is no judgement, in the worker or here", async () => {
   for (const small of [0, 1 << 20]) {
-    await using worker = new JudgeWorker({ createWorker: start(REAL), small });
+    await using worker = new ValidationWorker({ createWorker: start(REAL), small });
     const broken = { protocol: "mcp" } as JudgeOptions;
-    await assertRejects(() => worker.judge(push(2), broken, signal), JudgeError, "undefined");
+    await assertRejects(
+      () => worker.judge(push(2), broken, signal),
+      ValidationWorkerError,
+      "undefined",
+    );
     assertEquals(firstName(await worker.judge(push(2), OPTIONS, signal)), "shop/svc-0");
   }
 });
@@ -132,14 +147,22 @@ Deno.test("judge worker: an error of ours while judging is no judgement, in the 
 Deno.test("judge worker: one that hangs is replaced", async () => {
   let url = HANGING;
   const createWorker = () => start(url)();
-  await using worker = new JudgeWorker({ createWorker, small: 0, deadline: 300 });
-  await assertRejects(() => worker.judge(push(2), OPTIONS, signal), JudgeError, "within 0.3 s");
+  await using worker = new ValidationWorker({ createWorker, small: 0, deadline: 300 });
+  await assertRejects(
+    () => worker.judge(push(2), OPTIONS, signal),
+    ValidationWorkerError,
+    "within 0.3 s",
+  );
   url = FAILING; // answers at once, so the next is not the one that hangs
-  await assertRejects(() => worker.judge(push(2), OPTIONS, signal), JudgeError, "made to fail");
+  await assertRejects(
+    () => worker.judge(push(2), OPTIONS, signal),
+    ValidationWorkerError,
+    "made to fail",
+  );
 });
 
 Deno.test("judge worker: who gives up does not wait, and does not stop the next", async () => {
-  await using worker = new JudgeWorker({ createWorker: start(REAL), small: 0 });
+  await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const gone = new AbortController();
   const first = worker.judge(push(2000), OPTIONS, gone.signal);
   const second = worker.judge(push(2, "second"), OPTIONS, gone.signal);
@@ -151,7 +174,7 @@ Deno.test("judge worker: who gives up does not wait, and does not stop the next"
 });
 
 Deno.test("judge worker: disposing it ends what is under way", async () => {
-  const worker = new JudgeWorker({ createWorker: start(HANGING), small: 0 });
+  const worker = new ValidationWorker({ createWorker: start(HANGING), small: 0 });
   const asked = [worker.judge(push(2), OPTIONS, signal), worker.judge(push(2), OPTIONS, signal)];
   const ends = asked.map((one) => assertRejects(() => one, DOMException, "has ended"));
   await Promise.resolve();

@@ -9,8 +9,8 @@ import {
 } from "../../../lib/wire/compose.ts";
 import { convertManifest } from "../../../lib/convert/manifest/manifest.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL, TRIGGER_COLLECTION } from "../../../lib/model/kind.ts";
-import { judge } from "../../../lib/ingest/validate/validate_push.ts";
-import type { Judgement, JudgeOptions } from "../../../lib/ingest/received.ts";
+import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
+import type { JudgeOptions, ValidationResult } from "../../../lib/ingest/received.ts";
 import { isKindName, specCodec } from "../../../lib/wire/istio.ts";
 import { discoveryResponseCodec, mcpResourceCodec } from "../../../lib/wire/messages.ts";
 import { objectsOf } from "../../interop/validation/samples.ts";
@@ -29,19 +29,19 @@ const MCP: JudgeOptions = { protocol: "mcp", namespaces: [] };
 const SOTW: JudgeOptions = { protocol: "sotw", namespaces: [] };
 const DELTA: JudgeOptions = { protocol: "delta", namespaces: [] };
 
-function accepted(judgement: Judgement): Extract<Judgement, { kind: "accepted" }> {
+function accepted(judgement: ValidationResult): Extract<ValidationResult, { kind: "accepted" }> {
   assert(judgement.kind === "accepted", JSON.stringify(judgement));
   return judgement;
 }
 
-function refused(judgement: Judgement): Extract<Judgement, { kind: "refused" }> {
+function refused(judgement: ValidationResult): Extract<ValidationResult, { kind: "refused" }> {
   assert(judgement.kind === "refused", judgement.kind);
   return judgement;
 }
 
 /** The rules that a push of MCP with these resources breaks. */
 function rulesOf(...args: Parameters<typeof mcpPush>): string[] {
-  const { findings, message } = refused(judge(mcpPush(...args), MCP));
+  const { findings, message } = refused(validatePush(mcpPush(...args), MCP));
   for (const { rule } of findings) assertStringIncludes(message, `[${rule}]`);
   return findings.map(({ rule }) => rule);
 }
@@ -58,7 +58,7 @@ Deno.test("judge: what a Pinnace sends comes out as it went in, in all three pro
     [composeDelta({ ...envelope, type: TYPE_URL }, layOut("delta")), DELTA, ["shop/gone"]],
   ] as const;
   for (const [message, options, removed] of pushes) {
-    const judgement = accepted(judge(flatten(message), options));
+    const judgement = accepted(validatePush(flatten(message), options));
     assertEquals(judgement.kindName, "ServiceEntry");
     assertEquals(judgement.head.incremental, removed.length > 0);
     assertEquals(judgement.removed, removed);
@@ -88,7 +88,7 @@ Deno.test("judge: a resource of another source gets our version and keeps its bo
     ...mcpResource("shop/orders", ENTRY, metadata),
     body: { typeUrl: "type.googleapis.com/istio.networking.v1beta1.ServiceEntry", value },
   }]);
-  const [one] = accepted(judge(push, MCP)).resources;
+  const [one] = accepted(validatePush(push, MCP)).resources;
   const { metadata: written, body } = mcpResourceCodec.decode(one!.resource.bytes);
   assertEquals(one!.told, "v-shop/orders");
   assertEquals(written!.version, one!.resource.version);
@@ -102,7 +102,7 @@ Deno.test("judge: a resource of another source gets our version and keeps its bo
 
 Deno.test("judge: the version follows the content, not what the source calls it or when it made it", () => {
   const versionOf = (...args: Parameters<typeof mcpResource>) =>
-    accepted(judge(mcpPush([mcpResource(...args)]), MCP)).resources[0]!.resource.version;
+    accepted(validatePush(mcpPush([mcpResource(...args)]), MCP)).resources[0]!.resource.version;
   const plain = versionOf("a/b");
   assertEquals(versionOf("a/b", ENTRY, { version: "other", createTime: { seconds: 5 } }), plain);
   assert(versionOf("a/b", ENTRY, { labels: { x: "y" } }) !== plain);
@@ -112,7 +112,7 @@ Deno.test("judge: the version follows the content, not what the source calls it 
 Deno.test("judge: a time that no sink would take becomes the fixed one", () => {
   const timeOf = (createTime: { seconds: number | bigint; nanos?: number } | undefined) => {
     const push = mcpPush([mcpResource("a/b", ENTRY, { createTime })]);
-    const { bytes } = accepted(judge(push, MCP)).resources[0]!.resource;
+    const { bytes } = accepted(validatePush(push, MCP)).resources[0]!.resource;
     return mcpResourceCodec.decode(bytes).metadata!.createTime;
   };
   const fixed = { seconds: 1577836800, nanos: 0 };
@@ -145,7 +145,7 @@ Deno.test("judge: a name is namespace/name as Kubernetes has it, and a finding s
     "": "metadata.name",
   };
   for (const [name, hint] of Object.entries(hints)) {
-    const { findings } = refused(judge(mcpPush([mcpResource(name)]), MCP));
+    const { findings } = refused(validatePush(mcpPush([mcpResource(name)]), MCP));
     assertEquals(findings.map(({ rule }) => rule), ["receive/name"], name);
     assertStringIncludes(
       `${findings[0]!.hint}`,
@@ -153,7 +153,7 @@ Deno.test("judge: a name is namespace/name as Kubernetes has it, and a finding s
     );
     assert(findings[0]!.subject !== "" && findings[0]!.subject!.length <= 320);
   }
-  accepted(judge(mcpPush([mcpResource("shop/orders.v1"), mcpResource("0/0")]), MCP));
+  accepted(validatePush(mcpPush([mcpResource("shop/orders.v1"), mcpResource("0/0")]), MCP));
 });
 
 Deno.test("judge: each fault refuses the push by its rule", () => {
@@ -172,7 +172,7 @@ Deno.test("judge: each fault refuses the push by its rule", () => {
   assertEquals(rulesOf([one, mcpResource("shop/bills"), one]), ["receive/duplicate"]);
   const removal = { incremental: true, removedResources: ["shop/orders"] };
   assertEquals(rulesOf([one], removal), ["receive/duplicate"]);
-  accepted(judge(mcpPush([one], { ...removal, incremental: false }), MCP));
+  accepted(validatePush(mcpPush([one], { ...removal, incremental: false }), MCP));
   assertEquals(rulesOf([mcpResource("a/b", ENTRY, { labels: { "a b": "c", d: "e f" } })]), [
     "receive/label",
     "receive/label",
@@ -186,9 +186,9 @@ Deno.test("judge: each fault refuses the push by its rule", () => {
 
 Deno.test("judge: a source may fill its namespaces only", () => {
   const options: JudgeOptions = { protocol: "mcp", namespaces: ["shop", "team-*"] };
-  accepted(judge(mcpPush([mcpResource("shop/a"), mcpResource("team-1/a")]), options));
+  accepted(validatePush(mcpPush([mcpResource("shop/a"), mcpResource("team-1/a")]), options));
   const push = mcpPush([mcpResource("shop/a"), mcpResource("kube-system/a")]);
-  const { findings, message } = refused(judge(push, options));
+  const { findings, message } = refused(validatePush(push, options));
   assertEquals(findings.map((f) => [f.rule, f.subject]), [["receive/namespace", "kube-system/a"]]);
   assertStringIncludes(message, "1 of 2 resources refused: kube-system/a: ");
   assertStringIncludes(message, "it may fill shop, team-*");
@@ -196,7 +196,7 @@ Deno.test("judge: a source may fill its namespaces only", () => {
 
 Deno.test("judge: what only Pinnace would not publish is a warning", () => {
   const hosts = ["a.example.com", "A.example.com"];
-  const judgement = accepted(judge(mcpPush([mcpResource("a/b", { ...ENTRY, hosts })]), MCP));
+  const judgement = accepted(validatePush(mcpPush([mcpResource("a/b", { ...ENTRY, hosts })]), MCP));
   assertEquals(judgement.findings.map((f) => [f.rule, f.severity, f.subject]), [
     ["pinnace/repeated-host", "warning", "a/b"],
   ]);
@@ -208,7 +208,7 @@ Deno.test("judge: the reason names the first resources and counts the others, bo
     { length: 500 },
     (_, i) => mcpResource(`shop/svc-${i}`, { hosts: ["é ".repeat(2000)] }),
   );
-  const { findings, message } = refused(judge(mcpPush([...bad, mcpResource("a/b")]), MCP));
+  const { findings, message } = refused(validatePush(mcpPush([...bad, mcpResource("a/b")]), MCP));
   assertEquals(findings.length, 20);
   assert(message.length <= 2000, `${message.length}`);
   assert(message.isWellFormed());
@@ -243,30 +243,33 @@ Deno.test("judge: what is said of names, keys and values of any length stays sho
     }),
     { ...mcpResource("a/d"), body: { typeUrl: long, value: new Uint8Array() } },
   ];
-  const { findings, message } = refused(judge(mcpPush(resources), MCP));
+  const { findings, message } = refused(validatePush(mcpPush(resources), MCP));
   assert(findings.length > 8, `${findings.length}`);
   for (const finding of findings) assert(JSON.stringify(finding).length < 3000);
   assert(message.length <= 2000 && message.isWellFormed());
-  const unknown = refused(judge(mcpPush([mcpResource("a/b")], { collection: long }), MCP));
+  const unknown = refused(validatePush(mcpPush([mcpResource("a/b")], { collection: long }), MCP));
   assert(JSON.stringify(unknown.findings).length < 3000 && unknown.message.length <= 2000);
   const any = { typeUrl: long, value: new Uint8Array() };
   const xds = discoveryResponseCodec.encode({ typeUrl: TYPE_URL, resources: [any] });
-  assert(JSON.stringify(refused(judge(xds, SOTW)).findings).length < 3000);
+  assert(JSON.stringify(refused(validatePush(xds, SOTW)).findings).length < 3000);
 });
 
 Deno.test("judge: a trigger and an empty unknown collection are of no kind; an unknown one with resources is refused", () => {
   for (const collection of [TRIGGER_COLLECTION, ""]) {
-    const judgement = accepted(judge(mcpPush([mcpResource("///")], { collection }), MCP));
+    const judgement = accepted(validatePush(mcpPush([mcpResource("///")], { collection }), MCP));
     assertEquals([judgement.head.type, judgement.kindName], [collection, undefined]);
     assertEquals(judgement.resources, []);
   }
   const collection = "k8s/core/v1/nodes";
-  assertEquals(accepted(judge(mcpPush([], { collection }), MCP)).kindName, undefined);
+  assertEquals(accepted(validatePush(mcpPush([], { collection }), MCP)).kindName, undefined);
   assertEquals(rulesOf([mcpResource("a/b")], { collection }), ["receive/kind"]);
-  assertEquals(accepted(judge(sotwPush([], "core/v1alpha1/MeshConfig"), SOTW)).kindName, undefined);
-  const { findings } = refused(judge(sotwPush([mcpResource("a/b")], "a.b/v1/C"), SOTW));
+  assertEquals(
+    accepted(validatePush(sotwPush([], "core/v1alpha1/MeshConfig"), SOTW)).kindName,
+    undefined,
+  );
+  const { findings } = refused(validatePush(sotwPush([mcpResource("a/b")], "a.b/v1/C"), SOTW));
   assertEquals(findings[0]!.rule, "receive/kind");
-  assertEquals(refused(judge(sotwPush([mcpResource("a/b")], ""), SOTW)).findings.length, 1);
+  assertEquals(refused(validatePush(sotwPush([mcpResource("a/b")], ""), SOTW)).findings.length, 1);
 });
 
 Deno.test("judge: in xDS, each resource must be MCP's, readable, and called the same outside and inside", () => {
@@ -278,15 +281,15 @@ Deno.test("judge: in xDS, each resource must be MCP's, readable, and called the 
     ]
   ) {
     const push = discoveryResponseCodec.encode({ typeUrl: TYPE_URL, resources: [any] });
-    const { findings } = refused(judge(push, SOTW));
+    const { findings } = refused(validatePush(push, SOTW));
     assertEquals(findings.map((f) => [f.rule, f.subject]), [["receive/resource", "resources[0]"]]);
   }
-  const judgement = accepted(judge(deltaPush([mcpResource("a/b")], ["a/c"]), DELTA));
+  const judgement = accepted(validatePush(deltaPush([mcpResource("a/b")], ["a/c"]), DELTA));
   assertEquals(judgement.resources[0]!.told, "d-a/b");
   const renamed = deltaPush([mcpResource("a/b")]).slice();
   const at = renamed.findLastIndex((byte) => byte === "b".charCodeAt(0));
   renamed[at] = "c".charCodeAt(0);
-  assertEquals(refused(judge(renamed, DELTA)).findings[0]!.rule, "receive/name");
+  assertEquals(refused(validatePush(renamed, DELTA)).findings[0]!.rule, "receive/name");
 });
 
 /** A field of a later release: number 15000, a text. */
@@ -304,14 +307,14 @@ Deno.test("judge: every kind is taken under each of its served versions, with fi
     const [sample] = objectsOf(kind, "samples");
     const body = new Uint8Array([...specCodec(kind).encode(sample!.spec), ...LATER]);
     for (const version of versions) {
-      const judgement = accepted(judge(push(body, version), MCP));
+      const judgement = accepted(validatePush(push(body, version), MCP));
       assertEquals(judgement.kindName, kind);
       const { bytes } = judgement.resources[0]!.resource;
       assertEquals(new Uint8Array(mcpResourceCodec.decode(bytes).body!.value), body);
     }
-    const broken = refused(judge(push(Uint8Array.of(0x0a, 2, 65), versions[0]!), MCP));
+    const broken = refused(validatePush(push(Uint8Array.of(0x0a, 2, 65), versions[0]!), MCP));
     assertEquals(broken.findings[0]!.rule, "receive/body");
-    const dry = judge(push(body, versions[0]!, { "istio.io/dry-run": "true" }), MCP);
+    const dry = validatePush(push(body, versions[0]!, { "istio.io/dry-run": "true" }), MCP);
     assertEquals(dry.kind, kind === "AuthorizationPolicy" ? "accepted" : "refused");
   }
   const workload = (address: string) =>
@@ -322,9 +325,9 @@ Deno.test("judge: every kind is taken under each of its served versions, with fi
         value: new Uint8Array([0x0a, address.length, ...new TextEncoder().encode(address)]),
       },
     }], { collection: "istio/networking/v1alpha3/workloadentries" });
-  accepted(judge(workload("10.0.0.1"), MCP));
+  accepted(validatePush(workload("10.0.0.1"), MCP));
   assertEquals(
-    refused(judge(workload("not an address"), MCP)).findings[0]!.rule,
+    refused(validatePush(workload("not an address"), MCP)).findings[0]!.rule,
     "istio/endpoint-address",
   );
 });
@@ -340,10 +343,10 @@ Deno.test("judge: 50,000 small resources pass, a message of nothing but empty on
     body,
   }));
   const push = mcpPush(many, { collection: security });
-  assertEquals(accepted(judge(push, MCP)).resources.length, 50_000);
+  assertEquals(accepted(validatePush(push, MCP)).resources.length, 50_000);
   const empty = new Uint8Array(1 << 20);
   for (let at = 0; at < empty.length; at += 2) empty[at] = 0x1a; // resources, of length 0
-  assertEquals(judge(empty, MCP).kind, "unreadable");
+  assertEquals(validatePush(empty, MCP).kind, "unreadable");
 });
 
 Deno.test("judge: whatever bytes come, the answer is a judgement", () => {
@@ -359,7 +362,7 @@ Deno.test("judge: whatever bytes come, the answer is a judgement", () => {
   fc.assert(
     fc.property(fc.oneof(mangled, fc.uint8Array()), protocol, (bytes, protocol) => {
       const before = bytes.slice();
-      const judgement = judge(bytes, { protocol, namespaces: [] });
+      const judgement = validatePush(bytes, { protocol, namespaces: [] });
       assertEquals(bytes, before);
       if (judgement.kind === "unreadable") assert(judgement.message.length > 0);
       if (judgement.kind === "refused") assert(judgement.findings.length > 0);
@@ -378,7 +381,7 @@ Deno.test("judge: a time that a person wrote at another Pinnace stays part of th
     const manifest = { apiVersion: "networking.istio.io/v1", kind: "ServiceEntry", metadata, spec };
     const { bytes, version } = convertManifest(manifest, { namespace: "a" }).resource!;
     const push = mcpPush([mcpResourceCodec.decode(bytes)]);
-    assertEquals(accepted(judge(push, MCP)).resources[0]!.resource.version, version);
+    assertEquals(accepted(validatePush(push, MCP)).resources[0]!.resource.version, version);
     return version;
   });
   assert(versions[0] !== versions[1]);

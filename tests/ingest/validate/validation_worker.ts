@@ -1,4 +1,4 @@
 /** A worker that judges pushes. */
-import { startJudging } from "../../../lib/ingest/validate/worker.ts";
+import { startValidationWorker } from "../../../lib/ingest/validate/worker.ts";
 
-startJudging(self as never);
+startValidationWorker(self as never);

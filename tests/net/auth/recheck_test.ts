@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { Denial, Grant } from "../../../lib/model/access.ts";
-import { Warden } from "../../../lib/net/auth/stream_authorizer.ts";
+import { StreamAuthorizer } from "../../../lib/net/auth/stream_authorizer.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { DAY } from "../tls/certificates.ts";
 import { FakeClock, FakeStream } from "../fakes.ts";
@@ -12,7 +12,7 @@ Deno.test("warden: a stream is checked again every 5 minutes, though nothing is 
   const [clock, stream] = [new FakeClock(), new FakeStream()];
   const expires = clock.now() + 400_000;
   const decide = () => Promise.resolve(clock.now() < expires ? {} : EXPIRED);
-  using warden = new Warden({ clock, decide, denied() {} });
+  using warden = new StreamAuthorizer({ clock, decide, denied() {} });
   assertEquals(await warden.admit(stream), {});
   await clock.pass(599_999);
   assertEquals(stream.signal.aborted, false);
@@ -24,7 +24,7 @@ Deno.test("warden: nobody gets in by rules that changed while they were applied,
   const slow = Promise.withResolvers<Grant | Denial>();
   const answers = [slow.promise, Promise.resolve(EXPIRED)];
   const said: string[] = [];
-  using warden = new Warden({
+  using warden = new StreamAuthorizer({
     clock: new FakeClock(),
     decide: () => answers.shift() ?? Promise.reject(new Error("hunter2")),
     denied: (_, message) => said.push(message),

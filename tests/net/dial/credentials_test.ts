@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import { assertEquals, assertThrows } from "@std/assert";
 import * as grpc from "@grpc/grpc-js";
-import { gatedCredentials } from "../../../lib/net/dial/credentials.ts";
-import type { Gate } from "../../../lib/net/http2/filter.ts";
+import { filteredCredentials } from "../../../lib/net/dial/credentials.ts";
+import type { Http2Filter } from "../../../lib/net/http2/filter.ts";
 import { goaway } from "../http2/frames.ts";
 import { Serving } from "../../server/serving.ts";
 import { now, until } from "../sockets.ts";
@@ -10,14 +10,14 @@ import { now, until } from "../sockets.ts";
 Deno.test("credentials: after GOAWAY the next call goes over a new connection", async () => {
   await using serving = await Serving.start();
   serving.server.addUnary("/test.Service/Unary", (request) => Promise.resolve(request));
-  const gates: Gate[] = [];
+  const gates: Http2Filter[] = [];
   const inject = serving.server.inject.bind(serving.server);
   serving.server.inject = (gate) => {
     gates.push(gate);
     inject(gate);
   };
   const said: string[] = [];
-  const credentials = gatedCredentials({
+  const credentials = filteredCredentials({
     now,
     hooks: {
       connected: () => void said.push("connected"),
@@ -45,7 +45,7 @@ Deno.test("credentials: after GOAWAY the next call goes over a new connection", 
 });
 
 Deno.test("credentials: tokens do not travel in plaintext", () => {
-  const credentials = gatedCredentials({ now });
+  const credentials = filteredCredentials({ now });
   assertThrows(
     () => credentials.compose(grpc.credentials.createEmpty()),
     TypeError,
@@ -54,6 +54,6 @@ Deno.test("credentials: tokens do not travel in plaintext", () => {
 });
 
 Deno.test("credentials: channels share no connection", () => {
-  const [one, other] = [gatedCredentials({ now }), gatedCredentials({ now })];
+  const [one, other] = [filteredCredentials({ now }), filteredCredentials({ now })];
   assertEquals([one._equals(one), one._equals(other)], [true, false]);
 });

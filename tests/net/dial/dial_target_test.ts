@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import type * as grpc from "@grpc/grpc-js";
 import { basicAuthorization } from "../../../lib/net/dial/connect_proxy.ts";
-import type { Gate } from "../../../lib/net/http2/filter.ts";
+import type { Http2Filter } from "../../../lib/net/http2/filter.ts";
 import { rawMethod } from "../../../lib/net/grpc/grpc_bytes.ts";
 import { HookedServer } from "../../../lib/net/grpc/hooked_server.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
@@ -79,7 +79,7 @@ Deno.test("dial target: through a proxy, with TLS to the sink, by the sink's nam
 
 Deno.test("dial target: :authority is the sink's, with a proxy and without", async () => {
   const hosts: string[] = [];
-  const gates: Gate[] = [];
+  const gates: Http2Filter[] = [];
   const hooked = new HookedServer({});
   hooked.server.addService({ Stream: rawMethod(PATH, true) }, {
     Stream: (call: grpc.ServerDuplexStream<Uint8Array, Uint8Array>) =>

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { AddressBook } from "../../../lib/net/dns/dns_cache.ts";
+import { DnsCache } from "../../../lib/net/dns/dns_cache.ts";
 import { SharedLookUps } from "../../../lib/net/dns/shared_lookups.ts";
 import { FakeClock, settle } from "../../base/fake_clock.ts";
 
@@ -14,10 +14,10 @@ class Desk implements AsyncDisposable {
   tried = 0;
   readonly hanging = new Map<string, PromiseWithResolvers<readonly string[]>>();
   random = 0.5;
-  readonly book: AddressBook;
+  readonly book: DnsCache;
 
   constructor(most?: number) {
-    this.book = new AddressBook({
+    this.book = new DnsCache({
       resolve: (host) => this.#resolve(host),
       clock: this.clock,
       random: () => this.random,
@@ -225,7 +225,7 @@ Deno.test("address book: with the look-ups of the process an address is its own"
   const clock = new FakeClock();
   const lookUps = new SharedLookUps(() => Promise.reject(new Error("not asked for")), clock);
   const told: string[] = [];
-  await using book = new AddressBook({
+  await using book = new DnsCache({
     resolve: (host) => lookUps.find(host),
     clock,
     random: Math.random,

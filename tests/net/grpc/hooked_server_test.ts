@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import http2, { type Http2Session } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
-import type { Gate } from "../../../lib/net/http2/filter.ts";
+import type { Http2Filter } from "../../../lib/net/http2/filter.ts";
 import { rawMethod } from "../../../lib/net/grpc/grpc_bytes.ts";
 import { GrpcInternalsError, HookedServer } from "../../../lib/net/grpc/hooked_server.ts";
 import { unframedClient } from "../../../lib/net/dial/unframed_client.ts";
@@ -36,7 +36,7 @@ Deno.test("grpc-js internals: a call opened outside its stream's event is refuse
 Deno.test("grpc-js internals: a session ends with its connection", async () => {
   await using serving = await Serving.start();
   const hooked = new HookedServer({ "grpc.enable_channelz": 0 });
-  const gates: Gate[] = [];
+  const gates: Http2Filter[] = [];
   serving.server.inject = (gate) => {
     gates.push(gate);
     hooked.inject(gate);

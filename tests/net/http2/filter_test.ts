@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { Side, Violation } from "../../../lib/net/http2/frame_rules.ts";
 import type { DrainNotice } from "../../../lib/net/http2/frame_scanner.ts";
-import { Gate } from "../../../lib/net/http2/filter.ts";
+import { Http2Filter } from "../../../lib/net/http2/filter.ts";
 import {
   bytes,
   concat,
@@ -17,7 +17,7 @@ import { now, type SocketPair, socketPair, until } from "../sockets.ts";
 
 /** A gate on one end of a loopback connection, and everything it said. */
 class Bench implements AsyncDisposable {
-  readonly gate: Gate;
+  readonly gate: Http2Filter;
   readonly far: SocketPair["far"];
   readonly near: SocketPair["near"];
   readonly said: string[] = [];
@@ -29,7 +29,7 @@ class Bench implements AsyncDisposable {
     this.#pair = pair;
     this.far = pair.far;
     this.near = pair.near;
-    this.gate = new Gate(pair.near, {
+    this.gate = new Http2Filter(pair.near, {
       side,
       now,
       hooks: {
@@ -257,12 +257,12 @@ Deno.test("gate: destroying it closes the connection", async () => {
 Deno.test("gate: both addresses can be seen, and who the peer is once it is known", async () => {
   await using pair = await socketPair();
   const identity = { uris: ["spiffe://example.org/ns/a/sa/b"], dnsNames: [] };
-  const gate = new Gate(pair.near, { side: "server", now, identity });
+  const gate = new Http2Filter(pair.near, { side: "server", now, identity });
   assertEquals(gate.remoteAddress, "127.0.0.1");
   assertEquals(gate.remotePort, pair.far.localPort);
   assertEquals(gate.localAddress, "127.0.0.1");
   assertEquals(gate.localPort, pair.far.remotePort);
   assertEquals(gate.identity, identity);
   await using plain = await socketPair();
-  assertEquals(new Gate(plain.near, { side: "server", now }).identity, undefined);
+  assertEquals(new Http2Filter(plain.near, { side: "server", now }).identity, undefined);
 });

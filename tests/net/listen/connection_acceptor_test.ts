@@ -1,7 +1,7 @@
 import net from "node:net";
 import { assertEquals } from "@std/assert";
-import { ConnectionRoom } from "../../../lib/net/listen/connection_limiter.ts";
-import { Doorkeeper } from "../../../lib/net/listen/connection_acceptor.ts";
+import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
+import { ConnectionAcceptor } from "../../../lib/net/listen/connection_acceptor.ts";
 import type { ListenOptions } from "../../../lib/net/listen/listener.ts";
 import { ClientLeftError } from "../../../lib/net/tls/server_handshake.ts";
 import { settle } from "../fakes.ts";
@@ -11,10 +11,10 @@ import { now } from "../sockets.ts";
 class Bench implements AsyncDisposable {
   readonly refused: string[] = [];
   readonly #sockets: net.Socket[] = [];
-  readonly #door: Doorkeeper;
+  readonly #door: ConnectionAcceptor;
 
   constructor(options: Partial<ListenOptions>) {
-    this.#door = new Doorkeeper({ inject() {} }, {
+    this.#door = new ConnectionAcceptor({ inject() {} }, {
       now,
       secure: (socket) =>
         // a handshake that does not go on
@@ -44,7 +44,7 @@ class Bench implements AsyncDisposable {
 
 for (const cap of ["unfinished", "connections"] as const) {
   Deno.test(`doorkeeper: an address that leaves connections half-open keeps no other out: ${cap}`, async () => {
-    const room = new ConnectionRoom(cap === "connections" ? 100 : Infinity);
+    const room = new ConnectionLimiter(cap === "connections" ? 100 : Infinity);
     await using bench = new Bench({ maxUnfinished: cap === "unfinished" ? 100 : 1000, room });
     const hog = bench.open("192.0.2.1", 100);
     assertEquals(bench.refused, []);
@@ -60,7 +60,7 @@ for (const cap of ["unfinished", "connections"] as const) {
 }
 
 Deno.test("doorkeeper: where many addresses have few each, those that came first go on", async () => {
-  await using bench = new Bench({ maxUnfinished: 100, room: new ConnectionRoom(Infinity) });
+  await using bench = new Bench({ maxUnfinished: 100, room: new ConnectionLimiter(Infinity) });
   for (let i = 0; i < 20; i++) bench.open(`192.0.2.${i}`, 5);
   const [late] = bench.open("198.51.100.1");
   assertEquals(late!.destroyed, true);

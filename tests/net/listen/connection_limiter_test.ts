@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { ConnectionRoom, type PortRoom } from "../../../lib/net/listen/connection_limiter.ts";
+import { ConnectionLimiter, type PortRoom } from "../../../lib/net/listen/connection_limiter.ts";
 
 /** How many a port gets until it is refused. */
 function fill(port: PortRoom): number {
@@ -9,7 +9,7 @@ function fill(port: PortRoom): number {
 }
 
 Deno.test("connection room: all ports together take no more than there is", () => {
-  const room = new ConnectionRoom(100);
+  const room = new ConnectionLimiter(100);
   const ports = [room.port(), room.port(), room.port()];
   for (let i = 0; i < 3000; i++) ports[i % 3]!.take();
   assertEquals([room.taken, ports.map((port) => port.take())], [100, [false, false, false]]);
@@ -18,7 +18,7 @@ Deno.test("connection room: all ports together take no more than there is", () =
 });
 
 Deno.test("connection room: a port that is full leaves some for each of the others", () => {
-  const room = new ConnectionRoom(100);
+  const room = new ConnectionLimiter(100);
   const [one, two, three] = [room.port(), room.port(), room.port()];
   assertEquals(fill(one), 84); // 8 are kept for each
   assertEquals([fill(two), fill(three)], [8, 8]);
@@ -26,7 +26,7 @@ Deno.test("connection room: a port that is full leaves some for each of the othe
 });
 
 Deno.test("connection room: a port that is closed takes nothing; what it took counts until it is given back", () => {
-  const room = new ConnectionRoom(40);
+  const room = new ConnectionLimiter(40);
   const [one, two] = [room.port(), room.port()];
   assertEquals(fill(one), 35);
   one.close();
@@ -36,7 +36,7 @@ Deno.test("connection room: a port that is closed takes nothing; what it took co
 });
 
 Deno.test("connection room: without a cap there is always room", () => {
-  const room = new ConnectionRoom(Infinity);
+  const room = new ConnectionLimiter(Infinity);
   const [one] = [room.port(), room.port()];
   assertEquals(fill(one), 1000);
 });

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { ConnectionRoom } from "../../../lib/net/listen/connection_limiter.ts";
-import type { Gate } from "../../../lib/net/http2/filter.ts";
+import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
+import type { Http2Filter } from "../../../lib/net/http2/filter.ts";
 import {
   listen,
   type Listener,
@@ -13,7 +13,7 @@ import { now, RawPeer, until } from "../sockets.ts";
 /** A listener whose connections go nowhere, and everything it said. */
 class Bench implements AsyncDisposable {
   readonly said: string[] = [];
-  readonly gates: Gate[] = [];
+  readonly gates: Http2Filter[] = [];
   readonly #listener: Promise<Listener>;
   #port = 0;
 
@@ -96,7 +96,7 @@ Deno.test("listener: connections without a preface have a cap of their own", asy
 for (const reason of ["connections", "address"] as const) {
   Deno.test(`listener: there is a cap for ${reason}, and those that are open count`, async () => {
     await using bench = new Bench(
-      reason === "connections" ? { room: new ConnectionRoom(2) } : { maxPerAddress: 2 },
+      reason === "connections" ? { room: new ConnectionLimiter(2) } : { maxPerAddress: 2 },
     );
     await using first = await bench.dial(PREFACE);
     await using _second = await bench.dial(PREFACE);
@@ -113,7 +113,7 @@ for (const reason of ["connections", "address"] as const) {
 }
 
 Deno.test("listener: ports share the room, what is kept for another port included", async () => {
-  const room = new ConnectionRoom(8); // a quarter of a half is kept for each of two
+  const room = new ConnectionLimiter(8); // a quarter of a half is kept for each of two
   await using one = new Bench({ room });
   await using other = new Bench({ room });
   await using peers = new AsyncDisposableStack();
@@ -162,8 +162,8 @@ Deno.test("listener: a host name that is not known is said to be so", async () =
 
 Deno.test("listener: IPv6 with and without brackets", async () => {
   for (const host of ["[::1]", "::1"]) {
-    const gates: Gate[] = [];
-    const taker = { inject: (gate: Gate) => void gates.push(gate) };
+    const gates: Http2Filter[] = [];
+    const taker = { inject: (gate: Http2Filter) => void gates.push(gate) };
     await using listener = await listen({ host, port: 0 }, taker, { now });
     assertEquals(listener.address.host, "::1");
     await using peer = new RawPeer(listener.address.port, "::1");
@@ -178,7 +178,7 @@ Deno.test("listener: IPv6 with and without brackets", async () => {
 });
 
 Deno.test("listener: closed, it accepts no more, drops the unfinished and leaves the others", async () => {
-  const gates: Gate[] = [];
+  const gates: Http2Filter[] = [];
   const listener = await listen({ host: "127.0.0.1", port: 0 }, {
     inject: (gate) => void gates.push(gate),
   }, { now });

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Listeners, type PortObserver } from "../../../lib/net/listen/listeners.ts";
 import { refuseIdle } from "../../../lib/net/listen/waiting_port.ts";
-import { ConnectionRoom } from "../../../lib/net/listen/connection_limiter.ts";
+import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
 import { ListenError } from "../../../lib/net/listen/listener.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
 import { Authority, DAY, stamp, TempFolder } from "../tls/certificates.ts";
@@ -28,7 +28,7 @@ const PORT = {
   unproven: false,
 } as const;
 
-function makeListeners(room: ConnectionRoom, server: PushServer, refused: string[]): Listeners {
+function makeListeners(room: ConnectionLimiter, server: PushServer, refused: string[]): Listeners {
   return new Listeners({
     server,
     room,
@@ -46,7 +46,7 @@ function dial(listeners: Listeners): RawPeer {
 }
 
 Deno.test("listeners: those of peers and those of sources share one room of connections", async () => {
-  const room = new ConnectionRoom(2);
+  const room = new ConnectionLimiter(2);
   const refused: string[] = [];
   await using peers = new PushServer({ now });
   await using sources = new PushServer({ now });

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ConnectionRoom } from "../../../lib/net/listen/connection_limiter.ts";
+import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
 
 // As the program does at its start: the runtime takes files for signals when it first needs them, and
@@ -18,7 +18,7 @@ const listener = await listen(
   {
     now: () => performance.now(),
     prefaceDeadline: 600_000,
-    ...(Deno.args[0] === "uncapped" ? { room: new ConnectionRoom(Infinity) } : {}),
+    ...(Deno.args[0] === "uncapped" ? { room: new ConnectionLimiter(Infinity) } : {}),
     watchEvery: 100,
     hooks: {
       dead: () => say("dead"),

@@ -5,7 +5,7 @@
  */
 import net from "node:net";
 import tls from "node:tls";
-import type { Gate } from "../../../lib/net/http2/filter.ts";
+import type { Http2Filter } from "../../../lib/net/http2/filter.ts";
 import { listen, type Listener, type ListenOptions } from "../../../lib/net/listen/listener.ts";
 import {
   type TlsProblem,
@@ -41,7 +41,7 @@ export const mutual = { ...server, ca: authority.cert };
 /** A listener with TLS whose connections go nowhere, and everything it said. */
 export class Bench implements AsyncDisposable {
   readonly said: string[] = [];
-  readonly gates: Gate[] = [];
+  readonly gates: Http2Filter[] = [];
   readonly problems: (TlsProblem | undefined)[] = [];
   rotations = 0;
   readonly folder: TempFolder;

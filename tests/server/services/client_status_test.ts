@@ -8,7 +8,7 @@ import { DeltaMachine } from "../../../lib/protocol/xds/delta.ts";
 import { SotwMachine } from "../../../lib/protocol/xds/sotw.ts";
 import { xdsResolvers } from "../../../lib/protocol/xds/resolver.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { answerTo } from "../../../lib/server/services/client_status.ts";
 import { ClientWatch } from "../../../lib/server/services/client_watch.ts";
@@ -49,11 +49,11 @@ const LDS = xdsType("Listener").typeUrl;
 /** Sessions in memory, and what is told of them. */
 class Bench implements Disposable {
   readonly clock = new FakeClock();
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly watch = new ClientWatch(this.clock);
   readonly sender = new Sender({ now });
   readonly sessions = new Sessions({
-    targets: this.hub,
+    targets: this.cache,
     sender: this.sender,
     clock: this.clock,
     observer: this.watch,
@@ -75,7 +75,7 @@ class Bench implements Disposable {
       collections.set(type, Collection.of(typeUrl, resources));
     }
     const snapshot = makeSnapshot({ ...empty, collections });
-    this.hub.publish({ snapshot, changedAt: this.clock.now() });
+    this.cache.publish({ snapshot, changedAt: this.clock.now() });
     await settle();
   }
 

@@ -6,7 +6,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { collectionResolver, typeUrlResolver } from "../../../lib/protocol/resolve.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
@@ -33,11 +33,11 @@ const NAME = "${HOST}:0";
 
 /** Every service on a loopback port. */
 class Services implements AsyncDisposable {
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
   readonly #server = new PushServer({ now });
   readonly sessions = new Sessions({
-    targets: this.hub,
+    targets: this.cache,
     sender: this.#sender,
     clock: systemClock,
     observer: quietObserver,
@@ -70,7 +70,7 @@ class Services implements AsyncDisposable {
     const collections = new Map(empty.collections);
     collections.set("ServiceEntry", Collection.of(MCP_RESOURCE_TYPE_URL, resources));
     const snapshot = makeSnapshot({ ...empty, collections });
-    this.hub.publish({ snapshot, changedAt: systemClock.now() });
+    this.cache.publish({ snapshot, changedAt: systemClock.now() });
   }
 
   async [Symbol.asyncDispose]() {

@@ -6,7 +6,7 @@ import { XDS_TYPES, type XdsType, xdsType } from "../../../lib/model/xds_type.ts
 import { xdsResolvers } from "../../../lib/protocol/xds/resolver.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { listen, type Listener } from "../../../lib/net/listen/listener.ts";
 import { xdsPaths } from "../../../lib/net/grpc/method_paths.ts";
@@ -34,13 +34,13 @@ const GRPC: Partially<Node> = { id: "g1", userAgentName: "gRPC Go" };
 
 /** The services on a loopback port. */
 class Served implements AsyncDisposable {
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
   readonly server: PushServer;
   readonly #listener: Listener;
   readonly caller: Caller;
   readonly sessions = new Sessions({
-    targets: this.hub,
+    targets: this.cache,
     sender: this.#sender,
     clock: systemClock,
     observer: quietObserver,
@@ -77,7 +77,7 @@ class Served implements AsyncDisposable {
       collections.set(type, Collection.of(typeUrl, resources));
     }
     const snapshot = makeSnapshot({ ...empty, collections });
-    this.hub.publish({ snapshot, changedAt: systemClock.now() });
+    this.cache.publish({ snapshot, changedAt: systemClock.now() });
   }
 
   async fetch(type: XdsType, request: Partially<DiscoveryRequest>): Promise<DiscoveryResponse> {

@@ -4,7 +4,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { mcpCodec } from "../../../lib/server/session/codecs.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
@@ -30,12 +30,12 @@ async function turnsUntil(done: () => boolean): Promise<void> {
 /** One sink, on a stream in memory. */
 class Bench implements Disposable {
   readonly clock = new FakeClock();
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly sender = new Sender({ now: () => this.clock.now() });
   readonly stream = new FakeStream();
   paced = 0;
   readonly sessions = new Sessions({
-    targets: this.hub,
+    targets: this.cache,
     sender: this.sender,
     clock: this.clock,
     observer: {
@@ -65,7 +65,7 @@ class Bench implements Disposable {
     const collections = new Map(empty.collections);
     collections.set("ServiceEntry", Collection.of(MCP_RESOURCE_TYPE_URL, [resource]));
     const snapshot = makeSnapshot({ ...empty, collections });
-    this.hub.publish({ snapshot, changedAt: this.clock.now() });
+    this.cache.publish({ snapshot, changedAt: this.clock.now() });
   }
 
   say(responseNonce: string, refuse = false, collection = COLLECTION): void {

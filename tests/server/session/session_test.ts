@@ -4,7 +4,7 @@ import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import type { Event } from "../../../lib/protocol/stream.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot, type Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { mcpCodec } from "../../../lib/server/session/codecs.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
@@ -38,7 +38,7 @@ function snapshotOf(...names: string[]): Snapshot {
 /** Sessions over fake streams, with everything observed written down. */
 class Bench implements Disposable {
   readonly clock = new FakeClock();
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly sender = new Sender({ now: () => this.clock.now() });
   readonly seen: string[] = [];
   readonly sessions = this.restart();
@@ -46,7 +46,7 @@ class Bench implements Disposable {
   /** The sessions of another run of the program. */
   restart(): Sessions {
     return new Sessions({
-      targets: this.hub,
+      targets: this.cache,
       sender: this.sender,
       clock: this.clock,
       observer: {
@@ -98,21 +98,21 @@ Deno.test("session: nothing is answered before the first publication", async () 
   bench.open();
   await bench.ask();
   assertEquals(bench.stream.written.length, 0);
-  bench.hub.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
+  bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
   await settle();
   assertEquals(bench.last().resources.map((r) => r.metadata?.name), ["shop/a"]);
 });
 
 Deno.test("session: the latency of an ACK counts from the change, not for the first answer", async () => {
   using bench = new Bench();
-  bench.hub.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
+  bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
   bench.open();
   await bench.ask();
   await bench.clock.pass(100);
   await bench.ask(bench.last().nonce);
   const changedAt = bench.clock.now();
   await bench.clock.pass(20);
-  bench.hub.publish({ snapshot: snapshotOf("shop/a", "shop/b"), changedAt });
+  bench.cache.publish({ snapshot: snapshotOf("shop/a", "shop/b"), changedAt });
   await settle();
   await bench.clock.pass(30);
   await bench.ask(bench.last().nonce);
@@ -121,7 +121,7 @@ Deno.test("session: the latency of an ACK counts from the change, not for the fi
 
 Deno.test("session: the oldest push without ACK is known by its age", async () => {
   using bench = new Bench();
-  bench.hub.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
+  bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
   const session = bench.open();
   assertEquals(session.oldestUnacked, undefined);
   await bench.ask();
@@ -149,7 +149,7 @@ Deno.test("session: one whose stream is over is listed and told of publications 
   await bench.ask();
   assertEquals(bench.sessions.list().length, 1);
   bench.stream.leave();
-  bench.hub.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
+  bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
   await settle();
   assertEquals([bench.sessions.list().length, bench.stream.written.length], [0, 0]);
   assertEquals(bench.seen.at(-1), "closed undefined");
@@ -161,7 +161,7 @@ Deno.test("session: nonces of another run or another stream are never ours", asy
     using bench = new Bench();
     await bench.clock.pass(later);
     using sessions = bench.restart();
-    bench.hub.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
+    bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
     for (const stream of [new FakeStream(), new FakeStream()]) {
       bench.open(stream, sessions);
       await bench.ask("", stream);
@@ -173,7 +173,7 @@ Deno.test("session: nonces of another run or another stream are never ours", asy
 
 Deno.test("session: asking again without a change in between is no change, however late", async () => {
   using bench = new Bench();
-  bench.hub.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
+  bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
   bench.open();
   await bench.ask();
   await bench.ask(bench.last().nonce);

@@ -3,7 +3,7 @@ import { XDS_TYPES, xdsType } from "../../../lib/model/xds_type.ts";
 import { SotwMachine } from "../../../lib/protocol/xds/sotw.ts";
 import { xdsResolvers } from "../../../lib/protocol/xds/resolver.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { sotwCodec } from "../../../lib/server/session/codecs.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
@@ -19,10 +19,10 @@ const EDS = xdsType("ClusterLoadAssignment").typeUrl;
 
 /** Streams of Envoys that answer only when the test says so. */
 class Bench implements Disposable {
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
   readonly #sessions = new Sessions({
-    targets: this.hub,
+    targets: this.cache,
     sender: this.#sender,
     clock: new FakeClock(),
     observer: quietObserver,
@@ -43,7 +43,7 @@ class Bench implements Disposable {
       });
       collections.set(type, Collection.of(typeUrl, resources));
     }
-    this.hub.publish({ snapshot: makeSnapshot({ ...empty, collections }), changedAt: 0 });
+    this.cache.publish({ snapshot: makeSnapshot({ ...empty, collections }), changedAt: 0 });
     await settle();
   }
 

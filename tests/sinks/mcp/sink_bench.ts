@@ -7,7 +7,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { limitedResolver } from "../../../lib/protocol/limited_resolver.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";
 import { SinkDialer } from "../../../lib/sinks/mcp/dialer.ts";
@@ -37,7 +37,7 @@ export const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 
 /** A dialer whose sinks, addresses and streams are the test's. */
 export class Bench implements AsyncDisposable {
-  readonly hub = new Hub();
+  readonly cache = new SnapshotCache();
   readonly clock = new FakeClock();
   readonly dialled: { host: string | undefined; headers: Readonly<Record<string, string>> }[] = [];
   readonly streams: FakeStream[] = [];
@@ -60,7 +60,7 @@ export class Bench implements AsyncDisposable {
   };
   readonly sender = new Sender({ now: () => this.clock.now() });
   readonly sessions = new Sessions({
-    targets: this.hub,
+    targets: this.cache,
     sender: this.sender,
     observer: quietObserver,
     clock: this.clock,
@@ -92,7 +92,7 @@ export class Bench implements AsyncDisposable {
     const bytes = mcpResourceCodec.encode({ metadata: { name, version } });
     const entries = Collection.of(MCP_RESOURCE_TYPE_URL, [{ name, version, bytes }]);
     const snapshot = { ...snapshotOf({}), collections: new Map([["ServiceEntry", entries]]) };
-    this.hub.publish({ snapshot, changedAt: this.clock.now() });
+    this.cache.publish({ snapshot, changedAt: this.clock.now() });
     await settle();
   }
 

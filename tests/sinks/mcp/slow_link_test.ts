@@ -4,7 +4,7 @@ import http2 from "node:http2";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { dialStream } from "../../../lib/net/dial/dial.ts";
 import { PING_FRAME } from "../../../lib/net/http2/frames.ts";
-import { Gate } from "../../../lib/net/http2/filter.ts";
+import { Http2Filter } from "../../../lib/net/http2/filter.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { WITHHELD_HEADER } from "../../../lib/server/session/withholding.ts";
 import { resourcesCodec } from "../../../lib/wire/messages.ts";
@@ -100,7 +100,7 @@ Deno.test("slow link: a PING waits for the end of a header block", async () => {
   await using pair = await socketPair();
   const chunks: Uint8Array[] = [];
   pair.far.on("data", (chunk: Uint8Array) => chunks.push(chunk));
-  const gate = new Gate(pair.near, { side: "server", now });
+  const gate = new Http2Filter(pair.near, { side: "server", now });
   const headers = Uint8Array.of(0, 0, 1, 1, 0, 0, 0, 0, 1, 0x88);
   const continuation = Uint8Array.of(0, 0, 0, 9, 4, 0, 0, 0, 1);
   gate.write(headers.subarray(0, 4));

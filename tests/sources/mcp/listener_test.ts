@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { ServingState } from "../../../lib/net/grpc/serving_state.ts";
-import { ReceiverDoor } from "../../../lib/sources/mcp/listener.ts";
+import { ReceiverListener } from "../../../lib/sources/mcp/listener.ts";
 import type { ReceiveSettings, Settings } from "../../../lib/model/settings.ts";
 import type { SourceRegistry } from "../../../lib/ingest/registry.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
@@ -27,7 +27,7 @@ Deno.test("receiver door: who came with a token that is taken away is put out, a
   folder.write("b", "beta");
   const problems: string[] = [];
   using sender = new Sender({ now });
-  await using door = new ReceiverDoor({
+  await using door = new ReceiverListener({
     state: new ServingState(),
     hooks: {},
     folder: folder.path,

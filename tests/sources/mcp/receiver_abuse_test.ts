@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import type { Judge } from "../../../lib/ingest/received.ts";
+import type { PushValidator } from "../../../lib/ingest/received.ts";
 import { RESOURCE_SINK_PATH } from "../../../lib/sinks/mcp/link.ts";
 import { resourcesCodec } from "../../../lib/wire/messages.ts";
 import { FakeClock, FakeStream } from "../../net/fakes.ts";
@@ -27,7 +27,7 @@ Deno.test("receiver: a message beyond the limit ends the stream", async () => {
 });
 
 Deno.test("receiver: a source that sends more than can be kept is ended, by number and by bytes", async () => {
-  const never: Judge = (_, __, signal) =>
+  const never: PushValidator = (_, __, signal) =>
     new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
   const cases = [{ messages: 3, bytes: 1e9 }, { messages: 1e6, bytes: 6500 }];
   for (const inbox of cases) {
@@ -43,7 +43,7 @@ Deno.test("receiver: a source that sends more than can be kept is ended, by numb
 });
 
 Deno.test("receiver: where sources together send more than can be kept, the one with the most is ended", async () => {
-  const never: Judge = (_, __, signal) =>
+  const never: PushValidator = (_, __, signal) =>
     new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
   await using bench = await Bench.start({ judge: never, room: 5000 });
   await using one = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });

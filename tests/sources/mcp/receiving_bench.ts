@@ -7,10 +7,10 @@
 import * as grpc from "@grpc/grpc-js";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
-import type { Judge, Judgement, PushHead } from "../../../lib/ingest/received.ts";
+import type { PushHead, PushValidator, ValidationResult } from "../../../lib/ingest/received.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Hub } from "../../../lib/snapshot/cache.ts";
+import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { dialTarget } from "../../../lib/net/dial/dial_target.ts";
 import { Receiver, type ReceiverOptions } from "../../../lib/sources/mcp/receiver.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
@@ -45,7 +45,7 @@ export interface Kept {
 }
 
 /** Judges a push as ours does, but refuses resources of which the version is `bad`. */
-export const judge: Judge = (bytes) => {
+export const judge: PushValidator = (bytes) => {
   let push: Resources;
   try {
     push = resourcesCodec.decode(bytes);
@@ -63,7 +63,7 @@ export const judge: Judge = (bytes) => {
     told: metadata!.version,
   }));
   const bad = resources.find(({ told }) => told === "bad");
-  const judgement: Judgement = bad === undefined
+  const judgement: ValidationResult = bad === undefined
     ? {
       kind: "accepted",
       head,
@@ -231,7 +231,7 @@ function resourceMessage(text: string) {
 
 /** A Pinnace that dials out to a receiver. */
 export class OwnSource implements AsyncDisposable {
-  readonly #hub = new Hub();
+  readonly #cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
   readonly #sessions: Sessions;
   readonly #dialer: SinkDialer;
@@ -241,7 +241,7 @@ export class OwnSource implements AsyncDisposable {
   constructor(ports: number | readonly number[], instance: string) {
     const routes = new Map([ports].flat().map((port, i) => [`192.0.2.${i + 1}`, port]));
     this.#sessions = new Sessions({
-      targets: this.#hub,
+      targets: this.#cache,
       sender: this.#sender,
       clock: systemClock,
       observer: {
@@ -292,7 +292,7 @@ export class OwnSource implements AsyncDisposable {
     const collections = new Map([
       ["ServiceEntry", Collection.of(MCP_RESOURCE_TYPE_URL, resources)],
     ]);
-    this.#hub.publish({
+    this.#cache.publish({
       snapshot: { ...snapshotOf({}), collections },
       changedAt: systemClock.now(),
     });

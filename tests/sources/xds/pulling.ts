@@ -6,8 +6,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
-import { judge } from "../../../lib/ingest/validate/validate_push.ts";
-import type { Judgement } from "../../../lib/ingest/received.ts";
+import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
+import type { ValidationResult } from "../../../lib/ingest/received.ts";
 import type {
   SourceConnection,
   SourceIntroduction,
@@ -43,7 +43,7 @@ export const TARGET: PullTarget = {
   namespaces: [],
 };
 
-type Accepted = Extract<Judgement, { kind: "accepted" }>;
+type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 /** Keeps what each source gave, by kind: name → the source's version. */
 export class MemoryRegistry implements SourceRegistry {
@@ -166,7 +166,7 @@ export class PullBench implements AsyncDisposable {
   constructor(options: Partial<PullContext> = {}) {
     this.pulls = new Pulls({
       registry: this.registry,
-      judge: (bytes, options) => Promise.resolve(judge(bytes, options)),
+      judge: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
       sender: this.sender,
       clock: this.clock,
       random: () => 0,

@@ -1,6 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { KINDS } from "../../../lib/model/kind.ts";
-import { PullKnowledge, type StreamEnd } from "../../../lib/sources/xds/server_capabilities.ts";
+import {
+  ServerCapabilities,
+  type StreamEnd,
+} from "../../../lib/sources/xds/server_capabilities.ts";
 import type { StatusName } from "../../../lib/net/grpc/push_stream.ts";
 
 const NEWEST = "networking.istio.io/v1/ServiceEntry";
@@ -17,19 +20,19 @@ function ended(
 }
 
 /** Knowledge of a server that does not serve the delta variant. */
-function sotw(): PullKnowledge {
-  const knowledge = new PullKnowledge();
+function sotw(): ServerCapabilities {
+  const knowledge = new ServerCapabilities();
   assert(knowledge.learn(ended("UNIMPLEMENTED", { answered: false, unanswered: [NEWEST] }), 0));
   assertEquals(knowledge.variant, "sotw");
   return knowledge;
 }
 
-function entryType(knowledge: PullKnowledge, now = 0): string | undefined {
+function entryType(knowledge: ServerCapabilities, now = 0): string | undefined {
   return knowledge.types(now).map((one) => one.typeUrl).find((u) => u.endsWith("/ServiceEntry"));
 }
 
 Deno.test("pull knowledge: a delta stream that answered is no reason to leave delta", () => {
-  const knowledge = new PullKnowledge();
+  const knowledge = new ServerCapabilities();
   for (const code of ["UNIMPLEMENTED", "UNKNOWN", "RESOURCE_EXHAUSTED", "OK"] as const) {
     knowledge.learn(ended(code), 0);
   }
@@ -38,7 +41,7 @@ Deno.test("pull knowledge: a delta stream that answered is no reason to leave de
 
 Deno.test("pull knowledge: codes that say nothing of the variant or the type teach nothing", () => {
   for (const code of ["PERMISSION_DENIED", "UNAUTHENTICATED", "CANCELLED", "INTERNAL"] as const) {
-    const knowledge = new PullKnowledge();
+    const knowledge = new ServerCapabilities();
     const end = ended(code, { answered: false, unanswered: [NEWEST], reason: `no ${NEWEST}` });
     assertEquals(knowledge.learn(end, 0), false);
     assertEquals([knowledge.variant, entryType(knowledge)], ["delta", NEWEST]);
@@ -115,7 +118,7 @@ Deno.test("pull knowledge: a server can teach only so much, whatever it does", (
     { kind: "unheeded", reason: "sent again" },
   ];
   for (let pick = 0; pick < 4; pick++) {
-    const knowledge = new PullKnowledge();
+    const knowledge = new ServerCapabilities();
     let learned = 0;
     for (let i = 0; i < 1000; i++) {
       const asked = knowledge.types(0).map(({ typeUrl }) => typeUrl);
@@ -128,7 +131,7 @@ Deno.test("pull knowledge: a server can teach only so much, whatever it does", (
 });
 
 Deno.test("pull knowledge: other versions are tried from newest to oldest, what was found first", () => {
-  const knowledge = new PullKnowledge();
+  const knowledge = new ServerCapabilities();
   assertEquals([knowledge.after(NEWEST), knowledge.after(OLDER), knowledge.after(OLDEST)], [
     OLDER,
     OLDEST,

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { KINDS } from "../../../lib/model/kind.ts";
-import { judge } from "../../../lib/ingest/validate/validate_push.ts";
-import type { Judgement } from "../../../lib/ingest/received.ts";
+import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
+import type { ValidationResult } from "../../../lib/ingest/received.ts";
 import { ADS_PATHS } from "../../../lib/net/grpc/method_paths.ts";
 import { pullNodeId, takesFromUs } from "../../../lib/sources/xds/node.ts";
 import type { ProtocolName } from "../../../lib/server/session/session_info.ts";
@@ -253,7 +253,9 @@ Deno.test("pull stream: a judge that fails ends the stream, with a reason, and i
   let works = false;
   await using bench = new PullBench({
     judge: (bytes, options) =>
-      works ? Promise.resolve(judge(bytes, options)) : Promise.reject(new Error("it crashed")),
+      works
+        ? Promise.resolve(validatePush(bytes, options))
+        : Promise.reject(new Error("it crashed")),
   });
   (await bench.start()).respond("n1", ["shop/a@1"]);
   await bench.rest();
@@ -266,11 +268,11 @@ Deno.test("pull stream: a judge that fails ends the stream, with a reason, and i
 });
 
 Deno.test("pull stream: a stream that ends while its response is judged keeps nothing and answers nothing", async () => {
-  const judged = Promise.withResolvers<Judgement>();
-  let given: Judgement | undefined;
+  const judged = Promise.withResolvers<ValidationResult>();
+  let given: ValidationResult | undefined;
   await using bench = new PullBench({
     judge: (bytes, options) => {
-      given = judge(bytes, options);
+      given = validatePush(bytes, options);
       return judged.promise;
     },
   });

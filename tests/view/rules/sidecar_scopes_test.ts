@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { Catalogues } from "../../../lib/view/catalogue.ts";
 import type { ClientPlace } from "../../../lib/view/client_place.ts";
-import { Reaches } from "../../../lib/view/rules/sidecar_scopes.ts";
+import { SidecarScopes } from "../../../lib/view/rules/sidecar_scopes.ts";
 import { readWorld, snapshotOf } from "../world.ts";
 
 /** What is seen and followed from a place: the services, and where each one's first http route leads. */
 function seenIn(world: string) {
   const snapshot = snapshotOf(readWorld(world));
-  const reaches = new Reaches();
+  const reaches = new SidecarScopes();
   reaches.take(snapshot);
   return (namespace?: string, labels: ClientPlace["labels"] = {}) => {
     const place = namespace === undefined ? { labels } : { namespace, labels };
@@ -97,7 +97,7 @@ virtualServices:
 });
 
 Deno.test("reaches: what changes of limits is followed", () => {
-  const reaches = new Reaches();
+  const reaches = new SidecarScopes();
   const place = { namespace: "lab", labels: {} };
   const world = (exportTo: string) =>
     snapshotOf(readWorld(SERVICES.replace("[80/HTTP]", `[80/HTTP], exportTo: ${exportTo}`)));

@@ -4,7 +4,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { Catalogues } from "../../../lib/view/catalogue.ts";
 import { placeOf } from "../../../lib/view/client_place.ts";
-import { type Reach, Sidecars } from "../../../lib/view/rules/sidecars.ts";
+import { Sidecars, type SidecarScope } from "../../../lib/view/rules/sidecars.ts";
 import { specCodec } from "../../../lib/wire/istio.ts";
 import { readWorld, snapshotOf } from "../world.ts";
 
@@ -27,7 +27,7 @@ function sidecars(written: Written): Sidecars {
 
 const SEEN = ["shop a.b", "shop c.d.b", "lab a.b"];
 
-function seen(reach: Reach | undefined): string[] {
+function seen(reach: SidecarScope | undefined): string[] {
   return SEEN.filter((text) => {
     const [namespace, host] = text.split(" ") as [string, string];
     return reach === undefined || reach.sees(namespace, host);
@@ -78,7 +78,9 @@ virtualServices:
 `);
   const { key, sees } = sidecars({ "shop/default": { egress: [["./*"]] } })
     .reachOf({ namespace: "shop", labels: {} })!;
-  const keys = (reach?: Reach) => [...new Catalogues(reach).of(snapshotOf(world)).services.keys()];
+  const keys = (
+    reach?: SidecarScope,
+  ) => [...new Catalogues(reach).of(snapshotOf(world)).services.keys()];
   assertEquals(keys({ key, sees }), ["lab/b", "shop/a"]);
   assertEquals(keys(), ["lab/b", "lab/c", "shop/a"]);
   const none = { ...world, virtualServices: {} };

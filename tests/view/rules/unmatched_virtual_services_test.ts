@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { Catalogues } from "../../../lib/view/catalogue.ts";
-import type { Reach } from "../../../lib/view/rules/sidecars.ts";
+import type { SidecarScope } from "../../../lib/view/rules/sidecars.ts";
 import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
 import { grpcRecipe } from "../../../lib/view/grpc/recipe.ts";
 import { dubboRecipe } from "../../../lib/view/dubbo/recipe.ts";
@@ -35,7 +35,7 @@ virtualServices:
     http: [{ route: [{ destination: { host: nothing.example.com } }] }]
 `);
 
-function straysIn(world: World, reach?: Reach): string[] {
+function straysIn(world: World, reach?: SidecarScope): string[] {
   const { services } = new Catalogues(reach).of(snapshotOf(world));
   return [...services.values()].filter(({ routesOnly }) => routesOnly)
     .map(({ key, service: { hosts, ports } }) =>
@@ -43,7 +43,7 @@ function straysIn(world: World, reach?: Reach): string[] {
     );
 }
 
-function reachOf(namespace: string): Reach {
+function reachOf(namespace: string): SidecarScope {
   return { key: namespace, sees: () => true, client: { namespace, labels: {} } };
 }
 
@@ -58,7 +58,7 @@ Deno.test("strays: hosts without a service are served on port 80, under a wildca
     "VirtualService lab/own own.example.com 80",
     ...all,
   ]);
-  const none: Reach = { key: "none", sees: (namespace) => namespace === "lab" };
+  const none: SidecarScope = { key: "none", sees: (namespace) => namespace === "lab" };
   assertEquals(straysIn(WORLD, none), []);
 });
 
