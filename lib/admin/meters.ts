@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import type { Attributes, Histogram, Meter, Observable } from "@opentelemetry/api";
 import { PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
 import { type CollectionResult, MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
@@ -105,7 +106,7 @@ function observe(name: string, instrument: Observable, read: Read): void {
 }
 
 function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }
 
 /** Collects when asked, and never by itself. */

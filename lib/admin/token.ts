@@ -6,6 +6,7 @@
  */
 import { timingSafeEqual } from "node:crypto";
 import { join } from "node:path";
+import { errorMessage } from "../base/error_message.ts";
 import { bearerToken } from "../model/access.ts";
 import type { WatchedStore } from "../store/store_watch.ts";
 
@@ -33,7 +34,7 @@ export async function loadToken(folder: string): Promise<AdminToken> {
     const text = await readToken(path) ?? await makeToken(path);
     return { kind: "token", text };
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     return { kind: "none", reason: `${path} can be neither read nor made: ${why}` };
   }
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import { monotonicClock } from "../base/clock.ts";
 import { NameLookUp } from "../net/dns/lookup.ts";
 import type { Addresses } from "../view/served_service.ts";
@@ -44,7 +45,7 @@ export async function findAddresses(
         found.set(host, addresses.toSorted());
       } catch (error) {
         signal.throwIfAborted();
-        failed.set(host, error instanceof Error ? error.message : String(error));
+        failed.set(host, errorMessage(error));
       }
     }
   };

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import type { StatusCertificate } from "../admin/status.ts";
 import { expandTls } from "../config/settings/expand_dial.ts";
 import type { HttpSettings } from "../model/rollout_settings.ts";
@@ -107,7 +108,7 @@ export class ClientCertificates implements Disposable {
       const { own } = await readClientFiles(files, signal);
       return own === undefined ? {} : { own };
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = errorMessage(error);
       return { ...this.#found.get(keyOf(files)), problem };
     }
   }

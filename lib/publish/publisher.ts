@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import type { Cause } from "../model/cause.ts";
 import { runThrough } from "../base/run_through.ts";
 import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
@@ -122,7 +123,7 @@ export class Publisher implements AsyncDisposable {
       this.#publish({ snapshot, changedAt: this.#clock.now(), causes }, "saved");
       return stored;
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       this.#restoreFailed = { kind: "restoreFailed", since: this.#clock.now(), message };
       this.#onEvent({ kind: "restoreFailed", error });
       return undefined;

@@ -4,10 +4,11 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import { viewSettings } from "../snapshot/difference.ts";
 import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import { reasonOf, type SnapshotStore } from "../store/store.ts";
+import { type SnapshotStore } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Member } from "./member.ts";
 import { type Outcome, Plan, type Promotion, type RolloutState } from "./plan.ts";
@@ -81,7 +82,8 @@ export class Rollout implements AsyncDisposable {
       this.#stored = await store.load(async (id) => (await history.read(id))?.snapshot);
       this.#recorded = recordOf(this.#stored).id;
     } catch (error) {
-      const message = `the rollout cannot be resumed (${reasonOf(error)}): every wave got the ` +
+      const message =
+        `the rollout cannot be resumed (${errorMessage(error)}): every wave got the ` +
         "newest snapshot and nothing is pinned; `pinnace snapshots pin ID` goes back to another";
       this.#lost = { kind: "rolloutLost", since: clock.now(), message };
       this.#recorded = ""; // or the next start might go back to it

@@ -4,12 +4,13 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import type { Finding } from "../model/finding.ts";
 import type { FileSystem } from "./file_system.ts";
 import { FileStore, KEEP } from "./file_store.ts";
 import { FallbackStore } from "./fallback_store.ts";
 import { MemoryStore } from "./memory_store.ts";
-import { reasonOf, type SnapshotStore, type StoredSnapshot, type StoreTrouble } from "./store.ts";
+import { type SnapshotStore, type StoredSnapshot, type StoreTrouble } from "./store.ts";
 import { LateHold, StoreHold } from "./store_hold.ts";
 import { type lockStore, StoreLockedError, type StoreOwner } from "./store_lock.ts";
 import type { WatchedStore } from "./store_watch.ts";
@@ -73,7 +74,7 @@ async function openInMemory(
   const finding: Finding = {
     severity: "warning",
     rule: "store/unwritable",
-    message: `the store cannot be written: ${reasonOf(error)}; ` +
+    message: `the store cannot be written: ${errorMessage(error)}; ` +
       `snapshots are kept in memory only, and a restart will not find them`,
     hint: "use --store with a writable directory, or make this one writable",
     position: { file: folder },

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { SaveOptions, SaveReport } from "./store.ts";
 import type { Clock } from "../base/clock.ts";
@@ -141,7 +142,7 @@ export class Saver<T extends { readonly id: string } = Snapshot> implements Asyn
     const failing = {
       since: before.failing?.since ?? now,
       failures,
-      message: error instanceof Error ? error.message : String(error),
+      message: errorMessage(error),
       retryAt: now + backoff(failures),
     };
     this.#status = { ...before, failing };

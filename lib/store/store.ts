@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
@@ -78,10 +79,5 @@ export class StoreError extends Error {
 
 /** A {@link StoreError} that says what could not be done, and why. */
 export function storeError(what: string, cause: unknown): StoreError {
-  return new StoreError(`${what}: ${reasonOf(cause)}`, { cause });
-}
-
-/** What an error says. */
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return new StoreError(`${what}: ${errorMessage(cause)}`, { cause });
 }

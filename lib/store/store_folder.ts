@@ -6,10 +6,10 @@
  */
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
+import { errorMessage } from "../base/error_message.ts";
 import type { Finding } from "../model/finding.ts";
 import type { FileSystem } from "./file_system.ts";
 import { StoredFileError } from "./sections.ts";
-import { reasonOf } from "./store.ts";
 import { StoreFindings } from "./store_findings.ts";
 
 /** Damaged files kept for a person to look at. */
@@ -120,7 +120,7 @@ export class StoreFolder {
     } catch (error) {
       if (!(error instanceof StoredFileError)) {
         // An error of the disk is no proof against the file: it may be readable the next time.
-        this.warn("store/unreadable", name, `${what} cannot be read: ${reasonOf(error)}`);
+        this.warn("store/unreadable", name, `${what} cannot be read: ${errorMessage(error)}`);
       } else if (error.reason === "newer") {
         onNewer?.(name);
         this.warn("store/newer", name, `${what} is not used: ${error.message}`);
@@ -143,7 +143,7 @@ export class StoreFolder {
       for (const one of old.slice(0, -(KEEP_DAMAGED - 1))) await this.removeQuietly(one);
       return `kept as ${aside}${afterwards === undefined ? "" : `; ${afterwards}`}`;
     } catch (error) {
-      return `it stays where it is: ${reasonOf(error)}`;
+      return `it stays where it is: ${errorMessage(error)}`;
     }
   }
 
@@ -153,7 +153,7 @@ export class StoreFolder {
       await this.#options.files.remove(this.at(name));
     } catch (error) {
       if (error instanceof Deno.errors.NotFound) return;
-      this.warn("store/leftover", name, `the file cannot be removed: ${reasonOf(error)}`);
+      this.warn("store/leftover", name, `the file cannot be removed: ${errorMessage(error)}`);
     }
   }
 }

@@ -6,6 +6,7 @@
  * @module
  */
 import { join } from "node:path";
+import { errorMessage } from "../base/error_message.ts";
 import { StoreError } from "./store.ts";
 
 /** Who holds a store. */
@@ -80,7 +81,7 @@ async function tryLock(file: Deno.FsFile): Promise<boolean | string> {
   try {
     return await file.tryLock(true);
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   }
 }
 

@@ -5,7 +5,8 @@
  *
  * @module
  */
-import { reasonOf, type StoreTrouble } from "./store.ts";
+import { errorMessage } from "../base/error_message.ts";
+import { type StoreTrouble } from "./store.ts";
 import type { StoreHold } from "./store_hold.ts";
 
 /** How often the store is looked at. Milliseconds. */
@@ -112,7 +113,7 @@ export class StoreWatch implements AsyncDisposable {
     if (error === undefined) {
       this.#trouble = undefined;
     } else {
-      const message = `nothing can be saved in the store ${place}: ${reasonOf(error)}`;
+      const message = `nothing can be saved in the store ${place}: ${errorMessage(error)}`;
       if (message === before?.message) return;
       this.#trouble = { since: before?.since ?? now(), message, hint: hintFor(error) };
     }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../base/error_message.ts";
 import type { ViewFinding } from "./translator.ts";
 
 /**
@@ -13,7 +14,7 @@ export function attempt<Result>(make: () => Result, otherwise: (why: string) => 
   try {
     return make();
   } catch (error) {
-    return otherwise(error instanceof Error ? error.message : String(error));
+    return otherwise(errorMessage(error));
   }
 }
 

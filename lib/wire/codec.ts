@@ -14,6 +14,7 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
+import { errorMessage } from "../base/error_message.ts";
 import { messageType } from "./descriptor_root.ts";
 import { Shape } from "./shape.ts";
 import { WireError } from "./wire_error.ts";
@@ -27,7 +28,7 @@ export function encode(typeName: string, value: object): Uint8Array {
     const writer = type.encode(shape.toWire(value), new protobuf.Writer());
     return writer.finishInto(new Uint8Array(writer.pos));
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     const colon = /^[\[.]/.test(reason) ? "" : ": ";
     throw new WireError(`cannot encode ${typeName}${colon}${reason}`, { cause });
   }
@@ -56,7 +57,7 @@ export function decode<T>(typeName: string, bytes: Uint8Array, options: DecodeOp
     const reader = new BoundedReader(bytes, options.fields ?? MAX_FIELDS);
     return shape.fromWire(type.decode(reader)) as T;
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new WireError(`cannot decode ${typeName} from ${bytes.byteLength} bytes: ${reason}`, {
       cause,
     });

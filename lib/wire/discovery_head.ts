@@ -4,6 +4,7 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
+import { errorMessage } from "../base/error_message.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The head of a `DiscoveryResponse` or `DeltaDiscoveryResponse`. */
@@ -42,7 +43,7 @@ export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"):
       else reader.skipType(DELIMITED);
     });
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new WireError(`not a discovery response: ${reason}`, { cause });
   }
   return head;

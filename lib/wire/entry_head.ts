@@ -5,6 +5,7 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
+import { errorMessage } from "../base/error_message.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The head of a ServiceEntry. */
@@ -44,7 +45,7 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
       return true;
     });
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new WireError(`no ServiceEntry: ${reason}`, { cause });
   }
   return { hosts, exportTo };

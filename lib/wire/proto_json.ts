@@ -5,6 +5,7 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
+import { errorMessage } from "../base/error_message.ts";
 import { decode, type DecodeOptions, encode } from "./codec.ts";
 import { messageType } from "./descriptor_root.ts";
 import type { Any, Duration, Value } from "./messages/common.ts";
@@ -72,7 +73,7 @@ function within({ typeUrl, value }: Any, { options, left }: Depth): JsonObject {
       ...(unknownBytes > 0 ? { unknownBytes } : {}),
     };
   } catch (error) {
-    return { ...unread, error: error instanceof Error ? error.message : String(error) };
+    return { ...unread, error: errorMessage(error) };
   }
 }
 

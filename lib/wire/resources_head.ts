@@ -4,6 +4,7 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
+import { errorMessage } from "../base/error_message.ts";
 import { WireError } from "./wire_error.ts";
 
 /** The head of `istio.mcp.v1alpha1.Resources`. */
@@ -57,7 +58,7 @@ export function readResourcesHead(bytes: Uint8Array): ResourcesHead {
       else reader.skipType(type);
     }
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new WireError(`not a push of resources: ${reason}`, { cause });
   }
   return head;

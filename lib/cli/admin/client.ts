@@ -5,6 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import { TOKEN_FILE } from "../../admin/token.ts";
 import { parseHostPort } from "../../config/settings/address.ts";
 import { requestProxy } from "../../config/settings/environment_proxy.ts";
@@ -209,7 +210,7 @@ async function readToken(
   } catch (error) {
     const why = error instanceof Deno.errors.NotFound
       ? "is not there"
-      : `cannot be read: ${error instanceof Error ? error.message : error}`;
+      : `cannot be read: ${errorMessage(error)}`;
     if (options.tokenFile !== undefined) throw new AdminError(`${file} ${why}`, { cause: error });
     const hint = options.store === undefined ? "; pass the --store that Pinnace runs with" : "";
     return { missing: `${file} ${why}${hint}` };

@@ -5,6 +5,7 @@
  * @module
  */
 import * as z from "zod";
+import { errorMessage } from "../../base/error_message.ts";
 import { type FieldChange, fieldChanges } from "../../convert/field_changes.ts";
 import { renderResource } from "../../convert/render.ts";
 import { KINDS } from "../../model/kind.ts";
@@ -149,7 +150,7 @@ function diffResource(before: Resource, after: Resource): CollectionDiff["change
     return { ...head, fields };
   } catch (error) {
     // Of a newer release, for example: that it differs is known all the same.
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = errorMessage(error);
     return { ...head, fields: [], problem };
   }
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { DialError, type DialOptions } from "../../net/dial/dial.ts";
 import { dialTarget } from "../../net/dial/dial_target.ts";
@@ -108,7 +109,7 @@ async function run(
     probing = new Probing(stream, client, options, tell);
   } catch (error) {
     if (signal.aborted) return { kind: "failed", message: "stopped before there was an answer" };
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     return { kind: "failed", message: `${at} is not reached: ${why}` };
   } finally {
     clearTimeout(late);

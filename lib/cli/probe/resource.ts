@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { renderResource } from "../../convert/render.ts";
 import { kindByCollection, kindByTypeUrl } from "../../model/kind.ts";
 import { xdsTypeByUrl } from "../../model/xds_type.ts";
@@ -52,7 +53,7 @@ export function resourceObject({ name, version, content }: ProbedResource): unkn
     return renderResource({ name, version, bytes: mcpResourceCodec.encode(resource) });
   } catch (error) {
     const { body } = resource;
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     return { ...unknown(body?.typeUrl ?? "", body?.value ?? new Uint8Array()), name, error: why };
   }
 }

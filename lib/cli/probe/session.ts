@@ -4,6 +4,7 @@
  * @module
  */
 import { once } from "node:events";
+import { errorMessage } from "../../base/error_message.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ProbeClient } from "./client.ts";
 import type { ProbedPush } from "./push.ts";
@@ -123,7 +124,7 @@ export class Probing implements AsyncDisposable {
       else if (received.kind === "other") this.#tell({ kind: "note", message: received.message });
       else this.#fail(`the server breaks the protocol: ${received.message}`);
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       this.#fail(`what the server sent is not of this protocol: ${why}`);
     }
     this.#pump();

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import {
   aggregateClusterCodec,
@@ -49,7 +50,7 @@ export function summarise(any: Any): Summary {
   try {
     return write(any.value);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     return alone(`${unknown(any)}: ${why}`);
   }
 }

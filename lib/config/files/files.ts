@@ -4,6 +4,7 @@
  * @module
  */
 import { basename, dirname, isAbsolute, join, matchesGlob, relative, resolve } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import { shorten } from "../../model/describe.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 
@@ -280,6 +281,6 @@ export function reasonOf(error: unknown): string {
   if (error instanceof Deno.errors.NotCapable) return "may not be read by this process";
   if (error instanceof Deno.errors.FilesystemLoop) return "is a link to itself";
   if ((error as { code?: unknown }).code === "ENAMETOOLONG") return "has too long a name";
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return `cannot be read: ${shorten(message, LONGEST_SHOWN)}`;
 }

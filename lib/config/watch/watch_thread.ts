@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import type { FsEvent, WatchReply, WatchRequest, WriteState } from "./watch_messages.ts";
 
 /** What is used of a worker's global scope. */
@@ -43,7 +44,7 @@ async function watch(scope: WatchScope, folders: readonly string[]): Promise<voi
     for await (const { paths, kind } of events) told.add(paths, WRITE_STATES[kind] ?? "open");
     scope.postMessage({ kind: "failed", message: "events have ended" }, []);
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     scope.postMessage({ kind: "failed", message }, []);
   }
 }

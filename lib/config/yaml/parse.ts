@@ -14,6 +14,7 @@ import {
   parseEvents,
   YAMLException,
 } from "js-yaml";
+import { errorMessage } from "../../base/error_message.ts";
 import { describe } from "../../model/describe.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { isSureKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
@@ -203,7 +204,7 @@ function templateProblem(text: string, error: unknown): SyntaxProblem | undefine
 function syntaxProblem(error: unknown): SyntaxProblem {
   if (error instanceof AliasError) return problem("config/aliases", [], error.message);
   if (!(error instanceof YAMLException)) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     return problem("config/syntax", [], `the file cannot be read as YAML: ${message}`);
   }
   const { mark } = error;

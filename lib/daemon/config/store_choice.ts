@@ -6,6 +6,7 @@
  */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import { readDigest } from "../../config/files/digest.ts";
 import { findIncluded } from "../../config/files/files.ts";
 import { makeSeed, recordsOf } from "../../config/worker/seed.ts";
@@ -17,7 +18,7 @@ import {
 } from "../../store/config_record.ts";
 import type { FileSystem } from "../../store/file_system.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import { reasonOf, StoreError } from "../../store/store.ts";
+import { StoreError } from "../../store/store.ts";
 import { readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
 import { defaultStore, folderOf, separateStore } from "./store_place.ts";
 
@@ -43,7 +44,7 @@ export async function chooseStore(
 ): Promise<ChosenStore> {
   const place = resolve(store ?? defaultStore(config));
   const record = await readConfigRecord(place, files).catch((error) => {
-    warn(`ignoring ${CONFIG_RECORD} in ${place}: ${reasonOf(error)}`);
+    warn(`ignoring ${CONFIG_RECORD} in ${place}: ${errorMessage(error)}`);
     return undefined;
   });
   const separate = separateStore(config);

@@ -4,8 +4,9 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import type { Finding } from "../../model/finding.ts";
-import { reasonOf, StoreError } from "../../store/store.ts";
+import { StoreError } from "../../store/store.ts";
 import type { WatchedStore } from "../../store/store_watch.ts";
 import { LateSourceStore } from "./late_source_store.ts";
 import { MemorySourceStore } from "./memory_source_store.ts";
@@ -42,7 +43,7 @@ export async function openSourceStore(
     rule: "store/unwritable",
     message:
       `the sets of other sources are kept in memory only, and a restart will not find them: ` +
-      reasonOf(why),
+      errorMessage(why),
     hint: "make the folder writable: it is used as soon as it is",
     position: { file: folder },
   };

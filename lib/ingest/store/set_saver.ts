@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { SourceState } from "../received.ts";
 
@@ -98,7 +99,7 @@ export class SetSaver {
       this.#saved = state;
       this.#error = undefined;
     } catch (error) {
-      this.#error = error instanceof Error ? error.message : String(error);
+      this.#error = errorMessage(error);
       this.#options.failed(error);
       void this.#again(state);
     }

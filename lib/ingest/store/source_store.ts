@@ -10,11 +10,12 @@
  * @module
  */
 import { join } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import type { Finding } from "../../model/finding.ts";
 import { type FileSystem, makeFolders } from "../../store/file_system.ts";
 import { damaged } from "../../store/sections.ts";
 import { probeFolder } from "../../store/probe_folder.ts";
-import { reasonOf, StoreError, storeError } from "../../store/store.ts";
+import { StoreError, storeError } from "../../store/store.ts";
 import { StoreFolder } from "../../store/store_folder.ts";
 import type { WatchedStore } from "../../store/store_watch.ts";
 import { packSets } from "./held_set.ts";
@@ -107,7 +108,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
       names = (await this.#files.list(this.place)).toSorted();
     } catch (error) {
       // What the newest snapshot has of sources is served all the same, until they come.
-      const message = `the sets of other sources cannot be read: ${reasonOf(error)}`;
+      const message = `the sets of other sources cannot be read: ${errorMessage(error)}`;
       this.#folder.findings.warn("store/unreadable", this.place, message);
       return [];
     }

@@ -4,8 +4,9 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { decodeJsonFile, encodeJsonFile } from "../../store/json_file.ts";
-import { reasonOf, storeError } from "../../store/store.ts";
+import { storeError } from "../../store/store.ts";
 import { StoreFolder } from "../../store/store_folder.ts";
 import type { WatchedStore } from "../../store/store_watch.ts";
 import type { SourceStoreOptions } from "./source_store.ts";
@@ -40,7 +41,7 @@ export class WarmupMarker implements WatchedStore {
       return decodeJsonFile<{ synced: string[] }>(NAME, FORMAT, await this.#folder.read(FILE))
         .synced;
     } catch (error) {
-      const message = `cannot read the warm-up marker: ${reasonOf(error)}`;
+      const message = `cannot read the warm-up marker: ${errorMessage(error)}`;
       this.#folder.warn("store/unreadable", FILE, message, "warm-up starts over");
       return [];
     }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { validatePush } from "./validate_push.ts";
 import { type JudgeReply, type JudgeRequest, unpackJudgement } from "./messages.ts";
 import type { JudgeOptions, PushValidator, ValidationResult } from "../received.ts";
@@ -157,7 +158,7 @@ function judgeHere(bytes: Uint8Array, options: JudgeOptions): ValidationResult {
   try {
     return validatePush(bytes, options);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new ValidationWorkerError(`the push could not be judged: ${reason}`, { cause });
   }
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { ContentWatch } from "../../base/content_watch.ts";
 import { readSmallFile } from "../../base/small_file.ts";
 import { readAcceptedTokens } from "../../base/token_file.ts";
@@ -133,7 +134,7 @@ async function read(source: string, path: string): Promise<Read> {
   try {
     return { source, tokens: await readAcceptedTokens(path), gone: false };
   } catch (error) {
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = errorMessage(error);
     return { source, problem, gone: await isGone(path) };
   }
 }

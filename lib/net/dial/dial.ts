@@ -5,6 +5,7 @@
  */
 import * as grpc from "@grpc/grpc-js";
 import type { NetConnectOpts, Socket } from "node:net";
+import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { type ClientTlsMaterial, explainTls, secureClient } from "../tls/client_tls.ts";
 import { connectThrough, type Proxy } from "./connect_proxy.ts";
@@ -156,7 +157,7 @@ class DialledCall {
           this.#reason = undefined; // of another address
         },
         failed: (error) => {
-          this.#reason = error instanceof Error ? error.message : String(error);
+          this.#reason = errorMessage(error);
         },
         drain: (notice) => {
           this.#reason = drainReason(notice);
@@ -285,7 +286,7 @@ function readableMetadata(values: Readonly<Record<string, string>>): grpc.Metada
   try {
     return writeMetadata(values);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = errorMessage(cause);
     throw new DialError(`these headers cannot be sent: ${why}`, { cause });
   }
 }

@@ -5,6 +5,7 @@
  * @module
  */
 import { isIP } from "node:net";
+import { errorMessage } from "../../base/error_message.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Addresses } from "../../view/served_service.ts";
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
@@ -235,7 +236,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
       found = usable(await this.#options.resolve(entry.host));
       if (found.length === 0) failure = "no address is behind that name";
     } catch (error) {
-      failure = error instanceof Error ? error.message : String(error);
+      failure = errorMessage(error);
     }
     this.#looking.delete(entry);
     if (this.#entries.get(entry.host) === entry) this.#settle(entry, found, failure);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { EndStatus, PushStream } from "./push_stream.ts";
 import type { Attachment, Sender } from "./sender.ts";
@@ -55,7 +56,7 @@ export function oneRequest(
       try {
         called(stream, request);
       } catch (error) { // ends one call, not the process
-        const why = error instanceof Error ? error.message : String(error);
+        const why = errorMessage(error);
         stream.end({ code: "INTERNAL", message: `the request could not be handled: ${why}` });
       }
     },

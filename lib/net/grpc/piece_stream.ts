@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import type { Message } from "../../wire/compose.ts";
 import { GRPC_HEAD } from "./pieces.ts";
 import {
@@ -111,7 +112,7 @@ export class PieceStream implements PushStream {
       try {
         callback(bytes);
       } catch (error) { // ends one stream, not the process
-        const why = error instanceof Error ? error.message : String(error);
+        const why = errorMessage(error);
         this.end({ code: "INTERNAL", message: `the request could not be handled: ${why}` });
       }
     });

@@ -6,6 +6,7 @@
  * @module
  */
 import { setImmediate } from "node:timers";
+import { errorMessage } from "../../base/error_message.ts";
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { PushStream } from "./push_stream.ts";
@@ -144,7 +145,7 @@ export class Sender implements Disposable {
     try {
       return place.next();
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       place.stream.end({ code: "INTERNAL", message: `no response could be made: ${why}` });
       return undefined;
     }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Socket } from "node:net";
+import { errorMessage } from "../../base/error_message.ts";
 import { DEFAULT_BOUNDS, type LimitName } from "../../model/bounds.ts";
 import { ConnectionLimiter, type PortRoom } from "./connection_limiter.ts";
 import { ENHANCE_YOUR_CALM, sendGoAway } from "../http2/goaway.ts";
@@ -177,5 +178,5 @@ export class ConnectionAcceptor {
 }
 
 function said(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }

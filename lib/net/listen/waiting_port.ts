@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import type { Settings } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";
 import { ListenError } from "./listener.ts";
@@ -101,7 +102,7 @@ export class WaitingPort<T extends AsyncDisposable> implements AsyncDisposable {
       this.#opened = await this.#options.open();
       return undefined;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return errorMessage(error);
     }
   }
 }

@@ -7,6 +7,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import tls from "node:tls";
+import { errorMessage } from "../../base/error_message.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { dateOf } from "./date_of.ts";
 import { loadX509 } from "./load_x509.ts";
@@ -132,7 +133,7 @@ function checkStrength(
   try {
     tls.createSecureContext(pair);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     const hint = "use RSA of 2048 bits or more, or EC P-256 or P-384";
     throw new TlsFilesError(`the key ${path} and its certificate are no use: ${why}`, hint);
   }

@@ -6,6 +6,7 @@
  * @module
  */
 import type { Socket } from "node:net";
+import { errorMessage } from "../../base/error_message.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";
 import { AdmittedClients, type Terms } from "./admitted_clients.ts";
@@ -280,6 +281,6 @@ function asProblem(error: unknown): TlsProblem {
   if (error instanceof TlsFilesError) {
     return { severity: "error", message: error.message, hint: error.hint };
   }
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return { severity: "error", message, hint: "the last good files stay in use" };
 }

@@ -5,6 +5,7 @@
  * @module
  */
 import { RE2JS } from "re2js";
+import { errorMessage } from "../../base/error_message.ts";
 import { readRe2 } from "../../model/re2_syntax.ts";
 import type {
   NodeMatcher,
@@ -159,7 +160,7 @@ function regexTest(regex: string, where: string, budget: Budget): Test<string> {
     const compiled = RE2JS.compile(regex);
     return (text) => compiled.matches(text);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     throw new NodeMatcherError(`${where}: ${why}`);
   }
 }

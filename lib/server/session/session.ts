@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { ClientKind, PeerRule } from "../../model/settings.ts";
 import type { Event, StreamMachine, SubscriptionStatus } from "../../protocol/stream.ts";
@@ -233,7 +234,7 @@ export class Session<Request> implements SessionInfo {
     try {
       request = codec.decode(bytes);
     } catch (error) {
-      this.#reason = `not a valid request: ${error instanceof Error ? error.message : error}`;
+      this.#reason = `not a valid request: ${errorMessage(error)}`;
       return stream.end({ code: "INVALID_ARGUMENT", message: this.#reason });
     }
     this.#identify(request);

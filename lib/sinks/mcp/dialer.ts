@@ -5,6 +5,7 @@
  * @module
  */
 import { isIP } from "node:net";
+import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { NameLookUp } from "../../net/dns/lookup.ts";
 import { sameTarget } from "../../net/dial/same_target.ts";
@@ -177,7 +178,7 @@ class Sink implements AsyncDisposable {
       return found;
     } catch (error) {
       if (signal.aborted) return undefined;
-      this.#unresolved = error instanceof Error ? error.message : String(error);
+      this.#unresolved = errorMessage(error);
       this.#options.unresolved(name, host, this.#unresolved);
       return undefined;
     }

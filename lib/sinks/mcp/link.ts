@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Clock } from "../../base/clock.ts";
 import { McpSourceMachine } from "../../protocol/mcp/source.ts";
@@ -240,7 +241,7 @@ export class SinkLink implements AsyncDisposable {
     try {
       return await this.#stay(id, await this.#dial(label, signal), signal);
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return errorMessage(error);
     }
   }
 

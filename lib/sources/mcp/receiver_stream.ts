@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
@@ -208,7 +209,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
     try {
       return readResourcesHead(bytes);
     } catch (error) {
-      this.end({ code: "INVALID_ARGUMENT", message: reasonOf(error) });
+      this.end({ code: "INVALID_ARGUMENT", message: errorMessage(error) });
       return undefined;
     }
   }
@@ -233,7 +234,10 @@ export class ReceiverStream implements ReceivedStreamInfo {
 
   /** What goes wrong with a push ends one stream, not the process. */
   #fail(error: unknown): void {
-    this.end({ code: "INTERNAL", message: `the push could not be handled: ${reasonOf(error)}` });
+    this.end({
+      code: "INTERNAL",
+      message: `the push could not be handled: ${errorMessage(error)}`,
+    });
   }
 
   async #judge(head: PushHead, bytes: Uint8Array): Promise<void> {
@@ -248,7 +252,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
     try {
       judgement = await judge(bytes, options, this.#signal);
     } catch (error) {
-      if (!this.#signal.aborted) this.#unjudged(head, reasonOf(error));
+      if (!this.#signal.aborted) this.#unjudged(head, errorMessage(error));
       return;
     }
     if (this.#signal.aborted) return;
@@ -304,8 +308,4 @@ export class ReceiverStream implements ReceivedStreamInfo {
     connection[Symbol.dispose]();
     observer.closed(this, this.#reason ?? stream.failure);
   }
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

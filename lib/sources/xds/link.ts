@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
 import type { PushValidator } from "../../ingest/received.ts";
@@ -174,7 +175,7 @@ export class PullLink implements AsyncDisposable {
     } catch (error) {
       knowledge?.away();
       this.#turn++;
-      return { reason: error instanceof Error ? error.message : String(error) };
+      return { reason: errorMessage(error) };
     }
   }
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { errorMessage } from "../../base/error_message.ts";
 import { kindByTypeUrl } from "../../model/kind.ts";
 import {
   AdsClientMachine,
@@ -135,7 +136,7 @@ export class PullStream {
     try {
       head = readDiscoveryHead(bytes, this.#variant);
     } catch (error) {
-      return this.end(`the server sent ${error instanceof Error ? error.message : error}`);
+      return this.end(`the server sent ${errorMessage(error)}`);
     }
     const { address } = this.#parts.stream.peer;
     const circle = circleWith({ name: head.controlPlane, address }, this.#parts);
@@ -169,7 +170,7 @@ export class PullStream {
         await this.#take(response, signal);
       } catch (error) {
         if (signal.aborted) return;
-        const why = error instanceof Error ? error.message : String(error);
+        const why = errorMessage(error);
         this.end(`what the server sent could not be checked: ${why}`);
       }
     }

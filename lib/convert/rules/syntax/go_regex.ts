@@ -4,6 +4,7 @@
  * @module
  */
 import { RE2JS } from "re2js";
+import { errorMessage } from "../../../base/error_message.ts";
 import { readRe2 } from "../../../model/re2_syntax.ts";
 
 /** What is wrong with an expression, in the words of RE2; undefined where Go compiles it. */
@@ -13,7 +14,7 @@ export function goRegexError(text: string): string | undefined {
     RE2JS.compile(readRe2(text)?.bare ?? text);
     return undefined;
   } catch (error) {
-    const said = error instanceof Error ? error.message : String(error);
+    const said = errorMessage(error);
     return said.replace(/^error parsing regexp: /, "");
   }
 }
