@@ -9,7 +9,7 @@
 import type { Collection, Diff } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
-/** One response to write, as data; `lib/transport` lays it out with `lib/wire/compose.ts`. */
+/** One response to write, as data; `lib/server` lays it out with `lib/wire/compose.ts`. */
 export interface Push {
   /** The type URL or collection, exactly as the peer asked for it. */
   readonly type: string;

@@ -13,7 +13,7 @@ const sections = new Map(
 );
 
 /** Rules that findings name, in the parts that find something. */
-const named = ["lib/config", "lib/convert", "lib/receive", "lib/view", "lib/cli"].flatMap(sources)
+const named = sources("lib")
   .flatMap(({ text }) =>
     [...text.matchAll(/"((?:istio|pinnace|receive|view)\/[a-z][a-z-]+)"/g)].map(([, id]) => id!)
   );

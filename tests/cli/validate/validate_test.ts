@@ -97,7 +97,7 @@ Deno.test("rule docs: every rule leads to a heading of docs/rules.md, and is sai
       heading!.toLowerCase().replace(/[^a-z0-9 -]/g, "").replaceAll(" ", "-")
     ),
   );
-  const named = ["lib/config", "lib/cli", "lib/snapshot", "lib/receive"].flatMap(sources)
+  const named = sources("lib")
     .flatMap(({ text }) =>
       [...text.matchAll(/"((?:config|store)\/[a-z][a-z-]+)"/g)].map(([, id]) => id!)
     );
