@@ -4,9 +4,9 @@
  * @module
  */
 import { type Context, Hono } from "hono";
+import type { Outcome } from "../publish/publishing.ts";
 import { kindByName, KINDS } from "../model/kind.ts";
 import { isLoopback } from "../base/loopback.ts";
-import type { Outcome } from "../rollout/plan.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
 import { type AdminRules, guard, rightsOf } from "./guard.ts";
 import type { Health } from "./health.ts";

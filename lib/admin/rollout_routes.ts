@@ -4,7 +4,8 @@
  * @module
  */
 import type { Context, Hono } from "hono";
-import type { Outcome, Promotion } from "../rollout/plan.ts";
+import type { Outcome } from "../publish/publishing.ts";
+import type { Promotion } from "../rollout/plan.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 
 /** What the listener asks of the rollout. */

@@ -3,10 +3,10 @@
  *
  * @module
  */
+import type { Addresses } from "../model/service.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { monotonicClock } from "../base/clock.ts";
 import { NameLookUp } from "../net/dns/lookup.ts";
-import type { Addresses } from "../view/served_service.ts";
 
 /** Look-ups at once. */
 const AT_ONCE = 8;

@@ -4,6 +4,8 @@
  *
  * @module
  */
+import type { Dial } from "../net/dial/dial_target.ts";
+import { observers } from "../server/session/session_info.ts";
 import { AdminListenError } from "../admin/http.ts";
 import { makeSeed } from "../config/worker/seed.ts";
 import type { Log } from "../log/log.ts";
@@ -23,7 +25,6 @@ import { takesFromUs } from "../sources/xds/node.ts";
 import { Sender } from "../net/grpc/sender.ts";
 import { ServingState } from "../net/grpc/serving_state.ts";
 import type { SinkStatus } from "../sinks/mcp/dialer.ts";
-import type { Dial } from "../sinks/mcp/link.ts";
 import { Alerting } from "./alerting.ts";
 import { ClientCertificates, clientUses } from "./client_certificates.ts";
 import { collectionsFor } from "../server/collections.ts";
@@ -33,7 +34,6 @@ import { dialWith, resolveHost } from "../net/dial/system_dial.ts";
 import { DiscoveryServer } from "../server/discovery_server.ts";
 import { SourceManager } from "./source_manager.ts";
 import { type Ports, portsOf, withAccess, withPorts } from "../net/listen/live_access.ts";
-import { observers } from "./telemetry/observers.ts";
 import { observe, type Telemetry } from "./telemetry/telemetry.ts";
 import { AdminService } from "./admin_service.ts";
 import { SinkManager } from "./sink_manager.ts";

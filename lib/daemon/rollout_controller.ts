@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { observers } from "../server/session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { VerifySettings } from "../model/rollout_settings.ts";
@@ -15,7 +16,6 @@ import { getJson } from "../net/http/json_call.ts";
 import { IstiodReader } from "./istiod_reader.ts";
 import type { SessionInfo, SessionObserver } from "../server/session/session.ts";
 import { httpTarget } from "../net/http/target.ts";
-import { observers } from "./telemetry/observers.ts";
 
 /** What {@link RolloutController} works with. */
 export interface RolloutControllerOptions

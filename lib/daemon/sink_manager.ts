@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Dial } from "../net/dial/dial_target.ts";
 import type { Log } from "../log/log.ts";
 import type { Settings } from "../model/settings.ts";
 import { limitedResolver } from "../protocol/limited_resolver.ts";
@@ -11,7 +12,7 @@ import { monotonicClock } from "../base/clock.ts";
 import type { Alert } from "../publish/publishing.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { SinkDialer, type SinkStatus } from "../sinks/mcp/dialer.ts";
-import type { Dial, LinkObserver } from "../sinks/mcp/link.ts";
+import type { LinkObserver } from "../sinks/mcp/link.ts";
 import { sinkTargets } from "../net/dial/targets.ts";
 import { resolveHost } from "../net/dial/system_dial.ts";
 import { logUnresolved } from "./telemetry/peer_log.ts";

@@ -6,8 +6,7 @@
  */
 import type { Clock } from "../base/clock.ts";
 import type { Collections, Offered } from "../publish/source_states.ts";
-import type { Outcome } from "../rollout/plan.ts";
-import type { OfferOptions } from "../publish/publishing.ts";
+import type { OfferOptions, Outcome } from "../publish/publishing.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
 import { countOf, limitToNames } from "./limit_set.ts";

@@ -86,3 +86,11 @@ export interface ServiceRecord {
   readonly file: string;
   readonly service: Service;
 }
+
+/** The newest IP addresses of DNS names, for clients that cannot look names up. */
+export interface Addresses {
+  /** Sorted; undefined: not known yet, or the name has none. */
+  get(host: string): readonly string[] | undefined;
+  /** Whether the first look-up of the name is under way, so that a view without its addresses is not to go out yet. Absent: never. */
+  pending?(host: string): boolean;
+}

@@ -145,3 +145,9 @@ export interface PublisherStatus {
 export type Confirmation =
   | { readonly ok: true }
   | { readonly ok: false; readonly message: string };
+
+/** What came of a person's action, in words for that person. */
+export interface Outcome {
+  readonly ok: boolean;
+  readonly message: string;
+}

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Outcome } from "../publish/publishing.ts";
 import { DEFAULT_WAVES } from "../model/rollout_settings.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -32,12 +33,6 @@ export interface Promotion {
   readonly id?: string | undefined;
   /** Also what members have refused or not answered. */
   readonly force?: boolean | undefined;
-}
-
-/** What came of a person's action, in words for that person. */
-export interface Outcome {
-  readonly ok: boolean;
-  readonly message: string;
 }
 
 /** Which wave is served what. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { observers } from "./session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
@@ -17,7 +18,6 @@ import { Sessions } from "./session/sessions.ts";
 import type { Targets } from "./session/wave_assignments.ts";
 import { DiscoveryListeners } from "./discovery_listeners.ts";
 import type { ListenersOptions, OpenPort } from "../net/listen/listeners.ts";
-import { observers } from "../daemon/telemetry/observers.ts";
 import { ViewManager } from "./view_manager.ts";
 
 /** What the front is made with. */

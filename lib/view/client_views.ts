@@ -5,12 +5,12 @@
  *
  * @module
  */
+import type { Addresses } from "../model/service.ts";
 import type { ClientKind } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { contentHash } from "../wire/hash.ts";
 import { Catalogues } from "./catalogue.ts";
 import { type ViewFinding } from "./translator.ts";
-import type { Addresses } from "./served_service.ts";
 import { keyOf, type Select } from "./select.ts";
 import type { SidecarScope } from "./rules/sidecars.ts";
 import type { Sliced, Slices } from "../base/slices.ts";

@@ -4,10 +4,11 @@
  *
  * @module
  */
+import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";
 import { XDS_TYPES, type XdsType } from "../model/xds_type.ts";
 import type { ViewFinding } from "./translator.ts";
-import type { Addresses, Catalogue, ServedService } from "./served_service.ts";
+import type { Catalogue, ServedService } from "./served_service.ts";
 import type { Maker } from "./view_maker.ts";
 
 /** A resource that a service has a part in. */

@@ -5,9 +5,10 @@
  *
  * @module
  */
+import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";
 import type { XdsTypeName } from "../model/xds_type.ts";
-import type { Addresses, ServedService, ViewContext } from "./served_service.ts";
+import type { ServedService, ViewContext } from "./served_service.ts";
 
 /** Something a person should know of a view. */
 export interface ViewFinding {

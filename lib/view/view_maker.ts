@@ -5,6 +5,7 @@
  *
  * @module
  */
+import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";
 import { runThrough } from "../base/run_through.ts";
 import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
@@ -13,7 +14,7 @@ import { attempt, failed } from "./attempt.ts";
 import { Claims } from "./claims.ts";
 import type { Contribution, Translator, ViewFinding } from "./translator.ts";
 import { Groups } from "./groups.ts";
-import type { Addresses, Catalogue, ServedService, ViewContext } from "./served_service.ts";
+import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
 
 /** What one kind of client gets of a catalogue. Immutable; shares with earlier views what did not change. */
 export interface XdsView {

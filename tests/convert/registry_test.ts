@@ -13,7 +13,7 @@ const sections = new Map(
 );
 
 /** Rules that findings name, in the parts that find something. */
-const named = sources("lib")
+const named = sources("lib").filter(({ path }) => !path.startsWith("lib/protocol/"))
   .flatMap(({ text }) =>
     [...text.matchAll(/"((?:istio|pinnace|receive|view)\/[a-z][a-z-]+)"/g)].map(([, id]) => id!)
   );

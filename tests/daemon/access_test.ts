@@ -1,7 +1,7 @@
 /** Identity and rights of the running program, on all its ports. The steps share one process, whose output is searched for every secret that they used. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
-import { ADS_PATHS, xdsPaths } from "../../lib/net/grpc/method_paths.ts";
+import { ADS_PATHS, xdsPaths } from "../../lib/server/services/method_paths.ts";
 import {
   deltaDiscoveryRequestCodec,
   discoveryRequestCodec,

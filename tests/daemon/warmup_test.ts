@@ -1,7 +1,7 @@
 /** Warm-up of real processes, as their peers and operators see it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { xdsType } from "../../lib/model/xds_type.ts";
-import { xdsPaths } from "../../lib/net/grpc/method_paths.ts";
+import { xdsPaths } from "../../lib/server/services/method_paths.ts";
 import { discoveryRequestCodec } from "../../lib/wire/messages.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";

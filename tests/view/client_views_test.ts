@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
+import type { Addresses } from "../../lib/model/service.ts";
 import { runThrough } from "../../lib/base/run_through.ts";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
@@ -6,7 +7,7 @@ import { emptySnapshot, makeSnapshot, type Snapshot } from "../../lib/snapshot/s
 import { Slices } from "../../lib/base/slices.ts";
 import { ClientViews, type ViewKind } from "../../lib/view/client_views.ts";
 import type { Select } from "../../lib/view/select.ts";
-import type { Addresses, Catalogue } from "../../lib/view/served_service.ts";
+import type { Catalogue } from "../../lib/view/served_service.ts";
 import type { Maker, XdsView } from "../../lib/view/view_maker.ts";
 import { resource, SETTINGS } from "../snapshot/snapshots.ts";
 

@@ -1,8 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
+import type { Addresses } from "../../lib/model/service.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import { type Contribution, NO_ADDRESSES, type Translator } from "../../lib/view/translator.ts";
-import type { Addresses, Catalogue, ServedService } from "../../lib/view/served_service.ts";
+import type { Catalogue, ServedService } from "../../lib/view/served_service.ts";
 import { PLAIN_TRAFFIC } from "../../lib/view/rules/traffic_rules.ts";
 import { makerOf, type XdsView } from "../../lib/view/view_maker.ts";
 import { aService, CONTEXT } from "./services.ts";

@@ -6,7 +6,7 @@ import { serviceSchema } from "../../lib/config/services/schema.ts";
 import { convertService, encodeResource } from "../../lib/convert/convert.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Resource } from "../../lib/model/resource.ts";
-import type { Service } from "../../lib/model/service.ts";
+import type { Addresses, Service } from "../../lib/model/service.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import {
   emptySnapshot,
@@ -15,7 +15,7 @@ import {
   type Snapshot,
 } from "../../lib/snapshot/snapshot.ts";
 import { Catalogues } from "../../lib/view/catalogue.ts";
-import type { Addresses, Catalogue } from "../../lib/view/served_service.ts";
+import type { Catalogue } from "../../lib/view/served_service.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import {
   type DestinationRule,

@@ -5,7 +5,7 @@
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import { AdsClientMachine, type AdsRequest } from "../../protocol/xds/ads_client.ts";
-import { ADS_PATHS } from "../../net/grpc/method_paths.ts";
+import { ADS_PATHS } from "../../server/services/method_paths.ts";
 import { decode } from "../../wire/codec.ts";
 import type { Any, DeltaResource } from "../../wire/messages.ts";
 import {

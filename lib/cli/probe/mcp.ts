@@ -4,7 +4,7 @@
  * @module
  */
 import { McpSinkMachine } from "../../protocol/mcp/sink.ts";
-import { RESOURCE_SOURCE_PATH } from "../../net/grpc/method_paths.ts";
+import { RESOURCE_SOURCE_PATH } from "../../server/services/method_paths.ts";
 import { requestResourcesCodec, resourcesCodec } from "../../wire/messages.ts";
 import type { ProbeClient } from "./client.ts";
 import { ProbeLedger } from "./ledger.ts";

@@ -3,11 +3,11 @@
  *
  * @module
  */
+import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { DialError, type DialOptions } from "../../net/dial/dial.ts";
 import { dialTarget } from "../../net/dial/dial_target.ts";
-import { WITHHELD_HEADER } from "../../server/session/withholding.ts";
 import { EXIT } from "../exit.ts";
 import { probeClient } from "./client.ts";
 import type { ProbeOptions } from "./options.ts";

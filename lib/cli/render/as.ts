@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Addresses } from "../../model/service.ts";
 import type { Finding } from "../../model/finding.ts";
 import { runThrough } from "../../base/run_through.ts";
 import { XDS_TYPES, type XdsType } from "../../model/xds_type.ts";
@@ -11,7 +12,6 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { Catalogues } from "../../view/catalogue.ts";
 import type { ViewKind } from "../../view/client_views.ts";
 import { NO_ADDRESSES } from "../../view/translator.ts";
-import type { Addresses } from "../../view/served_service.ts";
 import type { XdsView } from "../../view/view_maker.ts";
 import { forRevision, snapshotOf } from "../config_snapshot.ts";
 import { resolveHost } from "../../net/dial/system_dial.ts";

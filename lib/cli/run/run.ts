@@ -24,7 +24,7 @@ import { TimeoutFileSystem } from "../../store/timeout_file_system.ts";
 import { ListenError } from "../../net/listen/listener.ts";
 import { Daemon, NothingToServeError } from "../../daemon/daemon.ts";
 import { EXIT } from "../exit.ts";
-import { chooseStore, type StoreFlags } from "../../daemon/config/store_choice.ts";
+import { chooseStore, type StoreFlags } from "./store_choice.ts";
 
 /** Options of {@link run}. */
 export interface RunOptions extends StoreFlags {

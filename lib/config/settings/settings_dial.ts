@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { INSTANCE_HEADER } from "../../model/instance_header.ts";
+import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { isLoopback } from "../../base/loopback.ts";
 import type { ClientTlsSettings, DialSettings, SinkSettings } from "../../model/settings.ts";
 import { DEFAULTS } from "./defaults.ts";

@@ -4,23 +4,9 @@
  * @module
  */
 import type { ListenerHooks } from "../../net/listen/listener.ts";
-import type { SessionObserver } from "../../server/session/session.ts";
 import type { PullObserver } from "../../sources/xds/link.ts";
 import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { LinkObserver } from "../../sinks/mcp/link.ts";
-
-/** One observer that tells several. */
-export function observers(...all: readonly SessionObserver[]): SessionObserver {
-  return {
-    opened: (session) => all.forEach((one) => one.opened(session)),
-    sent: (session, push, sent) => all.forEach((one) => one.sent(session, push, sent)),
-    event: (session, event, latency) => all.forEach((one) => one.event(session, event, latency)),
-    cut: (session) => all.forEach((one) => one.cut(session)),
-    paced: (session) => all.forEach((one) => one.paced(session)),
-    overdue: (session, phase) => all.forEach((one) => one.overdue(session, phase)),
-    closed: (session, reason) => all.forEach((one) => one.closed(session, reason)),
-  };
-}
 
 /** One observer of dial-outs that tells several. */
 export function linkObservers(...all: readonly LinkObserver[]): LinkObserver {

@@ -9,7 +9,7 @@ import { type Fields, type Log, type Logger, Throttle } from "../../log/log.ts";
 import type { Summary } from "./ack_summary.ts";
 import { KnownDown } from "../../log/known_down.ts";
 import { Budget } from "./listener_log.ts";
-import { keptStream } from "../../protocol/mcp/duplicate_streams.ts";
+import { keptStream } from "../../server/session/duplicate_streams.ts";
 import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";
 import type { LinkObserver } from "../../sinks/mcp/link.ts";
 

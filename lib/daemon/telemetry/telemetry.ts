@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { observers } from "../../server/session/session_info.ts";
 import { EventLog } from "../../admin/events.ts";
 import type { Metrics } from "../../admin/metrics.ts";
 import type { Log } from "../../log/log.ts";
@@ -16,13 +17,7 @@ import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 import type { LinkObserver } from "../../sinks/mcp/link.ts";
 import { summariseAcks } from "./ack_summary.ts";
-import {
-  linkObservers,
-  listenerHooks,
-  observers,
-  pullObservers,
-  receiverObservers,
-} from "./observers.ts";
+import { linkObservers, listenerHooks, pullObservers, receiverObservers } from "./observers.ts";
 import { recordAnswers } from "./event_answers.ts";
 import { LatestNews } from "../../log/latest_news.ts";
 import {

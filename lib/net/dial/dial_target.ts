@@ -75,3 +75,17 @@ export async function dialTarget(
     throw error;
   }
 }
+
+/**
+ * Opens a stream: to `host` where given, one of the addresses behind the target's name, else to the
+ * name itself. Rejects where that fails.
+ */
+export type Dial = (
+  target: DialTarget,
+  address: { readonly host?: string },
+  path: string,
+  options: { readonly signal: AbortSignal },
+) => Promise<PushStream>;
+
+/** Gives every IP address behind a host name. Rejects where there is none. May take for ever. */
+export type Resolve = (host: string) => Promise<readonly string[]>;

@@ -4,9 +4,8 @@
  * @module
  */
 import type { LimitSettings } from "../../model/settings.ts";
-import { dialTarget } from "./dial_target.ts";
+import { type Dial, dialTarget } from "./dial_target.ts";
 import { systemLookUps } from "../dns/shared_lookups.ts";
-import type { Dial } from "../../sinks/mcp/link.ts";
 
 /** The addresses behind a name, as the system finds them; an IP address is its own. Rejects where it finds none. */
 export function resolveHost(host: string): Promise<readonly string[]> {

@@ -5,9 +5,9 @@
  * @module
  */
 import { isIP } from "node:net";
+import type { Addresses } from "../../model/service.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { Clock } from "../../base/clock.ts";
-import type { Addresses } from "../../view/served_service.ts";
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 
 /** What an address book works with. */

@@ -102,3 +102,8 @@ export interface PushStream {
 export class StreamOverError extends Error {
   override readonly name = "StreamOverError";
 }
+
+/** Whether a stream that ended with this failure had a message beyond the limit, compressed or not. */
+export function isTooLarge(failure: string | undefined): boolean {
+  return /^Received message .*larger than/.test(failure ?? "");
+}

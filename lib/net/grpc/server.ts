@@ -17,13 +17,13 @@ import { type CallOptions, oneRequest, type StreamHandler } from "./one_request.
 import { PieceStream } from "./piece_stream.ts";
 import {
   type EndStatus,
+  isTooLarge,
   type Peer,
   type PushStream,
   STATUS_CODES,
   type StatusName,
 } from "./push_stream.ts";
 import { type Call, ServerWire } from "./server_wire.ts";
-import { isTooLarge } from "../../sources/mcp/too_large.ts";
 
 /** How a server is made. Times in milliseconds. */
 export interface PushServerOptions {

@@ -22,7 +22,7 @@ import {
   meshConfigCodec,
   sotwCodec,
 } from "../session/codecs.ts";
-import { ADS_PATHS, RESOURCE_SOURCE_PATH } from "../../net/grpc/method_paths.ts";
+import { ADS_PATHS, RESOURCE_SOURCE_PATH } from "./method_paths.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
 import type { Sessions } from "../session/sessions.ts";
 

@@ -14,7 +14,7 @@ import { SotwMachine } from "../../protocol/xds/sotw.ts";
 import type { XdsResolvers } from "../../protocol/xds/resolver.ts";
 import { deltaCodec, sotwCodec } from "../session/codecs.ts";
 import { fetchOnce } from "./fetch.ts";
-import { xdsPaths } from "../../net/grpc/method_paths.ts";
+import { xdsPaths } from "./method_paths.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
 import type { SessionCodec } from "../session/session_info.ts";
 import type { Sessions } from "../session/sessions.ts";

@@ -110,3 +110,16 @@ export interface SessionInfo {
   /** What the peer asks for by name of a type; undefined: nothing, or everything. Not to be kept: it changes with requests. */
   names?(type: string): ReadonlySet<string> | undefined;
 }
+
+/** One observer that tells several. */
+export function observers(...all: readonly SessionObserver[]): SessionObserver {
+  return {
+    opened: (session) => all.forEach((one) => one.opened(session)),
+    sent: (session, push, sent) => all.forEach((one) => one.sent(session, push, sent)),
+    event: (session, event, latency) => all.forEach((one) => one.event(session, event, latency)),
+    cut: (session) => all.forEach((one) => one.cut(session)),
+    paced: (session) => all.forEach((one) => one.paced(session)),
+    overdue: (session, phase) => all.forEach((one) => one.overdue(session, phase)),
+    closed: (session, reason) => all.forEach((one) => one.closed(session, reason)),
+  };
+}

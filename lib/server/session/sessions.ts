@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import type { ClientKind } from "../../model/settings.ts";
 import type { StreamMachine } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -18,7 +19,7 @@ import { Session, type SessionCodec, type SessionInfo, type SessionObserver } fr
 import type { Traffic } from "../../net/http2/traffic.ts";
 import { UnackedWatch } from "./unacked_watch.ts";
 import { type Targets, WaveAssignments } from "./wave_assignments.ts";
-import { WITHHELD_HEADER, Withholding } from "./withholding.ts";
+import { Withholding } from "./withholding.ts";
 
 /** What all sessions share. */
 export interface SessionsOptions {

@@ -5,9 +5,6 @@
  * @module
  */
 
-/** Response header that tells a client why it gets no response yet. Printable ASCII. */
-export const WITHHELD_HEADER = "x-pinnace-withheld";
-
 /** Maximum length of the header value, in characters. */
 const HEADER_LENGTH = 500;
 

@@ -5,6 +5,7 @@
  * @module
  */
 import { isIP } from "node:net";
+import type { Resolve } from "../../net/dial/dial_target.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { NameLookUp } from "../../net/dns/lookup.ts";
@@ -23,9 +24,6 @@ const LOOK_UP_EVERY = 30_000;
 
 /** How often a name that does not resolve is tried again. Milliseconds. */
 const LOOK_UP_AGAIN = 2000;
-
-/** Gives every IP address behind a host name. Rejects where there is none. May take for ever. */
-export type Resolve = (host: string) => Promise<readonly string[]>;
 
 /** What the dialer works with. */
 export interface DialerOptions extends LinkContext {

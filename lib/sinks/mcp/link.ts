@@ -3,6 +3,13 @@
  *
  * @module
  */
+import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
+import {
+  HEARTBEAT_HEADER,
+  INSTANCE_HEADER,
+  RESUMES_HEADER,
+  WITHHELD_HEADER,
+} from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -11,20 +18,14 @@ import type { Resolver } from "../../protocol/resolve.ts";
 import { Redial } from "../../base/backoff.ts";
 import { mcpCodec, triggerMessage } from "../../server/session/codecs.ts";
 import { dialInTime } from "../../net/dial/dial_in_time.ts";
-import type { DialTarget } from "../../net/dial/dial_target.ts";
-import { formatLabel, keptStream, STREAM_HEADER } from "../../protocol/mcp/duplicate_streams.ts";
+import type { Dial, DialTarget } from "../../net/dial/dial_target.ts";
+import { formatLabel, keptStream, STREAM_HEADER } from "../../server/session/duplicate_streams.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { SessionInfo } from "../../server/session/session.ts";
 import type { Sessions } from "../../server/session/sessions.ts";
 import { explainSinkEnd } from "./failure.ts";
 import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
 import { type Lag, LagTracker } from "../../plugin/lag.ts";
-import { INSTANCE_HEADER, RESUMES_HEADER } from "../../sources/mcp/source_name.ts";
-import { HEARTBEAT_HEADER } from "../../sources/mcp/source_silence.ts";
-import { WITHHELD_HEADER } from "../../server/session/withholding.ts";
-
-/** The method that a ResourceSink serves. */
-export const RESOURCE_SINK_PATH = "/istio.mcp.v1alpha1.ResourceSink/EstablishResourceStream";
 
 /** How often a standby address is redialled, as it may lead to another replica by then. Milliseconds. */
 const STANDBY_CHECK = 30_000;
@@ -39,17 +40,6 @@ export interface SinkTarget extends DialTarget {
   /** In which wave it gets a change. */
   readonly wave: number;
 }
-
-/**
- * Opens a stream: to `host` where given, one of the addresses behind the target's name, else to the
- * name itself. Rejects where that fails.
- */
-export type Dial = (
-  target: DialTarget,
-  address: { readonly host?: string },
-  path: string,
-  options: { readonly signal: AbortSignal },
-) => Promise<PushStream>;
 
 /** What links share. */
 export interface LinkContext {

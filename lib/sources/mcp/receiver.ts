@@ -3,26 +3,21 @@
  *
  * @module
  */
+import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
+import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { rightsKey } from "../../model/access.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { kindByCollection } from "../../model/kind.ts";
 import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
-import { relationOf } from "../../protocol/mcp/duplicate_streams.ts";
+import { relationOf } from "../../server/session/duplicate_streams.ts";
 import { type InboxLimits, InboxRoom } from "../../base/inbox.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
 import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
-import { RESOURCE_SINK_PATH } from "../../sinks/mcp/link.ts";
-import {
-  INSTANCE_HEADER,
-  isProven,
-  nameSource,
-  type NamingOptions,
-  type SourceNaming,
-} from "./source_name.ts";
+import { isProven, nameSource, type NamingOptions, type SourceNaming } from "./source_name.ts";
 import { SourceMemory } from "./source_memory.ts";
 import {
   isConnection,

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
@@ -27,7 +28,6 @@ import type { AcceptedPush, RefusedPush } from "../../ingest/source_registry.ts"
 import { tooLarge } from "./too_large.ts";
 import { Unsaved } from "./unsaved.ts";
 import { UploadReports } from "./upload_reports.ts";
-import { WITHHELD_HEADER } from "../../server/session/withholding.ts";
 
 /** Pace of answers to what was not asked for: a heartbeat is answered at once, a storm of them is not. */
 const UNASKED_PACE = { first: 50, most: 2000 };

@@ -7,18 +7,10 @@
 import { isIP } from "node:net";
 import { bearerName, bearerToken } from "../../model/access.ts";
 import { sourceRule } from "../../model/identity_pattern.ts";
-import { INSTANCE_HEADER } from "../../model/instance_header.ts";
+import { INSTANCE_HEADER, RESUMES_HEADER } from "../../model/stream_headers.ts";
 import type { SourceRule } from "../../model/settings.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { TokenIndex } from "../../net/auth/token_index.ts";
-
-export { INSTANCE_HEADER };
-
-/**
- * The header in which a Pinnace that dials out says (`1`) that it heeds `initial_resource_versions`. Any
- * source can have a name; only who heeds these may be asked for a difference from what is held.
- */
-export const RESUMES_HEADER = "x-pinnace-resumes";
 
 /** What a source is named by. The first four are proved. */
 export type NamedBy = "uri" | "dns" | "token" | "jwt" | "instance" | "address";

@@ -4,11 +4,9 @@
  *
  * @module
  */
+import { HEARTBEAT_HEADER } from "../../model/stream_headers.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
-
-/** The longest time that a source leaves its stream idle. Milliseconds, as a decimal number. */
-export const HEARTBEAT_HEADER = "x-pinnace-heartbeat";
 
 /** How late a heartbeat may be: as long as a PING may take. Milliseconds. */
 const GRACE = 20_000;

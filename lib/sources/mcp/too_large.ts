@@ -8,11 +8,6 @@ import type { RefusedPush } from "../../ingest/source_registry.ts";
 /** What grpc-js (1.14.7) says of it. */
 const LARGER = /larger than max \((\d+) vs\.? (\d+)\)/;
 
-/** Whether a stream that ended with this failure had a message beyond the limit, compressed or not. */
-export function isTooLarge(failure: string | undefined): boolean {
-  return /^Received message .*larger than/.test(failure ?? "");
-}
-
 /**
  * The push for which a stream ended with this failure, if it ended since a message was too large: it was
  * not read, so nothing is known of it but perhaps the collection that was `awaited`.

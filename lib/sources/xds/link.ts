@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
@@ -12,17 +13,15 @@ import type { SourceConnection, SourceRegistry } from "../../ingest/registry.ts"
 import type { Clock } from "../../base/clock.ts";
 import { Redial } from "../../base/backoff.ts";
 import { dialInTime } from "../../net/dial/dial_in_time.ts";
-import type { DialTarget } from "../../net/dial/dial_target.ts";
-import { ADS_PATHS } from "../../net/grpc/method_paths.ts";
+import type { DialTarget, Resolve } from "../../net/dial/dial_target.ts";
+import { ADS_PATHS } from "../../server/services/method_paths.ts";
 import { NameLookUp } from "../../net/dns/lookup.ts";
 import type { Serves } from "./node.ts";
 import { ServerCapabilities } from "./server_capabilities.ts";
 import { PullStream } from "./stream.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
-import type { Resolve } from "../../sinks/mcp/dialer.ts";
 import { type LinkState, upFor } from "../../sinks/mcp/link.ts";
-import { INSTANCE_HEADER } from "../mcp/source_name.ts";
 
 /** A server to pull from; nothing is left to expand. */
 export interface PullTarget extends DialTarget {

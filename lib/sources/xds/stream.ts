@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { kindByTypeUrl } from "../../model/kind.ts";
 import {
@@ -25,7 +26,6 @@ import { PullVersions } from "./versions.ts";
 import type { ServerCapabilities, StreamEnd } from "./server_capabilities.ts";
 import { type PushStream, STATUS_CODES, type StatusName } from "../../net/grpc/push_stream.ts";
 import type { Attachment, Sender } from "../../net/grpc/sender.ts";
-import { WITHHELD_HEADER } from "../../server/session/withholding.ts";
 
 /** What a stream works with. */
 export interface PullStreamParts {

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
+import type { Addresses, Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Contribution, Part, ViewFinding } from "../translator.ts";
 import { unservedAsks } from "../rules/route_asks.ts";
-import type { Addresses, ServedService } from "../served_service.ts";
+import type { ServedService } from "../served_service.ts";
 import { domainsOf } from "../shared/domains.ts";
 import { lookedUp } from "../shared/looked_up.ts";
 import { clusterName, protocolClass } from "../shared/names.ts";

@@ -9,11 +9,11 @@
  *
  * @module
  */
-import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
+import type { Addresses, Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
 import { routeConfigurationCodec } from "../../wire/messages.ts";
 import type { Contribution, Part, Translator } from "../translator.ts";
-import type { Addresses, ServedService } from "../served_service.ts";
+import type { ServedService } from "../served_service.ts";
 import { settleDomains } from "../shared/domains.ts";
 import { isIpAddress, lookedUp } from "../shared/looked_up.ts";
 import { clusterName, protocolClass } from "../shared/names.ts";

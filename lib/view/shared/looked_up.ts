@@ -4,8 +4,7 @@
  * @module
  */
 import ipaddr from "ipaddr.js";
-import type { Endpoint } from "../../model/service.ts";
-import type { Addresses } from "../served_service.ts";
+import type { Addresses, Endpoint } from "../../model/service.ts";
 
 /** Whether clients take the text as an IP address: one without a zone. */
 export function isIpAddress(text: string): boolean {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { observers } from "../../../lib/server/session/session_info.ts";
 import { collectionResolver, typeUrlResolver } from "../../../lib/protocol/resolve.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
@@ -18,7 +19,6 @@ import { addServices } from "../../../lib/server/services/services.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";
 import { contentHash } from "../../../lib/wire/hash.ts";
 import { mcpResourceCodec, serviceEntryCodec } from "../../../lib/wire/messages.ts";
-import { observers } from "../../../lib/daemon/telemetry/observers.ts";
 import type { Screen } from "../../../lib/cli/output/terminal.ts";
 import { SETTINGS } from "../../snapshot/snapshots.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { observers } from "../../../lib/daemon/telemetry/observers.ts";
+import { observers } from "../../../lib/server/session/session_info.ts";
 import { readConfig } from "../../../lib/cli/read_config.ts";
 import { VIEW_MAKERS } from "../../../lib/view/view_makers.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";

@@ -9,7 +9,7 @@ import { Collection } from "../../../lib/snapshot/collection.ts";
 import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { listen, type Listener } from "../../../lib/net/listen/listener.ts";
-import { xdsPaths } from "../../../lib/net/grpc/method_paths.ts";
+import { xdsPaths } from "../../../lib/server/services/method_paths.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Dial } from "../../../lib/net/dial/dial_target.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { limitedResolver } from "../../../lib/protocol/limited_resolver.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
@@ -11,7 +12,7 @@ import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";
 import { SinkDialer } from "../../../lib/sinks/mcp/dialer.ts";
-import type { Dial, SinkTarget } from "../../../lib/sinks/mcp/link.ts";
+import type { SinkTarget } from "../../../lib/sinks/mcp/link.ts";
 import {
   mcpResourceCodec,
   requestResourcesCodec,

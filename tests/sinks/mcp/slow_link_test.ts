@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { once } from "node:events";
 import http2 from "node:http2";
+import { WITHHELD_HEADER } from "../../../lib/model/stream_headers.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
 import { dialStream } from "../../../lib/net/dial/dial.ts";
 import { PING_FRAME } from "../../../lib/net/http2/frames.ts";
 import { Http2Filter } from "../../../lib/net/http2/filter.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
-import { WITHHELD_HEADER } from "../../../lib/server/session/withholding.ts";
 import { resourcesCodec } from "../../../lib/wire/messages.ts";
 import { concat } from "../../net/http2/frames.ts";
 import { PullBench } from "../../sources/xds/pulling.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { RESOURCE_SINK_PATH } from "../../../lib/server/services/method_paths.ts";
 import type { PushValidator } from "../../../lib/ingest/received.ts";
-import { RESOURCE_SINK_PATH } from "../../../lib/sinks/mcp/link.ts";
 import { resourcesCodec } from "../../../lib/wire/messages.ts";
 import { FakeClock, FakeStream } from "../../net/fakes.ts";
 import { concat, data, grpcRequest, headers, PREFACE, settings } from "../../net/http2/frames.ts";

@@ -5,6 +5,7 @@
  * @module
  */
 import * as grpc from "@grpc/grpc-js";
+import { RESOURCE_SINK_PATH } from "../../../lib/server/services/method_paths.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import type { PushHead, PushValidator, ValidationResult } from "../../../lib/ingest/received.ts";
@@ -16,7 +17,6 @@ import { Receiver, type ReceiverOptions } from "../../../lib/sources/mcp/receive
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";
 import { SinkDialer, type SinkStatus } from "../../../lib/sinks/mcp/dialer.ts";
-import { RESOURCE_SINK_PATH } from "../../../lib/sinks/mcp/link.ts";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
 import type { SourceIntroduction, SourceRegistry } from "../../../lib/ingest/registry.ts";
 import {

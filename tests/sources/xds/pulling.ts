@@ -14,7 +14,7 @@ import type {
   SourceRegistry,
   Taken,
 } from "../../../lib/ingest/registry.ts";
-import { ADS_PATHS } from "../../../lib/net/grpc/method_paths.ts";
+import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
 import type { PullContext, PullTarget } from "../../../lib/sources/xds/link.ts";
 import { Pulls } from "../../../lib/sources/xds/puller.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import net from "node:net";
 import { KINDS } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
-import { ADS_PATHS } from "../../../lib/net/grpc/method_paths.ts";
+import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
 import type { PullTarget } from "../../../lib/sources/xds/link.ts";
 import { takesFromUs } from "../../../lib/sources/xds/node.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";

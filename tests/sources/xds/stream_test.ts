@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { KINDS } from "../../../lib/model/kind.ts";
 import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
 import type { ValidationResult } from "../../../lib/ingest/received.ts";
-import { ADS_PATHS } from "../../../lib/net/grpc/method_paths.ts";
+import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
 import { pullNodeId, takesFromUs } from "../../../lib/sources/xds/node.ts";
 import type { ProtocolName } from "../../../lib/server/session/session_info.ts";
 import { PullBench, SERVICE_ENTRY, sotwBench } from "./pulling.ts";

@@ -27,3 +27,6 @@ export function xdsPaths(
     fetch: `/${service}/Fetch${method}`,
   };
 }
+
+/** The method that a ResourceSink serves. */
+export const RESOURCE_SINK_PATH = "/istio.mcp.v1alpha1.ResourceSink/EstablishResourceStream";

@@ -20,7 +20,7 @@ import type { FileSystem } from "../../store/file_system.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { StoreError } from "../../store/store.ts";
 import { readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
-import { defaultStore, folderOf, separateStore } from "./store_place.ts";
+import { defaultStore, folderOf, separateStore } from "../../daemon/config/store_place.ts";
 
 /** The flags that select a store. */
 export interface StoreFlags {
@@ -77,7 +77,7 @@ async function recordedOwner(
   const existing = paths.find((path) => existsSync(path));
   if (existing !== undefined && folderOf(existing) === folderOf(config)) return existing;
   if (loaded !== undefined && loaded.main === readDigest(config, [])?.main) return undefined;
-  const { readConfig } = await import("../../cli/read_config.ts");
+  const { readConfig } = await import("../read_config.ts");
   const { written } = readConfig(config);
   const instance = written.map(({ settings }) => settings.instance).find(Boolean);
   // A file name proves little, so it counts only for a file that is readable and names no instance.

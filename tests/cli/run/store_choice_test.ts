@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { cpSync } from "node:fs";
 import { relative } from "node:path";
 import { readConfig } from "../../../lib/cli/read_config.ts";
-import { chooseStore } from "../../../lib/daemon/config/store_choice.ts";
+import { chooseStore } from "../../../lib/cli/run/store_choice.ts";
 import { readDigest } from "../../../lib/config/files/digest.ts";
 import { applyChanges } from "../../../lib/snapshot/apply.ts";
 import { ConfigRecordStore } from "../../../lib/store/config_record.ts";
