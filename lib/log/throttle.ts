@@ -1,58 +1,109 @@
 /**
- * Keeps a noisy event from filling the log.
+ * Rate-limits repeated log messages by key.
  *
  * @module
  */
+import { type Clock, monotonicClock } from "../base/clock.ts";
 
-/** How much is let through. */
 export interface ThrottleOptions {
-  /** One event a key is let through in this time. Milliseconds. */
+  /** Length of a key's period, in milliseconds. */
   readonly period: number;
-  /** Keys remembered; the one longest unheard of is forgotten first. Default 1,000. */
+  /** Messages allowed per key and period. Default 1. */
+  readonly burst?: number;
+  /**
+   * Keys to track. Default 1,000. Beyond that, the oldest key is evicted. With `trailing`, new keys
+   * share one limit instead, so that no pending message is lost.
+   */
   readonly keys?: number;
-  /** The clock, in milliseconds. Default: a monotonic one. */
+  /**
+   * Logs the last suppressed message when the period ends, so that the log shows the final state.
+   * That message uses up the burst of the next period.
+   */
+  readonly trailing?: boolean;
+  /** Default: the monotonic clock. */
+  readonly clock?: Clock;
+  /** Overrides the clock's `now`. */
   readonly now?: () => number;
 }
 
+/** Limits for state changes that a peer can cause at will. The burst covers two reconnects. */
+export const STATE_CHANGES = { period: 10_000, burst: 4, keys: 2_000, trailing: true } as const;
+
+/** Writes a message, given the number of messages dropped before it. Must not throw. */
+type Write = (suppressed: number) => void;
+
 interface Entry {
   readonly since: number;
+  written: number;
   suppressed: number;
+  pending?: Write;
 }
 
-/** Lets one event a key through in each period and counts the others. */
-export class Throttle {
+const OVERFLOW_KEY = "";
+
+/** Limits messages per key and counts those it drops. Disposal cancels trailing messages. */
+export class Throttle implements Disposable {
+  /** Ordered by the start of their period. */
   readonly #entries = new Map<string, Entry>();
-  readonly #period: number;
-  readonly #keys: number;
-  readonly #now: () => number;
+  readonly #options: Required<ThrottleOptions>;
+  readonly #disposed = new AbortController();
 
-  constructor(options: ThrottleOptions) {
-    this.#period = options.period;
-    this.#keys = options.keys ?? 1_000;
-    this.#now = options.now ?? (() => performance.now());
+  constructor({ clock = monotonicClock, ...options }: ThrottleOptions) {
+    const now = () => clock.now();
+    this.#options = { burst: 1, keys: 1_000, trailing: false, clock, now, ...options };
   }
 
-  /**
-   * Calls `say` if this key's turn has come, with the number of events that went unsaid since it was
-   * last called.
-   */
-  run(key: string, say: (suppressed: number) => void): void {
-    const now = this.#now();
+  /** Calls `write` unless the key has reached its limit for the current period. */
+  run(key: string, write: Write): void {
+    const { period, burst, keys, trailing } = this.#options;
+    const now = this.#options.now();
+    if (trailing) {
+      this.#dropIdle(now);
+      if (!this.#entries.has(key) && this.size >= keys) key = OVERFLOW_KEY;
+    }
     const entry = this.#entries.get(key);
-    if (entry !== undefined && now - entry.since < this.#period) {
+    if (entry === undefined || (!trailing && now - entry.since >= period)) {
+      this.#startPeriod(key, now, 1);
+      if (!trailing && this.size > keys) this.#entries.delete(this.#entries.keys().next().value!);
+      write(entry?.suppressed ?? 0);
+    } else if (entry.written < burst) {
+      entry.written++;
+      write(0);
+    } else {
       entry.suppressed++;
-      return;
+      if (!trailing) return;
+      entry.pending = write;
+      if (entry.suppressed === 1) void this.#writeTrailing(key, entry, now);
     }
-    this.#entries.delete(key);
-    this.#entries.set(key, { since: now, suppressed: 0 });
-    if (this.#entries.size > this.#keys) {
-      this.#entries.delete(this.#entries.keys().next().value!);
-    }
-    say(entry?.suppressed ?? 0);
   }
 
-  /** Keys remembered. */
+  /** Number of tracked keys. */
   get size(): number {
     return this.#entries.size;
+  }
+
+  [Symbol.dispose](): void {
+    this.#disposed.abort();
+  }
+
+  #startPeriod(key: string, since: number, written: number): void {
+    this.#entries.delete(key);
+    this.#entries.set(key, { since, written, suppressed: 0 });
+  }
+
+  async #writeTrailing(key: string, entry: Entry, now: number): Promise<void> {
+    const { clock, period, burst } = this.#options;
+    await clock.sleep(Math.min(entry.since + period - now, period), this.#disposed.signal);
+    if (this.#disposed.signal.aborted) return;
+    this.#startPeriod(key, this.#options.now(), burst);
+    entry.pending?.(entry.suppressed - 1);
+  }
+
+  /** Drops keys with no pending message if their period is over or the clock was set back. */
+  #dropIdle(now: number): void {
+    for (const [key, { since, suppressed }] of this.#entries) {
+      if (since <= now && now - since < this.#options.period) return;
+      if (suppressed === 0) this.#entries.delete(key);
+    }
   }
 }

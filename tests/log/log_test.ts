@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { explain, Log, type LogOptions, StreamSink, Throttle } from "../../lib/log/log.ts";
+import { explain, Log, type LogOptions, StreamSink } from "../../lib/log/log.ts";
 
 function open(options: Partial<LogOptions> = {}): { log: Log; lines: string[] } {
   const lines: string[] = [];
@@ -167,31 +167,6 @@ Deno.test("log: odd values are written, not thrown over", () => {
   assertEquals([line.big, line.nan, line.date], ["12", "NaN", "1970-01-01T00:00:00.000Z"]);
   assertEquals([line.bad, line.set, line.symbol], ["no date", ["a"], "Symbol(s)"]);
   assertEquals(["fn" in line, "none" in line], [false, false]);
-});
-
-Deno.test("log throttle: one event a key and period, and the others are counted", () => {
-  let now = 0;
-  const throttle = new Throttle({ period: 1_000, now: () => now });
-  const said: [string, number][] = [];
-  const event = (key: string) => throttle.run(key, (suppressed) => said.push([key, suppressed]));
-  event("a");
-  event("a");
-  event("b");
-  now = 999;
-  event("a");
-  now = 1_000;
-  event("a");
-  event("a");
-  assertEquals(said, [["a", 0], ["b", 0], ["a", 2]]);
-});
-
-Deno.test("log throttle: the number of keys is bounded", () => {
-  const throttle = new Throttle({ period: 1_000, keys: 10, now: () => 0 });
-  let said = 0;
-  for (let i = 0; i < 1_000; i++) throttle.run(`peer ${i}`, () => said++);
-  assertEquals([throttle.size, said], [10, 1_000]);
-  throttle.run("peer 999", () => said++);
-  assertEquals(said, 1_000);
 });
 
 Deno.test("log sink: lines come out whole and in order, through a writer that takes little", async () => {

@@ -3,12 +3,11 @@
  *
  * @module
  */
-import { explain, type Fields, type Log, type Logger } from "../../log/log.ts";
+import { explain, type Fields, type Log, type Logger, type Throttle } from "../../log/log.ts";
 import type { Cause } from "../../model/cause.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../snapshot/snapshot.ts";
 import { causesOf, changeOf } from "./causes.ts";
-import type { LatestNews } from "../../log/latest_news.ts";
 
 /** What gRPC takes unless it is told otherwise; Pilots of old have that bound. Bytes. */
 const GRPC_DEFAULT = 4 * 1024 * 1024;
@@ -36,7 +35,7 @@ function warnOfSize(logger: Logger): (snapshot: Snapshot) => void {
  * What the log says of snapshots. What a source makes us hold back again and again is said once in a
  * while, the last always: a person has to know what there is to confirm.
  */
-export function logPublisher(log: Log, news: LatestNews): (event: PublisherEvent) => void {
+export function logPublisher(log: Log, changes: Throttle): (event: PublisherEvent) => void {
   const logger = log.logger("snapshot");
   const lookAtSize = warnOfSize(logger);
   return (event) => {
@@ -51,7 +50,7 @@ export function logPublisher(log: Log, news: LatestNews): (event: PublisherEvent
       case "held":
       case "released":
         if (event.part === undefined) return sayHeld(logger, event, 0);
-        return news.tell(`held ${event.part}`, (unsaid) => sayHeld(logger, event, unsaid));
+        return changes.run(`held ${event.part}`, (unsaid) => sayHeld(logger, event, unsaid));
       case "saved":
         return logger.debug("saved", { id: event.id, ...event.report, ms: Math.round(event.ms) });
       case "saveFailed":

@@ -9,7 +9,6 @@ import type { PullObserver } from "../../sources/xds/link.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { Withholding } from "../../server/session/withholding.ts";
 import { KnownDown } from "../../log/known_down.ts";
-import type { LatestNews } from "../../log/latest_news.ts";
 
 /** Warnings that a source can cause at will are said this often per cause. Milliseconds. */
 const QUIET = 10_000;
@@ -19,7 +18,7 @@ const QUIET = 10_000;
  * source that does one of these again and again is a line in a while, which counts the others; of its
  * coming and going the last is always said.
  */
-export function logSources(log: Log, news: LatestNews): (event: SourceEvent) => void {
+export function logSources(log: Log, changes: Throttle): (event: SourceEvent) => void {
   const logger = log.logger("source");
   const throttle = new Throttle({ period: QUIET });
   return (event) => {
@@ -28,7 +27,7 @@ export function logSources(log: Log, news: LatestNews): (event: SourceEvent) => 
       case "connected":
       case "disconnected":
       case "forgotten":
-        return news.tell(`source ${source}`, (unsaid) => sayPresence(logger, event, unsaid));
+        return changes.run(`source ${source}`, (unsaid) => sayPresence(logger, event, unsaid));
       case "synced":
         return logger.debug("source synced", { source });
       case "pushed": {

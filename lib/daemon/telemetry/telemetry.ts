@@ -6,7 +6,7 @@
 import { observers } from "../../server/session/session_info.ts";
 import { EventLog } from "../../admin/events.ts";
 import type { Metrics } from "../../admin/metrics.ts";
-import type { Log } from "../../log/log.ts";
+import { type Log, STATE_CHANGES, Throttle } from "../../log/log.ts";
 import { monotonicClock } from "../../base/clock.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
 import type { SnapshotCache } from "../../snapshot/cache.ts";
@@ -19,7 +19,6 @@ import type { LinkObserver } from "../../sinks/mcp/link.ts";
 import { summariseAcks } from "./ack_summary.ts";
 import { linkObservers, listenerHooks, pullObservers, receiverObservers } from "./observers.ts";
 import { recordAnswers } from "./event_answers.ts";
-import { LatestNews } from "../../log/latest_news.ts";
 import {
   meterLinks,
   meterListeners,
@@ -51,9 +50,9 @@ export function observe(log: Log, metrics: Metrics, cache: SnapshotCache): Telem
   const events = new EventLog({ now: monotonicClock.now });
   const following = cache.subscribe((publication) => void events.published(publication));
   const summaries = summariseAcks(logSummaries(log));
-  const news = new LatestNews();
-  const publisher = [logPublisher(log, news), meterPublisher(metrics)];
-  const sources = [logSources(log, news), meterSources(metrics)];
+  const changes = new Throttle(STATE_CHANGES);
+  const publisher = [logPublisher(log, changes), meterPublisher(metrics)];
+  const sources = [logSources(log, changes), meterSources(metrics)];
   return {
     events,
     sessions: observers(
@@ -71,7 +70,7 @@ export function observe(log: Log, metrics: Metrics, cache: SnapshotCache): Telem
     [Symbol.dispose]() {
       following[Symbol.dispose]();
       summaries[Symbol.dispose]();
-      news[Symbol.dispose]();
+      changes[Symbol.dispose]();
     },
   };
 }

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { LatestNews } from "../../../lib/log/latest_news.ts";
+import { STATE_CHANGES, Throttle } from "../../../lib/log/throttle.ts";
 import { logPublisher } from "../../../lib/daemon/telemetry/publish_log.ts";
 import type { Cause } from "../../../lib/model/cause.ts";
 import { FakeClock } from "../../base/fake_clock.ts";
@@ -8,8 +8,8 @@ import { bench } from "../../log/log_bench.ts";
 
 Deno.test("log: what was published comes with its files, sources and names", () => {
   const { log, lines } = bench();
-  using news = new LatestNews();
-  const say = logPublisher(log, news);
+  using changes = new Throttle(STATE_CHANGES);
+  const say = logPublisher(log, changes);
   const before = snapshotOf({ "a/1": "x", "a/2": "x", "a/3": "x", "a/4": "x" });
   const snapshot = snapshotOf({ "a/1": "y", "a/5": "x" });
   const files = ["p.yaml", "q.yaml", "r.yaml", "s.yaml", "t.yaml"].map((name): Cause => ({
@@ -30,8 +30,8 @@ Deno.test("log: what was published comes with its files, sources and names", () 
 Deno.test("log: a source that is held back again and again is said once in a while, the last always", async () => {
   const { log, lines } = bench();
   const clock = new FakeClock();
-  using news = new LatestNews({ clock });
-  const say = logPublisher(log, news);
+  using changes = new Throttle({ ...STATE_CHANGES, clock });
+  const say = logPublisher(log, changes);
   const verdict = { pass: false, removed: 20, of: 30, limit: 0.5 } as const;
   say({ kind: "held", id: "own", verdict });
   for (let i = 0; i < 100; i++) {

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { LatestNews } from "../../../lib/log/latest_news.ts";
+import { STATE_CHANGES, Throttle } from "../../../lib/log/throttle.ts";
 import {
   logPulls,
   logReceiver,
@@ -27,8 +27,8 @@ Deno.test("log: what cannot be dialled is said once a change, not at each public
 
 Deno.test("log: sources that come, go and are refused", () => {
   const { log, lines } = bench();
-  using news = new LatestNews();
-  const say = logSources(log, news);
+  using changes = new Throttle(STATE_CHANGES);
+  const say = logSources(log, changes);
   const name = "spiffe://example.org/edge";
   say({ kind: "connected", name, address: "192.0.2.1:1", instance: "edge" });
   for (let i = 0; i < 5; i++) say({ kind: "refused", name, type: "t", message: "shop/a: no host" });
@@ -77,8 +77,8 @@ Deno.test("log: a token that cannot be used is said, and when it can again", () 
 Deno.test("log: a source that comes and goes in a loop is a line in a while, the last always", async () => {
   const { log, lines } = bench();
   const clock = new FakeClock();
-  using news = new LatestNews({ clock });
-  const say = logSources(log, news);
+  using changes = new Throttle({ ...STATE_CHANGES, clock });
+  const say = logSources(log, changes);
   for (let i = 0; i < 100; i++) {
     say({ kind: "connected", name: "edge", address: `192.0.2.1:${i}` });
     if (i < 99) say({ kind: "disconnected", name: "edge" });
@@ -99,8 +99,8 @@ Deno.test("log: a source that comes and goes in a loop is a line in a while, the
 Deno.test("log: streams of a source that end in a loop, and sets of its that are held back, are a line in a while", () => {
   const { log, lines } = bench();
   const observer = logReceiver(log);
-  using news = new LatestNews();
-  const say = logSources(log, news);
+  using changes = new Throttle(STATE_CHANGES);
+  const say = logSources(log, changes);
   for (let i = 0; i < 100; i++) {
     observer.closed(stream("edge", i), `reason ${i}`);
     say({ ...PUSHED, name: "edge", version: `${i}` });
