@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Clock } from "./clock.ts";
 
 /** How slices are cut. */
 export interface SlicesOptions {
@@ -54,13 +55,41 @@ export class Slices {
       stop: () => void (over = true),
     };
   }
+
+  /** Runs work to its end. Rejects if the work throws. */
+  finish<Result>(work: Generator<void, Result>): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      function* guarded() {
+        try {
+          resolve(yield* work);
+        } catch (error) {
+          reject(error);
+        }
+      }
+      this.run(guarded(), () => {});
+    });
+  }
 }
 
-/** Slices of 15 ms, between which the event loop turns. */
-export function systemSlices(): Slices {
+/** Returns slices of `longest` milliseconds. With 0, each step is a slice. */
+export function systemSlices(longest = 15): Slices {
   return new Slices({
-    longest: 15,
+    longest,
     now: () => performance.now(),
+    // A timer, because the runtime may not poll sockets before a `setImmediate` callback.
     defer: (next) => void setTimeout(next, 0),
   });
+}
+
+/** Yields the items in batches and lets the event loop run between them. Stops when aborted. */
+export async function* inBatches<Item>(
+  items: readonly Item[],
+  size: number,
+  clock: Clock,
+  signal: AbortSignal,
+): AsyncGenerator<Item[], void> {
+  for (let at = 0; at < items.length && !signal.aborted; at += size) {
+    yield items.slice(at, at + size);
+    if (at + size < items.length) await clock.sleep(0, signal);
+  }
 }

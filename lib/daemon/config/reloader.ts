@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { setTimeout } from "node:timers/promises";
+import { systemSlices } from "../../base/slices.ts";
 import type { ConfigLoader } from "../../config/worker/loader.ts";
 import type { LoadResult } from "../../config/worker/messages.ts";
 import type { Finding } from "../../model/finding.ts";
@@ -86,8 +86,7 @@ export class Reloader {
   async #take(result: LoadResult, changedAt: number): Promise<void> {
     const { publisher, now, onLoaded } = this.#options;
     const { full, causes } = result;
-    // By a timer: after `setImmediate` the runtime need not have looked at any socket.
-    for (const _ of publisher.taking(result, { changedAt, full, causes })) await setTimeout(1);
+    await systemSlices(0).finish(publisher.taking(result, { changedAt, full, causes }));
     this.#lastId = result.id;
     this.#state = {
       at: now(),

@@ -5,6 +5,7 @@
  */
 import { type Denial, type Grant, rightsKey } from "../../model/access.ts";
 import type { Clock } from "../../base/clock.ts";
+import { inBatches } from "../../base/slices.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 
 /** How often what is open is checked again, since credentials expire. Milliseconds: 5 minutes. */
@@ -69,10 +70,9 @@ export class StreamAuthorizer implements Disposable {
     while (!signal.aborted) {
       await clock.sleep(RECHECK_EVERY, this.#pause.signal);
       this.#pause = new AbortController();
-      const due = [...this.#live];
-      while (due.length > 0 && !signal.aborted) {
-        await Promise.all(due.splice(-RECHECKS_AT_ONCE).map((one) => this.#recheck(...one)));
-        if (due.length > 0) await clock.sleep(0, signal);
+      const newestFirst = [...this.#live].reverse();
+      for await (const batch of inBatches(newestFirst, RECHECKS_AT_ONCE, clock, signal)) {
+        await Promise.all(batch.map((one) => this.#recheck(...one)));
       }
     }
   }
