@@ -8,6 +8,11 @@ import { readSmallFile } from "./small_file.ts";
 /** A token file is not as it should be. The message names the file, never what it holds. */
 export class TokenFileError extends Error {
   override readonly name = "TokenFileError";
+
+  /** `missing` is true if the file does not exist. */
+  constructor(message: string, readonly missing = false) {
+    super(message);
+  }
 }
 
 /** The largest token that is sent. Bytes; HTTP/2 servers take 8 to 16 KiB of headers in all. */
@@ -25,7 +30,7 @@ export function readAcceptedTokens(path: string): Promise<string[]> {
 
 async function readLines(path: string, most: number, tooMany: string): Promise<string[]> {
   const read = await readSmallFile(path, LARGEST);
-  if (!read.ok) throw new TokenFileError(`the token file ${path} ${read.reason}`);
+  if (!read.ok) throw new TokenFileError(`the token file ${path} ${read.reason}`, read.missing);
   const tokens = read.text.trim().split(/[\r\n]+/);
   if (tokens[0] === "") throw new TokenFileError(`the token file ${path} is empty`);
   if (tokens.length > most) {

@@ -5,7 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { errorMessage } from "../../base/error_message.ts";
+import { readToken, TokenFileError } from "../../base/token_file.ts";
 import { TOKEN_FILE } from "../../admin/token.ts";
 import { parseHostPort } from "../../config/settings/address.ts";
 import { requestProxy } from "../../config/settings/environment_proxy.ts";
@@ -124,7 +124,7 @@ interface Target {
   /** `host:port`. */
   readonly address: string;
   readonly route: HttpRoute;
-  readonly found: Awaited<ReturnType<typeof readToken>>;
+  readonly found: Awaited<ReturnType<typeof findToken>>;
 }
 
 async function targetOf(options: AdminOptions, path: string): Promise<Target> {
@@ -139,7 +139,7 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
   if (files && !secure) {
     throw new AdminError(`--server-name, --ca, --cert and --key are for https://${address}`);
   }
-  const found = await readToken(options);
+  const found = await findToken(options);
   const choice = requestProxy(url);
   if (!choice.ok) throw new AdminError(`${choice.message}; ${choice.hint}`);
   const route = {
@@ -197,23 +197,19 @@ function storedSettings(store: string): Settings | undefined {
 }
 
 /** The token, or why there is none: only the user that runs Pinnace may read it, and reads on loopback need none. */
-async function readToken(
+async function findToken(
   options: AdminOptions,
 ): Promise<{ readonly token: string } | { readonly missing: string }> {
   const file = tokenFileOf(options);
   if (file === undefined) return { missing: "say --store or --token-file" };
   try {
-    const token = (await Deno.readTextFile(file)).trim();
-    // The runtime would quote a value that no header can carry.
-    if (/[^\x21-\x7e]/.test(token)) throw new Error("it must hold one token and nothing else");
-    return { token };
+    return { token: await readToken(file) };
   } catch (error) {
-    const why = error instanceof Deno.errors.NotFound
-      ? "is not there"
-      : `cannot be read: ${errorMessage(error)}`;
-    if (options.tokenFile !== undefined) throw new AdminError(`${file} ${why}`, { cause: error });
+    if (!(error instanceof TokenFileError)) throw error;
+    const why = error.missing ? `${file} is not there` : error.message;
+    if (options.tokenFile !== undefined) throw new AdminError(why, { cause: error });
     const hint = options.store === undefined ? "; pass the --store that Pinnace runs with" : "";
-    return { missing: `${file} ${why}${hint}` };
+    return { missing: why + hint };
   }
 }
 
