@@ -3,6 +3,7 @@
  *
  * @module
  */
+import levenshtein from "damerau-levenshtein";
 
 /** The candidate nearest to `word`, where one is near enough to be worth naming. */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
@@ -25,24 +26,7 @@ function simplify(word: string): string {
 function distanceBetween(a: string, b: string, limit: number): number {
   const [short, long] = a.length < b.length ? [a, b] : [b, a];
   if (short.length >= 4 && long.startsWith(short) && a !== b) return 1;
-  return editDistance(a, b, limit);
-}
-
-/** Insertions, deletions, replacements and swaps of neighbours that turn `a` into `b`; `limit` or more is cut short. */
-function editDistance(a: string, b: string, limit: number): number {
-  if (Math.abs(a.length - b.length) >= limit) return limit;
-  let beforeLast: number[] = [];
-  let last = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= a.length; i++) {
-    const row = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const replaced = last[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1);
-      row[j] = Math.min(replaced, last[j]! + 1, row[j - 1]! + 1);
-      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]) {
-        row[j] = Math.min(row[j]!, beforeLast[j - 2]! + 1);
-      }
-    }
-    [beforeLast, last] = [last, row];
-  }
-  return last[b.length]!;
+  if (long.length - short.length >= limit) return limit;
+  // The library's own `limit` argument throws on strings longer than the limit.
+  return levenshtein(a, b).steps;
 }

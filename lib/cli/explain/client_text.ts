@@ -3,8 +3,9 @@
  *
  * @module
  */
+import { widthOf } from "../output/text_width.ts";
 import type { ClientExplanation } from "./schema.ts";
-import { paint, type Style, visible, widthOf } from "../output/terminal.ts";
+import { paint, type Style, visible } from "../output/terminal.ts";
 
 type Given = ClientExplanation["gets"][number];
 

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { fit, type Screen, visible } from "./terminal.ts";
+import { fit } from "./text_width.ts";
+import { type Screen, visible } from "./terminal.ts";
 
 const CLEAR_LINE = "\r\x1b[K";
 

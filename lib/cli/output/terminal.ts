@@ -1,6 +1,5 @@
 /**
- * What a terminal can show: text without control characters, cut to a width, coloured where that is
- * wanted.
+ * Terminal output: escapes control characters, applies colours and formats durations.
  *
  * @module
  */
@@ -76,31 +75,6 @@ export function visible(text: string): string {
 }
 
 const SHORT: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
-
-/** Cells of a terminal that the text takes: none for marks that combine, two for wide characters. */
-export function widthOf(text: string): number {
-  if (/^[\x20-\x7e]*$/.test(text)) return text.length;
-  let width = 0;
-  for (const c of text) width += /\p{M}/u.test(c) ? 0 : WIDE.test(c) ? 2 : 1;
-  return width;
-}
-
-const WIDE =
-  /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]|\p{Extended_Pictographic}|[\u{20000}-\u{3fffd}]/u;
-
-/** The text in at most so many cells, with an ellipsis where it was cut. */
-export function fit(text: string, cells: number): string {
-  if (widthOf(text) <= cells) return text;
-  if (cells <= 0) return "";
-  let out = "";
-  let width = 0;
-  for (const c of text) {
-    width += widthOf(c);
-    if (width > cells - 1) break;
-    out += c;
-  }
-  return `${out}…`;
-}
 
 /** The text as it is to be written. */
 export function paint({ text, style }: Piece, colours: boolean): string {

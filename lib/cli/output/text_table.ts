@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { fit, paint, type Piece, type Style, visible, widthOf } from "./terminal.ts";
+import { fit, widthOf } from "./text_width.ts";
+import { paint, type Piece, type Style, visible } from "./terminal.ts";
 
 /** A column. */
 export interface Column {

@@ -1,12 +1,6 @@
 import { assertEquals } from "@std/assert";
-import {
-  duration,
-  fit,
-  paint,
-  screenOf,
-  visible,
-  widthOf,
-} from "../../../lib/cli/output/terminal.ts";
+import { fit, widthOf } from "../../../lib/cli/output/text_width.ts";
+import { duration, paint, screenOf, visible } from "../../../lib/cli/output/terminal.ts";
 import { cell, tableLines, textLine } from "../../../lib/cli/output/text_table.ts";
 
 Deno.test("terminal: nothing that a terminal acts on gets through", () => {
@@ -26,6 +20,11 @@ Deno.test("terminal: wide characters take two cells, combining marks none", () =
     "世…",
     "",
   ]);
+});
+
+Deno.test("terminal: measures and truncates emoji by grapheme", () => {
+  assertEquals([widthOf("©"), widthOf("👍🏽"), widthOf("©\ufe0f")], [1, 2, 2]);
+  assertEquals([fit("👍🏽👍🏽", 3), fit("©\ufe0f©\ufe0f", 3)], ["👍🏽…", "©\ufe0f…"]);
 });
 
 Deno.test("terminal: colours are there where they are wanted", () => {
