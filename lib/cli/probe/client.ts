@@ -1,13 +1,10 @@
 /**
- * The client of each protocol that the probe speaks: bytes in, pushes and bytes out.
+ * The interface that the probe's MCP and ADS clients implement.
  *
  * @module
  */
 import type { Status } from "../../wire/messages.ts";
-import { adsClient } from "./ads.ts";
 import type { Standing } from "./ledger.ts";
-import { mcpClient } from "./mcp.ts";
-import type { ProbeOptions } from "./options.ts";
 import type { ProbedPush } from "./push.ts";
 
 /** What a message of the server is. */
@@ -31,9 +28,4 @@ export interface ProbeClient {
   settle(push: ProbedPush, error?: Status): void;
   /** What of all that was asked for is answered. */
   standing(): Standing;
-}
-
-/** The client of the protocol asked for. */
-export function probeClient(options: ProbeOptions): ProbeClient {
-  return options.protocol === "mcp" ? mcpClient(options) : adsClient(options);
 }

@@ -9,7 +9,8 @@ import { formatHostPort } from "../../base/host_port.ts";
 import { DialError, type DialOptions } from "../../net/dial/dial.ts";
 import { dialTarget } from "../../net/dial/dial_target.ts";
 import { EXIT } from "../exit.ts";
-import { probeClient } from "./client.ts";
+import { adsClient } from "./ads.ts";
+import { mcpClient } from "./mcp.ts";
 import type { ProbeOptions } from "./options.ts";
 import { printPush } from "./print.ts";
 import { type ProbeNews, Probing } from "./session.ts";
@@ -88,7 +89,7 @@ async function run(
 ): Promise<End> {
   const { target, timeout, maxMessage } = options;
   const at = formatHostPort(target.host, target.port);
-  const client = probeClient(options);
+  const client = options.protocol === "mcp" ? mcpClient(options) : adsClient(options);
   const attempt = new AbortController();
   const late = setTimeout(
     () => attempt.abort(new DialError(`no connection within ${duration(timeout)}`)),

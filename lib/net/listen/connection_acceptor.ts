@@ -4,12 +4,12 @@
  * @module
  */
 import type { Socket } from "node:net";
+import type { ConnectionTaker, ListenOptions, RefusalReason, Secured } from "./listen_options.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { DEFAULT_BOUNDS, type LimitName } from "../../model/bounds.ts";
 import { ConnectionLimiter, type PortRoom } from "./connection_limiter.ts";
 import { ENHANCE_YOUR_CALM, sendGoAway } from "../http2/goaway.ts";
 import { Http2Filter } from "../http2/filter.ts";
-import type { ConnectionTaker, ListenOptions, RefusalReason, Secured } from "./listener.ts";
 import { ClientLeftError, HandshakeError } from "../tls/server_handshake.ts";
 
 /** A connection that is not ready yet. */

@@ -7,9 +7,10 @@
 import http from "node:http";
 import net from "node:net";
 import { getRequestListener } from "@hono/node-server";
+import type { ListenerHooks, Secured } from "./listen_options.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { systemClock } from "../../base/clock.ts";
-import { type ListenAddress, type ListenerHooks, listenError, type Secured } from "./listener.ts";
+import { type ListenAddress, listenError } from "./listener.ts";
 import type { Peer } from "../grpc/push_stream.ts";
 import { HandshakeError } from "../tls/server_handshake.ts";
 

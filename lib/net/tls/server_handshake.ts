@@ -5,11 +5,11 @@
  */
 import type { Socket } from "node:net";
 import tls from "node:tls";
+import type { Secured } from "../listen/listen_options.ts";
 import { fitsIdentity } from "../../model/identity_pattern.ts";
 import { sendGoAway, sendHttp1Rejection } from "../http2/goaway.ts";
 import type { PeerIdentity } from "../http2/filter.ts";
 import { holdBack } from "./hold_back.ts";
-import type { Secured } from "../listen/listener.ts";
 import { loadX509 } from "./load_x509.ts";
 import { peerChain } from "./peer_chain.ts";
 import type { TlsMaterial } from "./tls_files.ts";

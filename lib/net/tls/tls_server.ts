@@ -6,13 +6,13 @@
  * @module
  */
 import type { Socket } from "node:net";
+import type { Secured } from "../listen/listen_options.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";
 import { AdmittedClients, type Terms } from "./admitted_clients.ts";
 import { ContentWatch } from "../../base/content_watch.ts";
 import { dateOf } from "./date_of.ts";
-import type { Secured } from "../listen/listener.ts";
 import { type ClientPolicy, shakeHands } from "./server_handshake.ts";
 import {
   authoritiesFault,
