@@ -11,7 +11,7 @@ export type Fields = Readonly<Record<string, unknown>>;
 export type FieldValue = string | number | boolean | null | readonly (string | number | boolean)[];
 
 /** What stands in place of a secret. */
-export const REDACTED = "[redacted]";
+const REDACTED = "[redacted]";
 
 /** Characters of one value that are written. */
 const LONGEST = 2_000;
@@ -27,7 +27,7 @@ const SECRET =
 const SCHEME = /^(bearer|basic|digest|negotiate|token)\s/i;
 
 /** Whether what bears this name is not for logs: headers, settings and fields alike. */
-export function isSecretName(name: string): boolean {
+function isSecretName(name: string): boolean {
   return SECRET.test(name);
 }
 

@@ -17,14 +17,6 @@ export function isSeenBy({ namespace, exportTo }: Exported, viewer: string): boo
   return exportTo.includes(viewer) || (namespace === viewer && exportTo.includes("."));
 }
 
-/** Whether some namespace sees both. */
-export function isSeenTogether(one: Exported, other: Exported): boolean {
-  const [a, b] = [audienceOf(one), audienceOf(other)];
-  if (a === "*") return b === "*" || b.length > 0;
-  if (b === "*") return a.length > 0;
-  return a.some((namespace) => b.includes(namespace));
-}
-
 /** Namespaces that see it; `*`: all of them. */
 export function audienceOf({ namespace, exportTo }: Exported): "*" | readonly string[] {
   if (exportTo.length === 0 || exportTo.includes("*")) return "*";

@@ -12,7 +12,7 @@ import { safeJson } from "../output/safe_json.ts";
 import { type Screen, visible } from "../output/terminal.ts";
 
 /** Exit codes, as `diff` has them, but that 2 is every command's for a wrong command line. */
-export const DIFF_EXIT = { equal: 0, different: 1, failure: 3 } as const;
+const DIFF_EXIT = { equal: 0, different: 1, failure: 3 } as const;
 
 /** Options of {@link diff}. */
 export interface DiffOptions extends Omit<AdminOptions, "config" | "admin"> {

@@ -16,7 +16,7 @@ import { folderOf } from "../../daemon/config/store_place.ts";
 import { type Screen, visible } from "../output/terminal.ts";
 
 /** Kinds of clients, in the order in which they are spoken of. */
-export const CLIENT_KINDS: readonly ClientKind[] = ["istio", "envoy", "grpc", "dubbo"];
+const CLIENT_KINDS: readonly ClientKind[] = ["istio", "envoy", "grpc", "dubbo"];
 
 /** Options of {@link explain}. */
 export interface ExplainOptions {

@@ -32,7 +32,7 @@ const AGENTS: Readonly<Record<ViewKind, Partial<Node>>> = {
 };
 
 /** The id of a node that names none. */
-export function nodeId(as: ViewKind | undefined): string {
+function nodeId(as: ViewKind | undefined): string {
   return as === "dubbo" ? `sidecar~127.0.0.1~${NAME}~default.svc.cluster.local` : NAME;
 }
 

@@ -78,7 +78,7 @@ const POLL = 2000;
 const SETTLE = 1000;
 
 /** A certificate that expires within this time is worth a warning. Milliseconds: 7 days. */
-export const EXPIRES_SOON = 7 * 24 * 3_600_000;
+const EXPIRES_SOON = 7 * 24 * 3_600_000;
 
 /** Secures the connections of a listener. Disposing it ends watching; open connections stay. */
 export class TlsServer implements AsyncDisposable {

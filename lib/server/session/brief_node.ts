@@ -39,7 +39,7 @@ export function briefNode(node: Node): BriefNode {
 }
 
 /** A text of a peer, cut where it is very long. */
-export function briefText(text: string): string {
+function briefText(text: string): string {
   return text.slice(0, LONGEST).toWellFormed();
 }
 
