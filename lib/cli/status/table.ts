@@ -7,7 +7,7 @@ import type { Status } from "../../admin/status.ts";
 import { causesOf } from "../../daemon/telemetry/causes.ts";
 import { peerLines } from "./peers.ts";
 import { type Section, sectionLines } from "./sections.ts";
-import { WAVE_COLUMNS, waveRows } from "./waves.ts";
+import { some } from "../../rollout/rollout_status.ts";
 import { duration } from "../output/terminal.ts";
 import {
   type Cell,
@@ -284,4 +284,28 @@ function age(since: string, { now }: StatusLayout): string {
 
 function plural(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? "" : "s"}`;
+}
+
+const WAVE_COLUMNS: readonly Column[] = [
+  { title: "WAVE" },
+  { title: "SNAPSHOT" },
+  { title: "STREAMS" },
+  { title: "PHASE" },
+  { title: "DETAIL", least: 12 },
+];
+
+/** Returns one row per wave, or no rows if the only wave is settled. */
+function waveRows({ waves }: Status["rollout"]): Cell[][] {
+  if (waves.length === 1 && waves[0]!.phase === "settled") return [];
+  return waves.map(({ wave, snapshot, streams, phase, waitingFor, holdLeftMs, parked }) => [
+    String(wave),
+    snapshot,
+    String(streams),
+    phase === "stopped" ? cell(phase, "bad") : phase === "manual" ? cell(phase, "warn") : phase,
+    [
+      ...(holdLeftMs === undefined ? [] : [`${duration(holdLeftMs)} left`]),
+      ...(waitingFor.length === 0 ? [] : [`waits for ${some(waitingFor)}`]),
+      ...(parked === undefined ? [] : [`parked: ${some(parked.resources, parked.count)}`]),
+    ].join("; "),
+  ]);
 }

@@ -8,9 +8,8 @@ import net, { type Socket } from "node:net";
 import tls from "node:tls";
 import type { ClientTlsSettings, TlsFiles } from "../../model/settings.ts";
 import { dateOf } from "./date_of.ts";
-import { holdBack } from "./hold_back.ts";
 import { loadX509 } from "./load_x509.ts";
-import { peerChain } from "./peer_chain.ts";
+import { holdBack, peerChain } from "./runtime_handle.ts";
 import { systemAuthorities } from "./system_roots.ts";
 import {
   checkAuthorities,

@@ -9,9 +9,8 @@ import type { Secured } from "../listen/listen_options.ts";
 import { fitsIdentity } from "../../model/identity_pattern.ts";
 import { sendGoAway, sendHttp1Rejection } from "../http2/goaway.ts";
 import type { PeerIdentity } from "../http2/filter.ts";
-import { holdBack } from "./hold_back.ts";
 import { loadX509 } from "./load_x509.ts";
-import { peerChain } from "./peer_chain.ts";
+import { holdBack, peerChain } from "./runtime_handle.ts";
 import type { TlsMaterial } from "./tls_files.ts";
 
 /** Which clients may come in. */

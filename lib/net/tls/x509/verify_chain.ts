@@ -6,10 +6,10 @@
  * @module
  */
 import type { Buffer } from "node:buffer";
+import { pemBlocks } from "../pem.ts";
 import { type Certificate, displayName, parseCertificate, type Role } from "./certificate.ts";
 import { issuerFault, leafFault, looksSelfSigned, matchesKeyId, type Usage } from "./path_rules.ts";
 import { signatureFault } from "./signature.ts";
-import { trustStore } from "./trust_store.ts";
 
 /** Why a chain is refused. */
 export interface ChainFault {
@@ -150,4 +150,18 @@ function invalidIssuer({ fields }: Certificate, fault: string): ChainFault {
   return invalid(
     `does not count: the certificate of its issuer ${displayName(fields.issuer)} ${fault}`,
   );
+}
+
+/** Number of decoded bundles that are kept. */
+const MAX_BUNDLES = 16;
+
+const bundles = new Map<string, readonly Buffer[]>();
+
+/** Returns the DER certificates in a PEM bundle. They are parsed only if a chain needs them. */
+export function trustStore(pem: string): readonly Buffer[] {
+  const store = bundles.get(pem) ??
+    pemBlocks(pem, /^(?:TRUSTED |X509 )?CERTIFICATE$/).map(({ der }) => der);
+  bundles.set(pem, store);
+  if (bundles.size > MAX_BUNDLES) bundles.delete(bundles.keys().next().value!);
+  return store;
 }
