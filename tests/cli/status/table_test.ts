@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { Status } from "../../../lib/admin/status.ts";
 import { type StatusLayout, statusLines } from "../../../lib/cli/status/table.ts";
-import { widthOf } from "../../../lib/cli/output/terminal.ts";
+import { widthOf } from "../../../lib/cli/output/text_width.ts";
 import { status } from "../../admin/statuses.ts";
 
 const NOW = Date.UTC(2026, 0, 2);

@@ -5,7 +5,7 @@
  */
 import type { Buffer } from "node:buffer";
 import type { Role } from "../../../lib/net/tls/x509/certificate.ts";
-import { trustStore } from "../../../lib/net/tls/x509/trust_store.ts";
+import { trustStore } from "../../../lib/net/tls/x509/verify_chain.ts";
 import { caConfig, DAY, openssl, stamp, TempFolder } from "./certificates.ts";
 
 /** One certificate to generate. */

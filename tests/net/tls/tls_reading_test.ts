@@ -1,7 +1,7 @@
 import { assert } from "@std/assert";
 import net from "node:net";
 import tls from "node:tls";
-import { holdBack } from "../../../lib/net/tls/hold_back.ts";
+import { holdBack } from "../../../lib/net/tls/runtime_handle.ts";
 import { Authority } from "./certificates.ts";
 import {
   bytes,
