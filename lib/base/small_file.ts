@@ -9,11 +9,20 @@ export type SmallFile =
   | { readonly ok: true; readonly text: string }
   | { readonly ok: false; readonly missing: boolean; readonly reason: string };
 
+export interface ReadOptions {
+  /** Also reads a pipe such as `/dev/stdin`. That waits for the writer, so only commands may set it. */
+  readonly pipes?: boolean;
+}
+
 /** Reads a file of at most `most` bytes. Does not reject; the reason never quotes the content. */
-export async function readSmallFile(path: string, most: number): Promise<SmallFile> {
+export async function readSmallFile(
+  path: string,
+  most: number,
+  { pipes = false }: ReadOptions = {},
+): Promise<SmallFile> {
   try {
-    const { size, isFile } = await Deno.stat(path); // opening a FIFO would wait for whoever writes it
-    if (!isFile) return failed("is not a file");
+    const { size, isFile, isDirectory } = await Deno.stat(path);
+    if (pipes ? isDirectory : !isFile) return failed("is not a file");
     if (size > most) return failed(`is larger than ${most} bytes`);
     const bytes = await readUpTo(path, size, most);
     if (bytes === undefined) return failed(`is larger than ${most} bytes`);

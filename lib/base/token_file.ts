@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { readSmallFile } from "./small_file.ts";
+import { type ReadOptions, readSmallFile } from "./small_file.ts";
 
 /** A token file is not as it should be. The message names the file, never what it holds. */
 export class TokenFileError extends Error {
@@ -19,8 +19,8 @@ export class TokenFileError extends Error {
 const LARGEST = 8192;
 
 /** The token in a file, without white space around it. Rejects with a {@link TokenFileError}. */
-export async function readToken(path: string): Promise<string> {
-  return (await readLines(path, 1, "one line; it must hold the token alone"))[0]!;
+export async function readToken(path: string, options?: ReadOptions): Promise<string> {
+  return (await readLines(path, 1, "one line; it must hold the token alone", options))[0]!;
 }
 
 /** The tokens that count as one holder's: one, or during a rotation two. Rejects with a {@link TokenFileError}. */
@@ -28,8 +28,13 @@ export function readAcceptedTokens(path: string): Promise<string[]> {
   return readLines(path, 2, "two lines; it must hold one token, or the old and the new one");
 }
 
-async function readLines(path: string, most: number, tooMany: string): Promise<string[]> {
-  const read = await readSmallFile(path, LARGEST);
+async function readLines(
+  path: string,
+  most: number,
+  tooMany: string,
+  options?: ReadOptions,
+): Promise<string[]> {
+  const read = await readSmallFile(path, LARGEST, options);
   if (!read.ok) throw new TokenFileError(`the token file ${path} ${read.reason}`, read.missing);
   const tokens = read.text.trim().split(/[\r\n]+/);
   if (tokens[0] === "") throw new TokenFileError(`the token file ${path} is empty`);

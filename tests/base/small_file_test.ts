@@ -78,3 +78,20 @@ Deno.test("system authorities: a file is read once, and again as soon as it is a
     Deno.open = open;
   }
 });
+
+Deno.test("small file: reads a pipe only on request, up to the limit", async () => {
+  const folder = await Deno.makeTempDir();
+  const path = `${folder}/pipe`;
+  const read = async (text: string) => {
+    const writer = new Deno.Command("sh", { args: ["-c", 'printf "$1" > "$0"', path, text] });
+    return (await Promise.all([readSmallFile(path, 8, { pipes: true }), writer.output()]))[0];
+  };
+  try {
+    await new Deno.Command("mkfifo", { args: [path] }).output();
+    assertEquals((await readSmallFile(path, 8)).ok, false);
+    assertEquals(await read("secret"), { ok: true, text: "secret" });
+    assertEquals((await read("more than eight")).ok, false);
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});

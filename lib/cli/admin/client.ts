@@ -203,7 +203,7 @@ async function findToken(
   const file = tokenFileOf(options);
   if (file === undefined) return { missing: "say --store or --token-file" };
   try {
-    return { token: await readToken(file) };
+    return { token: await readToken(file, { pipes: options.tokenFile !== undefined }) };
   } catch (error) {
     if (!(error instanceof TokenFileError)) throw error;
     const why = error.missing ? `${file} is not there` : error.message;
