@@ -4,13 +4,13 @@
  *
  * @module
  */
+import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { errorMessage } from "../base/error_message.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { SaveOptions, SaveReport } from "./store.ts";
 import type { Clock } from "../base/clock.ts";
 
-/** Pause after the first failure, doubled at each further one up to `max`. Milliseconds. */
-const RETRY = { first: 1_000, max: 60_000 };
+const RETRY: Backoff = { first: 1_000, most: 60_000 };
 
 /** How long a last save may take at the end. Milliseconds. */
 const CLOSE_WITHIN = 2_000;
@@ -143,7 +143,7 @@ export class Saver<T extends { readonly id: string } = Snapshot> implements Asyn
       since: before.failing?.since ?? now,
       failures,
       message: errorMessage(error),
-      retryAt: now + backoff(failures),
+      retryAt: now + backoffDelay(failures, 0, RETRY),
     };
     this.#status = { ...before, failing };
     this.#hooks?.saveFailed(snapshot.id, error, failing);
@@ -152,7 +152,8 @@ export class Saver<T extends { readonly id: string } = Snapshot> implements Asyn
   /** Waits for the next try; a newer snapshot, or the end, cuts it short. */
   async #pause(): Promise<void> {
     this.#wake = new AbortController();
-    await this.#clock.sleep(backoff(this.#status.failing?.failures ?? 1), this.#wake.signal);
+    const delay = backoffDelay(this.#status.failing?.failures ?? 1, 0, RETRY);
+    await this.#clock.sleep(delay, this.#wake.signal);
   }
 
   /** Tries what is not saved once more, for 2 s at most; then gives up. */
@@ -170,8 +171,4 @@ function noRetry(
   { since, failures, message }: NonNullable<SaverStatus["failing"]>,
 ): NonNullable<SaverStatus["failing"]> {
   return { since, failures, message };
-}
-
-function backoff(failures: number): number {
-  return Math.min(RETRY.max, RETRY.first * 2 ** Math.min(failures - 1, 16));
 }

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { type StoreTrouble } from "./store.ts";
 import type { StoreHold } from "./store_hold.ts";
@@ -12,8 +13,8 @@ import type { StoreHold } from "./store_hold.ts";
 /** How often the store is looked at. Milliseconds. */
 export const LOOK_EVERY = 5_000;
 
-/** Saving again is tried at every so many looks at most, if it fails again and again: a minute. */
-const MOST_SKIPPED = 11;
+/** Time between attempts to reopen a store that keeps failing: 10 s to one minute. */
+const RETRY: Backoff = { first: 2 * LOOK_EVERY, most: 12 * LOOK_EVERY };
 
 /** A part of a store, with a folder of its own. */
 export interface WatchedStore {
@@ -101,7 +102,7 @@ export class StoreWatch implements AsyncDisposable {
       await part.reopen({ signal: this.#end.signal });
     } catch (error) {
       // There is room for a little, say, but not for a snapshot, which is not to be written every 5 s.
-      this.#skip = Math.min(MOST_SKIPPED, 2 ** ++this.#failures - 1);
+      this.#skip = backoffDelay(++this.#failures, 0, RETRY) / LOOK_EVERY - 1;
       throw error;
     }
   }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { backoffDelay } from "../../base/backoff.ts";
 import { monotonicNow } from "../../base/monotonic_time.ts";
 import { MAX_FILES } from "../files/files.ts";
 import type { FsEvent, Writes, WriteState } from "./watch_messages.ts";
@@ -141,7 +142,9 @@ export class ConfigWatcher implements AsyncDisposable {
   /** Whether it is too early to try events again; other folders are always worth it. */
   #isResting({ identity }: WatchTargets): boolean {
     if (this.#failures === 0 || identity !== this.#identity) return false;
-    const wait = Math.min((2 ** (this.#failures - 1) - 1) * this.#times.poll, MAX_REST);
+    // The retry happens at the first poll after the wait, so one interval is subtracted.
+    const { poll } = this.#times;
+    const wait = backoffDelay(this.#failures, 0, { first: poll, most: MAX_REST + poll }) - poll;
     return performance.now() - this.#failedAt < wait;
   }
 

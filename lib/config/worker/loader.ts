@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 import type { Finding } from "../../model/finding.ts";
 import type {
   DigestRequest,
@@ -43,9 +44,8 @@ export interface LoadCallOptions {
   readonly signal?: AbortSignal;
 }
 
-/** After a failure of a worker, a probe asks for another load only after this long, doubled each time. Milliseconds. */
-const RETRY_MIN = 10_000;
-const RETRY_MAX = 600_000;
+/** Time after a worker failure before a probe asks for another load. */
+const RETRY: Backoff = { first: 10_000, most: 600_000 };
 
 type Reply<R> = R extends LoadRequest ? LoadResult
   : R extends DigestRequest ? DigestResult
@@ -268,8 +268,8 @@ export class ConfigLoader implements AsyncDisposable {
   }
 
   #mayRetry(): boolean {
-    const wait = Math.min(RETRY_MIN * 2 ** Math.max(0, this.#failures - 1), RETRY_MAX);
-    return this.#failures === 0 || performance.now() - this.#failedAt >= wait;
+    return this.#failures === 0 ||
+      performance.now() - this.#failedAt >= backoffDelay(this.#failures, 0, RETRY);
   }
 }
 
