@@ -4,6 +4,7 @@
  * @module
  */
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
+import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
 import type { Finding } from "../../model/finding.ts";
 import type {
   DigestRequest,
@@ -15,7 +16,6 @@ import type {
   ProbeResult,
   Seed,
   WorkerReply,
-  WorkerRequest,
 } from "./messages.ts";
 import type { Writes } from "../watch/watch_messages.ts";
 
@@ -47,28 +47,27 @@ export interface LoadCallOptions {
 /** Time after a worker failure before a probe asks for another load. */
 const RETRY: Backoff = { first: 10_000, most: 600_000 };
 
-type Reply<R> = R extends LoadRequest ? LoadResult
-  : R extends DigestRequest ? DigestResult
-  : ProbeResult;
-
 /** Loads a configuration in a worker. Calls are answered one after the other. */
 export class ConfigLoader implements AsyncDisposable {
-  readonly #options: Required<Pick<LoaderOptions, "deadline">> & LoaderOptions;
-  readonly #closed = new AbortController();
-  #worker: Worker | undefined;
+  readonly #options: LoaderOptions;
+  readonly #client: WorkerClient;
+  /** Whether the current worker has yet to complete a load. */
   #isNew = true;
   /** Set where a result did not arrive, so that the next has to hold everything. */
   #missed = false;
   /** The one that has not begun yet. */
   #readAhead: Promise<void> | undefined;
-  #lastId = 0;
   #queue: Promise<unknown> = Promise.resolve();
   #watch: readonly string[];
   #failures = 0;
   #failedAt = 0;
 
   constructor(options: LoaderOptions) {
-    this.#options = { deadline: 120_000, ...options };
+    this.#options = options;
+    this.#client = new WorkerClient({
+      createWorker: () => this.#createWorker(),
+      deadline: options.deadline ?? 120_000,
+    });
     this.#watch = [options.config];
   }
 
@@ -85,7 +84,7 @@ export class ConfigLoader implements AsyncDisposable {
   load({ full = false, signal }: LoadCallOptions = {}): Promise<LoadResult> {
     return this.#enqueue(async () => {
       try {
-        const result = await this.#ask(this.#loadRequest(full), signal);
+        const result = await this.#load(full, signal);
         this.#failures = 0;
         this.#isNew = this.#missed = false;
         this.#watch = result.watch;
@@ -123,30 +122,28 @@ export class ConfigLoader implements AsyncDisposable {
    */
   digest(): Promise<DigestResult | undefined> {
     return this.#enqueue(async () => {
-      if (this.#worker === undefined || this.#missed) return undefined;
-      return await this.#tryAsk<DigestRequest>({ kind: "digest", id: ++this.#lastId }, undefined);
+      if (!this.#client.isRunning || this.#missed) return undefined;
+      return await this.#tryAsk<DigestResult>({ kind: "digest" }, undefined);
     }, undefined);
   }
 
   /** Ends the worker. */
   [Symbol.asyncDispose](): Promise<void> {
-    this.#closed.abort(new DOMException("the loader is closed", "AbortError"));
-    this.#terminate();
+    this.#client.close("the loader is closed");
     return Promise.resolve();
   }
 
   async #probe(ahead: boolean, signal: AbortSignal | undefined): Promise<boolean> {
-    if (this.#worker === undefined || this.#missed) return this.#mayRetry();
-    const request: ProbeRequest = { kind: "probe", id: ++this.#lastId, ahead };
-    return (await this.#tryAsk(request, signal))?.changed ?? false;
+    if (!this.#client.isRunning || this.#missed) return this.#mayRetry();
+    return (await this.#tryAsk<ProbeResult>({ kind: "probe", ahead }, signal))?.changed ?? false;
   }
 
-  async #tryAsk<R extends WorkerRequest>(
-    request: R,
+  async #tryAsk<Reply>(
+    request: Omit<ProbeRequest, "id"> | Omit<DigestRequest, "id">,
     signal: AbortSignal | undefined,
-  ): Promise<Reply<R> | undefined> {
+  ): Promise<Reply | undefined> {
     try {
-      return await this.#ask(request, signal);
+      return await this.#client.request<Reply>(request, [], signal);
     } catch (error) {
       if (!(error instanceof WorkerError)) throw error;
       this.#failed(error);
@@ -154,22 +151,25 @@ export class ConfigLoader implements AsyncDisposable {
     }
   }
 
-  #loadRequest(full: boolean): LoadRequest {
+  #load(full: boolean, signal: AbortSignal | undefined): Promise<LoadResult> {
+    this.#isNew ||= !this.#client.isRunning;
     const seed = this.#isNew ? this.#options.seed?.() : undefined;
-    return {
+    const request: Omit<LoadRequest, "id"> = {
       kind: "load",
-      id: ++this.#lastId,
       config: this.#options.config,
       full: full || this.#isNew || this.#missed,
       hostName: this.#options.hostName?.(),
       writes: this.#options.writes?.(),
       ...(seed === undefined ? {} : { seed }),
     };
+    const parts = seed === undefined ? [] : [seed.services, seed.manifests];
+    const transfer = parts.map(({ records }) => records.buffer as ArrayBuffer);
+    return this.#client.request(request, transfer, signal);
   }
 
   #enqueue<T>(task: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const run = this.#queue.then(() => {
-      this.#closed.signal.throwIfAborted();
+      this.#client.closed.throwIfAborted();
       signal?.throwIfAborted();
       return task();
     });
@@ -177,71 +177,15 @@ export class ConfigLoader implements AsyncDisposable {
     return run;
   }
 
-  #ask<R extends WorkerRequest>(
-    request: R,
-    signal: AbortSignal | undefined,
-  ): Promise<Reply<R>> {
-    const worker = this.#worker ??= this.#start();
-    const { promise, resolve, reject } = Promise.withResolvers<Reply<R>>();
-    const ended = new AbortController();
-    const until = { signal: ended.signal };
-    const { deadline } = this.#options;
-    const timer = setTimeout(
-      () => reject(new WorkerError(`no answer within ${deadline / 1000} s`)),
-      deadline,
-    );
-    for (
-      const cause of signal === undefined ? [this.#closed.signal] : [this.#closed.signal, signal]
-    ) {
-      cause.addEventListener("abort", () => reject(cause.reason), until);
-    }
-    worker.addEventListener("message", ({ data }: MessageEvent<WorkerReply>) => {
-      if (data.id !== request.id) return;
-      if (data.kind === "failed") reject(new WorkerError(data.message));
-      else if (data.kind !== "positions") resolve(data as Reply<R>);
-    }, until);
-    worker.addEventListener("error", (event) => {
-      event.preventDefault(); // else it would end this process
-      reject(new WorkerError(event.message));
-    }, until);
-    worker.addEventListener("messageerror", () => {
-      reject(new WorkerError("its answer cannot be read"));
-    }, until);
-    const seed = request.kind === "load" ? request.seed : undefined;
-    worker.postMessage(
-      request,
-      seed === undefined
-        ? []
-        : [seed.services, seed.manifests].map(({ records }) => records.buffer as ArrayBuffer),
-    );
-    return promise.finally(() => {
-      clearTimeout(timer);
-      ended.abort();
-    });
-  }
-
-  #start(): Worker {
-    this.#isNew = true;
+  #createWorker(): Worker {
     const worker = this.#options.createWorker();
     worker.addEventListener("message", ({ data }: MessageEvent<WorkerReply>) => {
       if (data.kind === "positions") this.#options.onPositions?.(data);
     });
-    // Between requests: whoever asks next starts another.
-    worker.addEventListener("error", (event) => {
-      event.preventDefault();
-      if (this.#worker === worker) this.#terminate();
-    });
     return worker;
   }
 
-  #terminate(): void {
-    this.#worker?.terminate();
-    this.#worker = undefined;
-    this.#isNew = true;
-  }
-
   #failed(error: WorkerError): LoadResult {
-    this.#terminate();
     this.#missed = true;
     this.#failures++;
     this.#failedAt = performance.now();
@@ -254,7 +198,7 @@ export class ConfigLoader implements AsyncDisposable {
     };
     return {
       kind: "loaded",
-      id: this.#lastId,
+      id: this.#client.lastId,
       ok: false,
       usable: false,
       full: false,
@@ -271,9 +215,4 @@ export class ConfigLoader implements AsyncDisposable {
     return this.#failures === 0 ||
       performance.now() - this.#failedAt >= backoffDelay(this.#failures, 0, RETRY);
   }
-}
-
-/** The worker failed, not the configuration. */
-class WorkerError extends Error {
-  override readonly name = "WorkerError";
 }

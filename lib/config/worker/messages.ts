@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { WorkerFailure } from "../../base/worker_client.ts";
 import type { Cause } from "../../model/cause.ts";
 import type { CollectionChange } from "../../model/change.ts";
 import type { Finding } from "../../model/finding.ts";
@@ -72,7 +73,7 @@ export interface PackedRecords {
 }
 
 /** From the worker. */
-export type WorkerReply = LoadResult | PositionsResult | LoadFailure | ProbeResult | DigestResult;
+export type WorkerReply = LoadResult | PositionsResult | WorkerFailure | ProbeResult | DigestResult;
 
 /** What one load came to. */
 export interface LoadResult {
@@ -110,13 +111,6 @@ export interface PositionsResult {
   readonly kind: "positions";
   readonly id: number;
   readonly findings: readonly Finding[];
-}
-
-/** The worker failed in a way that it did not expect; nothing changed. */
-export interface LoadFailure {
-  readonly kind: "failed";
-  readonly id: number;
-  readonly message: string;
 }
 
 /** Whether a load would find anything that differs from the last. */

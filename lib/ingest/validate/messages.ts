@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { WorkerFailure } from "../../base/worker_client.ts";
 import type { CollectionChange } from "../../model/change.ts";
 import type { JudgeOptions, ReceivedResource, ValidationResult } from "../received.ts";
 
@@ -17,20 +18,13 @@ export interface JudgeRequest {
 }
 
 /** From the worker. */
-export type JudgeReply = JudgeAnswer | JudgeFailure;
+export type JudgeReply = JudgeAnswer | WorkerFailure;
 
 /** What the push came to. */
 export interface JudgeAnswer {
   readonly kind: "judged";
   readonly id: number;
   readonly judgement: PackedJudgement;
-}
-
-/** The worker failed in a way that it did not expect. */
-export interface JudgeFailure {
-  readonly kind: "failed";
-  readonly id: number;
-  readonly message: string;
 }
 
 type Accepted = Extract<ValidationResult, { readonly kind: "accepted" }>;

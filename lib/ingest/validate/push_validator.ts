@@ -4,8 +4,9 @@
  * @module
  */
 import { errorMessage } from "../../base/error_message.ts";
+import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
 import { validatePush } from "./validate_push.ts";
-import { type JudgeReply, type JudgeRequest, unpackJudgement } from "./messages.ts";
+import { type JudgeAnswer, type JudgeRequest, unpackJudgement } from "./messages.ts";
 import type { JudgeOptions, PushValidator, ValidationResult } from "../received.ts";
 import { FairQueue } from "./fair_queue.ts";
 
@@ -49,15 +50,14 @@ interface Asked {
  * source has waiting besides. How many may wait is up to who asks: each holds its push.
  */
 export class ValidationWorker implements AsyncDisposable {
-  readonly #options: Required<JudgeWorkerOptions>;
-  readonly #closed = new AbortController();
+  readonly #client: WorkerClient;
+  readonly #small: number;
   readonly #turns = new FairQueue<Asked>();
-  #worker: Worker | undefined;
-  #lastId = 0;
   #busy = false;
 
-  constructor(options: JudgeWorkerOptions) {
-    this.#options = { deadline: DEADLINE, small: SMALL_PUSH, ...options };
+  constructor({ createWorker, deadline = DEADLINE, small = SMALL_PUSH }: JudgeWorkerOptions) {
+    this.#client = new WorkerClient({ createWorker, deadline });
+    this.#small = small;
   }
 
   /** How many pushes the worker has before it, the one that it works on included. */
@@ -71,9 +71,9 @@ export class ValidationWorker implements AsyncDisposable {
    * this is disposed.
    */
   readonly judge: PushValidator = async (bytes, options, signal) => {
-    const over = AbortSignal.any([this.#closed.signal, signal]);
+    const over = AbortSignal.any([this.#client.closed, signal]);
     over.throwIfAborted();
-    if (bytes.length <= this.#options.small) return judgeHere(bytes, options);
+    if (bytes.length <= this.#small) return judgeHere(bytes, options);
     const { promise, resolve, reject } = Promise.withResolvers<ValidationResult>();
     const asked = { bytes, options, over, resolve, reject };
     const giveUp = () => {
@@ -88,8 +88,7 @@ export class ValidationWorker implements AsyncDisposable {
 
   /** Ends the worker; whoever waits gets an AbortError. */
   [Symbol.asyncDispose](): Promise<void> {
-    this.#closed.abort(new DOMException("judging has ended", "AbortError"));
-    this.#terminate();
+    this.#client.close("judging has ended");
     return Promise.resolve();
   }
 
@@ -105,52 +104,16 @@ export class ValidationWorker implements AsyncDisposable {
     });
   }
 
-  #ask({ bytes, options }: Asked): Promise<ValidationResult> {
-    const worker = this.#worker ??= this.#start();
-    const id = ++this.#lastId;
-    const { promise, resolve, reject } = Promise.withResolvers<ValidationResult>();
-    const ended = new AbortController();
-    const until = { signal: ended.signal };
-    const { deadline } = this.#options;
-    const fail = (message: string) => {
-      if (this.#worker === worker) this.#terminate();
-      reject(new ValidationWorkerError(`the push could not be judged: ${message}`));
-    };
-    const timer = setTimeout(() => fail(`no answer within ${deadline / 1000} s`), deadline);
-    this.#closed.signal.addEventListener("abort", () => reject(this.#closed.signal.reason), until);
-    worker.addEventListener("message", ({ data }: MessageEvent<JudgeReply>) => {
-      if (data.id !== id) return;
-      if (data.kind === "failed") fail(data.message);
-      else resolve(unpackJudgement(data.judgement));
-    }, until);
-    worker.addEventListener("error", (event) => {
-      event.preventDefault(); // else it would end this process
-      fail(event.message);
-    }, until);
-    worker.addEventListener("messageerror", () => fail("its answer cannot be read"), until);
-    // A copy: what is transferred is gone here, and the push may be part of a larger buffer.
+  async #ask({ bytes, options }: Asked): Promise<ValidationResult> {
+    // Transferring detaches the buffer, which belongs to the caller and may hold more than the push.
     const copy = bytes.slice();
-    const request: JudgeRequest = { kind: "judge", id, bytes: copy, options };
-    worker.postMessage(request, [copy.buffer]);
-    return promise.finally(() => {
-      clearTimeout(timer);
-      ended.abort();
-    });
-  }
-
-  #start(): Worker {
-    const worker = this.#options.createWorker();
-    // Between pushes: whoever asks next starts another.
-    worker.addEventListener("error", (event) => {
-      event.preventDefault();
-      if (this.#worker === worker) this.#terminate();
-    });
-    return worker;
-  }
-
-  #terminate(): void {
-    this.#worker?.terminate();
-    this.#worker = undefined;
+    const request: Omit<JudgeRequest, "id"> = { kind: "judge", bytes: copy, options };
+    try {
+      const { judgement } = await this.#client.request<JudgeAnswer>(request, [copy.buffer]);
+      return unpackJudgement(judgement);
+    } catch (error) {
+      throw error instanceof WorkerError ? validationFailed(error) : error;
+    }
   }
 }
 
@@ -158,7 +121,12 @@ function judgeHere(bytes: Uint8Array, options: JudgeOptions): ValidationResult {
   try {
     return validatePush(bytes, options);
   } catch (cause) {
-    const reason = errorMessage(cause);
-    throw new ValidationWorkerError(`the push could not be judged: ${reason}`, { cause });
+    throw validationFailed(cause);
   }
+}
+
+function validationFailed(cause: unknown): ValidationWorkerError {
+  return new ValidationWorkerError(`the push could not be judged: ${errorMessage(cause)}`, {
+    cause,
+  });
 }

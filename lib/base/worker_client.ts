@@ -1,0 +1,110 @@
+/**
+ * Request and reply calls to a worker that is started on demand and replaced if it fails or hangs.
+ *
+ * @module
+ */
+
+/** The worker crashed, reported a failure or missed its deadline. */
+export class WorkerError extends Error {
+  override readonly name = "WorkerError";
+}
+
+/** The reply of a worker that threw while handling a request. */
+export interface WorkerFailure {
+  readonly kind: "failed";
+  readonly id: number;
+  readonly message: string;
+}
+
+export interface WorkerClientOptions {
+  readonly createWorker: () => Worker;
+  /** Time allowed for each reply, in milliseconds. */
+  readonly deadline: number;
+}
+
+/** Calls a worker. Callers do their own queueing, because the deadline starts when a request is posted. */
+export class WorkerClient {
+  readonly #options: WorkerClientOptions;
+  readonly #closed = new AbortController();
+  #worker: Worker | undefined;
+  #lastId = 0;
+
+  constructor(options: WorkerClientOptions) {
+    this.#options = options;
+  }
+
+  /** False if the next request will start a new worker. */
+  get isRunning(): boolean {
+    return this.#worker !== undefined;
+  }
+
+  get lastId(): number {
+    return this.#lastId;
+  }
+
+  /** Aborted by {@link close}. */
+  get closed(): AbortSignal {
+    return this.#closed.signal;
+  }
+
+  /**
+   * Posts the request with a new `id` and returns the first message that has the same `id`. If the
+   * worker fails, terminates it and rejects with {@link WorkerError}. If `signal` is aborted or the
+   * client is closed, rejects with that reason; an aborted signal leaves the worker running.
+   */
+  async request<Reply>(
+    request: object,
+    transfer: Transferable[],
+    signal?: AbortSignal,
+  ): Promise<Reply> {
+    const { deadline } = this.#options;
+    const worker = this.#worker ??= this.#start();
+    const id = ++this.#lastId;
+    const { promise, resolve, reject } = Promise.withResolvers<Reply>();
+    const fail = (message: string) => {
+      this.#terminate(worker);
+      reject(new WorkerError(message));
+    };
+    const timer = setTimeout(() => fail(`no answer within ${deadline / 1000} s`), deadline);
+    const ended = new AbortController();
+    const until = { signal: ended.signal };
+    for (const cause of [this.closed, signal]) {
+      cause?.addEventListener("abort", () => reject(cause.reason), until);
+    }
+    worker.addEventListener("message", ({ data }) => {
+      if (data.id !== id) return;
+      if (data.kind === "failed") fail((data as WorkerFailure).message);
+      else resolve(data);
+    }, until);
+    worker.addEventListener("error", (event) => fail(event.message), until);
+    worker.addEventListener("messageerror", () => fail("its answer cannot be read"), until);
+    try {
+      worker.postMessage({ ...request, id }, transfer);
+      return await promise;
+    } finally {
+      clearTimeout(timer);
+      ended.abort();
+    }
+  }
+
+  /** Terminates the worker and rejects pending requests with an AbortError that has this message. */
+  close(message: string): void {
+    this.#closed.abort(new DOMException(message, "AbortError"));
+    this.#terminate(this.#worker);
+  }
+
+  #start(): Worker {
+    const worker = this.#options.createWorker();
+    worker.addEventListener("error", (event) => {
+      event.preventDefault(); // an unhandled worker error would end the process
+      this.#terminate(worker);
+    });
+    return worker;
+  }
+
+  #terminate(worker: Worker | undefined): void {
+    if (worker !== this.#worker) return;
+    worker?.terminate();
+    this.#worker = undefined;
+  }
+}
