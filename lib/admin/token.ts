@@ -5,9 +5,12 @@
  * @module
  */
 import { timingSafeEqual } from "node:crypto";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
+import { readSmallFile } from "../base/small_file.ts";
 import { bearerToken } from "../model/access.ts";
+import { disk } from "../store/file_system.ts";
+import { StoreFolder } from "../store/store_folder.ts";
 import type { WatchedStore } from "../store/store_watch.ts";
 
 /** Name of the file in the store. */
@@ -64,15 +67,10 @@ export class TokenKeeper implements WatchedStore {
 }
 
 async function readToken(path: string): Promise<string | undefined> {
-  try {
-    const { size, isFile } = await Deno.stat(path);
-    if (!isFile || size > LONGEST) throw new Error("it is no token");
-    const token = (await Deno.readTextFile(path)).trim();
-    return token.length < SHORTEST ? undefined : token;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
+  const read = await readSmallFile(path, LONGEST);
+  if (!read.ok && !read.missing) throw new Error(`${TOKEN_FILE} ${read.reason}`);
+  const token = read.ok ? read.text.trim() : "";
+  return token.length < SHORTEST ? undefined : token;
 }
 
 async function makeToken(path: string): Promise<string> {
@@ -81,14 +79,12 @@ async function makeToken(path: string): Promise<string> {
   return token;
 }
 
-/** Written beside and renamed: never half a token, and never for a moment readable to others. */
+/** Writes the token atomically. The file has mode 0600 from the moment it is created. */
 async function writeToken(path: string, token: string): Promise<void> {
-  const beside = `${path}.new`;
-  await Deno.remove(beside).catch((error) => {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  });
-  await Deno.writeTextFile(beside, `${token}\n`, { createNew: true, mode: 0o600 });
-  await Deno.rename(beside, path);
+  const folder = new StoreFolder(dirname(path), { files: disk, what: TOKEN_FILE });
+  const temporary = `${TOKEN_FILE}.new`;
+  await folder.removeQuietly(temporary);
+  await folder.write(TOKEN_FILE, [encoder.encode(`${token}\n`)], { temporary });
 }
 
 /** Whether an `Authorization` header bears this token. Takes equally long for every wrong one. */

@@ -112,8 +112,7 @@ export class RolloutStore implements WatchedStore {
     for (const name of there) if (name.endsWith(".tmp")) await this.#folder.removeQuietly(name);
     let bytes = 0;
     const put = async (name: string, pieces: Iterable<Uint8Array>) => {
-      bytes += await this.#folder.put(name, pieces, { signal, mayWrite });
-      await files.syncFolder(this.#folder.path);
+      bytes += await this.#folder.write(name, pieces, { signal, mayWrite });
       this.#sound.add(name);
     };
     for (const [id, snapshot] of record.snapshots) {

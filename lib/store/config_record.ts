@@ -70,7 +70,7 @@ export class ConfigRecordStore implements WatchedStore {
 
   /** `mayWrite` rejects unless this process holds the store's lock. */
   constructor(readonly place: string, files: FileSystem, mayWrite: () => Promise<void>) {
-    this.#folder = new StoreFolder(place, { files, what: CONFIG_RECORD, isAside: () => false });
+    this.#folder = new StoreFolder(place, { files, what: CONFIG_RECORD });
     this.#files = files;
     this.#mayWrite = mayWrite;
   }
@@ -83,8 +83,7 @@ export class ConfigRecordStore implements WatchedStore {
       await mayWrite();
       await this.#folder.removeQuietly(`${CONFIG_RECORD}.tmp`);
       const pieces = encode(id, this.#folder.at(`${CONFIG_RECORD}.tmp`));
-      const bytes = await this.#folder.put(CONFIG_RECORD, pieces, { signal, mayWrite });
-      await this.#files.syncFolder(this.place);
+      const bytes = await this.#folder.write(CONFIG_RECORD, pieces, { signal, mayWrite });
       return { written: true, bytes };
     });
   }

@@ -26,8 +26,8 @@ export interface StoreFolderOptions {
   readonly files: FileSystem;
   /** What is in a file, for people: `the snapshot`. */
   readonly what: string;
-  /** Whether the file of this name was set aside. */
-  readonly isAside: (name: string) => boolean;
+  /** Whether the file of this name was set aside. Default: none was. */
+  readonly isAside?: (name: string) => boolean;
   /** What comes of it that a file was set aside, for people. */
   readonly afterwards?: string;
   /** Told the name of a file of a newer release. */
@@ -36,7 +36,15 @@ export interface StoreFolderOptions {
   readonly onFinding?: ((finding: Finding) => void) | undefined;
 }
 
-/** Reads, sets aside and removes files of one folder; what goes wrong becomes a finding. */
+export interface WriteOptions {
+  readonly signal?: AbortSignal;
+  /** Called before the rename. A rejection cancels the write. */
+  readonly mayWrite?: (() => Promise<void>) | undefined;
+  /** Name of the temporary file, which must not exist. Default: `<name>.tmp`. */
+  readonly temporary?: string;
+}
+
+/** Writes, reads, sets aside and removes the files of one folder. Problems become findings. */
 export class StoreFolder {
   /** Where it is. */
   readonly path: string;
@@ -64,35 +72,43 @@ export class StoreFolder {
   }
 
   /**
-   * Writes a file under a temporary name, flushes it and renames it; gives its length in bytes. The folder
-   * is not flushed. Throws the file system's error, that of `mayWrite` or the signal's reason.
+   * Writes a file atomically and durably: {@link put}, then an fsync of the folder. After a failure
+   * the file is unchanged, unless only that last fsync failed.
+   */
+  async write(name: string, pieces: Iterable<Uint8Array>, options?: WriteOptions): Promise<number> {
+    const bytes = await this.put(name, pieces, options);
+    await this.#options.files.syncFolder(this.path);
+    return bytes;
+  }
+
+  /**
+   * Writes a temporary file with mode 0600, fsyncs it and renames it. Returns its length in bytes.
+   * The caller must fsync the folder. Throws the error of the file system or of `mayWrite`, or the
+   * signal's reason.
    */
   async put(
     name: string,
     pieces: Iterable<Uint8Array>,
-    { signal, mayWrite }: {
-      readonly signal: AbortSignal;
-      readonly mayWrite: (() => Promise<void>) | undefined;
-    },
+    { signal, mayWrite, temporary = `${name}.tmp` }: WriteOptions = {},
   ): Promise<number> {
     const { files } = this.#options;
     let bytes = 0;
     try {
       {
-        await using file = await files.create(this.at(`${name}.tmp`));
+        await using file = await files.create(this.at(temporary));
         for (const piece of gathered(pieces)) {
-          signal.throwIfAborted();
+          signal?.throwIfAborted();
           bytes += piece.length;
           await file.write(piece);
         }
         await file.sync();
       }
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       await mayWrite?.();
-      await files.rename(this.at(`${name}.tmp`), this.at(name));
+      await files.rename(this.at(temporary), this.at(name));
       return bytes;
     } catch (error) {
-      await this.removeQuietly(`${name}.tmp`);
+      await this.removeQuietly(temporary);
       throw error;
     }
   }
@@ -139,7 +155,7 @@ export class StoreFolder {
     try {
       await files.rename(this.at(name), this.at(aside));
       const names = (await files.list(this.path)).toSorted();
-      const old = names.filter((one) => one !== aside && isAside(one));
+      const old = names.filter((one) => one !== aside && isAside?.(one));
       for (const one of old.slice(0, -(KEEP_DAMAGED - 1))) await this.removeQuietly(one);
       return `kept as ${aside}${afterwards === undefined ? "" : `; ${afterwards}`}`;
     } catch (error) {

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { dirname } from "node:path";
 import type { FileSystem, NewFile } from "../../store/file_system.ts";
+import type { StoreFolder } from "../../store/store_folder.ts";
 import type { StoredSource } from "../received.ts";
 import type { SourceDiff } from "./source_diff.ts";
 import { encodeRecord, encodeSource, type SourceTail } from "./source_file.ts";
@@ -13,6 +13,21 @@ import { sealOf } from "./source_record.ts";
 /** Records grow to half of what they change, but to this at least. Bytes. */
 const LEAST_JOURNAL = 64 * 1024;
 
+/** Writes the whole file of a source and returns its tail. Throws as `StoreFolder.write` does. */
+export async function writeSourceFile(
+  folder: StoreFolder,
+  name: string,
+  source: StoredSource,
+): Promise<SourceTail> {
+  let last: Uint8Array = new Uint8Array();
+  function* pieces() {
+    for (last of encodeSource(source)) yield last;
+  }
+  const base = await folder.write(name, pieces());
+  const checksum = new Uint8Array(last); // the file ends with its checksum
+  return { base, length: 0, checksum, seal: sealOf(checksum) };
+}
+
 /** A file to append to. Disposing it closes the file, which {@link SourceJournal.open} opens again. */
 export class SourceJournal implements AsyncDisposable {
   readonly #files: FileSystem;
@@ -20,47 +35,11 @@ export class SourceJournal implements AsyncDisposable {
   #file: NewFile | undefined;
   #tail: SourceTail;
 
-  private constructor(files: FileSystem, path: string, tail: SourceTail, file?: NewFile) {
+  /** Does not open the file. */
+  constructor(files: FileSystem, path: string, tail: SourceTail) {
     this.#files = files;
     this.#path = path;
     this.#tail = tail;
-    this.#file = file;
-  }
-
-  /** The journal of a file that has been read; not opened yet. */
-  static of(files: FileSystem, path: string, tail: SourceTail): SourceJournal {
-    return new SourceJournal(files, path, tail);
-  }
-
-  /**
-   * Writes the file of a source in place of what is at `path`; resolves when it is there to stay.
-   * Throws the file system's error; then `path` is as it was, or (where only the last flush failed) new.
-   * What is left at `<path>.tmp` is of no use.
-   */
-  static async write(
-    files: FileSystem,
-    path: string,
-    source: StoredSource,
-  ): Promise<SourceJournal> {
-    await using opened = new AsyncDisposableStack();
-    const file = opened.use(await files.create(`${path}.tmp`));
-    let base = 0;
-    let checksum = new Uint8Array();
-    for (const piece of encodeSource(source)) {
-      await file.write(piece);
-      base += piece.length;
-      checksum = new Uint8Array(piece);
-    }
-    await file.sync();
-    await files.rename(`${path}.tmp`, path);
-    await files.syncFolder(dirname(path));
-    opened.move();
-    return new SourceJournal(
-      files,
-      path,
-      { base, length: 0, checksum, seal: sealOf(checksum) },
-      file,
-    );
   }
 
   /** Whether the file is open. */

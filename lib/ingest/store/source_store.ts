@@ -23,7 +23,7 @@ import type { SourceStore, StoredSource } from "../received.ts";
 import { diffSets, type SourceDiff } from "./source_diff.ts";
 import { type DecodedSource, decodeSource } from "./source_file.ts";
 import { sourceFileName, sourceFileRole } from "./source_file_name.ts";
-import { SourceJournal } from "./source_journal.ts";
+import { SourceJournal, writeSourceFile } from "./source_journal.ts";
 
 /** Sources that a store holds at most. */
 export const MAX_SOURCES = 1000;
@@ -123,7 +123,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
       const read = await this.#folder.readOrSetAside(name, () => this.#read(name));
       if (read === undefined) continue;
       const { source, tail } = read;
-      const journal = tail && SourceJournal.of(this.#files, this.#folder.at(name), tail);
+      const journal = tail && new SourceJournal(this.#files, this.#folder.at(name), tail);
       sources.push(source);
       this.#held.set(source.name, { source, journal });
     }
@@ -238,13 +238,9 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   async #write(held: Held, source: StoredSource): Promise<void> {
     const name = sourceFileName(source.name);
     await this.#drop(held);
-    try {
-      await this.#keepNewer(name);
-      held.journal = await SourceJournal.write(this.#files, this.#folder.at(name), source);
-    } catch (cause) {
-      await this.#folder.removeQuietly(`${name}.tmp`);
-      throw cause;
-    }
+    await this.#keepNewer(name);
+    const tail = await writeSourceFile(this.#folder, name, source);
+    held.journal = new SourceJournal(this.#files, this.#folder.at(name), tail);
   }
 
   /** A file of a newer release is moved aside, so that this release can go on and the newer one finds it. */

@@ -26,11 +26,7 @@ export class WarmupMarker implements WatchedStore {
   /** `place` is the store's directory. */
   constructor(place: string, options: SourceStoreOptions) {
     this.#options = options;
-    this.#folder = new StoreFolder(place, {
-      ...options,
-      what: "the warm-up marker",
-      isAside: () => false,
-    });
+    this.#folder = new StoreFolder(place, { ...options, what: "the warm-up marker" });
   }
 
   /** Returns the synced sources of an unfinished warm-up, or undefined if there is no marker. */
