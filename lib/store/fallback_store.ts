@@ -1,100 +1,72 @@
 /**
- * A store in memory until its folder can be used: a folder that could not be written, locked or read at
- * the start is tried again and again, and then has what came meanwhile.
+ * The memory fallback for a store whose folder could not be written, locked or read at startup.
  *
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { FileStore } from "./file_store.ts";
-import type { MemoryStore } from "./memory_store.ts";
-import type { Snapshot } from "../snapshot/snapshot.ts";
-import type {
-  SaveOptions,
-  SaveReport,
-  SnapshotStore,
-  StoredSnapshot,
-  StoreEntry,
-  StoreTrouble,
-} from "./store.ts";
+import type { SaveOptions } from "./store.ts";
 import type { WatchedStore } from "./store_watch.ts";
 
-/** What a {@link FallbackStore} is made of. */
-export interface LateStoreOptions {
-  readonly memory: MemoryStore;
-  /** What the folder gave to read, if anything. */
-  readonly seed: StoredSnapshot | undefined;
-  /** Opens the store in the folder, once that is held. */
-  readonly open: () => Promise<FileStore>;
+interface Store {
+  load(): Promise<unknown>;
+  findings(): readonly Finding[];
 }
 
-/** Is the one store until it can be the other; not back again. */
-export class FallbackStore implements SnapshotStore, WatchedStore {
-  /** Set by who watches it. */
-  trouble: StoreTrouble | undefined;
-  readonly #memory: MemoryStore;
-  readonly #open: () => Promise<FileStore>;
-  #file: FileStore | undefined;
-  /** What has to be in the folder. */
-  #last: Snapshot | undefined;
+type DiskStore<S> = S & WatchedStore & AsyncDisposable;
 
-  constructor({ memory, seed, open }: LateStoreOptions) {
+/**
+ * Stores in memory until the folder is usable, then switches to disk for good. The store watch
+ * drives the retries. Subclasses forward calls to {@link current} and add writes to {@link pending}.
+ */
+export abstract class FallbackStore<S extends Store> implements WatchedStore, AsyncDisposable {
+  /** Writes to replay on disk before the switch, the latest for each key. */
+  protected readonly pending = new Map<
+    string,
+    (disk: S, options: SaveOptions) => Promise<unknown>
+  >();
+  readonly #memory: S;
+  readonly #open: () => Promise<DiskStore<S>>;
+  #disk: DiskStore<S> | undefined;
+
+  constructor(memory: S, open: () => Promise<DiskStore<S>>) {
     this.#memory = memory;
     this.#open = open;
-    this.#last = seed?.snapshot;
   }
 
+  /** Whether saves survive a restart. */
   get durable(): boolean {
-    return this.#now.durable;
+    return this.#disk !== undefined;
   }
 
-  get place(): string {
-    return this.#now.place;
-  }
-
-  get #now(): SnapshotStore {
-    return this.#file ?? this.#memory;
-  }
-
-  load(): Promise<StoredSnapshot | undefined> {
-    return this.#now.load();
-  }
-
-  save(snapshot: Snapshot, options: SaveOptions): Promise<SaveReport> {
-    this.#last = snapshot;
-    return this.#now.save(snapshot, options);
-  }
-
-  list(): Promise<readonly StoreEntry[]> {
-    return this.#now.list();
-  }
-
-  read(id: string): Promise<StoredSnapshot | undefined> {
-    return this.#now.read(id);
+  protected get current(): S {
+    return this.#disk ?? this.#memory;
   }
 
   findings(): readonly Finding[] {
-    return this.#now.findings();
+    return this.current.findings();
   }
 
   check(): Promise<boolean> {
-    return this.#file?.check() ?? Promise.resolve(false);
+    return this.#disk?.check() ?? Promise.resolve(false);
   }
 
   async reopen(options: SaveOptions): Promise<void> {
-    if (this.#file !== undefined) return await this.#file.reopen(options);
-    const file = await this.#open();
-    await file.load(); // what is there already is not written again
-    let saved: Snapshot | undefined;
-    while (saved !== this.#last) { // more may come meanwhile
-      const last = this.#last!;
-      await file.save(last, options);
-      saved = last;
+    if (this.#disk !== undefined) return await this.#disk.reopen(options);
+    await using opening = new AsyncDisposableStack();
+    const disk = opening.use(await this.#open());
+    await disk.load(); // avoids rewriting data that is already on disk
+    for (const [key, write] of this.pending) { // also visits keys that are added meanwhile
+      options.signal.throwIfAborted();
+      await write(disk, options);
+      if (this.pending.get(key) === write) this.pending.delete(key);
     }
-    this.#file = file;
+    // A write that was replaced during its replay postpones the switch to the next attempt.
+    if (this.pending.size > 0) return;
+    opening.move();
+    this.#disk = disk;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#file?.[Symbol.asyncDispose]();
-    await this.#memory[Symbol.asyncDispose]();
+    await this.#disk?.[Symbol.asyncDispose]();
   }
 }

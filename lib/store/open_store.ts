@@ -6,11 +6,19 @@
  */
 import { errorMessage } from "../base/error_message.ts";
 import type { Finding } from "../model/finding.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { FileSystem } from "./file_system.ts";
 import { FileStore, KEEP } from "./file_store.ts";
 import { FallbackStore } from "./fallback_store.ts";
 import { MemoryStore } from "./memory_store.ts";
-import { type SnapshotStore, type StoredSnapshot, type StoreTrouble } from "./store.ts";
+import type {
+  SaveOptions,
+  SaveReport,
+  SnapshotStore,
+  StoredSnapshot,
+  StoreEntry,
+  StoreTrouble,
+} from "./store.ts";
 import { LateHold, StoreHold } from "./store_hold.ts";
 import { type lockStore, StoreLockedError, type StoreOwner } from "./store_lock.ts";
 import type { WatchedStore } from "./store_watch.ts";
@@ -90,7 +98,8 @@ async function openInMemory(
   const hold = opened.use(new LateHold(folder, options));
   const mayWrite = () => hold.verify();
   const open = () => FileStore.open(folder, { ...options, mayWrite });
-  const store = opened.use(new FallbackStore({ memory, seed, open }));
+  const store = opened.use(new FallbackSnapshotStore(opened.use(memory), open));
+  if (seed !== undefined) store.saveLater(seed.snapshot);
   const all = opened.move();
   return {
     store,
@@ -98,6 +107,38 @@ async function openInMemory(
     abandonedBy: undefined,
     [Symbol.asyncDispose]: () => all.disposeAsync(),
   };
+}
+
+class FallbackSnapshotStore extends FallbackStore<SnapshotStore> implements SnapshotStore {
+  /** Set by the store watch. */
+  trouble: StoreTrouble | undefined;
+
+  get place(): string {
+    return this.current.place;
+  }
+
+  load(): Promise<StoredSnapshot | undefined> {
+    return this.current.load();
+  }
+
+  save(snapshot: Snapshot, options: SaveOptions): Promise<SaveReport> {
+    if (!this.durable) this.saveLater(snapshot);
+    return this.current.save(snapshot, options);
+  }
+
+  /** Makes this the only snapshot that is written to disk at the switch. */
+  saveLater(snapshot: Snapshot): void {
+    this.pending.clear();
+    this.pending.set(snapshot.id, (disk, options) => disk.save(snapshot, options));
+  }
+
+  list(): Promise<readonly StoreEntry[]> {
+    return this.current.list();
+  }
+
+  read(id: string): Promise<StoredSnapshot | undefined> {
+    return this.current.read(id);
+  }
 }
 
 /** What a folder that cannot be written still gives to read. */

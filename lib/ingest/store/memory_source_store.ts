@@ -7,21 +7,13 @@
 import type { Finding } from "../../model/finding.ts";
 import type { SourceStore, StoredSource } from "../received.ts";
 
-/** Options of {@link MemorySourceStore}. */
-export interface MemorySourceStoreOptions {
-  /** What it holds at first: what a folder gives to read that cannot be written. */
-  readonly seed?: readonly StoredSource[];
-  /** Why nothing is kept on disk. */
-  readonly findings?: readonly Finding[];
-}
-
 /** Keeps sets of sources in memory only. */
 export class MemorySourceStore implements SourceStore {
-  readonly #sources: Map<string, StoredSource>;
+  readonly #sources = new Map<string, StoredSource>();
   readonly #findings: readonly Finding[];
 
-  constructor({ seed = [], findings = [] }: MemorySourceStoreOptions = {}) {
-    this.#sources = new Map(seed.map((source) => [source.name, source]));
+  /** `findings` explain why nothing is stored on disk. */
+  constructor(findings: readonly Finding[] = []) {
     this.#findings = findings;
   }
 

@@ -6,9 +6,9 @@
  */
 import { errorMessage } from "../../base/error_message.ts";
 import type { Finding } from "../../model/finding.ts";
+import { FallbackStore } from "../../store/fallback_store.ts";
 import { StoreError } from "../../store/store.ts";
 import type { WatchedStore } from "../../store/store_watch.ts";
-import { LateSourceStore } from "./late_source_store.ts";
 import { MemorySourceStore } from "./memory_source_store.ts";
 import type { SourceStore, StoredSource } from "../received.ts";
 import { FileSourceStore, type SourceStoreOptions } from "./source_store.ts";
@@ -48,9 +48,26 @@ export async function openSourceStore(
     position: { file: folder },
   };
   options.onFinding?.(finding);
-  const seed = await readAll(folder, options);
-  const memory = new MemorySourceStore({ seed, findings: [finding] });
-  return new LateSourceStore({ memory, seed, open: () => FileSourceStore.open(folder, options) });
+  const memory = new MemorySourceStore([finding]);
+  const store = new FallbackSourceStore(memory, () => FileSourceStore.open(folder, options));
+  for (const source of await readAll(folder, options)) await store.save(source);
+  return store;
+}
+
+class FallbackSourceStore extends FallbackStore<SourceStore> implements SourceStore {
+  load(): Promise<readonly StoredSource[]> {
+    return this.current.load();
+  }
+
+  save(source: StoredSource): Promise<void> {
+    if (!this.durable) this.pending.set(source.name, (disk) => disk.save(source));
+    return this.current.save(source);
+  }
+
+  remove(name: string): Promise<void> {
+    if (!this.durable) this.pending.set(name, (disk) => disk.remove(name));
+    return this.current.remove(name);
+  }
 }
 
 /** What a folder that cannot be written still gives to read. */
