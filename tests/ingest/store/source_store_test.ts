@@ -62,8 +62,11 @@ Deno.test("source store: the first save writes, flushes, renames and flushes the
   const two = changed(one, { "a/c": "2" });
   await store.save(two);
   const appending = files.log.map((line) => line.split(" ")[0]);
-  assertEquals(appending, ["size", "write", "sync", "write"]);
+  assertEquals(appending, ["size", "append", "write", "sync", "write"]);
   assertEquals(await found(files), [contentOf(two)]);
+  files.log.length = 0;
+  await store.save(changed(two, { "a/d": "3" })); // the file is still open
+  assertEquals(files.log.map((line) => line.split(" ")[0]), ["size", "write", "sync", "write"]);
 });
 
 Deno.test("source store: what is there is not written again; who proved its name better is, though the set is the same", async () => {
