@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { kindByCollection, kindByTypeUrl } from "../model/kind.ts";
 import type { SourceSet, SourceState, StoredSource, ValidationResult } from "./received.ts";
 import type { SourceConnection, SourceIntroduction, Taken } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
@@ -11,6 +10,7 @@ import type { OfferOptions } from "../publish/publishing.ts";
 import { countOf, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
 import { isProof } from "./proof.ts";
+import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, applyPush, byteLengthOf, heldVersions, sizeProblem } from "./source_set.ts";
 import type { SourceContext } from "./source_context.ts";
@@ -25,15 +25,10 @@ interface Live {
   progress?: SyncProgress;
 }
 
-interface Refusal {
-  readonly status: NonNullable<SourceStatus["refused"]>;
-  readonly live: Live | undefined;
-}
-
 /** A source that was ever heard of. */
 export class KnownSource {
   readonly name: string;
-  readonly #context: SourceContext;
+  readonly #context: SourceContext<KnownSource>;
   readonly #firstSeen: number;
   /** The strongest proof that its name has had. */
   #namedBy: string | undefined;
@@ -46,15 +41,14 @@ export class KnownSource {
   #keep: number | undefined;
   readonly #expiry: Expiry;
   #lastPushAt: number | undefined;
-  /** By kind, oldest first. One stays until its kind, or anything on a later stream, is accepted. */
-  readonly #refused = new Map<string, Refusal>();
+  readonly #rejected = new RejectedPushes<Live | undefined>();
   #held: boolean;
   #leaving: boolean;
   #retired = false;
   #site: string | undefined;
   readonly #saver: SetSaver;
 
-  constructor(stored: StoredSource, context: SourceContext) {
+  constructor(stored: StoredSource, context: SourceContext<KnownSource>) {
     this.name = stored.name;
     this.#context = context;
     this.#firstSeen = stored.firstSeen;
@@ -249,7 +243,7 @@ export class KnownSource {
   status(): SourceStatus {
     const { name } = this;
     const { address, instance } = this.#live?.introduction ?? {};
-    const refused = [...this.#refused.values()].at(-1)?.status;
+    const refused = this.#rejected.latest;
     return {
       name,
       state: this.#live?.connected === true ? "connected" : "stale",
@@ -299,9 +293,7 @@ export class KnownSource {
     const { head, resources, removed } = judgement;
     const { clock, onEvent } = this.#context;
     this.#lastPushAt = clock.now();
-    for (const [kind, refusal] of this.#refused) {
-      if (kind === kindOf(head.type) || refusal.live !== live) this.#refused.delete(kind);
-    }
+    this.#rejected.accepted(head.type, live);
     const next = applyPush(this.#set, judgement);
     if (next === this.#set && this.isSaved) {
       live.progress?.accepted(head.type);
@@ -358,9 +350,7 @@ export class KnownSource {
   #noteRefusal({ head, message }: Extract<ValidationResult, { kind: "refused" }>): void {
     this.#lastPushAt = this.#context.clock.now();
     this.#live?.progress?.rejected(head.type);
-    const kind = kindOf(head.type);
-    this.#refused.delete(kind);
-    this.#refused.set(kind, { status: { at: this.#lastPushAt, message }, live: this.#live });
+    this.#rejected.add(head.type, this.#live, { at: this.#lastPushAt, message });
     this.#context.onEvent({ kind: "refused", name: this.name, type: head.type, message });
   }
 
@@ -407,9 +397,4 @@ export class KnownSource {
     if (this.#keep === undefined || this.#live !== undefined) this.#expiry.stop();
     else this.#expiry.start(this.#staleSince + this.#keep);
   }
-}
-
-/** Unknown types share one key, which bounds the refusals that are kept. */
-function kindOf(type: string): string {
-  return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind ?? "";
 }

@@ -4,27 +4,31 @@
  * @module
  */
 import type { Clock } from "../base/clock.ts";
+import type { OfferOptions } from "../publish/publishing.ts";
+import type { Collections, Offered } from "../publish/source_states.ts";
 import type { StoredSource } from "./received.ts";
-import type { KnownSource } from "./source.ts";
 import type { SourceEvent } from "./source_events.ts";
-import type { SourcesOptions } from "./sources.ts";
 
-/** What sources share. */
-export interface SourceContext {
+export interface SourceContext<Source> {
   /** Saves a source. Rejects where that fails. */
   readonly save: (source: StoredSource) => Promise<void>;
   readonly clock: Clock;
-  readonly offer: SourcesOptions["offer"];
+  readonly offer: (
+    name: string,
+    collections: Collections | undefined,
+    options: OfferOptions,
+  ) => Offered;
   readonly onEvent: (event: SourceEvent) => void;
   /** Aborted when the registry is closed. */
   readonly signal: AbortSignal;
-  readonly pause: SourcesOptions["pause"];
+  /** Suspends publishing until the result is disposed. */
+  readonly pause: () => Disposable;
   /** A source may fill these namespaces from now on (patterns; empty: all). */
   readonly allowed: (name: string, namespaces: readonly string[]) => void;
   /** The source was away for as long as it is kept. */
-  readonly expired: (source: KnownSource) => void;
+  readonly expired: (source: Source) => void;
   /** The set or the connection of a source has changed, which its site may have to follow. */
-  readonly changed: (source: KnownSource) => void;
+  readonly changed: (source: Source) => void;
   /** Largest set that is kept of a source. Bytes. */
   readonly mostBytes: number;
 }
