@@ -144,3 +144,22 @@ Deno.test("open store: once the folder can be written it is locked and has what 
   assertEquals((await next.store.load())?.snapshot.id, snapshotOf({ "a/b": "after" }).id);
   assertEquals((await next.store.list()).length, 3);
 });
+
+Deno.test("open store: keeps a snapshot that is saved during the switch to disk", async () => {
+  const files = new SimulatedDisk();
+  files.fault = () => Promise.reject(new Error("read-only"));
+  await using opened = await openStore(FOLDER, options(files));
+  const { store, hold } = opened;
+  await store.save(snapshotOf({ "a/b": "before" }), { signal });
+  const during = snapshotOf({ "a/b": "during" });
+  files.fault = async (operation) => {
+    if (operation !== "rename") return;
+    files.fault = () => {};
+    await store.save(during, { signal });
+  };
+  await hold.keep();
+  await store.reopen({ signal });
+  assert(store.durable);
+  await using next = await openStore(FOLDER, options(files.afterKill()));
+  assertEquals((await next.store.load())?.snapshot.id, during.id);
+});
