@@ -57,7 +57,7 @@ const CLOSE_WITHIN = 2000;
 /** Every source. Disposing it stops its timers and saves what is not saved yet; streams are their owners' to end. */
 export class Sources implements SourceRegistry, AsyncDisposable {
   readonly #options: SourcesOptions;
-  readonly #context: SourceContext;
+  readonly #context: SourceContext<KnownSource>;
   readonly #sources = new Map<string, KnownSource>();
   readonly #end = new AbortController();
   /** What is under way of forgetting sources, by name: who comes back meanwhile is saved after it. */
