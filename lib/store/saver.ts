@@ -1,6 +1,5 @@
 /**
- * Saves snapshots, or states of a rollout, one after the other, the newest only, and goes on trying while it fails; nobody
- * waits for it longer than they say.
+ * Saves the latest value of something, one save at a time, and retries with backoff on failure.
  *
  * @module
  */
@@ -34,42 +33,48 @@ export interface SaverStatus {
   };
 }
 
-/** Told what saving comes to. Must not throw. */
-export interface SaverHooks {
-  saved(id: string, report: SaveReport & { readonly ms: number }): void;
-  saveFailed(id: string, error: unknown, failing: NonNullable<SaverStatus["failing"]>): void;
+/** The callbacks must not throw. */
+export interface SaverOptions<Report = SaveReport> {
+  /** Default: 1 s to 60 s. */
+  readonly retry?: Backoff;
+  /** Stops the retries. Later calls still get one attempt each. */
+  readonly signal?: AbortSignal;
+  saved?(id: string, report: Report & { readonly ms: number }): void;
+  saveFailed?(id: string, error: unknown, failing: NonNullable<SaverStatus["failing"]>): void;
 }
 
 /** Where a {@link Saver} saves. */
-export interface SaverStore<T> {
-  save(what: T, options: SaveOptions): Promise<SaveReport>;
+export interface SaverStore<T, Report = SaveReport> {
+  save(what: T, options: SaveOptions): Promise<Report>;
 }
 
 interface Job<T> {
   readonly snapshot: T;
-  readonly settle: (outcome: SaveOutcome) => void;
+  readonly settle: (outcome: SaveOutcome | Promise<SaveOutcome>) => void;
 }
 
 /** Saves the newest snapshot asked for. At most one save runs, at most one waits. */
-export class Saver<T extends { readonly id: string } = Snapshot> implements AsyncDisposable {
-  readonly #store: SaverStore<T>;
+export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveReport>
+  implements AsyncDisposable {
+  readonly #store: SaverStore<T, Report>;
   readonly #clock: Clock;
-  readonly #hooks: SaverHooks | undefined;
+  readonly #options: SaverOptions<Report>;
   readonly #end = new AbortController();
   #wake = new AbortController();
   #closing = false;
   /** Newest snapshot that is not saved; stays while its save runs. */
   #wanted: Job<T> | undefined;
+  #attempt: { readonly job: Job<T>; readonly outcome: Promise<SaveOutcome> } | undefined;
   #looping = false;
   #loop = Promise.resolve();
   #status: SaverStatus = {};
   /** What comes of the first try at what was asked for last. */
   #last = Promise.resolve<SaveOutcome>("saved");
 
-  constructor(store: SaverStore<T>, clock: Clock, hooks?: SaverHooks) {
+  constructor(store: SaverStore<T, Report>, clock: Clock, options: SaverOptions<Report> = {}) {
     this.#store = store;
     this.#clock = clock;
-    this.#hooks = hooks;
+    this.#options = options;
   }
 
   /** How saving stands. */
@@ -82,14 +87,27 @@ export class Saver<T extends { readonly id: string } = Snapshot> implements Asyn
     this.#status = { ...this.#status, saved: { id, at } };
   }
 
-  /** Saves the snapshot in place of any that waits; what has come of it after `budget` milliseconds at most. */
-  async save(snapshot: T, budget: number): Promise<SaveOutcome> {
+  /** Replaces any value that waits. Resolves after the first attempt at this value or a later one. */
+  enqueue(snapshot: T): Promise<SaveOutcome> {
     const { promise, resolve } = Promise.withResolvers<SaveOutcome>();
+    if (this.#wanted !== this.#attempt?.job) this.#wanted?.settle(promise);
     this.#wanted = { snapshot, settle: resolve };
+    this.#last = promise;
     this.#wake.abort();
     if (!this.#looping) this.#loop = this.#run();
-    this.#last = promise;
+    return promise;
+  }
+
+  /** Like {@link enqueue}, but waits for at most `budget` milliseconds. */
+  async save(snapshot: T, budget: number): Promise<SaveOutcome> {
+    void this.enqueue(snapshot);
     return await this.#within(budget);
+  }
+
+  /** Resolves when no attempt is running. A retry may still be scheduled. */
+  async idle(): Promise<void> {
+    await this.#last;
+    while (this.#attempt !== undefined) await this.#attempt.outcome;
   }
 
   /** Whether what was asked for last is saved, after `budget` milliseconds at most. */
@@ -109,12 +127,15 @@ export class Saver<T extends { readonly id: string } = Snapshot> implements Asyn
     this.#looping = true;
     while (this.#wanted !== undefined && !this.#end.signal.aborted) {
       const job = this.#wanted;
-      const outcome = await this.#try(job);
+      this.#attempt = { job, outcome: this.#try(job) };
+      const outcome = await this.#attempt.outcome;
+      this.#attempt = undefined;
       if (outcome === "saved" && this.#wanted === job) this.#wanted = undefined;
       job.settle(outcome);
       if (outcome === "saved" || this.#wanted !== job) continue;
       if (this.#closing) break;
       await this.#pause();
+      if (this.#options.signal?.aborted && this.#wanted === job) break;
     }
     this.#looping = false;
   }
@@ -128,7 +149,7 @@ export class Saver<T extends { readonly id: string } = Snapshot> implements Asyn
       const report = await this.#store.save(snapshot, { signal: this.#end.signal });
       const at = this.#clock.now();
       this.#status = { saved: { id: snapshot.id, at } };
-      this.#hooks?.saved(snapshot.id, { ...report, ms: at - since });
+      this.#options.saved?.(snapshot.id, { ...report, ms: at - since });
       return "saved";
     } catch (error) {
       if (!this.#end.signal.aborted) this.#fail(snapshot, error, before);
@@ -143,17 +164,22 @@ export class Saver<T extends { readonly id: string } = Snapshot> implements Asyn
       since: before.failing?.since ?? now,
       failures,
       message: errorMessage(error),
-      retryAt: now + backoffDelay(failures, 0, RETRY),
+      retryAt: now + backoffDelay(failures, 0, this.#options.retry ?? RETRY),
     };
     this.#status = { ...before, failing };
-    this.#hooks?.saveFailed(snapshot.id, error, failing);
+    this.#options.saveFailed?.(snapshot.id, error, failing);
   }
 
   /** Waits for the next try; a newer snapshot, or the end, cuts it short. */
   async #pause(): Promise<void> {
     this.#wake = new AbortController();
-    const delay = backoffDelay(this.#status.failing?.failures ?? 1, 0, RETRY);
-    await this.#clock.sleep(delay, this.#wake.signal);
+    const delay = backoffDelay(
+      this.#status.failing?.failures ?? 1,
+      0,
+      this.#options.retry ?? RETRY,
+    );
+    const { signal = this.#end.signal } = this.#options;
+    await this.#clock.sleep(delay, AbortSignal.any([this.#wake.signal, signal]));
   }
 
   /** Tries what is not saved once more, for 2 s at most; then gives up. */

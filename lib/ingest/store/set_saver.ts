@@ -1,14 +1,14 @@
 /**
- * Saves the set of one source, the newest only, one save after the other.
+ * Saves the state of one source, and bounds how long publishing and the ACK wait for that.
  *
  * @module
  */
-import { errorMessage } from "../../base/error_message.ts";
+import type { Backoff } from "../../base/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
+import { Saver } from "../../store/saver.ts";
 import type { SourceState } from "../received.ts";
 
-/** How long after a failure it is tried again, if nothing new comes before. Milliseconds. */
-const RETRY = 30_000;
+const RETRY: Backoff = { first: 30_000, most: 30_000 };
 
 /** An answer waits no longer than this for a save. Milliseconds. */
 const SAVE_BUDGET = 2000;
@@ -32,15 +32,22 @@ export interface SetSaverOptions {
 /** Saves what it is given last, again and again until it is saved. */
 export class SetSaver {
   readonly #options: SetSaverOptions;
-  #state: SourceState;
+  readonly #saver: Saver<{ readonly id: string; readonly state: SourceState }, object>;
   #saved: SourceState;
-  #running: Promise<void> | undefined;
-  #next: Promise<void> | undefined;
-  #error: string | undefined;
 
   constructor(options: SetSaverOptions) {
+    const { clock, signal, failed } = options;
     this.#options = options;
-    this.#state = this.#saved = options.saved;
+    this.#saved = options.saved;
+    const save = async ({ state }: { readonly state: SourceState }) => {
+      await options.save(state);
+      return this.#saved = state;
+    };
+    this.#saver = new Saver({ save }, clock, {
+      retry: RETRY,
+      signal,
+      saveFailed: (_id, error) => failed(error),
+    });
   }
 
   /** Whether this state was the last to be saved. */
@@ -52,17 +59,12 @@ export class SetSaver {
 
   /** Why the last save failed; undefined once one succeeds. */
   get error(): string | undefined {
-    return this.#error;
+    return this.#saver.status.failing?.message;
   }
 
   /** Saves the set, or one given later, after a save that runs. Does not reject: see {@link error}. */
-  save(state: SourceState): Promise<void> {
-    this.#state = state;
-    if (this.#running === undefined) return this.#running = this.#run();
-    return this.#next ??= this.#running.then(() => {
-      this.#next = undefined;
-      return this.#running = this.#run();
-    });
+  async save(state: SourceState): Promise<void> {
+    await this.#saver.enqueue({ id: "", state });
   }
 
   /**
@@ -77,7 +79,7 @@ export class SetSaver {
     const done = new AbortController();
     const until = AbortSignal.any([done.signal, signal]);
     const { clock } = this.#options;
-    const saved = this.save(state).then(() => this.#error);
+    const saved = this.save(state).then(() => this.error);
     void saved.then(() => pause[Symbol.dispose]());
     void clock.sleep(PUBLISH_BUDGET, until).then(() => pause[Symbol.dispose]());
     const late = clock.sleep(SAVE_BUDGET, until)
@@ -88,28 +90,7 @@ export class SetSaver {
   }
 
   /** Resolves when no save runs. */
-  async idle(): Promise<void> {
-    while (this.#running !== undefined) await this.#running;
-  }
-
-  async #run(): Promise<void> {
-    const state = this.#state;
-    try {
-      await this.#options.save(state);
-      this.#saved = state;
-      this.#error = undefined;
-    } catch (error) {
-      this.#error = errorMessage(error);
-      this.#options.failed(error);
-      void this.#again(state);
-    }
-    this.#running = undefined;
-  }
-
-  /** Tries once more after a while, unless something else was to be saved meanwhile. */
-  async #again(state: SourceState): Promise<void> {
-    const { clock, signal } = this.#options;
-    await clock.sleep(RETRY, signal);
-    if (!signal.aborted && this.#state === state && !this.holds(state)) void this.save(state);
+  idle(): Promise<void> {
+    return this.#saver.idle();
   }
 }
