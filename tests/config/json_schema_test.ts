@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
-import { configJsonSchema } from "../../lib/config/json_schema.ts";
-import { loadOnce } from "../../lib/config/load_once.ts";
+import { configJsonSchema } from "../../scripts/json_schema.ts";
+import { loadOnce } from "./testdata/load_once.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
 import { istioConverter } from "../../lib/daemon/config/converter.ts";
 import { DEFAULT_WAVES } from "../../lib/model/rollout_settings.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { loadOnce } from "../../../lib/config/load_once.ts";
+import { loadOnce } from "../testdata/load_once.ts";
 import { includedFiles, includedServers } from "../../../lib/config/settings/settings_include.ts";
 import { formatFinding } from "../../../lib/model/finding.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";

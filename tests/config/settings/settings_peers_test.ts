@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { loadOnce } from "../../../lib/config/load_once.ts";
+import { loadOnce } from "../testdata/load_once.ts";
 import { checkPeerPlaces } from "../../../lib/config/settings/settings_peers.ts";
 import { formatFinding } from "../../../lib/model/finding.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";

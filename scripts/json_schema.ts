@@ -5,7 +5,7 @@
  * @module
  */
 import * as z from "zod";
-import { wholeFileSchema } from "./settings/schema.ts";
+import { wholeFileSchema } from "../lib/config/settings/schema.ts";
 
 /** JSON Schema (draft 7, which every editor knows) of the configuration file. */
 export function configJsonSchema(): Record<string, unknown> {
@@ -21,6 +21,6 @@ export function configJsonSchema(): Record<string, unknown> {
 }
 
 if (import.meta.main) {
-  const file = new URL("../../config.schema.json", import.meta.url);
+  const file = new URL("../config.schema.json", import.meta.url);
   Deno.writeTextFileSync(file, `${JSON.stringify(configJsonSchema(), undefined, 2)}\n`);
 }

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import type { Finding } from "../model/finding.ts";
-import type { ServiceRecord } from "../model/service.ts";
-import type { Settings } from "../model/settings.ts";
-import type { OwnResource } from "./converter.ts";
-import { ConfigReader, type ReaderOptions } from "./load.ts";
-import type { LoadResult } from "./worker/messages.ts";
+import type { Finding } from "../../../lib/model/finding.ts";
+import type { ServiceRecord } from "../../../lib/model/service.ts";
+import type { Settings } from "../../../lib/model/settings.ts";
+import type { OwnResource } from "../../../lib/config/converter.ts";
+import { ConfigReader, type ReaderOptions } from "../../../lib/config/load.ts";
+import type { LoadResult } from "../../../lib/config/worker/messages.ts";
 
 /** What a configuration comes to. */
 export interface Loaded {
