@@ -8,7 +8,7 @@ import { describe, nameOf } from "../model/describe.ts";
 import { isMapping } from "../base/is_mapping.ts";
 import { nearest } from "../base/nearest.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
-import type { IssueDetail } from "./settings/schema_parts.ts";
+import type { IssueDetail } from "./settings/fields.ts";
 
 /** The value, of the right form, or what is wrong with it. */
 export type Checked<T> =

@@ -15,9 +15,9 @@ import { findOutOfReach, INCLUDE_GONE, includeSupplied } from "./files/missing_f
 import { type Problem, toFinding } from "./problem.ts";
 import { SETTING_KEYS, type SettingsInput } from "./settings/schema.ts";
 import { normaliseSettings } from "./settings/settings.ts";
-import { includedFiles } from "./settings/settings_include.ts";
-import { checkPeerPlaces } from "./settings/settings_peers.ts";
-import { checkReceivePlace } from "./settings/settings_receive.ts";
+import { includedFiles } from "./settings/include.ts";
+import { checkPeerPlaces } from "./settings/peers.ts";
+import { checkReceivePlace } from "./settings/receive.ts";
 import { isError, type SourceFile } from "./source_file.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 

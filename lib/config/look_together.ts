@@ -12,7 +12,7 @@ import { joined } from "./joined.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import type { Path } from "./problem.ts";
 import type { LoadedService } from "./services/services.ts";
-import { checkListenerPorts } from "./settings/settings_envoy.ts";
+import { checkListenerPorts } from "./settings/envoy.ts";
 import type { SourceFile } from "./source_file.ts";
 
 /** Warnings about what is in effect, with paths in the files that hold it now. */

@@ -7,11 +7,11 @@
 import { parseHostPort } from "../../config/settings/address.ts";
 import { expandFile, expandTlsFiles } from "../../config/settings/expand_files.ts";
 import type { WrittenSettings } from "../../config/load.ts";
-import { normaliseAdminAccess } from "../../config/settings/settings_access.ts";
-import { includedServers } from "../../config/settings/settings_include.ts";
-import { normaliseListener } from "../../config/settings/settings_listen.ts";
-import { normaliseReceive } from "../../config/settings/settings_receive.ts";
-import { normaliseDial, normaliseSink } from "../../config/settings/settings_dial.ts";
+import { normaliseAdminAccess } from "../../config/settings/access.ts";
+import { includedServers } from "../../config/settings/include.ts";
+import { normaliseListener } from "../../config/settings/listen.ts";
+import { normaliseReceive } from "../../config/settings/receive.ts";
+import { normaliseDial, normaliseSink } from "../../config/settings/dial.ts";
 import { type Access, type BearerSettings, longRule } from "../../model/access.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { DialSettings, ReceiveSettings, TlsFiles } from "../../model/settings.ts";

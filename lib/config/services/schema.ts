@@ -5,7 +5,7 @@
  * @module
  */
 import * as z from "zod";
-import { mapping, portNumber, text, texts } from "../settings/schema_parts.ts";
+import { mapping, portNumber, text, texts } from "../settings/fields.ts";
 import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./traffic_schema.ts";
 
 /** `443`, `443:8443`, `443/HTTP` or `443:8443/GRPC`: port, port of the endpoints, protocol. */

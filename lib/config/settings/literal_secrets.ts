@@ -5,7 +5,7 @@
  * @module
  */
 import { type Path, type Problem, problem } from "../problem.ts";
-import { warning } from "./settings_checks.ts";
+import { warning } from "./checks.ts";
 
 const SECRET = /^(proxy-)?authorization$|cookie|token|secret|passw|credential|key/i;
 

@@ -5,7 +5,7 @@
  */
 import * as z from "zod";
 import { KINDS } from "../../model/kind.ts";
-import { mapping, text } from "./schema_parts.ts";
+import { mapping, text } from "./fields.ts";
 import { namespacePatterns, path, rules } from "./schema_shared.ts";
 
 const tokenName = z.string()

@@ -5,7 +5,7 @@
  */
 import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
-import { duration, mapping, text } from "./schema_parts.ts";
+import { duration, mapping, text } from "./fields.ts";
 import { warmupSchema } from "./schema_receive.ts";
 import { address, collections, namespacePatterns, path, wave } from "./schema_shared.ts";
 

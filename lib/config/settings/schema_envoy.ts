@@ -6,7 +6,7 @@
 import ipaddr from "ipaddr.js";
 import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
-import { mapping, text } from "./schema_parts.ts";
+import { mapping, text } from "./fields.ts";
 
 const OFFSET_RANGE = "must be a whole number from 0 to 65534";
 

@@ -6,7 +6,7 @@
 import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
 import { bearerKeys, listenAllow } from "./schema_access.ts";
-import { mapping } from "./schema_parts.ts";
+import { mapping } from "./fields.ts";
 import { address, path } from "./schema_shared.ts";
 
 /** What a server shows and whom it trusts. */

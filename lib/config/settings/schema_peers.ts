@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod";
-import { mapping, text, texts } from "./schema_parts.ts";
+import { mapping, text, texts } from "./fields.ts";
 import { namespacePatterns, rules, wave } from "./schema_shared.ts";
 
 const matchSchema = mapping({

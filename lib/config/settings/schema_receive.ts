@@ -8,7 +8,7 @@ import { DEFAULT_WARMUP } from "../../model/settings.ts";
 import { DEFAULTS } from "./defaults.ts";
 import { bearerKeys, kindNames } from "./schema_access.ts";
 import { serverTls } from "./schema_listen.ts";
-import { duration, mapping } from "./schema_parts.ts";
+import { duration, mapping } from "./fields.ts";
 import { address, collections, namespacePatterns, rules } from "./schema_shared.ts";
 import { parseDuration } from "./units.ts";
 

@@ -6,7 +6,7 @@
 import * as z from "zod";
 import { DEFAULTS } from "./defaults.ts";
 import { clientTls } from "./schema_dial.ts";
-import { duration, mapping, text } from "./schema_parts.ts";
+import { duration, mapping, text } from "./fields.ts";
 import { path, rules } from "./schema_shared.ts";
 
 /** The keys of `push` that are about rollouts. */

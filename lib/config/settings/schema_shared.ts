@@ -7,7 +7,7 @@ import * as z from "zod";
 import { KINDS } from "../../model/kind.ts";
 import { DEFAULTS } from "./defaults.ts";
 import { nearest } from "../../base/nearest.ts";
-import { text } from "./schema_parts.ts";
+import { text } from "./fields.ts";
 
 /** `host:port`; whether it is one is known only once its variables are filled in. */
 export function address(what: string): z.ZodString {

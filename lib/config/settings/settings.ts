@@ -14,15 +14,15 @@ import { DEFAULTS } from "./defaults.ts";
 import type { Environment } from "./expand.ts";
 import { type Problem, problem } from "../problem.ts";
 import type { SettingsInput } from "./schema.ts";
-import { checkAdminAccess, normaliseAdminAccess } from "./settings_access.ts";
-import { addressOf, addressPath, checkAddress, isOffLoopback, warning } from "./settings_checks.ts";
-import { checkEnvoy, normaliseEnvoy } from "./settings_envoy.ts";
-import { checkSinks, normaliseSink } from "./settings_dial.ts";
-import { checkInclude, includedFiles, includedServers } from "./settings_include.ts";
-import { checkListen, normaliseListener } from "./settings_listen.ts";
-import { checkPeers, normalisePeer } from "./settings_peers.ts";
-import { checkReceive, normaliseReceive } from "./settings_receive.ts";
-import { checkCalls, normaliseCalls, normaliseRollout } from "./settings_rollout.ts";
+import { checkAdminAccess, normaliseAdminAccess } from "./access.ts";
+import { addressOf, addressPath, checkAddress, isOffLoopback, warning } from "./checks.ts";
+import { checkEnvoy, normaliseEnvoy } from "./envoy.ts";
+import { checkSinks, normaliseSink } from "./dial.ts";
+import { checkInclude, includedFiles, includedServers } from "./include.ts";
+import { checkListen, normaliseListener } from "./listen.ts";
+import { checkPeers, normalisePeer } from "./peers.ts";
+import { checkReceive, normaliseReceive } from "./receive.ts";
+import { checkCalls, normaliseCalls, normaliseRollout } from "./http_calls.ts";
 import { parseDuration, parseSize } from "./units.ts";
 
 /** What stands in for settings that are not written. */

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { loadOnce } from "../testdata/load_once.ts";
-import { includedFiles, includedServers } from "../../../lib/config/settings/settings_include.ts";
+import { includedFiles, includedServers } from "../../../lib/config/settings/include.ts";
 import { formatFinding } from "../../../lib/model/finding.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { hints, input, malformed, normalise, wrong } from "../testdata/settings_input.ts";

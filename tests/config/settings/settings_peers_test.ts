@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { loadOnce } from "../testdata/load_once.ts";
-import { checkPeerPlaces } from "../../../lib/config/settings/settings_peers.ts";
+import { checkPeerPlaces } from "../../../lib/config/settings/peers.ts";
 import { formatFinding } from "../../../lib/model/finding.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { malformed, normalise, wrong } from "../testdata/settings_input.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { checkReceivePlace } from "../../../lib/config/settings/settings_receive.ts";
+import { checkReceivePlace } from "../../../lib/config/settings/receive.ts";
 import { hints, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 
 const at = (more: string, address = "0.0.0.0:9901") =>

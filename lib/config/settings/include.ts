@@ -9,9 +9,9 @@ import type { Environment } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
 import { type Problem, problem } from "../problem.ts";
 import type { SettingsInput } from "./schema.ts";
-import { checkAddress } from "./settings_checks.ts";
-import { checkDial, normaliseDial } from "./settings_dial.ts";
-import { normaliseWarmup } from "./settings_receive.ts";
+import { checkAddress } from "./checks.ts";
+import { checkDial, normaliseDial } from "./dial.ts";
+import { normaliseWarmup } from "./receive.ts";
 
 /** An item of `include` as written. */
 export type IncludeInput = NonNullable<SettingsInput["include"]>[number];

@@ -8,7 +8,7 @@ import type { PeerMatch, PeerRule, Settings } from "../../model/settings.ts";
 import { nearest } from "../../base/nearest.ts";
 import type { Problem } from "../problem.ts";
 import type { SettingsInput } from "./schema.ts";
-import { warning } from "./settings_checks.ts";
+import { warning } from "./checks.ts";
 
 /** An item of `peers` as written. */
 export type PeerInput = NonNullable<SettingsInput["peers"]>[number];

@@ -12,8 +12,8 @@ import type { Environment } from "./expand.ts";
 import { expandUrl } from "./expand_url.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import type { SettingsInput } from "./schema.ts";
-import { checkPath, warning } from "./settings_checks.ts";
-import { checkClientTls, normaliseClientTls } from "./settings_dial.ts";
+import { checkPath, warning } from "./checks.ts";
+import { checkClientTls, normaliseClientTls } from "./dial.ts";
 import { parseDuration } from "./units.ts";
 
 /** What `push` says of rollouts. */

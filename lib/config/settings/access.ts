@@ -24,7 +24,7 @@ import {
   normaliseTlsFiles,
   type TlsFilesInput,
   warning,
-} from "./settings_checks.ts";
+} from "./checks.ts";
 
 type ItemInput = z.infer<typeof listenAllow | typeof adminAllow>[number];
 

@@ -7,7 +7,7 @@ import type { ListenSettings } from "../../model/settings.ts";
 import type { Environment } from "./expand.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import type { SettingsInput } from "./schema.ts";
-import { checkAccess, normaliseAccess } from "./settings_access.ts";
+import { checkAccess, normaliseAccess } from "./access.ts";
 import {
   addressOf,
   addressPath,
@@ -16,7 +16,7 @@ import {
   isOffLoopback,
   normaliseTlsFiles,
   warning,
-} from "./settings_checks.ts";
+} from "./checks.ts";
 
 /** An item of `listen` as written. */
 export type ListenInput = NonNullable<SettingsInput["listen"]>[number];

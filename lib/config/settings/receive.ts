@@ -10,15 +10,15 @@ import { DEFAULTS } from "./defaults.ts";
 import type { Environment } from "./expand.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import type { SettingsInput } from "./schema.ts";
-import { checkAccess } from "./settings_access.ts";
+import { checkAccess } from "./access.ts";
 import {
   addressPath,
   checkAddress,
   checkTlsFiles,
   normaliseTlsFiles,
   warning,
-} from "./settings_checks.ts";
-import { checkPlaintext } from "./settings_listen.ts";
+} from "./checks.ts";
+import { checkPlaintext } from "./listen.ts";
 import { parseDuration } from "./units.ts";
 
 /** `receive` as written. */

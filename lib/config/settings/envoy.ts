@@ -9,7 +9,7 @@ import type { EnvoySettings } from "../../model/settings.ts";
 import { DEFAULTS } from "./defaults.ts";
 import type { Problem } from "../problem.ts";
 import type { SettingsInput } from "./schema.ts";
-import { warning } from "./settings_checks.ts";
+import { warning } from "./checks.ts";
 
 /** What Envoys are told. */
 export function normaliseEnvoy(

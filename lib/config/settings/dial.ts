@@ -22,7 +22,7 @@ import {
   isOffLoopback,
   normaliseTlsFiles,
   warning,
-} from "./settings_checks.ts";
+} from "./checks.ts";
 import { parseDuration } from "./units.ts";
 
 /** An item of `sinks` as written. */

@@ -6,7 +6,7 @@
 import * as z from "zod";
 import { type Bounds, DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import { DEFAULTS } from "./defaults.ts";
-import { duration, mapping, size } from "./schema_parts.ts";
+import { duration, mapping, size } from "./fields.ts";
 import { formatSize } from "./units.ts";
 
 function count(name: keyof Bounds, description: string, max = 1_000_000) {
