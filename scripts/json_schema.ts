@@ -1,20 +1,29 @@
 /**
- * The schema of the configuration file as JSON Schema, for editors. Run as a program it writes
- * `config.schema.json`.
+ * Writes `config.schema.json`, the JSON Schema of the configuration file, for editors.
  *
  * @module
  */
 import * as z from "zod";
 import { wholeFileSchema } from "../lib/config/settings/schema.ts";
 
-/** JSON Schema (draft 7, which every editor knows) of the configuration file. */
+/** Returns the schema in draft 7, which editors support most widely. */
 export function configJsonSchema(): Record<string, unknown> {
   const schema = z.toJSONSchema(wholeFileSchema, {
     target: "draft-07",
     io: "input",
-    // Mappings are checked for unknown keys by a check of their own; to an editor they are closed.
     override: ({ zodSchema, jsonSchema }) => {
-      if (zodSchema._zod.def.type === "object") jsonSchema.additionalProperties = false;
+      const { type } = zodSchema._zod.def;
+      // Mappings reject unknown keys in a refinement, which JSON Schema cannot see.
+      if (type === "object") jsonSchema.additionalProperties = false;
+      if (type !== "default" && type !== "prefault") return;
+      // The `{}` default of a section only applies the defaults of its keys.
+      if (jsonSchema.properties !== undefined) delete jsonSchema.default;
+      // Zod puts the default first; it reads better after the type and description.
+      for (const key of ["default", "uniqueItems"]) {
+        const value = jsonSchema[key];
+        delete jsonSchema[key];
+        if (value !== undefined) jsonSchema[key] = value;
+      }
     },
   });
   return { ...schema, title: "Pinnace configuration" };

@@ -22,6 +22,12 @@ export function check<T>(schema: z.ZodType<T>, value: unknown): Checked<T> {
   return { ok: false, problems: result.error.issues.flatMap((issue) => explain(issue, value, [])) };
 }
 
+/** Validates like {@link check}, but returns the value as written, without defaults or conversions. */
+export function checkInput<T>(schema: z.ZodType<unknown, T>, value: unknown): Checked<T> {
+  const checked = check(schema, value);
+  return checked.ok ? { ok: true, value: value as T } : checked;
+}
+
 type Issue = z.core.$ZodIssue;
 
 function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {

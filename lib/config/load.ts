@@ -11,7 +11,7 @@ import { CauseFinder } from "./causes.ts";
 import { SentState } from "./worker/changes.ts";
 import type { Converter } from "./converter.ts";
 import { decide, type Decision } from "./decide.ts";
-import { DEFAULTS } from "./settings/defaults.ts";
+import { DEFAULT_FILE_LIMIT } from "./settings/limits.ts";
 import { ANY_INPUT, deferRemovals, describeDeferred, type InEffect } from "./deferred_removals.ts";
 import { type ConfigDigest, digestOf } from "./files/digest.ts";
 import { type Environment, processEnvironment } from "./settings/expand.ts";
@@ -61,7 +61,7 @@ export interface LoadOptions {
 }
 
 /** Bytes of each of `--config`'s own files: they say the bound of the others, so theirs is fixed. */
-export const MAIN_FILE_LIMIT = parseSize(DEFAULTS.file)!;
+export const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
 
 /** Most times that files are read ahead for one load: one save gives two signs. In a storm of edits each would be in vain, and the load reads all. */
 const READS_AHEAD = 2;

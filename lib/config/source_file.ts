@@ -7,7 +7,7 @@
 import type { Finding } from "../model/finding.ts";
 import type { Service } from "../model/service.ts";
 import type { DefaultSettings } from "../model/settings.ts";
-import { check } from "./check.ts";
+import { checkInput } from "./check.ts";
 import type { Converter } from "./converter.ts";
 import type { Environment } from "./settings/expand.ts";
 import type { ConfigFile } from "./files/files.ts";
@@ -222,7 +222,7 @@ export class SourceFile implements ConfigFile {
     const gone = this.#checkGone(ours?.value ?? {}, manifests.length);
     if (gone.length > 0) return this.#brokenHead(gone);
     if (ours === undefined) return { ok: true, settings: {}, findings: [] };
-    const checked = check<{ services?: unknown[] | undefined }>(schema, ours.value);
+    const checked = checkInput<{ services?: unknown[] | undefined }>(schema, ours.value);
     if (!checked.ok) return this.#brokenHead(checked.problems, ours.path);
     const { services: _, ...settings } = checked.value;
     const found = this.main ? checkSettings(settings, this.#context.environment) : [];

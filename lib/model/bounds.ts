@@ -1,52 +1,34 @@
 /**
- * What peers may take of this process: the keys of `limits` that docs/limits.md explains.
+ * The limits on peers: the keys of `limits` that docs/limits.md describes.
  *
  * @module
  */
 
-/** Bounds on peers. Times in milliseconds, sizes in bytes; rates are a second, of one connection. */
+/** Times are in milliseconds, sizes in bytes, and rates per second and connection. */
 export interface Bounds {
-  /** Connections of all listeners and the receiver together. */
   readonly connections: number;
-  /** Connections of one IP address to one port. */
   readonly connectionsPerAddress: number;
-  /** Connections of one port that are not through TLS and the HTTP/2 preface yet. */
   readonly handshakes: number;
-  /** How long that may take. */
   readonly handshakeTime: number;
-  /** From there to the first stream, and from a stream's start to its first message. */
   readonly firstRequest: number;
-  /** Streams of one connection. */
   readonly streams: number;
-  /** Rate of new streams and messages. */
   readonly requests: number;
-  /** Rate of bytes that are read. */
   readonly inbound: number;
-  /** Rate of RST_STREAM frames. */
   readonly resets: number;
-  /** Rate of SETTINGS frames. */
   readonly settings: number;
-  /** Rate of PING frames. */
   readonly pings: number;
-  /** Rate of frames that carry nothing. */
   readonly emptyFrames: number;
-  /** CONTINUATION frames of one header block. */
   readonly continuations: number;
-  /** Size of the headers of one request. */
   readonly headers: number;
-  /** Subscriptions of one stream. */
   readonly types: number;
-  /** Names of one subscription. */
   readonly names: number;
-  /** How long a push may go without ACK or NACK; 0: for ever. */
+  /** 0 disables the limit. */
   readonly unacked: number;
-  /** How long a peer may take nothing of what is being written to it. */
   readonly stalled: number;
-  /** Connections of the admin listener. */
   readonly adminConnections: number;
 }
 
-/** Where the configuration says nothing. */
+/** The defaults, which the configuration schema also uses. */
 export const DEFAULT_BOUNDS: Bounds = {
   connections: 20_000,
   connectionsPerAddress: 10_000,
@@ -72,10 +54,10 @@ export const DEFAULT_BOUNDS: Bounds = {
 /** The keys of {@link Bounds}. */
 export const BOUND_NAMES = Object.keys(DEFAULT_BOUNDS) as readonly (keyof Bounds)[];
 
-/** A key of `limits` that a peer can reach; a label for metrics. */
+/** A key of `limits` that a peer can exceed. Used as a metric label. */
 export type LimitName = keyof Bounds | "message";
 
-/** The bounds in effect: those given, and defaults for the rest. */
+/** Returns the given bounds with defaults for the rest. */
 export function boundsOf(given: Partial<Bounds> = {}): Bounds {
   const bounds = { ...DEFAULT_BOUNDS };
   for (const name of BOUND_NAMES) bounds[name] = given[name] ?? bounds[name];

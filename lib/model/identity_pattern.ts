@@ -5,7 +5,16 @@
  * @module
  */
 import { matchesPattern } from "../base/pattern.ts";
-import type { SourceRule } from "./settings.ts";
+
+/** An entry of `receive.from`. */
+export interface SourceRule {
+  readonly source: string;
+  readonly site?: string;
+  /** If absent, every kind is allowed. */
+  readonly kinds?: readonly string[];
+  /** If empty, every namespace is allowed. */
+  readonly namespaces: readonly string[];
+}
 
 /**
  * Whether a name out of a certificate fits a pattern of names. A pattern with `:` or `/` is one of URIs,

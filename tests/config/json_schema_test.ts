@@ -3,7 +3,7 @@ import { configJsonSchema } from "../../scripts/json_schema.ts";
 import { loadOnce } from "./testdata/load_once.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
 import { istioConverter } from "../../lib/daemon/config/converter.ts";
-import { DEFAULT_WAVES } from "../../lib/model/rollout_settings.ts";
+import { DEFAULT_WAVES } from "../../lib/model/settings.ts";
 import { normalise } from "./testdata/settings_input.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 

@@ -7,11 +7,8 @@
 import { parseHostPort } from "../../config/settings/address.ts";
 import { expandFile, expandTlsFiles } from "../../config/settings/expand_files.ts";
 import type { WrittenSettings } from "../../config/load.ts";
-import { normaliseAdminAccess } from "../../config/settings/access.ts";
 import { includedServers } from "../../config/settings/include.ts";
-import { normaliseListener } from "../../config/settings/listen.ts";
-import { normaliseReceive } from "../../config/settings/receive.ts";
-import { normaliseDial, normaliseSink } from "../../config/settings/dial.ts";
+import { settingsSchema } from "../../config/settings/schema.ts";
 import { type Access, type BearerSettings, longRule } from "../../model/access.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { DialSettings, ReceiveSettings, TlsFiles } from "../../model/settings.ts";
@@ -51,35 +48,34 @@ export async function fileFindings(
   return findings;
 }
 
-async function faultsOf(
-  { listen = [], sinks = [], include = [], receive, admin, verify = [], alerts }:
-    WrittenSettings["settings"],
-  folder: string,
-): Promise<Fault[]> {
+async function faultsOf(written: WrittenSettings["settings"], folder: string): Promise<Fault[]> {
+  const { listen, admin: { adminAccess }, sinks, verify = [], alerts, receive } = settingsSchema
+    .parse(written);
   const faults: Fault[] = [];
-  for (const [index, item] of listen.entries()) {
-    faults.push(...await portFaults(normaliseListener(item), ["listen", index], folder));
+  for (const [index, listener] of listen.entries()) {
+    faults.push(...await portFaults(listener, ["listen", index], folder));
   }
-  const adminAccess = normaliseAdminAccess(admin);
   if (adminAccess !== undefined) faults.push(...await portFaults(adminAccess, ["admin"], folder));
   const dialled = [
-    ...sinks.map((item, index) => [["sinks", index], normaliseSink(item)] as const),
-    ...include.flatMap((item, index) =>
+    ...sinks.map((sink, index) => [["sinks", index], sink] as const),
+    ...(written.include ?? []).flatMap((item, index) =>
       includedServers([item]).map((one) => [["include", index], one] as const)
     ),
   ];
   for (const [path, dial] of dialled) faults.push(...await dialFaults(dial, path, folder));
   const calls = [
-    ...[verify].flat().map((one, index) =>
-      [Array.isArray(verify) ? ["verify", index] : ["verify"], one] as const
+    ...verify.map((one, index) =>
+      [Array.isArray(written.verify) ? ["verify", index] : ["verify"], one] as const
     ),
     ...(alerts === undefined ? [] : [[["alerts"], alerts] as const]),
   ];
   for (const [path, { tls }] of calls) {
-    faults.push(...await dialFaults(normaliseDial("", { tls }), path, folder));
+    faults.push(
+      ...await dialFaults({ address: "", headers: {}, ...(tls && { tls }) }, path, folder),
+    );
   }
   if (receive === undefined) return faults;
-  return [...faults, ...await receiveFaults(normaliseReceive(receive), folder)];
+  return [...faults, ...await receiveFaults(receive, folder)];
 }
 
 /** What a port would wait for, or warn of. */

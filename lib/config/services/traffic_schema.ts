@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod";
-import { rules } from "../settings/schema_shared.ts";
+import { rules } from "../settings/fields.ts";
 
 /** A DNS label, the form of a subset's name. */
 const SUBSET = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;

@@ -1,71 +1,96 @@
 /**
- * `tokens`, `jwt` and `allow` as written → who may come in, and what is wrong with that.
+ * The `tokens`, `jwt` and `allow` keys, which control access to a port.
  *
  * @module
  */
-import type { z } from "zod";
-import {
-  type Access,
-  type AllowRule,
-  isLimited,
-  type JwtSettings,
-  longRule,
-} from "../../model/access.ts";
+import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
-import type { AdminAccess } from "../../model/settings.ts";
-import type { Environment } from "./expand.ts";
+import type { AllowRule, JwtSettings } from "../../model/access.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
-import type { SettingsInput } from "./schema.ts";
-import type { adminAllow, listenAllow } from "./schema_access.ts";
+import { checkPath, isOffLoopback, shadowed, warning } from "./checks.ts";
+import type { Environment } from "./expand.ts";
 import {
-  checkPath,
-  checkTlsFiles,
-  isOffLoopback,
-  normaliseTlsFiles,
-  type TlsFilesInput,
-  warning,
-} from "./checks.ts";
+  kindNames,
+  mapping,
+  namespacePatterns,
+  path,
+  plainName,
+  rules,
+  text,
+  toModel,
+} from "./fields.ts";
+import { serverTls } from "./tls.ts";
 
-type ItemInput = z.infer<typeof listenAllow | typeof adminAllow>[number];
+/** The keys that define which bearer tokens a port accepts. */
+export const bearerKeys = {
+  tokens: z.record(plainName, path("File with a bearer token.")).meta({
+    description: "Files with bearer tokens, by the name of their holder.",
+    default: {},
+  }).optional(),
+  jwt: mapping({
+    jwks: path("File with the public keys of the issuer, as a JWK Set."),
+    issuer: text("What `iss` must be."),
+    audience: text("What `aud` must be or hold."),
+  }).describe("Which JWTs count as bearer tokens. Default: none.").transform(toModel<JwtSettings>())
+    .optional(),
+};
 
-/** A port as written, as far as it says who may come in. */
-export interface AccessInput {
+const identityPattern = z.string().regex(
+  /^(?:spiffe:\/\/\S+|[A-Za-z0-9_.*-]+|\*\S*)$/,
+  "must be a SPIFFE URI (spiffe://…) or a DNS name, in which * stands for any text",
+).meta({
+  description: "Pattern of a SPIFFE URI or DNS name in the client's certificate.",
+  examples: ["spiffe://example.org/ns/istio-system/sa/istiod", "*.example.org"],
+});
+
+const ruleKeys = {
+  identity: identityPattern.optional(),
+  token: text("Pattern of a name in `tokens`.").optional(),
+  jwt: text("Pattern of the subject of a JWT.").optional(),
+  namespaces: namespacePatterns("Namespaces that they may read. Default: all.").optional(),
+  kinds: kindNames("Kinds that they may read. Default: all.").optional(),
+};
+
+const EMPTY = "must not be empty: that could mean nobody or everybody; leave it out";
+
+/** The `allow` key of a listener. */
+export const listenAllow = rules(z.union([
+  identityPattern,
+  mapping({
+    ...ruleKeys,
+    anyone: z.literal(true).describe("Whoever can reach the port, without any proof.").optional(),
+  }).transform(({ anyone: _, ...rule }) => rule).transform(toModel<Omit<AllowRule, "act">>()),
+])).min(1, `${EMPTY} to let in whomever the CA vouches for`).describe(
+  "Who may connect, and what they may read; the first that matches counts. " +
+    "Default: whoever has a certificate or token that counts here reads everything.",
+);
+
+/** The `allow` key of the admin listener. */
+export const adminAllow = rules(z.union([
+  identityPattern,
+  mapping({
+    ...ruleKeys,
+    act: z.boolean()
+      .meta({ description: "Whether they may take actions besides reading.", default: false })
+      .optional(),
+  }).transform(toModel<AllowRule>()),
+])).min(1, `${EMPTY} where the token in the store is enough`).describe(
+  "Who may read and act besides the holder of the token in the store; the first that matches " +
+    "counts. Default: reading is free on loopback.",
+);
+
+type ItemInput = z.input<typeof listenAllow | typeof adminAllow>[number];
+type RuleInput = Exclude<ItemInput, string>;
+
+interface AccessInput {
   readonly address: string;
-  readonly tls?: TlsFilesInput | undefined;
+  readonly tls?: z.input<typeof serverTls> | undefined;
   readonly tokens?: Readonly<Record<string, string>> | undefined;
   readonly jwt?: JwtSettings | undefined;
   readonly allow?: readonly ItemInput[] | undefined;
 }
 
-/** Who may come in at a port. */
-export function normaliseAccess({ allow = [], tokens, jwt }: AccessInput): Access {
-  return { allow: allow.map(normaliseItem), ...(tokens && { tokens }), ...(jwt && { jwt }) };
-}
-
-function normaliseItem(item: ItemInput): string | AllowRule {
-  if (typeof item === "string") return item;
-  return Object.fromEntries(Object.entries(item).filter(([key]) => key !== "anyone"));
-}
-
-/** How the admin listener is protected; undefined: by the token in the store alone. */
-export function normaliseAdminAccess(input: SettingsInput["admin"]): AdminAccess | undefined {
-  if (typeof input !== "object" || (input.tls ?? input.allow) === undefined) return undefined;
-  const tls = input.tls === undefined ? {} : { tls: normaliseTlsFiles(input.tls) };
-  return { ...normaliseAccess(input), ...tls };
-}
-
-/** What is wrong with how the admin listener is protected. */
-export function checkAdminAccess(input: AccessInput, environment: Environment): Problem[] {
-  const { tls, tokens, jwt, allow } = input;
-  const problems = checkAccess(input, ["admin"], environment);
-  if (tls !== undefined) problems.push(...checkTlsFiles(tls, ["admin", "tls"], environment));
-  if (allow !== undefined || (tokens ?? jwt) === undefined) return problems;
-  const message = "on `admin` tokens count only where `allow` names their holders";
-  const hint = "add allow: [{ token: NAME }] or [{ jwt: SUBJECT }]";
-  return [...problems, problem("config/security", ["admin"], message, hint)];
-}
-
-/** What is wrong with who may come in at the port written at `path`. */
+/** Validates the access keys of the port at `path`. */
 export function checkAccess(input: AccessInput, path: Path, environment: Environment): Problem[] {
   const at = [...path, "allow"];
   return [
@@ -79,7 +104,7 @@ export function checkAccess(input: AccessInput, path: Path, environment: Environ
   ];
 }
 
-/** Only certificates that a CA vouches for say who somebody is. */
+/** Identity rules need a CA, because an unverified certificate proves nothing. */
 function checkCertified({ tls, allow = [] }: AccessInput, path: Path): Problem[] {
   if (allow.every((item) => typeof item !== "string" && item.identity === undefined)) return [];
   if (tls === undefined) {
@@ -92,17 +117,16 @@ function checkCertified({ tls, allow = [] }: AccessInput, path: Path): Problem[]
   return [problem("config/security", path, message, "give `ca`, or take `allow` out")];
 }
 
-function faultOf(item: ItemInput, port: AccessInput): [message: string, hint: string] | undefined {
-  if (typeof item === "string") return undefined;
-  const rule = longRule(normaliseItem(item));
+function faultOf(rule: ItemInput, port: AccessInput): [message: string, hint: string] | undefined {
+  if (typeof rule === "string") return undefined;
   const named = (rule.identity ?? rule.token ?? rule.jwt) !== undefined;
-  if (!named && !("anyone" in item)) {
+  if (!named && !("anyone" in rule)) {
     return [
       "this item of `allow` does not say whom it is for",
       "give `identity`, `token` or `jwt`",
     ];
   }
-  if (named && "anyone" in item) {
+  if (named && "anyone" in rule) {
     return ["this item of `allow` is for `anyone`, and names someone", "make two items of it"];
   }
   if (rule.token !== undefined && rule.jwt !== undefined) {
@@ -113,28 +137,27 @@ function faultOf(item: ItemInput, port: AccessInput): [message: string, hint: st
   }
   const { token } = rule;
   const names = Object.keys(port.tokens ?? {});
-  // The text is not repeated: it may be the token itself.
+  // The message omits the value, which may be the token itself.
   if (token !== undefined && !names.some((name) => matchesPattern(token, name))) {
     return ["`token` matches no name in `tokens`", "give tokens: { NAME: FILE }, and NAME here"];
   }
-  if (rule.act !== true || !isLimited(rule)) return undefined;
+  if (!("act" in rule && rule.act) || (rule.namespaces ?? rule.kinds) === undefined) {
+    return undefined;
+  }
   return ["actions affect every namespace and kind", "take out `act`, or `namespaces` and `kinds`"];
 }
 
-/** A limit below an item that matches the same callers is no limit. */
+/** Warns of rules that never apply because an earlier rule matches the same callers. */
 function checkOrder({ allow = [] }: AccessInput, path: Path): Problem[] {
-  const rules = allow.map(normaliseItem).map(longRule);
-  return rules.flatMap((rule, index) => {
+  const long = allow.map((item) => typeof item === "string" ? { identity: item } : item);
+  return long.flatMap((rule, index) => {
     if (typeof allow[index] === "string") return [];
-    const first = rules.findIndex((earlier) => covers(earlier, rule));
-    if (first === index) return [];
-    const message = `item ${index + 1} of \`allow\` never counts: item ${first + 1} matches ` +
-      "the same callers, and the first counts";
-    return [warning("config/never", [...path, index], message, "move it up, or take it out")];
+    const first = long.findIndex((earlier) => covers(earlier, rule));
+    return first === index ? [] : [shadowed(path, index, first, "the same callers")];
   });
 }
 
-function covers(wide: AllowRule, narrow: AllowRule): boolean {
+function covers(wide: RuleInput, narrow: RuleInput): boolean {
   return (["identity", "token", "jwt"] as const).every((key) =>
     wide[key] === undefined || (narrow[key] !== undefined && matchesPattern(wide[key], narrow[key]))
   );
@@ -142,9 +165,7 @@ function covers(wide: AllowRule, narrow: AllowRule): boolean {
 
 function checkBearers(input: AccessInput, path: Path, environment: Environment): Problem[] {
   const { address, tls, tokens = {}, jwt } = input;
-  const problems = jwt === undefined
-    ? []
-    : checkPath(jwt.jwks, [...path, "jwt", "jwks"], environment);
+  const problems = checkPath(jwt?.jwks, [...path, "jwt", "jwks"], environment);
   const owners = new Map<string, string>();
   for (const [name, file] of Object.entries(tokens)) {
     const at = [...path, "tokens", name];

@@ -1,28 +1,19 @@
 /**
- * Checks that several settings share: variables that are set, addresses that are addresses, plaintext
- * that is meant.
+ * Checks that several sections share: addresses, paths and plaintext listeners.
  *
  * @module
  */
 import { isLoopback } from "../../base/loopback.ts";
-import type { TlsFiles } from "../../model/settings.ts";
+import { type Path, type Problem, problem } from "../problem.ts";
 import { type Environment, expand } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
 
-/** Files of a TLS identity as written: a folder, or each by its own path. */
-export type TlsFilesInput = string | {
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  readonly ca?: string | undefined;
-};
-
-/** The same problem, but nothing that keeps a file from being used. */
+/** Returns a problem that does not prevent its file from being used. */
 export function warning(rule: string, path: Path, message: string, hint?: string): Problem {
   return { ...problem(rule, path, message, hint), severity: "warning" };
 }
 
-/** What is wrong with an address: of a listener, whose port may be 0, or of someone to dial. */
+/** Validates an address after expanding its variables. `anyPort` allows port 0, for listeners. */
 export function checkAddress(
   address: string,
   path: Path,
@@ -40,8 +31,13 @@ export function checkAddress(
   return [];
 }
 
-/** What is wrong with the path of a file or folder, before anybody looks for it. */
-export function checkPath(text: string, path: Path, environment: Environment): Problem[] {
+/** Validates the variables in a path. Does not access the file system. */
+export function checkPath(
+  text: string | undefined,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  if (text === undefined) return [];
   const expansion = expand(text, environment);
   if (!expansion.ok) {
     return [problem("config/environment", path, expansion.message, expansion.hint)];
@@ -51,43 +47,39 @@ export function checkPath(text: string, path: Path, environment: Environment): P
   return [problem("config/value", path, message, "give its variables a value, or write the path")];
 }
 
-/** What is wrong with the paths of a TLS identity. */
-export function checkTlsFiles(
-  input: TlsFilesInput,
+/** Rejects a plaintext listener off loopback unless it sets `insecure`. */
+export function checkPlaintext(
+  { address, insecure }: { readonly address: string; readonly insecure?: boolean | undefined },
   path: Path,
   environment: Environment,
 ): Problem[] {
-  if (typeof input === "string") return checkPath(input, path, environment);
-  return (["cert", "key", "ca"] as const).flatMap((key) => {
-    const file = input[key];
-    return file === undefined ? [] : checkPath(file, [...path, key], environment);
-  });
+  if (insecure === true || !isOffLoopback(address, environment)) return [];
+  const message =
+    `${address} is not loopback, and plaintext there can be read and changed on its way`;
+  const hint = `give \`tls\`, or, where plaintext is meant, write { address: "${address}", ` +
+    "insecure: true }";
+  return [problem("config/security", path, message, hint)];
 }
 
-/** The files of a TLS identity, normalised. */
-export function normaliseTlsFiles(input: TlsFilesInput): TlsFiles {
-  if (typeof input === "string") return { kind: "folder", folder: input };
-  const { cert, key, ca } = input;
-  return {
-    kind: "files",
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(ca === undefined ? {} : { ca }),
-  };
-}
-
-/** Whether it is known that what is sent to this address, or taken there, leaves the machine. */
+/** Whether the address is valid and not a loopback address. */
 export function isOffLoopback(address: string, environment: Environment): boolean {
   const expanded = expandAddress(address, environment);
   return expanded.ok && !isLoopback(expanded.host);
 }
 
-/** The address of an item that may be written as a text. */
-export function addressOf(input: string | { readonly address: string }): string {
-  return typeof input === "string" ? input : input.address;
+/** Returns the long form of an entry that may be written as its address alone. */
+export function longForm<Long extends { address: string }>(entry: string | Long): Long {
+  return typeof entry === "string" ? { address: entry } as Long : entry;
 }
 
-/** Where the address of such an item stands, the item being at `path`. */
+/** Returns the path of the address within the entry at `path`. */
 export function addressPath(input: string | { readonly address: string }, path: Path): Path {
   return typeof input === "string" ? path : [...path, "address"];
+}
+
+/** Warns that rule `index` of the list at `path` is unreachable behind rule `first`. */
+export function shadowed(path: Path, index: number, first: number, whom: string): Problem {
+  const message = `item ${index + 1} of \`${path.at(-1)}\` never counts: item ${first + 1} ` +
+    `matches ${whom}, and the first counts`;
+  return warning("config/never", [...path, index], message, "move it up, or take it out");
 }

@@ -1,109 +1,45 @@
 /**
- * Whom we dial, as written → `sinks` and what is pulled from, and what is wrong with them.
+ * The keys and checks that all outbound gRPC connections share.
  *
  * @module
  */
-import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
+import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";
-import type { ClientTlsSettings, DialSettings, SinkSettings } from "../../model/settings.ts";
-import { DEFAULTS } from "./defaults.ts";
+import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
+import { type Path, type Problem, problem } from "../problem.ts";
+import { checkPath, isOffLoopback, warning } from "./checks.ts";
 import { type Environment, expand, withoutSecret } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import { path, text } from "./fields.ts";
 import { checkLiteralHeader, checkLiteralPassword, looksSecret } from "./literal_secrets.ts";
 import { ownHeader } from "./own_headers.ts";
 import { expandProxy, type SelectedProxy } from "./proxy.ts";
-import type { SettingsInput } from "./schema.ts";
-import {
-  addressPath,
-  checkAddress,
-  checkPath,
-  checkTlsFiles,
-  isOffLoopback,
-  normaliseTlsFiles,
-  warning,
-} from "./checks.ts";
-import { parseDuration } from "./units.ts";
+import { checkClientTls, clientTls } from "./tls.ts";
 
-/** An item of `sinks` as written. */
-export type SinkInput = NonNullable<SettingsInput["sinks"]>[number];
+/** The keys that configure a connection, apart from its address. */
+export const dialKeys = {
+  tls: clientTls("TLS: a folder, true, or the files one by one. Default: plaintext.").optional(),
+  tokenFile: path("File whose content is sent as a bearer token; read at each attempt.").optional(),
+  proxy: text(
+    "HTTP CONNECT proxy, http://[user:password@]host:port, or env for HTTPS_PROXY and NO_PROXY. ${NAME} is an environment variable.",
+  ).optional(),
+  headers: z.record(
+    z.string().regex(/^[0-9a-z_.-]+$/, "must be lower-case letters, digits, _ . and -"),
+    z.string().describe("Text. ${NAME} is an environment variable."),
+  ).describe("gRPC metadata sent with each stream, for example a token.").optional().transform((
+    headers,
+  ) => headers ?? {}),
+};
 
-type LongSink = Exclude<SinkInput, string>;
-type DialInput = Pick<LongSink, "tls" | "tokenFile" | "proxy" | "headers">;
-type ClientTlsInput = NonNullable<DialInput["tls"]>;
+type DialInput = z.input<z.ZodObject<typeof dialKeys>>;
 
-/** A sink. */
-export function normaliseSink(input: SinkInput): SinkSettings {
-  const long: LongSink = typeof input === "string" ? { address: input } : input;
-  const { name, address, heartbeat, collections, wave } = long;
-  return {
-    name: name ?? address,
-    ...normaliseDial(address, long),
-    heartbeat: parseDuration(heartbeat ?? DEFAULTS.heartbeat)!,
-    collections: collections ?? [],
-    wave: wave ?? DEFAULTS.wave,
-  };
-}
-
-/** How someone that we dial is reached. */
-export function normaliseDial(address: string, input: DialInput): DialSettings {
-  const { tls, tokenFile, proxy, headers } = input;
-  return {
-    address,
-    ...(tls === undefined ? {} : { tls: normaliseClientTls(tls) }),
-    ...(tokenFile === undefined ? {} : { tokenFile }),
-    ...(proxy === undefined ? {} : { proxy }),
-    headers: headers ?? {},
-  };
-}
-
-/** Converts a client's `tls` key to settings. */
-export function normaliseClientTls(input: ClientTlsInput): ClientTlsSettings {
-  if (input === true) return { files: { kind: "files" } };
-  if (typeof input === "string") return { files: normaliseTlsFiles(input) };
-  const { folder, serverName, ...files } = input;
-  return {
-    files: normaliseTlsFiles(folder ?? files),
-    ...(serverName === undefined ? {} : { serverName }),
-  };
-}
-
-/** What is wrong with the sinks. */
-export function checkSinks(sinks: readonly SinkInput[], environment: Environment): Problem[] {
-  const problems: Problem[] = [];
-  const names = new Map<string, number>();
-  const addresses = new Map<string, number>();
-  sinks.forEach((input, index) => {
-    const sink = normaliseSink(input);
-    const path = ["sinks", index];
-    const at = addressPath(input, path);
-    problems.push(...checkAddress(sink.address, at, environment, { anyPort: false }));
-    if (typeof input !== "string") {
-      const who = { name: sink.name, address: sink.address };
-      problems.push(...checkDial(input, who, path, environment));
-    }
-    const namesake = names.get(sink.name);
-    const neighbour = addresses.get(sink.address);
-    if (namesake !== undefined) {
-      const message = `two sinks are named ${sink.name}, items ${namesake + 1} and ${index + 1}`;
-      problems.push(problem("config/duplicate", path, message, "give one of them another `name`"));
-    } else if (neighbour !== undefined) {
-      const message = `the sinks ${neighbour + 1} and ${index + 1} have the same address`;
-      problems.push(warning("config/duplicate", path, message));
-    }
-    names.set(sink.name, index);
-    addresses.set(sink.address, index);
-  });
-  return problems;
-}
-
-/** Someone that we dial: how messages name it, and where it is. */
-export interface Dialled {
+interface Dialled {
+  /** Names the server in messages. */
   readonly name: string;
   readonly address: string;
 }
 
-/** What is wrong with how someone is dialled, apart from the address. */
+/** Validates the {@link dialKeys} of the entry at `path`. */
 export function checkDial(
   input: DialInput,
   dialled: Dialled,
@@ -112,8 +48,8 @@ export function checkDial(
 ): Problem[] {
   const { tls, tokenFile, proxy, headers = {} } = input;
   return [
-    ...(tls === undefined ? [] : checkClientTls(tls, [...path, "tls"], environment)),
-    ...(tokenFile === undefined ? [] : checkPath(tokenFile, [...path, "tokenFile"], environment)),
+    ...checkClientTls(tls, [...path, "tls"], environment),
+    ...checkPath(tokenFile, [...path, "tokenFile"], environment),
     ...(proxy === undefined
       ? []
       : checkProxy(proxy, dialled.address, [...path, "proxy"], environment)),
@@ -123,34 +59,7 @@ export function checkDial(
   ];
 }
 
-/** Validates a client's `tls` key. */
-export function checkClientTls(
-  tls: ClientTlsInput,
-  path: Path,
-  environment: Environment,
-): Problem[] {
-  if (tls === true) return [];
-  if (typeof tls === "string") return checkTlsFiles(tls, path, environment);
-  const { folder, serverName: _, ...files } = tls;
-  const problems = checkTlsFiles(files, path, environment);
-  const written = (["ca", "cert", "key"] as const).filter((key) => files[key] !== undefined);
-  if (folder !== undefined) {
-    problems.push(...checkPath(folder, [...path, "folder"], environment));
-    if (written.length > 0) {
-      const message = `\`${written[0]}\` stands beside \`folder\`, which holds it already`;
-      const hint = "give the folder, or the files one by one";
-      problems.push(problem("config/value", [...path, written[0]!], message, hint));
-    }
-  } else if (written.includes("cert") !== written.includes("key")) {
-    const [there, missing] = written.includes("cert") ? ["cert", "key"] : ["key", "cert"];
-    const message = `\`${there}\` stands without \`${missing}\``;
-    const hint = `give \`${missing}\` as well, or neither to show no certificate`;
-    problems.push(problem("config/value", [...path, there], message, hint));
-  }
-  return problems;
-}
-
-/** No message repeats any of the proxy: it may hold a password. */
+/** Messages never quote the proxy URL, which may contain a password. */
 function checkProxy(
   proxy: string,
   address: string,
@@ -183,16 +92,16 @@ function checkHeaders(
     if (name.startsWith("x-pinnace-")) return [problem("config/value", at, message, OWN_HEADERS)];
     const expansion = expand(value, environment);
     if (!expansion.ok) {
-      const said = withoutSecret(expansion, `the header ${name}`);
-      return [problem("config/environment", at, said.message, said.hint)];
+      const redacted = withoutSecret(expansion, `the header ${name}`);
+      return [problem("config/environment", at, redacted.message, redacted.hint)];
     }
     if (/^[\x20-\x7e]*$/.test(expansion.text)) return checkLiteralHeader(name, value, at);
-    // The value may be a secret: it is not repeated.
+    // The message omits the value, which may be a secret.
     return [problem("config/value", at, `the header ${name} holds more than printable ASCII`)];
   });
 }
 
-/** A token is sent once, and not for all to read. */
+/** Rejects a token that is configured twice, and warns if it is sent in plaintext. */
 function checkToken(
   input: DialInput,
   { name, address }: Dialled,
@@ -216,25 +125,20 @@ function checkToken(
   return problems;
 }
 
-/** Secrets besides the token. That a proxy has its password in plaintext is how CONNECT proxies are. */
+/** Warns of other secret headers sent in plaintext. A CONNECT proxy's password always is. */
 function checkPlainSecrets(
   input: DialInput,
   { name, address }: Dialled,
   path: Path,
   environment: Environment,
 ): Problem[] {
-  const { proxy, headers = {} } = input;
-  const problems: Problem[] = [];
-  if (leavesInPlaintext(input, address, environment)) {
-    const secrets = Object.keys(headers).filter((one) =>
-      one !== "authorization" && looksSecret(one)
-    );
-    for (const one of secrets) {
-      const what = `the header ${one} for ${name}, which looks like a secret,`;
-      problems.push(plainSecret(what, proxy, [...path, "headers", one]));
-    }
-  }
-  return problems;
+  if (!leavesInPlaintext(input, address, environment)) return [];
+  return Object.keys(input.headers ?? {})
+    .filter((header) => header !== "authorization" && looksSecret(header))
+    .map((header) => {
+      const what = `the header ${header} for ${name}, which looks like a secret,`;
+      return plainSecret(what, input.proxy, [...path, "headers", header]);
+    });
 }
 
 function plainSecret(what: string, proxy: string | undefined, path: Path): Problem {
@@ -249,14 +153,7 @@ function leavesInPlaintext(
   environment: Environment,
 ): boolean {
   if (tls !== undefined) return false;
-  return isOffLoopback(address, environment) || isProxyElsewhere(proxy, address, environment);
-}
-
-function isProxyElsewhere(
-  proxy: string | undefined,
-  address: string,
-  environment: Environment,
-): boolean {
+  if (isOffLoopback(address, environment)) return true;
   if (proxy === undefined) return false;
   const expanded = proxyFor(proxy, address, environment);
   return expanded.ok && expanded.proxy !== undefined && !isLoopback(expanded.proxy.host);

@@ -1,40 +1,58 @@
 /**
- * `envoy` as written → settings, and what is odd about them.
+ * The `envoy` section: settings for Envoys that connect to Pinnace directly.
  *
  * @module
  */
+import ipaddr from "ipaddr.js";
+import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";
 import type { Service } from "../../model/service.ts";
 import type { EnvoySettings } from "../../model/settings.ts";
-import { DEFAULTS } from "./defaults.ts";
 import type { Problem } from "../problem.ts";
-import type { SettingsInput } from "./schema.ts";
 import { warning } from "./checks.ts";
+import { mapping, text, toModel } from "./fields.ts";
 
-/** What Envoys are told. */
-export function normaliseEnvoy(
-  input: SettingsInput["envoy"],
-  fallback?: EnvoySettings,
-): EnvoySettings {
-  if (input === undefined && fallback !== undefined) return fallback;
-  return {
-    bind: input?.bind ?? DEFAULTS.envoyBind,
-    portOffset: input?.portOffset ?? DEFAULTS.portOffset,
-    trustedCa: input?.trustedCa ?? DEFAULTS.trustedCa,
-  };
+const OFFSET_RANGE = "must be a whole number from 0 to 65534";
+
+/** The `envoy` section. */
+export const envoySchema = mapping({
+  bind: z.string().refine(isAddress, "must be an IP address, as in 127.0.0.1 or ::1").describe(
+    "IP address that outbound listeners bind to. Whoever reaches it reaches every " +
+      "service: there is no authentication.",
+  ).default("127.0.0.1"),
+  portOffset: z.int(OFFSET_RANGE).min(0, OFFSET_RANGE).max(65534, OFFSET_RANGE)
+    .describe("Added to the port of a service to get that of its listener.").default(0),
+  trustedCa: text(
+    "File on the Envoy's machine with the authorities that vouch for endpoints of services with `subjectAltNames`.",
+  ).default("/etc/ssl/certs/ca-certificates.crt"),
+}).describe("What Envoys are told that are served directly.").transform(toModel<EnvoySettings>())
+  .prefault({});
+
+function isAddress(text: string): boolean {
+  return ipaddr.IPv4.isValidFourPartDecimal(text) ||
+    (ipaddr.IPv6.isValid(text) && !text.includes("%"));
 }
 
-/** Largest port. */
-const MOST_PORT = 65535;
+/** Warns that an Envoy bound off loopback is an open proxy. */
+export function checkEnvoy(input: z.input<typeof envoySchema>): Problem[] {
+  const bind = input?.bind;
+  if (bind === undefined || isLoopback(bind)) return [];
+  const message = `Envoys listen on ${bind}, where other machines may reach them: such an Envoy ` +
+    "is an open proxy to every service";
+  const hint = "bind to loopback, or let a firewall keep others out";
+  return [warning("config/security", ["envoy", "bind"], message, hint)];
+}
 
-/** What is to be said of a service in the light of `envoy`; the path starts at the service. */
+const MAX_PORT = 65535;
+
+/** A problem with one service; its path is relative to that service. */
 export interface EnvoyProblem {
   /** Index into the list given. */
   readonly service: number;
   readonly problem: Problem;
 }
 
-/** Ports that no listener can have once `portOffset` is added. */
+/** Warns of service ports that exceed the port range once `portOffset` is added. */
 export function checkListenerPorts(
   { portOffset }: EnvoySettings,
   services: readonly Pick<Service, "ports">[],
@@ -42,22 +60,12 @@ export function checkListenerPorts(
   if (portOffset === 0) return [];
   return services.flatMap(({ ports }, service) =>
     ports.flatMap(({ number }, index) => {
-      if (number + portOffset <= MOST_PORT) return [];
+      if (number + portOffset <= MAX_PORT) return [];
       const message = `port ${number} and \`envoy.portOffset\` (${portOffset}) come to ` +
         `${number + portOffset}, which is no port: Envoys get no listener for it`;
-      const hint = `choose an offset of at most ${MOST_PORT - number}, or another port`;
+      const hint = `choose an offset of at most ${MAX_PORT - number}, or another port`;
       const found = warning("config/port-offset", ["ports", index], message, hint);
       return [{ service, problem: found }];
     })
   );
-}
-
-/** An Envoy that listens off loopback forwards for everybody. */
-export function checkEnvoy(input: SettingsInput["envoy"]): Problem[] {
-  const bind = input?.bind;
-  if (bind === undefined || isLoopback(bind)) return [];
-  const message = `Envoys listen on ${bind}, where other machines may reach them: such an Envoy ` +
-    "is an open proxy to every service";
-  const hint = "bind to loopback, or let a firewall keep others out";
-  return [warning("config/security", ["envoy", "bind"], message, hint)];
 }

@@ -1,29 +1,30 @@
 /**
- * The building blocks of the configuration's schema: mappings that know which keys they take, and
- * texts of a certain form. Every message here is written for the person who made the mistake.
+ * Building blocks of the configuration schema: mappings, scalar types and lists.
  *
  * @module
  */
 import * as z from "zod";
 import { isMapping } from "../../base/is_mapping.ts";
 import { nearest } from "../../base/nearest.ts";
+import { KINDS } from "../../model/kind.ts";
+import type { WarmupLimit } from "../../model/settings.ts";
 import { DURATION_PATTERN, parseDuration, parseSize, SIZE_PATTERN } from "./units.ts";
 
-/** What a custom issue carries besides its message. */
+/** The rule and hint of a custom issue. */
 export interface IssueDetail {
   readonly rule?: string;
   readonly hint?: string;
 }
 
-/** Keys that a mapping does not take, and why. */
+/** Hints for keys that a mapping rejects. */
 export interface MappingOptions {
-  /** Keys that belong elsewhere, each with what to do instead. */
+  /** Keys that belong elsewhere, each with its hint. */
   readonly elsewhere?: Readonly<Record<string, string>>;
-  /** Mappings around or within this one, by what they are called: a key may be meant for one of them. */
+  /** Enclosing or nested mappings, by name, that an unknown key may be meant for. */
   readonly neighbours?: () => Readonly<Record<string, z.ZodObject>>;
 }
 
-/** A mapping with exactly these keys. Any other is an error of its own, with the key's path. */
+/** A mapping with exactly these keys. Each unknown key is reported at its own path. */
 export function mapping<Shape extends z.ZodRawShape>(
   shape: Shape,
   options: MappingOptions = {},
@@ -34,8 +35,8 @@ export function mapping<Shape extends z.ZodRawShape>(
       if (Object.hasOwn(shape, key)) continue;
       context.addIssue({ code: "custom", path: [key], ...unknownKey(key, known, options) });
     }
-  }, { when: ({ value }) => isMapping(value) }); // also where other keys are wrong: all mistakes at once
-  // Loose only so that the check above sees every key; whoever reads the value sees the known ones.
+  }, { when: ({ value }) => isMapping(value) }); // runs even if other keys are invalid
+  // The object is loose only so that the check above sees every key.
   return schema as unknown as z.ZodObject<Shape, z.core.$strip>;
 }
 
@@ -69,54 +70,183 @@ function hintOfNeighbour(key: string, { neighbours }: MappingOptions): string | 
   return found === undefined ? undefined : `\`${key}\` belongs to ${found}`;
 }
 
-/** A text that is not empty. */
+/** Accepts a string as the short form of `{ [key]: string }`. `short` must imply a valid `long`. */
+export function shorthand<Long extends z.ZodType>(short: z.ZodString, key: string, long: Long) {
+  return z.union([short.transform((value) => long.parse({ [key]: value })), long]);
+}
+
+type AllowUndefined<T> = { [K in keyof T]: undefined extends T[K] ? T[K] | undefined : T[K] };
+
+/** `unknown` if both types have the same keys; otherwise a type that names the difference. */
+type SameKeys<A, B, Odd = Exclude<keyof A, keyof B> | Exclude<keyof B, keyof A>> = [Odd] extends
+  [never] ? unknown
+  : { keyMissingFromSchemaOrModel: Odd };
+
+/**
+ * Returns the last transform of a mapping, which compiles only if the mapping and `Model` have the
+ * same keys and compatible types. It drops undefined values and puts the keys `first` ahead of the
+ * others. Settings are stored as JSON and may be hashed, so their key order must stay stable.
+ */
+export function toModel<Model>(...first: (keyof Model)[]) {
+  const order = Object.fromEntries(first.map((key) => [key, undefined]));
+  return <T extends AllowUndefined<Model>>(value: T & SameKeys<T, Model>): Model => {
+    const entries = Object.entries({ ...order, ...value });
+    return Object.fromEntries(entries.filter(([, field]) => field !== undefined)) as Model;
+  };
+}
+
+/** A non-empty string. */
 export function text(description: string): z.ZodString {
   return z.string().min(1, "must not be empty").describe(description);
 }
 
-/** A duration in Go's form, between two bounds; `initial` is its default, where it has one. */
-export function duration(
-  description: string,
-  initial: string | undefined,
-  bounds: { readonly min: string; readonly max: string },
-): z.ZodString {
-  const [min, max] = [parseDuration(bounds.min)!, parseDuration(bounds.max)!];
-  return z.string()
-    .regex(DURATION_PATTERN, "is no duration; write a number and a unit, as in 100ms, 5s or 1m30s")
-    .refine((value) => {
-      const ms = parseDuration(value);
-      return ms === undefined || (ms >= min && ms <= max);
-    }, `must be from ${bounds.min} to ${bounds.max}`)
-    .meta({
-      description: `${description} From ${bounds.min} to ${bounds.max}.`,
-      ...(initial === undefined ? {} : { default: initial }),
-    });
-}
-
-/** A size, between two bounds. */
-export function size(
-  description: string,
-  initial: string,
-  bounds: { readonly min: string; readonly max: string },
-): z.ZodString {
-  const [min, max] = [parseSize(bounds.min)!, parseSize(bounds.max)!];
-  return z.string()
-    .regex(SIZE_PATTERN, "is no size; write a number and a unit, as in 512KiB or 32MiB")
-    .refine((value) => {
-      const bytes = parseSize(value);
-      return bytes === undefined || (bytes >= min && bytes <= max);
-    }, `must be from ${bounds.min} to ${bounds.max}`)
-    .meta({ description: `${description} From ${bounds.min} to ${bounds.max}.`, default: initial });
-}
-
-/** A mapping from text to text. */
+/** A mapping from string to string. */
 export function texts(description: string): z.ZodRecord<z.ZodString, z.ZodString> {
   return z.record(z.string(), z.string()).describe(description);
 }
 
-/** A port number. */
+/** A `host:port` string. Its syntax is checked later, after variables are expanded. */
+export function address(what: string): z.ZodString {
+  return text(`${what} host:port, an IPv6 host in brackets. \${NAME} is an environment variable.`)
+    .meta({ examples: ["127.0.0.1:15010", "[::1]:15010"] });
+}
+
+/** The path of a file or folder. */
+export function path(what: string): z.ZodString {
+  return text(`${what} Relative to the folder of --config. \${NAME} is an environment variable.`);
+}
+
+/** A name of letters and digits, with `-`, `_` and `.` in between. */
+export const plainName = z.string()
+  .regex(/^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/, "must be letters, digits, and -_. in between")
+  .max(253, "must be at most 253 characters long");
+
+/** Returns a builder for strings with a unit, which are converted to numbers within a range. */
+function quantity(pattern: RegExp, parse: (text: string) => number | undefined, invalid: string) {
+  return (description: string, min: string, max: string) => {
+    const [least, most] = [parse(min)!, parse(max)!];
+    return z.string().regex(pattern, invalid)
+      .refine((value) => {
+        const number = parse(value);
+        return number === undefined || (number >= least && number <= most);
+      }, `must be from ${min} to ${max}`)
+      .describe(`${description} From ${min} to ${max}.`)
+      .transform((value) => parse(value)!);
+  };
+}
+
+/** A duration in Go's syntax, converted to milliseconds. Set its default with `.prefault`. */
+export const duration = quantity(
+  DURATION_PATTERN,
+  parseDuration,
+  "is no duration; write a number and a unit, as in 100ms, 5s or 1m30s",
+);
+
+/** A size, converted to bytes. Set its default with `.prefault`. */
+export const size = quantity(
+  SIZE_PATTERN,
+  parseSize,
+  "is no size; write a number and a unit, as in 512KiB or 32MiB",
+);
+
+const PORT_RANGE = "must be a port number from 1 to 65535";
+
+/** A port number from 1 to 65535. */
 export function portNumber(description: string): z.ZodNumber {
   return z.int().min(1, PORT_RANGE).max(65535, PORT_RANGE).describe(description);
 }
 
-const PORT_RANGE = "must be a port number from 1 to 65535";
+const WAVE_RANGE = "must be a number from 1 to 1000";
+
+/** The `wave` key of a sink or peer rule. */
+export const wave = z.int().min(1, WAVE_RANGE).max(1000, WAVE_RANGE)
+  .describe("In which wave it gets a change; 1 is the first.");
+
+/** The `warmup` key of `receive` and of an `xds` include. */
+export const warmup = z.string().refine(
+  (value) => value === "unlimited" || parseDuration(value) !== undefined,
+  'must be a duration such as 90s or 5m, 0s for no warm-up, or "unlimited"',
+).meta({
+  description: "How long a start without stored state withholds responses while sources sync.",
+  examples: ["5m", "0s", "unlimited"],
+});
+
+/** Converts a valid {@link warmup} value. */
+export function toWarmupLimit(value: string): WarmupLimit {
+  return parseDuration(value) ?? "unlimited";
+}
+
+/** Lists of rules are limited because every peer is matched against all of them. */
+const MOST_RULES = 1000;
+
+/** A list of rules or patterns, of limited length. */
+export function rules<T extends z.ZodType>(item: T): z.ZodArray<T> {
+  return z.array(item).max(MOST_RULES, `must hold at most ${MOST_RULES} items`);
+}
+
+/** Makes a list optional and empty if omitted, without offering `[]` to editors as a default. */
+export function orEmpty<T extends z.ZodType>(list: z.ZodArray<T>) {
+  return list.optional().transform((items) => items ?? []);
+}
+
+/** A non-empty list of namespace patterns. */
+export function namespacePatterns(description: string): z.ZodArray<z.ZodString> {
+  const pattern = z.string().regex(
+    /^[a-z0-9*](?:[-a-z0-9*]{0,61}[a-z0-9*])?$/,
+    "must be the name of a namespace, in which * stands for any text",
+  ).meta({ examples: ["shop", "team-*"] });
+  const empty = "must not be empty; leave it out for every namespace, or name those that are meant";
+  return rules(pattern).min(1, empty).describe(description);
+}
+
+/** A non-empty list of Istio kinds. */
+export function kindNames(description: string) {
+  return rules(z.enum(KINDS.map(({ kind }) => kind)))
+    .min(1, "must not be empty; leave it out for every kind, or name those that are meant")
+    .describe(description);
+}
+
+const COLLECTIONS = KINDS.map(({ collection }) => collection);
+
+const collectionName = z.string().superRefine((name, context) => {
+  if (COLLECTIONS.includes(name)) return;
+  const meant = nearestCollection(name);
+  context.addIssue({
+    code: "custom",
+    message: `${JSON.stringify(name.slice(0, 80))} is no collection that Pinnace knows`,
+    params: {
+      rule: "config/value",
+      hint: meant === undefined ? `known: ${COLLECTIONS.join(", ")}` : `did you mean ${meant}?`,
+    },
+  });
+}).meta({ enum: COLLECTIONS });
+
+/** A list of distinct MCP collections, empty by default. */
+export function collections(description: string) {
+  return rules(collectionName).superRefine((names, context) => {
+    const places = new Map<string, number>();
+    names.forEach((name, index) => {
+      const first = places.get(name);
+      if (first === undefined) {
+        places.set(name, index);
+        return;
+      }
+      const message = `repeats item ${first + 1}; leave one of them out`;
+      context.addIssue({ code: "custom", path: [index], message });
+    });
+  }).meta({ description, uniqueItems: true }).default([]);
+}
+
+/** Suggests a collection by its full name, its last path segment or its kind. */
+function nearestCollection(name: string): string | undefined {
+  const whole = nearest(name, COLLECTIONS);
+  if (whole !== undefined) return whole;
+  const byShortName = new Map(
+    KINDS.flatMap(({ kind, collection }) => [
+      [kind, collection] as const,
+      [collection.split("/").at(-1)!, collection] as const,
+    ]),
+  );
+  const short = nearest(name.split("/").at(-1)!, byShortName.keys());
+  return short === undefined ? undefined : byShortName.get(short);
+}

@@ -1,75 +1,73 @@
 /**
- * `push.waves`, `push.rollback`, `verify` and `alerts` as written → settings, and what is wrong with them.
+ * The `verify` and `alerts` sections, which configure outbound HTTP calls.
  *
  * @module
  */
+import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";
-import type { HttpSettings, VerifySettings } from "../../model/rollout_settings.ts";
-import type { PushSettings, Settings } from "../../model/settings.ts";
 import { urlAddress } from "../../base/url_address.ts";
-import { DEFAULTS } from "./defaults.ts";
+import type { HttpSettings, VerifySettings } from "../../model/settings.ts";
+import { type Path, type Problem, problem } from "../problem.ts";
+import { checkPath, warning } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import { expandUrl } from "./expand_url.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
-import type { SettingsInput } from "./schema.ts";
-import { checkPath, warning } from "./checks.ts";
-import { checkClientTls, normaliseClientTls } from "./dial.ts";
-import { parseDuration } from "./units.ts";
+import { duration, mapping, path, rules, text, toModel } from "./fields.ts";
+import { checkClientTls, clientTls } from "./tls.ts";
 
-/** What `push` says of rollouts. */
-export function normaliseRollout(
-  { waves, rollback }: SettingsInput["push"] = {},
-): Pick<PushSettings, "waves" | "rollback"> {
-  const hold = parseDuration(waves?.hold ?? DEFAULTS.hold)!;
-  return {
-    ...(waves && { waves: { advance: waves.advance ?? DEFAULTS.advance, hold } }),
-    ...(rollback === "auto" && { rollback }),
-  };
-}
+const url = (what: string) => text(`${what} \${NAME} is an environment variable.`);
 
-/** Whom we call over HTTP; `fallback` stands in for what is not written. */
-export function normaliseCalls(
-  { verify: written, alerts }: SettingsInput,
-  fallback: Settings | undefined,
-): Pick<Settings, "verify" | "webhook"> {
-  const verify = written === undefined ? fallback?.verify : [written].flat().map((
-    { istiod, node = "*", every, within, ...call },
-  ): VerifySettings => ({
-    ...httpOf(istiod, call),
-    node,
-    every: parseDuration(every ?? DEFAULTS.verifyEvery)!,
-    within: parseDuration(within ?? DEFAULTS.verifyWithin)!,
-  }));
-  const webhook = alerts ? httpOf(alerts.webhook, alerts) : fallback?.webhook;
-  return { ...(verify && { verify }), ...(webhook && { webhook }) };
-}
+const callKeys = {
+  tokenFile: path("File with a bearer token; read at each call.").optional(),
+  tls: clientTls("CA, client certificate and server name for an https:// URL, as in `sinks`.")
+    .optional(),
+};
 
-type CallInput = Pick<NonNullable<SettingsInput["alerts"]>, "tokenFile" | "tls">;
+const istiodSchema = mapping({
+  istiod: url("URL of its monitoring port.").meta({ examples: ["http://127.0.0.1:15014"] }),
+  node: text("Node id under which it dials us; * stands for any text.").default("*"),
+  ...callKeys,
+  every: duration("How often it is asked while nothing changes.", "1s", "24h").prefault("1m"),
+  within: duration("How long a difference may last before it counts.", "500ms", "10m")
+    .prefault("5s"),
+}).transform(({ istiod, ...rest }) => ({ url: istiod, ...rest }))
+  .transform(toModel<VerifySettings>("url", "tokenFile", "tls"));
 
-function httpOf(url: string, { tokenFile, tls }: CallInput): HttpSettings {
-  return {
-    url,
-    ...(tokenFile !== undefined && { tokenFile }),
-    ...(tls !== undefined && { tls: normaliseClientTls(tls) }),
-  };
-}
+/** The `verify` section. */
+export const verifySchema = z.union([istiodSchema, rules(istiodSchema)])
+  .describe("An istiod, or several, asked what it holds: a difference counts as a refusal.")
+  .transform((istiods) => [istiods].flat()).optional();
 
-/** What is wrong with `verify` and `alerts`. No message repeats a URL. */
-export function checkCalls(
-  { verify = [], alerts }: SettingsInput,
+/** The `alerts` section. */
+export const alertsSchema = mapping({
+  webhook: url("URL that each alert is posted to as JSON, when it begins and when it ends."),
+  ...callKeys,
+}).describe("Who is told of alerts, besides log, metrics and status.")
+  .transform(({ webhook, ...rest }) => ({ url: webhook, ...rest }))
+  .transform(toModel<HttpSettings>()).optional();
+
+/** Validates each istiod of `verify`. */
+export function checkVerify(
+  input: z.input<typeof verifySchema>,
   environment: Environment,
 ): Problem[] {
-  const ofVerify = [verify].flat().flatMap(({ istiod, ...call }, index) => {
-    const path = ["verify", ...(Array.isArray(verify) ? [index] : []), "istiod"];
-    return checkCall(istiod, call, path, environment);
+  return [input ?? []].flat().flatMap((call, index) => {
+    const path = ["verify", ...(Array.isArray(input) ? [index] : []), "istiod"];
+    return checkCall(call.istiod, call, path, environment);
   });
-  if (alerts === undefined) return ofVerify;
-  return [...ofVerify, ...checkCall(alerts.webhook, alerts, ["alerts", "webhook"], environment)];
 }
 
+/** Validates the webhook of `alerts`. */
+export function checkAlerts(
+  input: z.input<typeof alertsSchema>,
+  environment: Environment,
+): Problem[] {
+  return input ? checkCall(input.webhook, input, ["alerts", "webhook"], environment) : [];
+}
+
+/** Messages never quote the URL, which may contain a secret. */
 function checkCall(
   url: string,
-  { tokenFile, tls }: CallInput,
+  { tokenFile, tls }: z.input<z.ZodObject<typeof callKeys>>,
   path: Path,
   environment: Environment,
 ): Problem[] {
@@ -91,7 +89,7 @@ function checkCall(
     const message = `\`tls\` is set, but ${what} is an http:// URL`;
     return [problem("config/value", tlsPath, message, "use https://, or remove `tls`")];
   }
-  const problems = tls === undefined ? [] : checkClientTls(tls, tlsPath, environment);
+  const problems = checkClientTls(tls, tlsPath, environment);
   if (tokenFile === undefined) return problems;
   const at = path.with(-1, "tokenFile");
   problems.push(...checkPath(tokenFile, at, environment));
@@ -100,7 +98,7 @@ function checkCall(
   return [...problems, warning("config/security", at, message, "use https://, or a tunnel")];
 }
 
-/** Chat and paging services put a key into the path or the query: a long word with digits or in mixed case. */
+/** Detects the keys that chat and paging services put into a URL's path or query. */
 function holdsKey(url: string): boolean {
   const rest = url.replace(/\$\{[^}]*\}/g, "").replace(/^\w+:\/\/[^/?]*/, "");
   return /[?&][^=&]*(token|secret|key|sig|passw)[^=&]*=[^&]/i.test(rest) ||

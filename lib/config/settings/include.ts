@@ -1,84 +1,106 @@
 /**
- * `include` as written → files on the one hand, servers that are pulled from on the other, and what is
- * wrong with the latter.
+ * The `include` section: further files with services, and MCP-over-xDS servers to pull from.
  *
  * @module
  */
+import * as z from "zod";
 import type { PullSettings } from "../../model/settings.ts";
+import { type Path, type Problem, problem } from "../problem.ts";
+import { checkAddress } from "./checks.ts";
+import { checkDial, dialKeys } from "./dial.ts";
 import type { Environment } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
-import { type Problem, problem } from "../problem.ts";
-import type { SettingsInput } from "./schema.ts";
-import { checkAddress } from "./checks.ts";
-import { checkDial, normaliseDial } from "./dial.ts";
-import { normaliseWarmup } from "./receive.ts";
-
-/** An item of `include` as written. */
-export type IncludeInput = NonNullable<SettingsInput["include"]>[number];
-
-type Server = Exclude<IncludeInput, string>;
+import {
+  address,
+  mapping,
+  namespacePatterns,
+  orEmpty,
+  text,
+  toModel,
+  toWarmupLimit,
+  warmup,
+} from "./fields.ts";
 
 const SCHEME = "xds://";
 
-/** The items that name files, folders and patterns, each with its index among all. */
+/** One `xds` entry in its long form. `xds://host:port` is short for `{ xds: "host:port" }`. */
+export const xdsIncludeSchema = mapping({
+  xds: address("MCP-over-xDS server whose resources are served along with our own."),
+  ...dialKeys,
+  namespaces: orEmpty(namespacePatterns("Namespaces that it may fill. Default: all.")),
+  warmup: warmup.transform(toWarmupLimit).optional(),
+}).transform(({ xds, ...rest }) => ({ url: SCHEME + xds, address: xds, ...rest }))
+  .transform(toModel<PullSettings>());
+
+type XdsInput = z.input<typeof xdsIncludeSchema>;
+type IncludeInput = string | XdsInput;
+
+/** Validates the `xds` entry at `path`, in either form. */
+export function checkXdsInclude(
+  entry: IncludeInput,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  const server = serverOf(entry);
+  return [
+    ...checkAddress(server.xds, xdsPath(entry, path), environment, { anyPort: false }),
+    ...checkDial(server, { name: SCHEME + server.xds, address: server.xds }, path, environment),
+  ];
+}
+
+function serverOf(entry: IncludeInput): XdsInput {
+  return typeof entry === "string" ? { xds: entry.slice(SCHEME.length) } : entry;
+}
+
+function xdsPath(entry: IncludeInput, path: Path): Path {
+  return typeof entry === "string" ? path : [...path, "xds"];
+}
+
+/** The `include` section. It is limited because every load and poll looks up each entry. */
+export const includeSchema = z.array(z.union([
+  text("A file, a folder (its *.yaml, *.yml and *.json), a pattern, or xds://host:port."),
+  xdsIncludeSchema,
+])).max(5000, "must have at most 5000 items; name a folder or a pattern instead")
+  .describe("Further files with services, relative to this file, and other servers.").optional();
+
+function isFile(item: IncludeInput): boolean {
+  return typeof item === "string" && !item.startsWith(SCHEME);
+}
+
+/** Returns the entries that name files, folders and patterns, each with its index in `include`. */
 export function includedFiles(
   items: readonly IncludeInput[],
 ): readonly { readonly pattern: string; readonly index: number }[] {
-  return items.flatMap((item, index) =>
-    typeof item === "string" && !item.startsWith(SCHEME) ? [{ pattern: item, index }] : []
-  );
+  return items.flatMap((item, index) => isFile(item) ? [{ pattern: item as string, index }] : []);
 }
 
-/** The items that name servers. */
+/** Returns the settings of the entries that name servers. They must have passed {@link checkInclude}. */
 export function includedServers(items: readonly IncludeInput[]): readonly PullSettings[] {
-  return items.flatMap((item) => {
-    const server = serverOf(item);
-    return server === undefined ? [] : [normalisePull(server)];
-  });
+  return items.flatMap((item) => isFile(item) ? [] : [xdsIncludeSchema.parse(serverOf(item))]);
 }
 
-function serverOf(item: IncludeInput): Server | undefined {
-  if (typeof item !== "string") return item;
-  return item.startsWith(SCHEME) ? { xds: item.slice(SCHEME.length) } : undefined;
-}
-
-function normalisePull(input: Server): PullSettings {
-  return {
-    url: SCHEME + input.xds,
-    ...normaliseDial(input.xds, input),
-    namespaces: input.namespaces ?? [],
-    ...normaliseWarmup(input.warmup),
-  };
-}
-
-/** What is wrong with `include`, but for what its files hold and whether they are there. */
+/** Validates each entry and rejects duplicate servers. Does not access the file system. */
 export function checkInclude(items: readonly IncludeInput[], environment: Environment): Problem[] {
-  const problems: Problem[] = [];
-  const places = new Map<string, number>();
-  items.forEach((item, index) => {
+  const firsts = new Map<string, number>();
+  return items.flatMap((item, index) => {
     const path = ["include", index];
-    const server = serverOf(item);
-    if (server === undefined) {
-      problems.push(...checkScheme(item as string, path));
-      return;
-    }
-    const at = typeof item === "string" ? path : [...path, "xds"];
-    problems.push(...checkAddress(server.xds, at, environment, { anyPort: false }));
-    const dialled = { name: SCHEME + server.xds, address: server.xds };
-    problems.push(...checkDial(server, dialled, path, environment));
-    const expanded = expandAddress(server.xds, environment);
-    const place = expanded.ok ? expanded.text : server.xds;
-    const first = places.get(place);
-    if (first !== undefined) {
-      const message = `the items ${first + 1} and ${index + 1} of \`include\` are the same server`;
-      problems.push(problem("config/duplicate", at, message, "keep one of them"));
-    }
-    places.set(place, first ?? index);
+    if (isFile(item)) return checkScheme(item as string, path);
+    const problems = checkXdsInclude(item, path, environment);
+    const { xds } = serverOf(item);
+    const expanded = expandAddress(xds, environment);
+    const server = expanded.ok ? expanded.text : xds;
+    const first = firsts.get(server);
+    firsts.set(server, first ?? index);
+    if (first === undefined) return problems;
+    const message = `the items ${first + 1} and ${index + 1} of \`include\` are the same server`;
+    return [
+      ...problems,
+      problem("config/duplicate", xdsPath(item, path), message, "keep one of them"),
+    ];
   });
-  return problems;
 }
 
-function checkScheme(pattern: string, path: readonly (string | number)[]): Problem[] {
+function checkScheme(pattern: string, path: Path): Problem[] {
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\//.exec(pattern)?.[1];
   if (scheme === undefined) return [];
   const message = `${scheme}:// is nothing that can be included`;

@@ -1,48 +1,44 @@
 /**
- * `listen` as written → listeners, and what is wrong with them.
+ * The `listen` section: the ports that sinks and clients connect to.
  *
  * @module
  */
+import * as z from "zod";
 import type { ListenSettings } from "../../model/settings.ts";
-import type { Environment } from "./expand.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
-import type { SettingsInput } from "./schema.ts";
-import { checkAccess, normaliseAccess } from "./access.ts";
-import {
-  addressOf,
-  addressPath,
-  checkAddress,
-  checkTlsFiles,
-  isOffLoopback,
-  normaliseTlsFiles,
-  warning,
-} from "./checks.ts";
+import { bearerKeys, checkAccess, listenAllow } from "./access.ts";
+import { addressPath, checkAddress, checkPlaintext, longForm, warning } from "./checks.ts";
+import type { Environment } from "./expand.ts";
+import { address, mapping, orEmpty, shorthand, toModel } from "./fields.ts";
+import { checkTlsFiles, serverTls } from "./tls.ts";
 
-/** An item of `listen` as written. */
-export type ListenInput = NonNullable<SettingsInput["listen"]>[number];
+const longListener = mapping({
+  address: address("Address of a listener."),
+  tls: serverTls.optional(),
+  ...bearerKeys,
+  allow: orEmpty(listenAllow),
+  insecure: z.boolean().describe("Whether plaintext that leaves this machine is meant.")
+    .default(false),
+}).transform(toModel<ListenSettings>("address", "tls", "allow"));
 
-/** A listener. */
-export function normaliseListener(input: ListenInput): ListenSettings {
-  if (typeof input === "string") return { address: input, allow: [], insecure: false };
-  const { address, tls, insecure } = input;
-  return {
-    address,
-    ...(tls === undefined ? {} : { tls: normaliseTlsFiles(tls) }),
-    ...normaliseAccess(input),
-    insecure: insecure ?? false,
-  };
-}
+const listenerSchema = shorthand(address("Address of a listener."), "address", longListener);
 
-/** What is wrong with the listeners. */
+/** The `listen` section. */
+export const listenSchema = z.array(listenerSchema).describe("Where sinks and clients connect.")
+  .prefault(["127.0.0.1:15010"]);
+
+type ListenInput = z.input<typeof listenerSchema>;
+
+/** Validates the listeners and rejects duplicate addresses. */
 export function checkListen(items: readonly ListenInput[], environment: Environment): Problem[] {
   const problems: Problem[] = [];
   const addresses = new Set<string>();
-  const ruled = new Set(items.filter(hasRules).map(addressOf));
+  const ruled = new Set(items.filter(hasRules).map((item) => longForm(item).address));
   items.forEach((item, index) => {
     const path = addressPath(item, ["listen", index]);
-    const address = addressOf(item);
+    const { address } = longForm(item);
     problems.push(...checkAddress(address, path, environment, { anyPort: true }));
-    // The rules of a port are found by its address as written.
+    // Port 0 may repeat, unless it has access rules: those are looked up by the written address.
     if (addresses.has(address) && (!address.endsWith(":0") || ruled.has(address))) {
       problems.push(problem("config/duplicate", path, `${address} is listened on twice`));
     }
@@ -53,7 +49,7 @@ export function checkListen(items: readonly ListenInput[], environment: Environm
 }
 
 function checkSecurity(item: ListenInput, path: Path, environment: Environment): Problem[] {
-  const long: Exclude<ListenInput, string> = typeof item === "string" ? { address: item } : item;
+  const long = longForm(item);
   const { address, tls, insecure } = long;
   const at = addressPath(item, path);
   const allowed = checkAccess(long, path, environment);
@@ -68,18 +64,4 @@ function checkSecurity(item: ListenInput, path: Path, environment: Environment):
 
 function hasRules(item: ListenInput): boolean {
   return typeof item !== "string" && (item.allow ?? item.tokens ?? item.jwt) !== undefined;
-}
-
-/** Plaintext that leaves this machine has to be meant. */
-export function checkPlaintext(
-  { address, insecure }: { readonly address: string; readonly insecure?: boolean | undefined },
-  path: Path,
-  environment: Environment,
-): Problem[] {
-  if (insecure === true || !isOffLoopback(address, environment)) return [];
-  const message =
-    `${address} is not loopback, and plaintext there can be read and changed on its way`;
-  const hint = `give \`tls\`, or, where plaintext is meant, write { address: "${address}", ` +
-    "insecure: true }";
-  return [problem("config/security", path, message, hint)];
 }

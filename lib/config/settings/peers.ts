@@ -1,48 +1,64 @@
 /**
- * `peers` as written → rules, and what is odd about them.
+ * The `peers` section: rules that select what each peer is served.
  *
  * @module
  */
+import * as z from "zod";
+import { nearest } from "../../base/nearest.ts";
 import { matchesPattern } from "../../base/pattern.ts";
 import type { PeerMatch, PeerRule, Settings } from "../../model/settings.ts";
-import { nearest } from "../../base/nearest.ts";
 import type { Problem } from "../problem.ts";
-import type { SettingsInput } from "./schema.ts";
-import { warning } from "./checks.ts";
+import { shadowed, warning } from "./checks.ts";
+import {
+  mapping,
+  namespacePatterns,
+  orEmpty,
+  rules,
+  text,
+  texts,
+  toModel,
+  wave,
+} from "./fields.ts";
 
-/** An item of `peers` as written. */
-export type PeerInput = NonNullable<SettingsInput["peers"]>[number];
-
-/** A rule. */
-export function normalisePeer(input: PeerInput): PeerRule {
-  const { match, as, namespaces, labels, revision, wave } = input;
-  return {
-    match: normaliseMatch(match),
-    ...(as === undefined ? {} : { as }),
-    namespaces: namespaces ?? [],
-    labels: labels ?? {},
-    ...(revision === undefined ? {} : { revision }),
-    ...(wave === undefined ? {} : { wave }),
-  };
+function unlessEmpty(map: Record<string, string>): Record<string, string> | undefined {
+  return Object.keys(map).length === 0 ? undefined : map;
 }
 
-/** Without what matches everybody. */
-function normaliseMatch(input: PeerInput["match"]): PeerMatch {
-  const { id, annotations, metadata, identity, listener, sink } = input;
-  return {
-    ...(id === undefined ? {} : { id }),
-    ...(isEmpty(annotations) ? {} : { annotations: annotations! }),
-    ...(isEmpty(metadata) ? {} : { metadata: metadata! }),
-    ...(identity === undefined ? {} : { identity }),
-    ...(listener === undefined ? {} : { listener }),
-    ...(sink === undefined ? {} : { sink }),
-  };
-}
+const matchSchema = mapping({
+  id: text("Node id.").optional(),
+  annotations: texts("Annotations of an MCP sink's node.").transform(unlessEmpty).optional(),
+  metadata: texts("Texts of an xDS node's metadata, for example ISTIO_VERSION.")
+    .transform(unlessEmpty).optional(),
+  identity: text("SPIFFE URI or DNS name of the client's certificate.").optional(),
+  listener: text("Address of `listen` that it dialled, as written there.").optional(),
+  sink: text("Name of the sink, where we dialled.").optional(),
+}).describe("All that is given must match; * stands for any text. {}: every peer.")
+  .transform(toModel<PeerMatch>());
 
-const isEmpty = (texts: Readonly<Record<string, string>> | undefined) =>
-  texts === undefined || Object.keys(texts).length === 0;
+const revisionText = z.string().regex(
+  /^[A-Za-z0-9](?:[-\w.]*[A-Za-z0-9])?$/,
+  "must be a label's value: letters, digits, and -_. in between",
+).max(63, "must be at most 63 characters long").describe(
+  "Its revision of Istio: objects labelled istio.io/rev with another are not for it. " +
+    "Default: what an istiod says of itself (ISTIO_REVISION).",
+);
 
-/** Equal for matches that say the same, in whatever order. */
+/** The `peers` section. */
+export const peersSchema = rules(
+  mapping({
+    match: matchSchema,
+    as: z.enum(["istio", "envoy", "grpc", "dubbo"])
+      .describe("What kind of client it is. Default: told by what it says of itself.").optional(),
+    namespaces: orEmpty(namespacePatterns("Namespaces that it gets. Default: all.")),
+    labels: texts("Labels that a resource must have. Values are text: put numbers in quotes.")
+      .default({}),
+    revision: revisionText.optional(),
+    // Stays absent if omitted, so that a sink's own wave applies.
+    wave: wave.meta({ default: 1 }).optional(),
+  }).transform(toModel<PeerRule>()),
+).describe("Rules for peers; the first that matches counts.").prefault([]);
+
+/** Returns a key that is equal for equivalent matches, regardless of key order. */
 function keyOf(match: PeerMatch): string {
   const sorted = (texts: Readonly<Record<string, string>> = {}) => Object.entries(texts).sort();
   const { annotations, metadata, ...rest } = match;
@@ -51,11 +67,11 @@ function keyOf(match: PeerMatch): string {
 
 const EVERYBODY = keyOf({});
 
-/** Rules that can never apply: of those that match the same only the first does. */
-export function checkPeers(items: readonly PeerInput[]): Problem[] {
+/** Warns of rules that never apply because an earlier rule matches the same peers. */
+export function checkPeers(input: z.input<typeof peersSchema>): Problem[] {
   const firsts = new Map<string, number>();
-  return items.flatMap((item, index) => {
-    const key = keyOf(normaliseMatch(item.match));
+  return peersSchema.parse(input).flatMap(({ match }, index) => {
+    const key = keyOf(match);
     const everybody = firsts.get(EVERYBODY);
     const first = everybody ?? firsts.get(key);
     if (first === undefined) {
@@ -63,13 +79,11 @@ export function checkPeers(items: readonly PeerInput[]): Problem[] {
       return [];
     }
     const whom = everybody === undefined ? "the same peers" : "every peer";
-    const message = `item ${index + 1} of \`peers\` never counts: item ${first + 1} matches ` +
-      `${whom}, and the first counts`;
-    return [warning("config/never", ["peers", index], message, "move it up, or take it out")];
+    return [shadowed(["peers"], index, first, whom)];
   });
 }
 
-/** Rules that name a listener or a sink that the settings do not have. */
+/** Warns of rules that name a listener or sink that does not exist. */
 export function checkPeerPlaces({ peers, listen, sinks }: Settings): Problem[] {
   const addresses = listen.map(({ address }) => address);
   const names = sinks.map(({ name }) => name);
@@ -90,14 +104,13 @@ export function checkPeerPlaces({ peers, listen, sinks }: Settings): Problem[] {
   });
 }
 
-/** Names that are told, or compared, at most. */
-const MOST_TOLD = 8;
-const MOST_COMPARED = 100;
+const MAX_LISTED = 8;
+const MAX_COMPARED = 100;
 
 function suggest(word: string, names: readonly string[]): string {
   if (names.length === 0) return "there are none";
-  const meant = nearest(word, names.slice(0, MOST_COMPARED));
+  const meant = nearest(word, names.slice(0, MAX_COMPARED));
   if (meant !== undefined) return `did you mean ${meant}?`;
-  const told = names.slice(0, MOST_TOLD).join(", ");
-  return `there is ${told}${names.length > MOST_TOLD ? ", …" : ""}`;
+  const listed = names.slice(0, MAX_LISTED).join(", ");
+  return `there is ${listed}${names.length > MAX_LISTED ? ", …" : ""}`;
 }

@@ -1,84 +1,126 @@
 /**
- * `receive` as written → its settings, and what is wrong with them.
+ * The `receive` section: the MCP ResourceSink that other sources connect to.
  *
  * @module
  */
-import { fitsIdentity } from "../../model/identity_pattern.ts";
+import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
-import type { ReceiveSettings, Settings, SourceRule, WarmupLimit } from "../../model/settings.ts";
-import { DEFAULTS } from "./defaults.ts";
-import type { Environment } from "./expand.ts";
+import { fitsIdentity } from "../../model/identity_pattern.ts";
+import {
+  DEFAULT_WARMUP,
+  type ReceiveSettings,
+  type Settings,
+  type SourceRule,
+} from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
-import type { SettingsInput } from "./schema.ts";
-import { checkAccess } from "./access.ts";
+import { bearerKeys, checkAccess } from "./access.ts";
 import {
   addressPath,
   checkAddress,
-  checkTlsFiles,
-  normaliseTlsFiles,
+  checkPlaintext,
+  longForm,
+  shadowed,
   warning,
 } from "./checks.ts";
-import { checkPlaintext } from "./listen.ts";
-import { parseDuration } from "./units.ts";
+import type { Environment } from "./expand.ts";
+import {
+  address,
+  collections,
+  duration,
+  kindNames,
+  mapping,
+  namespacePatterns,
+  orEmpty,
+  rules,
+  shorthand,
+  toModel,
+  toWarmupLimit,
+  warmup,
+} from "./fields.ts";
+import { checkTlsFiles, serverTls } from "./tls.ts";
 
-/** `receive` as written. */
-export type ReceiveInput = NonNullable<SettingsInput["receive"]>;
+const sourcePattern = z.string().regex(
+  /^\S{1,512}$/,
+  "must be the name of a source, without spaces, in which * stands for any text",
+).meta({ examples: ["spiffe://example.org/edge/*", "edge-fra-*"] });
 
-type LongReceive = Exclude<ReceiveInput, string>;
+const EMPTY_FROM =
+  "must not be empty: that could mean nobody or everybody; leave it out for every source, or take out `receive` for none";
 
-const longForm = (input: ReceiveInput): LongReceive =>
-  typeof input === "string" ? { address: input } : input;
+const longSourceRule = mapping({
+  source: sourcePattern.describe("Names of sources."),
+  namespaces: orEmpty(namespacePatterns("Namespaces that they may fill. Default: all.")),
+  kinds: kindNames("Kinds that they may give. Default: all.").optional(),
+  site: z.string().regex(/^[\w.-]{1,63}$/, "must be 1 to 63 letters, digits, '-', '_' or '.'")
+    .describe("Groups the sources into a site (an HA pair). A connected member is served.")
+    .optional(),
+}).transform(toModel<SourceRule>());
 
-/** What being a ResourceSink is set to. */
-export function normaliseReceive(input: ReceiveInput): ReceiveSettings {
-  const { address, tls, insecure, from, tokens, jwt, merge, keep, collections } = longForm(input);
-  const { expect, warmup } = longForm(input);
-  return {
-    address,
-    ...(tls === undefined ? {} : { tls: normaliseTlsFiles(tls) }),
-    insecure: insecure ?? false,
-    from: from?.map(normaliseSource) ?? [],
-    tokens: tokens ?? {},
-    ...(jwt && { jwt }),
-    merge: merge ?? DEFAULTS.merge,
-    ...(keep === undefined ? {} : { keep: parseDuration(keep)! }),
-    ...(expect && { expect }),
-    ...normaliseWarmup(warmup),
-    collections: collections ?? [],
-  };
-}
+const sourceRule = shorthand(
+  sourcePattern.describe("Sources that may fill every namespace."),
+  "source",
+  longSourceRule,
+);
 
-/** Converts a validated `warmup` value to the settings field of the same name. */
-export function normaliseWarmup(warmup: string | undefined): { readonly warmup?: WarmupLimit } {
-  if (warmup === undefined) return {};
-  return { warmup: warmup === "unlimited" ? warmup : parseDuration(warmup)! };
-}
+const from = rules(sourceRule).min(1, EMPTY_FROM).describe(
+  "Which sources are taken in, and what they may fill; the first that matches counts. A source is named by its " +
+    "certificate's SPIFFE URI or DNS name, its token's name, jwt:SUBJECT, its instance or its address. Default: all.",
+);
 
-function normaliseSource(input: NonNullable<LongReceive["from"]>[number]): SourceRule {
-  if (typeof input === "string") return { source: input, namespaces: [] };
-  const { source, namespaces = [], kinds, site } = input;
-  return { source, namespaces, ...(kinds && { kinds }), ...(site && { site }) };
-}
+const longReceive = mapping({
+  address: address("Where sources dial in."),
+  tls: serverTls.optional(),
+  insecure: z.boolean().describe(
+    "Whether it is meant that sources can prove nothing, or use plaintext.",
+  ).default(false),
+  from: orEmpty(from),
+  ...bearerKeys,
+  tokens: bearerKeys.tokens.default({}),
+  merge: z.enum(["endpoints", "refuse"]).describe(
+    "What becomes of equal hosts in entries of different names.",
+  ).default("refuse"),
+  keep: duration(
+    "How long the set of a source that is away is kept. Default: for ever.",
+    "1s",
+    "87600h",
+  ).optional(),
+  expect: rules(sourcePattern).describe(
+    "Sources and sites that warm-up waits for. Default: the literal names in `from` and `tokens`, else the first source.",
+  ).optional(),
+  warmup: warmup.meta({ default: `${DEFAULT_WARMUP / 1000}s` }).transform(toWarmupLimit)
+    .optional(),
+  collections: collections("MCP collections asked for; empty: all."),
+}, { elsewhere: { allow: "`from` says which sources are taken in" } })
+  .transform(toModel<ReceiveSettings>());
 
-/** What is wrong with `receive`. */
-export function checkReceive(input: ReceiveInput, environment: Environment): Problem[] {
+/** The `receive` section. */
+export const receiveSchema = shorthand(address("Where sources dial in."), "address", longReceive)
+  .describe("Be a ResourceSink for other sources. Default: not.");
+
+/** Validates the receiver's address, authentication and source rules. */
+export function checkReceive(
+  input: z.input<typeof receiveSchema> | undefined,
+  environment: Environment,
+): Problem[] {
+  if (input === undefined) return [];
   const path = ["receive"];
   const long = longForm(input);
+  const receive = receiveSchema.parse(input);
   const at = addressPath(input, path);
   return [
     ...checkAddress(long.address, at, environment, { anyPort: true }),
     ...(long.tls === undefined
       ? checkPlaintext(long, at, environment)
       : checkTlsFiles(long.tls, [...path, "tls"], environment)),
-    ...checkIdentity(long, path),
-    ...checkFrom(long.from ?? [], [...path, "from"]),
-    ...checkSites(long.from ?? [], [...path, "from"]),
-    ...checkExpect(long, [...path, "expect"]),
+    ...checkIdentity(receive, path),
+    ...checkFrom(receive.from, [...path, "from"]),
+    ...checkSites(receive.from, [...path, "from"]),
+    ...checkExpect(receive, [...path, "expect"]),
     ...checkAccess(long, path, environment),
   ];
 }
 
-/** Whether something else listens where sources are to dial in. */
+/** Rejects a receiver address that `listen` or `admin` also uses. */
 export function checkReceivePlace({ receive, listen, admin }: Settings): Problem[] {
   if (receive === undefined || receive.address.endsWith(":0")) return [];
   const { address } = receive;
@@ -92,24 +134,23 @@ export function checkReceivePlace({ receive, listen, admin }: Settings): Problem
   return [problem("config/duplicate", ["receive"], message, "give one of them another port")];
 }
 
-/** TLS alone keeps others from listening in, but lets anybody in. */
-function checkIdentity({ tls, tokens, jwt, insecure }: LongReceive, path: Path): Problem[] {
-  if (tls === undefined || typeof tls === "string" || tls.ca !== undefined) return [];
-  if (insecure === true || jwt !== undefined || Object.keys(tokens ?? {}).length > 0) return [];
+/** TLS without a CA or tokens encrypts the connection but admits any source. */
+function checkIdentity({ tls, tokens, jwt, insecure }: ReceiveSettings, path: Path): Problem[] {
+  if (tls?.kind !== "files" || tls.ca !== undefined) return [];
+  if (insecure || jwt !== undefined || Object.keys(tokens).length > 0) return [];
   const message = "`tls` has no `ca` and there are no `tokens`, so no source can prove who it is";
   const hint = "give `ca` or `tokens`, or, where anybody may fill in anything, `insecure: true`";
   return [problem("config/security", [...path, "tls"], message, hint)];
 }
 
 /** Members of a site replace each other's resources, so they need equal permissions. */
-function checkSites(from: NonNullable<LongReceive["from"]>, path: Path): Problem[] {
-  const rules = from.map(normaliseSource);
+function checkSites(from: readonly SourceRule[], path: Path): Problem[] {
   const permissions = ({ namespaces, kinds }: SourceRule) =>
     JSON.stringify([namespaces.toSorted(), kinds?.toSorted()]);
-  return rules.flatMap((rule, index) => {
+  return from.flatMap((rule, index) => {
     if (rule.site === undefined) return [];
-    const first = rules.findIndex(({ site }) => site === rule.site);
-    if (permissions(rules[first]!) === permissions(rule)) return [];
+    const first = from.findIndex(({ site }) => site === rule.site);
+    if (permissions(from[first]!) === permissions(rule)) return [];
     const message = `items ${first + 1} and ${index + 1} of \`from\` give members of the site ` +
       `${rule.site} different permissions`;
     const hint = "use the same `namespaces` and `kinds` for every member of a site";
@@ -117,15 +158,14 @@ function checkSites(from: NonNullable<LongReceive["from"]>, path: Path): Problem
   });
 }
 
-/** Only a warning: a leftover entry must not block the revocation of a source. */
-function checkExpect({ expect = [], from }: LongReceive, path: Path): Problem[] {
-  if (from === undefined) return [];
-  const rules = from.map(normaliseSource);
+/** Only warns, because a leftover entry must not block the revocation of a source. */
+function checkExpect({ expect = [], from }: ReceiveSettings, path: Path): Problem[] {
+  if (from.length === 0) return [];
   return expect.flatMap((name, index) => {
     const admits = ({ source, site }: SourceRule) =>
       (site !== undefined && [site, `site://${site}`].includes(name)) ||
       matchesPattern(source, name) || fitsIdentity(source, name);
-    if (name.includes("*") || name.startsWith("xds://") || rules.some(admits)) return [];
+    if (name.includes("*") || name.startsWith("xds://") || from.some(admits)) return [];
     const message = `warm-up waits for ${JSON.stringify(name)}, which \`from\` does not admit`;
     return [
       warning("config/never", [...path, index], message, "correct the name, or add it to `from`"),
@@ -133,11 +173,10 @@ function checkExpect({ expect = [], from }: LongReceive, path: Path): Problem[] 
   });
 }
 
-function checkFrom(from: NonNullable<LongReceive["from"]>, path: Path): Problem[] {
+function checkFrom(from: readonly SourceRule[], path: Path): Problem[] {
   const firsts = new Map<string, number>();
   let everything: number | undefined;
-  return from.flatMap((item, index) => {
-    const { source } = normaliseSource(item);
+  return from.flatMap(({ source }, index) => {
     const first = everything ?? firsts.get(source);
     if (first === undefined) {
       firsts.set(source, index);
@@ -145,8 +184,6 @@ function checkFrom(from: NonNullable<LongReceive["from"]>, path: Path): Problem[
       return [];
     }
     const whom = everything === undefined ? "the same sources" : "every source";
-    const message = `item ${index + 1} of \`from\` never counts: item ${first + 1} matches ` +
-      `${whom}, and the first counts`;
-    return [warning("config/never", [...path, index], message, "move it up, or take it out")];
+    return [shadowed(path, index, first, whom)];
   });
 }

@@ -1,112 +1,76 @@
 /**
- * The schema of the configuration: of the file that `--config` names (or the files in the folder that
- * it names) and of the files that these include.
+ * The schemas of `--config` files and of the files that they include. Sections without checks of
+ * their own are declared here.
  *
  * @module
  */
 import * as z from "zod";
-import { DEFAULTS } from "./defaults.ts";
-import { adminAllow, bearerKeys } from "./schema_access.ts";
-import { includeSchema, sinkSchema } from "./schema_dial.ts";
-import { envoySchema } from "./schema_envoy.ts";
-import { limitsSchema } from "./limits.ts";
-import { listenSchema, serverTls } from "./schema_listen.ts";
-import { duration, mapping, text } from "./fields.ts";
-import { peersSchema } from "./schema_peers.ts";
-import { receiveSchema } from "./schema_receive.ts";
-import { alertsSchema, rolloutShape, verifySchema } from "./schema_rollout.ts";
+import type { DefaultSettings, LogSettings, WatchSettings } from "../../model/settings.ts";
 import { namespaceName, serviceSchema } from "../services/schema.ts";
-import { address } from "./schema_shared.ts";
+import { adminSchema } from "./admin.ts";
+import { envoySchema } from "./envoy.ts";
+import { duration, mapping, plainName, text, toModel } from "./fields.ts";
+import { alertsSchema, verifySchema } from "./http_calls.ts";
+import { includeSchema } from "./include.ts";
+import { limitsSchema } from "./limits.ts";
+import { listenSchema } from "./listen.ts";
+import { peersSchema } from "./peers.ts";
+import { pushSchema } from "./push.ts";
+import { receiveSchema } from "./receive.ts";
+import { sinksSchema } from "./sinks.ts";
 
-const settingsShape = {
-  instance: z.string().regex(
-    /^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/,
-    "must be letters, digits, and -_. in between",
-  ).max(253, "must be at most 253 characters long")
-    .describe("Our name to peers. Default: the host name.").optional(),
+/** All settings. The output has defaults applied and units converted. */
+export const settingsSchema = mapping({
+  instance: plainName.describe("Our name to peers. Default: the host name.").optional(),
   defaults: mapping({
-    namespace: namespaceName("Namespace of services that name none.")
-      .meta({ default: DEFAULTS.namespace }).optional(),
+    namespace: namespaceName("Namespace of services that name none.").default("default"),
     domain: z.string().regex(
       /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/,
       "must be a domain name in lower case, without a dot at the ends",
-    ).meta({ description: "Domain of hosts that are made from names.", default: DEFAULTS.domain })
-      .optional(),
+    ).describe("Domain of hosts that are made from names.").default("svc.cluster.local"),
     exportTo: z.array(text("A namespace, . for the service's own, * for all."))
-      .meta({ description: "Namespaces that see a service.", default: DEFAULTS.exportTo })
-      .optional(),
-  }).describe("What services get that do not say it themselves.").optional(),
-  // Each is looked up at every load and poll; tens of thousands of them take seconds.
-  include: z.array(includeSchema)
-    .max(5000, "must have at most 5000 items; name a folder or a pattern instead")
-    .describe("Further files with services, relative to this file, and other servers.").optional(),
-  listen: listenSchema.optional(),
-  peers: peersSchema.optional(),
-  sinks: z.array(sinkSchema).describe("ResourceSinks that are dialled.").optional(),
-  receive: receiveSchema.describe("Be a ResourceSink for other sources. Default: not.").optional(),
-  push: mapping({
-    quiet: duration(
-      "A change waits until the files have been quiet for this long.",
-      DEFAULTS.quiet,
-      { min: "0", max: "1m" },
-    ).optional(),
-    max: duration("But never longer than this.", DEFAULTS.max, { min: "1ms", max: "10m" })
-      .optional(),
-    guard: z.number().min(0, "must be from 0 to 1").max(1, "must be from 0 to 1").meta({
-      description: "Share of the published resources that one load may remove unconfirmed.",
-      default: DEFAULTS.guard,
-    }).optional(),
-    ...rolloutShape,
-  }).describe("When a change is pushed.").optional(),
-  verify: verifySchema.optional(),
-  alerts: alertsSchema.optional(),
-  envoy: envoySchema.optional(),
+      .describe("Namespaces that see a service.").default(["*"]),
+  }).describe("What services get that do not say it themselves.")
+    .transform(toModel<DefaultSettings>()).prefault({}),
+  include: includeSchema,
+  listen: listenSchema,
+  peers: peersSchema,
+  sinks: sinksSchema,
+  receive: receiveSchema.optional(),
+  push: pushSchema,
+  verify: verifySchema,
+  alerts: alertsSchema,
+  envoy: envoySchema,
   watch: mapping({
-    poll: duration(
-      "How often files are compared even without an event.",
-      DEFAULTS.poll,
-      { min: "100ms", max: "1h" },
-    ).optional(),
-  }).describe("How files are watched.").optional(),
-  limits: limitsSchema.optional(),
-  admin: z.union([
-    address("Address of the admin listener."),
-    z.literal(false).describe("No admin listener."),
-    mapping({
-      address: address("Address of the admin listener."),
-      tls: serverTls.optional(),
-      ...bearerKeys,
-      allow: adminAllow.optional(),
-    }),
-  ]).meta({
-    description: "Health, metrics and status over HTTP; false: none.",
-    default: DEFAULTS.admin,
-  }).optional(),
+    poll: duration("How often files are compared even without an event.", "100ms", "1h")
+      .prefault("5s"),
+  }).describe("How files are watched.").transform(toModel<WatchSettings>()).prefault({}),
+  limits: limitsSchema,
+  admin: adminSchema,
   log: mapping({
-    level: z.enum(["debug", "info", "warn", "error"])
-      .meta({ description: "Least level that is logged.", default: DEFAULTS.logLevel }).optional(),
-    format: z.enum(["text", "json"])
-      .meta({ description: "Text for people or JSON lines.", default: DEFAULTS.logFormat })
-      .optional(),
-  }).describe("How and how much is logged.").optional(),
+    level: z.enum(["debug", "info", "warn", "error"]).describe("Least level that is logged.")
+      .default("info"),
+    format: z.enum(["text", "json"]).describe("Text for people or JSON lines.").default("text"),
+  }).describe("How and how much is logged.").transform(toModel<LogSettings>()).prefault({}),
   mcp: mapping({
-    unknownCollection: z.enum(["empty", "error"]).meta({
-      description: "Answer to a request for a collection that is not served.",
-      default: DEFAULTS.unknownCollection,
-    }).optional(),
-  }).describe("The MCP ResourceSource.").optional(),
-};
+    unknownCollection: z.enum(["empty", "error"])
+      .describe("Answer to a request for a collection that is not served.").default("empty"),
+  }).describe("The MCP ResourceSource.").prefault({}),
+});
 
-/** Top-level keys of a `--config` file besides `services`. */
-export const SETTING_KEYS = Object.keys(settingsShape) as (keyof typeof settingsShape)[];
+/** Settings as written: well-formed, but without defaults or conversions. */
+export type SettingsInput = z.input<typeof settingsSchema>;
 
-/** A `--config` file, services unchecked: they are checked one by one, and only where they changed. */
+/** The top-level keys of a `--config` file other than `services`. */
+export const SETTING_KEYS = Object.keys(settingsSchema.shape) as (keyof SettingsInput)[];
+
+/** A `--config` file. Its services are validated separately, and only when they change. */
 export const configFileSchema = mapping({
-  ...settingsShape,
+  ...settingsSchema.shape,
   services: z.array(z.unknown()).optional(),
 });
 
-/** An included file, services unchecked. */
+/** An included file. Its services are validated separately. */
 export const includedFileSchema = mapping({ services: z.array(z.unknown()) }, {
   elsewhere: Object.fromEntries(
     SETTING_KEYS.map((
@@ -115,11 +79,8 @@ export const includedFileSchema = mapping({ services: z.array(z.unknown()) }, {
   ),
 });
 
-/** The whole `--config` file, for editors. */
+/** A `--config` file including its services, for editors. */
 export const wholeFileSchema = mapping({
-  ...settingsShape,
+  ...settingsSchema.shape,
   services: z.array(serviceSchema).describe("The services.").optional(),
 });
-
-/** Settings as written, of the right form. */
-export type SettingsInput = Omit<z.infer<typeof configFileSchema>, "services">;

@@ -1,155 +1,91 @@
 /**
- * Settings as written → settings with every default filled in.
+ * Validates the settings of a configuration and converts them to the model.
  *
  * @module
  */
-import { BOUND_NAMES, DEFAULT_BOUNDS } from "../../model/bounds.ts";
-import type {
-  DefaultSettings,
-  LimitSettings,
-  PushSettings,
-  Settings,
-} from "../../model/settings.ts";
-import { DEFAULTS } from "./defaults.ts";
+import type { Settings } from "../../model/settings.ts";
+import type { Problem } from "../problem.ts";
+import { checkAdmin } from "./admin.ts";
+import { checkEnvoy } from "./envoy.ts";
 import type { Environment } from "./expand.ts";
-import { type Problem, problem } from "../problem.ts";
-import type { SettingsInput } from "./schema.ts";
-import { checkAdminAccess, normaliseAdminAccess } from "./access.ts";
-import { addressOf, addressPath, checkAddress, isOffLoopback, warning } from "./checks.ts";
-import { checkEnvoy, normaliseEnvoy } from "./envoy.ts";
-import { checkSinks, normaliseSink } from "./dial.ts";
+import { toModel } from "./fields.ts";
+import { checkAlerts, checkVerify } from "./http_calls.ts";
 import { checkInclude, includedFiles, includedServers } from "./include.ts";
-import { checkListen, normaliseListener } from "./listen.ts";
-import { checkPeers, normalisePeer } from "./peers.ts";
-import { checkReceive, normaliseReceive } from "./receive.ts";
-import { checkCalls, normaliseCalls, normaliseRollout } from "./http_calls.ts";
-import { parseDuration, parseSize } from "./units.ts";
+import { checkListen } from "./listen.ts";
+import { checkPeers } from "./peers.ts";
+import { checkPush } from "./push.ts";
+import { checkReceive } from "./receive.ts";
+import { type SettingsInput, settingsSchema } from "./schema.ts";
+import { checkSinks } from "./sinks.ts";
 
-/** What stands in for settings that are not written. */
+/** Supplies the values of settings that are not written. */
 export interface SettingsContext {
-  /** `instance` where none is written. */
+  /** The default of `instance`. */
   readonly hostName: string;
-  /** Settings of the last good configuration, in place of the defaults: for what could not be read this time. */
+  /** The last good settings. They replace the defaults while a file cannot be loaded. */
   readonly fallback?: Settings;
 }
 
-/** The settings of a configuration. The input has passed {@link checkSettings}. */
-export function normaliseSettings(input: SettingsInput, context: SettingsContext): Settings {
-  const { fallback } = context;
-  const admin = input.admin === undefined ? keepAdmin(fallback) : adminOf(input.admin);
-  const adminAccess = input.admin === undefined
-    ? fallback?.adminAccess
-    : normaliseAdminAccess(input.admin);
-  const receive = input.receive === undefined ? fallback?.receive : normaliseReceive(input.receive);
-  return {
-    defaults: normaliseDefaults(input.defaults, fallback?.defaults),
-    include: input.include === undefined
-      ? fallback?.include ?? []
-      : includedFiles(input.include).map(({ pattern }) => pattern),
-    instance: input.instance ?? fallback?.instance ?? context.hostName,
-    listen: input.listen?.map(normaliseListener) ?? fallback?.listen ??
-      DEFAULTS.listen.map(normaliseListener),
-    peers: input.peers?.map(normalisePeer) ?? fallback?.peers ?? [],
-    sinks: input.sinks?.map(normaliseSink) ?? fallback?.sinks ?? [],
-    pull: input.include === undefined ? fallback?.pull ?? [] : includedServers(input.include),
-    ...(receive === undefined ? {} : { receive }),
-    push: normalisePush(input.push, fallback?.push),
-    ...normaliseCalls(input, fallback),
-    envoy: normaliseEnvoy(input.envoy, fallback?.envoy),
-    watch: input.watch === undefined && fallback !== undefined
-      ? fallback.watch
-      : { poll: parseDuration(input.watch?.poll ?? DEFAULTS.poll)! },
-    limits: normaliseLimits(input.limits, fallback?.limits),
-    ...(admin === undefined ? {} : { admin }),
-    ...(adminAccess && { adminAccess }),
-    log: input.log === undefined && fallback !== undefined ? fallback.log : {
-      level: input.log?.level ?? DEFAULTS.logLevel,
-      format: input.log?.format ?? DEFAULTS.logFormat,
-    },
-    unknownCollection: input.mcp?.unknownCollection ?? fallback?.unknownCollection ??
-      DEFAULTS.unknownCollection,
-  };
-}
+/** The top-level key that each field of the model comes from, in stored order. */
+const KEY_OF_FIELD: Readonly<Record<keyof Settings, keyof SettingsInput>> = {
+  defaults: "defaults",
+  include: "include",
+  instance: "instance",
+  listen: "listen",
+  peers: "peers",
+  sinks: "sinks",
+  pull: "include",
+  receive: "receive",
+  push: "push",
+  verify: "verify",
+  webhook: "alerts",
+  envoy: "envoy",
+  watch: "watch",
+  limits: "limits",
+  admin: "admin",
+  adminAccess: "admin",
+  log: "log",
+  unknownCollection: "mcp",
+};
 
-function normalisePush(input: SettingsInput["push"], fallback?: PushSettings): PushSettings {
-  if (input === undefined && fallback !== undefined) return fallback;
-  return {
-    quiet: parseDuration(input?.quiet ?? DEFAULTS.quiet)!,
-    max: parseDuration(input?.max ?? DEFAULTS.max)!,
-    guard: input?.guard ?? DEFAULTS.guard,
-    ...normaliseRollout(input),
-  };
-}
+const FIELDS = Object.keys(KEY_OF_FIELD) as (keyof Settings)[];
 
-function normaliseLimits(input: SettingsInput["limits"], fallback?: LimitSettings): LimitSettings {
-  if (input === undefined && fallback !== undefined) return fallback;
-  const written = BOUND_NAMES.flatMap((name) => {
-    const value = input?.[name];
-    if (value === undefined) return [];
-    const read = typeof value === "number" ? value : parseSize(value) ?? parseDuration(value)!;
-    return read === DEFAULT_BOUNDS[name] ? [] : [[name, read]];
+/** Converts written settings to the model. The input must have passed {@link checkSettings}. */
+export function normaliseSettings(
+  input: SettingsInput,
+  { hostName, fallback }: SettingsContext,
+): Settings {
+  const { include = [], ...written } = input;
+  const { instance = hostName, alerts, admin, mcp, ...sections } = settingsSchema.parse(written);
+  const settings = toModel<Settings>(...FIELDS)({
+    ...sections,
+    ...admin,
+    ...mcp,
+    instance,
+    include: includedFiles(include).map(({ pattern }) => pattern),
+    pull: includedServers(include),
+    webhook: alerts,
   });
-  return {
-    ...Object.fromEntries(written),
-    file: parseSize(input?.file ?? DEFAULTS.file)!,
-    message: parseSize(input?.message ?? DEFAULTS.message)!,
-  };
+  if (fallback === undefined) return settings;
+  // An empty `mcp` section counts as not written.
+  const keys = { ...input, mcp: input.mcp?.unknownCollection };
+  const missing = FIELDS.filter((field) => keys[KEY_OF_FIELD[field]] === undefined);
+  const kept = Object.fromEntries(missing.map((field) => [field, fallback[field]]));
+  return toModel<Settings>(...FIELDS)({ ...settings, ...kept });
 }
 
-/** What services get that do not say it themselves. */
-export function normaliseDefaults(
-  input: SettingsInput["defaults"],
-  fallback?: DefaultSettings,
-): DefaultSettings {
-  if (input === undefined && fallback !== undefined) return fallback;
-  return {
-    namespace: input?.namespace ?? DEFAULTS.namespace,
-    domain: input?.domain ?? DEFAULTS.domain,
-    exportTo: input?.exportTo ?? DEFAULTS.exportTo,
-  };
-}
-
-/** What a schema cannot say: variables that are set, addresses that are addresses, names that are unique. */
+/** Runs the checks that involve several keys or the environment. The input must match the schema. */
 export function checkSettings(input: SettingsInput, environment: Environment): readonly Problem[] {
   return [
     ...checkInclude(input.include ?? [], environment),
     ...checkListen(input.listen ?? [], environment),
     ...checkAdmin(input.admin, environment),
     ...checkPush(input.push),
-    ...checkCalls(input, environment),
+    ...checkVerify(input.verify, environment),
+    ...checkAlerts(input.alerts, environment),
     ...checkEnvoy(input.envoy),
     ...checkSinks(input.sinks ?? [], environment),
-    ...(input.receive === undefined ? [] : checkReceive(input.receive, environment)),
-    ...checkPeers(input.peers ?? []),
+    ...checkReceive(input.receive, environment),
+    ...checkPeers(input.peers),
   ];
-}
-
-function checkAdmin(admin: SettingsInput["admin"], environment: Environment): Problem[] {
-  if (admin === undefined || admin === false) return [];
-  const [address, path] = [addressOf(admin), addressPath(admin, ["admin"])];
-  const problems = checkAddress(address, path, environment, { anyPort: true });
-  if (typeof admin !== "string") {
-    problems.push(...checkAdminAccess(admin, environment));
-    if (admin.tls !== undefined) return problems;
-  }
-  if (!isOffLoopback(address, environment)) return problems;
-  const message =
-    "`admin` can be reached from other machines, in plaintext: whoever is on the way " +
-    "can read the status, and take the token that confirms what is held";
-  const hint = "give `tls`, or keep it on loopback and reach it through a tunnel";
-  return [...problems, warning("config/security", path, message, hint)];
-}
-
-function checkPush(push: SettingsInput["push"]): Problem[] {
-  const [quiet, max] = [push?.quiet ?? "0", push?.max ?? DEFAULTS.max];
-  if (parseDuration(quiet)! <= parseDuration(max)!) return [];
-  return [problem("config/value", ["push", "quiet"], "`quiet` must not be longer than `max`")];
-}
-
-function adminOf(input: NonNullable<SettingsInput["admin"]>): string | undefined {
-  return input === false ? undefined : addressOf(input);
-}
-
-function keepAdmin(fallback: Settings | undefined): string | undefined {
-  return fallback === undefined ? DEFAULTS.admin : fallback.admin;
 }

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { requestProxy } from "../../../lib/config/settings/environment_proxy.ts";
-import { checkSinks } from "../../../lib/config/settings/dial.ts";
+import { checkSinks } from "../../../lib/config/settings/sinks.ts";
 import { expandDial } from "../../../lib/config/settings/expand_dial.ts";
 
 type Variables = Readonly<Record<string, string>>;

@@ -1,0 +1,62 @@
+/**
+ * The `admin` section: the listener for health, metrics and status.
+ *
+ * @module
+ */
+import * as z from "zod";
+import type { AdminAccess, Settings } from "../../model/settings.ts";
+import { type Problem, problem } from "../problem.ts";
+import { adminAllow, bearerKeys, checkAccess } from "./access.ts";
+import { addressPath, checkAddress, isOffLoopback, longForm, warning } from "./checks.ts";
+import type { Environment } from "./expand.ts";
+import { address, mapping, orEmpty, toModel } from "./fields.ts";
+import { checkTlsFiles, serverTls } from "./tls.ts";
+
+const adminAddress = address("Address of the admin listener.");
+
+/** The `admin` section. Without `tls` and `allow`, only the token in the store protects the port. */
+export const adminSchema = z.union([
+  adminAddress,
+  z.literal(false).describe("No admin listener."),
+  mapping({
+    address: adminAddress,
+    tls: serverTls.optional(),
+    ...bearerKeys,
+    allow: orEmpty(adminAllow),
+  }),
+]).describe("Health, metrics and status over HTTP; false: none.").prefault("127.0.0.1:15014")
+  .transform((input): Pick<Settings, "admin" | "adminAccess"> => {
+    if (input === false) return {};
+    if (typeof input === "string") return { admin: input };
+    const { address: admin, ...access } = input;
+    if (access.tls === undefined && access.allow.length === 0) return { admin };
+    return { admin, adminAccess: toModel<AdminAccess>("allow", "tokens", "jwt")(access) };
+  });
+
+/** Validates the admin listener, and warns if other machines can reach it in plaintext. */
+export function checkAdmin(
+  admin: z.input<typeof adminSchema>,
+  environment: Environment,
+): Problem[] {
+  if (admin === undefined || admin === false) return [];
+  const long = longForm(admin);
+  const { address, tls, tokens, jwt, allow } = long;
+  const at = addressPath(admin, ["admin"]);
+  const problems = [
+    ...checkAddress(address, at, environment, { anyPort: true }),
+    ...checkAccess(long, ["admin"], environment),
+    ...checkTlsFiles(tls, ["admin", "tls"], environment),
+  ];
+  if (allow === undefined && (tokens ?? jwt) !== undefined) {
+    const message = "on `admin` tokens count only where `allow` names their holders";
+    const hint = "add allow: [{ token: NAME }] or [{ jwt: SUBJECT }]";
+    problems.push(problem("config/security", ["admin"], message, hint));
+  }
+  if (tls === undefined && isOffLoopback(address, environment)) {
+    const message = "`admin` can be reached from other machines, in plaintext: whoever is on the " +
+      "way can read the status, and take the token that confirms what is held";
+    const hint = "give `tls`, or keep it on loopback and reach it through a tunnel";
+    problems.push(warning("config/security", at, message, hint));
+  }
+  return problems;
+}

@@ -1,0 +1,85 @@
+/**
+ * The `sinks` section: the MCP ResourceSinks that Pinnace dials.
+ *
+ * @module
+ */
+import * as z from "zod";
+import type { SinkSettings } from "../../model/settings.ts";
+import { type Path, type Problem, problem } from "../problem.ts";
+import { addressPath, checkAddress, longForm, warning } from "./checks.ts";
+import { checkDial, dialKeys } from "./dial.ts";
+import type { Environment } from "./expand.ts";
+import {
+  address,
+  collections,
+  duration,
+  mapping,
+  orEmpty,
+  shorthand,
+  toModel,
+  wave,
+} from "./fields.ts";
+
+const longSink = mapping({
+  name: z.string()
+    .regex(
+      /^[A-Za-z0-9](?:[\w.:-]*[A-Za-z0-9])?$/,
+      "must be letters, digits, and -_.: in between",
+    )
+    .max(128, "must be at most 128 characters long")
+    .describe("Unique name in logs, metrics and status. Default: the address.").optional(),
+  address: address("Every address behind the host gets a stream of its own."),
+  ...dialKeys,
+  heartbeat: duration("A stream idle this long is asked for a sign of life.", "100ms", "1h")
+    .prefault("30s"),
+  collections: collections("MCP collections that the sink may have; empty: all."),
+  wave: wave.default(1),
+}).transform(({ name, ...sink }) => ({ name: name ?? sink.address, ...sink }))
+  .transform(toModel<SinkSettings>());
+
+/** One MCP sink entry. */
+export const mcpSinkSchema = shorthand(
+  address("Address of a sink, which is also its name."),
+  "address",
+  longSink,
+);
+
+type McpSinkInput = z.input<typeof mcpSinkSchema>;
+
+/** Validates the MCP sink entry at `path`. */
+export function checkMcpSink(entry: McpSinkInput, path: Path, environment: Environment): Problem[] {
+  const sink = mcpSinkSchema.parse(entry);
+  return [
+    ...checkAddress(sink.address, addressPath(entry, path), environment, { anyPort: false }),
+    ...checkDial(longForm(entry), sink, path, environment),
+  ];
+}
+
+/** The `sinks` section. */
+export const sinksSchema = orEmpty(
+  z.array(mcpSinkSchema).describe("ResourceSinks that are dialled."),
+);
+
+/** Validates each entry, rejects duplicate names and warns of duplicate addresses. */
+export function checkSinks(sinks: readonly McpSinkInput[], environment: Environment): Problem[] {
+  const problems: Problem[] = [];
+  const names = new Map<string, number>();
+  const addresses = new Map<string, number>();
+  sinks.forEach((input, index) => {
+    const sink = mcpSinkSchema.parse(input);
+    const path = ["sinks", index];
+    problems.push(...checkMcpSink(input, path, environment));
+    const namesake = names.get(sink.name);
+    const neighbour = addresses.get(sink.address);
+    if (namesake !== undefined) {
+      const message = `two sinks are named ${sink.name}, items ${namesake + 1} and ${index + 1}`;
+      problems.push(problem("config/duplicate", path, message, "give one of them another `name`"));
+    } else if (neighbour !== undefined) {
+      const message = `the sinks ${neighbour + 1} and ${index + 1} have the same address`;
+      problems.push(warning("config/duplicate", path, message));
+    }
+    names.set(sink.name, index);
+    addresses.set(sink.address, index);
+  });
+  return problems;
+}
