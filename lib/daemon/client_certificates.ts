@@ -7,8 +7,7 @@
 import { errorMessage } from "../base/error_message.ts";
 import type { StatusCertificate } from "../admin/status.ts";
 import { expandTls } from "../config/settings/expand_dial.ts";
-import type { HttpSettings } from "../model/rollout_settings.ts";
-import type { Settings, TlsFiles } from "../model/settings.ts";
+import type { HttpSettings, Settings, TlsFiles } from "../model/settings.ts";
 import type { Clock } from "../base/clock.ts";
 import { readClientFiles } from "../net/tls/client_tls.ts";
 import { dateOf } from "../net/tls/date_of.ts";

@@ -7,7 +7,7 @@
 import { isMapping } from "../base/is_mapping.ts";
 import { kindByTypeUrl } from "../model/kind.ts";
 import { matchesPattern } from "../base/pattern.ts";
-import type { VerifySettings } from "../model/rollout_settings.ts";
+import type { VerifySettings } from "../model/settings.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Member } from "../rollout/member.ts";
 import { type HeldObject, ReadBack } from "../rollout/read_back.ts";

@@ -6,8 +6,7 @@
 import { observers } from "../server/session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
-import type { VerifySettings } from "../model/rollout_settings.ts";
-import type { Settings } from "../model/settings.ts";
+import type { Settings, VerifySettings } from "../model/settings.ts";
 import { monotonicClock } from "../base/clock.ts";
 import type { Member } from "../rollout/member.ts";
 import type { Alert } from "../publish/publishing.ts";

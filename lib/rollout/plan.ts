@@ -5,8 +5,7 @@
  * @module
  */
 import type { Outcome } from "../publish/publishing.ts";
-import { DEFAULT_WAVES } from "../model/rollout_settings.ts";
-import type { Settings } from "../model/settings.ts";
+import { DEFAULT_WAVES, type Settings } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";
 import { Wave, type WavePolicy, type WaveState } from "./wave.ts";

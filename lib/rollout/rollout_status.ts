@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { DEFAULT_WAVES } from "../model/rollout_settings.ts";
+import { DEFAULT_WAVES } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";
 import type { Pin, Plan } from "./plan.ts";

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { WaveSettings } from "../model/rollout_settings.ts";
+import type { WaveSettings } from "../model/settings.ts";
 import { Difference, sameContent } from "../snapshot/difference.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member, Nack } from "./member.ts";

@@ -7,7 +7,7 @@ import { requestProxy } from "../../config/settings/environment_proxy.ts";
 import { expandTls } from "../../config/settings/expand_dial.ts";
 import { expandFile, type Unexpandable } from "../../config/settings/expand_files.ts";
 import { expandUrl } from "../../config/settings/expand_url.ts";
-import type { HttpSettings } from "../../model/rollout_settings.ts";
+import type { HttpSettings } from "../../model/settings.ts";
 import { HttpCallError, type HttpTarget } from "./json_call.ts";
 
 /** Throws `HttpCallError`: stored settings may name a variable that this process lacks. `folder`: the configuration's. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { check } from "../../../lib/config/check.ts";
+import { checkInput } from "../../../lib/config/check.ts";
 import { parse } from "../../../lib/config/yaml/parse.ts";
 import { configFileSchema, type SettingsInput } from "../../../lib/config/settings/schema.ts";
 import { checkSettings, normaliseSettings } from "../../../lib/config/settings/settings.ts";
@@ -14,7 +14,7 @@ import type { Settings } from "../../../lib/model/settings.ts";
 export function input(yaml: string): SettingsInput {
   const parsed = parse(yaml);
   assert(parsed.ok, JSON.stringify(parsed));
-  const checked = check(configFileSchema, parsed.documents.get(0));
+  const checked = checkInput(configFileSchema, parsed.documents.get(0));
   assert(checked.ok, JSON.stringify(checked));
   return checked.value;
 }
@@ -39,7 +39,7 @@ export function hints(yaml: string, env: Readonly<Record<string, string>> = {}):
 export function malformed(yaml: string): string[] {
   const parsed = parse(yaml);
   assert(parsed.ok, JSON.stringify(parsed));
-  const checked = check(configFileSchema, parsed.documents.get(0));
+  const checked = checkInput(configFileSchema, parsed.documents.get(0));
   if (checked.ok) return [];
   return checked.problems.map(({ path, message, hint }) =>
     `${path.join(".")}: ${message}${hint === undefined ? "" : `; ${hint}`}`
