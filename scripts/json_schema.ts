@@ -4,10 +4,12 @@
  * @module
  */
 import * as z from "zod";
+import { registerKinds } from "../lib/daemon/config/kinds.ts";
 import { wholeFileSchema } from "../lib/config/settings/schema.ts";
 
 /** Returns the schema in draft 7, which editors support most widely. */
 export function configJsonSchema(): Record<string, unknown> {
+  registerKinds();
   const schema = z.toJSONSchema(wholeFileSchema, {
     target: "draft-07",
     io: "input",

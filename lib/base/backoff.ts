@@ -22,26 +22,3 @@ export function backoffDelay(attempt: number, random: number, bounds: Backoff): 
   const whole = Math.min(bounds.most, bounds.first * 2 ** Math.min(attempt - 1, 30));
   return whole * (1 - random / 2);
 }
-
-/** How long a stream must stay up to reset the backoff. Milliseconds. */
-const STABLE = 30_000;
-
-/** The backoff of a sink or pull. A peer that answers and then fails is redialled ever more slowly. */
-export class Redial {
-  #attempts = 0;
-
-  /** Failures since a stream last stayed up. */
-  get attempts(): number {
-    return this.#attempts;
-  }
-
-  /** Records how long the stream that just ended was up. Milliseconds. */
-  wasUp(ms: number): void {
-    if (ms >= STABLE) this.#attempts = 0;
-  }
-
-  /** Counts a failure and returns the delay before the next attempt. `random` is 0 to 1. */
-  failed(random: number): number {
-    return backoffDelay(++this.#attempts, random, DIAL_BACKOFF);
-  }
-}

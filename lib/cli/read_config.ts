@@ -4,6 +4,7 @@
  * @module
  */
 import { resolve } from "node:path";
+import { registerKinds } from "../daemon/config/kinds.ts";
 import { ConfigReader, type WrittenSettings } from "../config/load.ts";
 import type { LoadedManifest } from "../config/services/manifests.ts";
 import type { LoadResult } from "../config/worker/messages.ts";
@@ -33,6 +34,7 @@ export interface ReadConfig {
 
 /** Reads, checks and converts a configuration. */
 export function readConfig(config: string): ReadConfig {
+  registerKinds();
   const reader = new ConfigReader(resolve(config), { converter: istioConverter() });
   const result = reader.load({ full: true });
   const findings = reader.locate().toSorted(byPlace);

@@ -55,7 +55,7 @@ function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
   }
 }
 
-/** Only the forms that a value of this type could have been meant as are explained. */
+/** Explains only the likeliest form: one of the right type, with the fewest unknown keys. */
 function explainUnion(
   issue: z.core.$ZodIssueInvalidUnion,
   root: unknown,
@@ -63,7 +63,11 @@ function explainUnion(
 ): Problem[] {
   const isType = (inner: Issue) =>
     inner.path.length === 0 && (inner.code === "invalid_type" || inner.code === "invalid_value");
-  const meant = issue.errors.find((branch) => !branch.some(isType));
+  const unknownKeys = (branch: readonly Issue[]) =>
+    branch.filter((inner) => inner.code === "custom" && inner.params?.rule === "config/unknown-key")
+      .length;
+  const [meant] = issue.errors.filter((branch) => !branch.some(isType))
+    .sort((a, b) => unknownKeys(a) - unknownKeys(b));
   if (meant !== undefined) return meant.flatMap((inner) => explain(inner, root, path));
   const expected = issue.errors.flat().filter(isType).map((inner) =>
     inner.code === "invalid_type"

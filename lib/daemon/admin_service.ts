@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { SinkStatus } from "../plugin/sink.ts";
 import { expandAddress } from "../config/settings/expand_address.ts";
 import type { EventLog } from "../admin/events.ts";
 import { type Health, Heartbeat, type PushLoop } from "../admin/health.ts";
@@ -26,7 +27,6 @@ import type { Rollout } from "../rollout/rollout.ts";
 import type { SnapshotCache } from "../snapshot/cache.ts";
 import type { SnapshotStore } from "../store/store.ts";
 import type { SessionInfo } from "../server/session/session.ts";
-import type { SinkStatus } from "../sinks/mcp/dialer.ts";
 import type { WithholdingReason } from "../server/session/withholding.ts";
 import { AdminListener, type AdminListenerOptions } from "./admin_listener.ts";
 import type { OpenPort } from "../net/listen/listeners.ts";

@@ -7,13 +7,11 @@
 import { errorMessage } from "../base/error_message.ts";
 import type { StatusCertificate } from "../admin/status.ts";
 import { expandTls } from "../config/settings/expand_dial.ts";
-import type { HttpSettings, Settings, TlsFiles } from "../model/settings.ts";
+import type { ClientTlsSettings, Settings, TlsFiles } from "../model/settings.ts";
 import type { Clock } from "../base/clock.ts";
 import { readClientFiles } from "../net/tls/client_tls.ts";
 import { dateOf } from "../net/tls/date_of.ts";
-import type { DialTarget } from "../net/dial/dial_target.ts";
 import type { OwnCertificate } from "../net/tls/tls_files.ts";
-import { pullTargets, sinkTargets } from "../net/dial/targets.ts";
 
 /** Where a certificate of ours is shown, and the files that it is in, by absolute paths. */
 export interface ClientUse {
@@ -27,17 +25,16 @@ export function clientUses(
   { sinks, pull, verify = [], webhook }: Settings,
   folder: string,
 ): ClientUse[] {
-  const of = (use: string, { tls }: Pick<DialTarget, "tls">): ClientUse[] =>
-    tls === undefined || !mayHoldOurs(tls.files) ? [] : [{ use, files: tls.files }];
-  const ofCall = (use: string, call: HttpSettings | undefined): ClientUse[] => {
-    const expanded = call?.tls && expandTls(call.tls, { folder });
-    return expanded?.ok ? of(use, expanded) : [];
+  const of = (use: string, tls: ClientTlsSettings | undefined): ClientUse[] => {
+    const expanded = tls && expandTls(tls, { folder });
+    const files = expanded?.ok ? expanded.tls.files : undefined;
+    return files !== undefined && mayHoldOurs(files) ? [{ use, files }] : [];
   };
   return [
-    ...sinkTargets(sinks, folder).targets.flatMap((sink) => of(`sink ${sink.name}`, sink)),
-    ...pullTargets(pull, folder).targets.flatMap((one) => of(`pull ${one.url}`, one)),
-    ...verify.flatMap((one, index) => ofCall(`verify ${index + 1}`, one)),
-    ...ofCall("webhook", webhook),
+    ...sinks.flatMap(({ name, tls }) => of(`sink ${name}`, tls)),
+    ...pull.flatMap(({ url, tls }) => of(`pull ${url}`, tls)),
+    ...verify.flatMap(({ tls }, index) => of(`verify ${index + 1}`, tls)),
+    ...of("webhook", webhook?.tls),
   ];
 }
 

@@ -4,6 +4,8 @@
  *
  * @module
  */
+import { logUnresolved } from "./telemetry/peer_log.ts";
+import type { SinkStatus } from "../plugin/sink.ts";
 import type { Dial } from "../net/dial/dial_target.ts";
 import { observers } from "../server/session/session_info.ts";
 import { AdminListenError } from "../admin/http.ts";
@@ -24,7 +26,6 @@ import { ListenError } from "../net/listen/listener.ts";
 import { takesFromUs } from "../sources/xds/node.ts";
 import { Sender } from "../net/grpc/sender.ts";
 import { ServingState } from "../net/grpc/serving_state.ts";
-import type { SinkStatus } from "../sinks/mcp/dialer.ts";
 import { Alerting } from "./alerting.ts";
 import { ClientCertificates, clientUses } from "./client_certificates.ts";
 import { collectionsFor } from "../server/collections.ts";
@@ -36,10 +37,10 @@ import { SourceManager } from "./source_manager.ts";
 import { type Ports, portsOf, withAccess, withPorts } from "../net/listen/live_access.ts";
 import { observe, type Telemetry } from "./telemetry/telemetry.ts";
 import { AdminService } from "./admin_service.ts";
-import { SinkManager } from "./sink_manager.ts";
+import { sinkAlerts, SinkManager } from "./sink_manager.ts";
 import { logPorts } from "./telemetry/port_log.ts";
 import { RestartNeeds } from "./config/restart_needs.ts";
-import { logTokenProblems, logUndialable, reportWarmup } from "./telemetry/source_log.ts";
+import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
 import { RolloutController } from "./rollout_controller.ts";
 import { folderOf } from "./config/store_place.ts";
 import { MergeController } from "../publish/merge/merge_controller.ts";
@@ -78,7 +79,7 @@ export class Daemon implements AsyncDisposable {
     ...this.#publisher.status().alerts,
     ...this.#rollouts.alerts(),
     ...this.#configState.alerts(),
-    ...this.#sinks.alerts(),
+    ...sinkAlerts(this.sinks, monotonicClock.now()),
     ...this.#sources.alerts(() => this.#merge.overlaps()),
   ];
   readonly #files: ConfigFollower;
@@ -352,6 +353,7 @@ export class Daemon implements AsyncDisposable {
       store,
       history,
       sessions,
+      sinks: () => this.#sinks.members(),
       cache: this.#cache,
       folder: this.#folder,
     });
@@ -401,25 +403,33 @@ export class Daemon implements AsyncDisposable {
       },
       onEvent: this.#telemetry.sources,
       observer: this.#telemetry.receiver,
-      pullObserver: this.#telemetry.pulls,
-      undialable: logUndialable(this.#log, "pull"),
       tokenProblem: logTokenProblems(this.#log),
       state: this.#serving,
-      dial: this.#dial,
-      resolve: resolveHost,
-      serves: (node, address) => takesFromUs(this.#discovery.sessions.list(), node, address),
+      pullLog: this.#log.logger("pull"),
+      streams: {
+        dial: this.#dial,
+        resolve: resolveHost,
+        observer: this.#telemetry.pulls,
+        serves: (node, address) => takesFromUs(this.#discovery.sessions.list(), node, address),
+      },
     });
   }
 
   #makeSinkManager(): SinkManager {
     return new SinkManager({
-      log: this.#log,
+      log: this.#log.logger("sink"),
       folder: this.#folder,
-      sessions: this.#discovery.sessions,
-      dial: this.#dial,
-      observer: this.#telemetry.links,
-      instance: () => this.#settings!.instance,
-      collections: () => this.#collections(),
+      clock: monotonicClock,
+      random: Math.random,
+      onNack: (member) => this.#rollouts.rollout.refused(member),
+      streams: {
+        sessions: this.#discovery.sessions,
+        dial: this.#dial,
+        resolve: resolveHost,
+        collections: () => this.#collections(),
+        observer: this.#telemetry.links,
+        unresolved: logUnresolved(this.#log),
+      },
     });
   }
 }

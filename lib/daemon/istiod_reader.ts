@@ -19,7 +19,8 @@ import type { SessionInfo } from "../server/session/session_info.ts";
 const PAUSE = { usual: 500, failed: 2000 };
 
 /** What an {@link IstiodReader} works with. */
-export interface IstiodReaderOptions extends Pick<VerifySettings, "node" | "every" | "within"> {
+export interface IstiodReaderOptions
+  extends Pick<VerifySettings, "url" | "node" | "every" | "within"> {
   /** The JSON of `/debug/configz`. Rejects with an `HttpCallError`. */
   readonly ask: (signal: AbortSignal) => Promise<unknown>;
   readonly sessions: () => readonly SessionInfo[];
@@ -44,6 +45,10 @@ export class IstiodReader implements AsyncDisposable {
     this.#options = options;
     this.#seenAt = options.clock.now();
     this.#loop = this.#run();
+  }
+
+  get url(): string {
+    return this.#options.url;
   }
 
   /** Why nothing can be read back, as long as that is so; `since` in milliseconds since the epoch. */

@@ -3,9 +3,9 @@
  *
  * @module
  */
+import { Supervisor } from "../base/supervisor.ts";
 import { observers } from "../server/session/session_info.ts";
 import type { Log } from "../log/log.ts";
-import { canonicalJson } from "../base/canonical_json.ts";
 import type { Settings, VerifySettings } from "../model/settings.ts";
 import { monotonicClock } from "../base/clock.ts";
 import type { Member } from "../rollout/member.ts";
@@ -23,6 +23,8 @@ export interface RolloutControllerOptions
   /** Folder that relative paths start from. Absolute. */
   readonly folder: string;
   readonly sessions: () => readonly SessionInfo[];
+  /** The members that are not discovery streams. */
+  readonly sinks: () => readonly Member[];
 }
 
 /** Runs the rollout and what reads back for it. */
@@ -40,8 +42,7 @@ export class RolloutController implements AsyncDisposable {
   };
   readonly #options: RolloutControllerOptions;
   readonly #nacked = new WeakSet<SessionInfo>();
-  /** By their settings. */
-  readonly #readers = new Map<string, { readonly url: string; readonly reader: IstiodReader }>();
+  readonly #readers = new Supervisor((settings: VerifySettings) => this.#read(settings));
 
   constructor(options: RolloutControllerOptions) {
     this.#options = options;
@@ -56,40 +57,34 @@ export class RolloutController implements AsyncDisposable {
 
   /** Reads back from these istiods from now on, and from no others. */
   configure({ verify = [] }: Settings): void {
-    const wanted = new Map(verify.map((one) => [canonicalJson(one), one]));
-    for (const [key, { reader }] of this.#readers) {
-      if (wanted.delete(key)) continue;
-      this.#readers.delete(key);
-      void reader[Symbol.asyncDispose]();
-    }
-    for (const [key, one] of wanted) this.#readers.set(key, { ...one, reader: this.#read(one) });
+    this.#readers.configure(verify);
   }
 
   /** What a person should see to. */
   alerts(): Alert[] {
-    const unread = [...this.#readers.values()].flatMap(({ url, reader: { problem } }): Alert[] => {
+    const unread = this.#readers.tasks.flatMap(({ url, problem }): Alert[] => {
       if (problem === undefined) return [];
       const message = `${url} cannot be read back: ${problem.message}`;
       return [{ kind: "verifyFailed", subject: url, since: problem.since, message }];
     });
     // Asked every second, so not of thousands who never refused anything.
-    const suspects = this.#options.sessions().filter((one) =>
-      this.#readers.size > 0 || this.#nacked.has(one)
-    );
+    const verifies = this.#readers.tasks.length > 0;
+    const suspects = this.#options.sessions().filter((one) => verifies || this.#nacked.has(one));
     return [...this.rollout.status(this.#membersOf(suspects)).alerts, ...unread];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const all = [this.rollout, ...this.#readers.values().map(({ reader }) => reader)];
-    await Promise.all(all.map((one) => one[Symbol.asyncDispose]()));
+    await Promise.all([this.rollout[Symbol.asyncDispose](), this.#readers[Symbol.asyncDispose]()]);
   }
 
   #membersOf(sessions: readonly SessionInfo[]): Member[] {
-    return sessions.flatMap((session) => {
+    const readers = this.#readers.tasks;
+    const streams = sessions.flatMap((session) => {
       let member = session.member?.();
-      for (const { reader } of this.#readers.values()) member &&= reader.of(session, member);
+      for (const reader of readers) member &&= reader.of(session, member);
       return member ?? [];
     });
+    return [...streams, ...this.#options.sinks()];
   }
 
   #read(settings: VerifySettings): IstiodReader {

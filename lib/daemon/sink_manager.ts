@@ -1,22 +1,15 @@
 /**
- * Everyone whom we dial out to: sinks, as the settings name them.
+ * Runs the entries of `sinks`, each by the plugin of its kind.
  *
  * @module
  */
-import type { Dial } from "../net/dial/dial_target.ts";
-import type { Log } from "../log/log.ts";
-import type { Settings } from "../model/settings.ts";
-import { limitedResolver } from "../protocol/limited_resolver.ts";
-import type { Resolver } from "../protocol/resolve.ts";
-import { monotonicClock } from "../base/clock.ts";
+import { Supervisor } from "../base/supervisor.ts";
+import type { Settings, SinkSettings } from "../model/settings.ts";
+import { pluginOf } from "../plugin/plugin.ts";
+import { RunningSink, type Sink, type SinkHost, type SinkStatus } from "../plugin/sink.ts";
 import type { Alert } from "../publish/publishing.ts";
-import type { Sessions } from "../server/session/sessions.ts";
-import { SinkDialer, type SinkStatus } from "../sinks/mcp/dialer.ts";
-import type { LinkObserver } from "../sinks/mcp/link.ts";
-import { sinkTargets } from "../net/dial/targets.ts";
-import { resolveHost } from "../net/dial/system_dial.ts";
-import { logUnresolved } from "./telemetry/peer_log.ts";
-import { logUndialable } from "./telemetry/source_log.ts";
+import type { Member } from "../rollout/member.ts";
+import * as kinds from "../sinks/mod.ts";
 
 /** How long a sink may lack the current data before it raises an alert. Milliseconds. */
 const ALERT_AFTER = 60_000;
@@ -30,65 +23,32 @@ export function sinkAlerts(sinks: readonly SinkStatus[], now: number): Alert[] {
   });
 }
 
-/** What the outlet works with. */
-export interface SinkManagerOptions {
-  readonly log: Log;
-  /** Folder that relative paths start from. Absolute. */
-  readonly folder: string;
-  readonly sessions: Sessions;
-  readonly dial: Dial;
-  readonly observer: LinkObserver;
-  /** Our name to sinks. */
-  readonly instance: () => string;
-  /** What MCP collections stand for now. */
-  readonly collections: () => Resolver;
-}
-
-/** Dials sinks. Disposing it ends all streams. */
+/** Starts, restarts and stops sinks as the settings change. Disposing it stops all. */
 export class SinkManager implements AsyncDisposable {
-  readonly #folder: string;
-  readonly #dialer: SinkDialer;
-  readonly #undialable: ReturnType<typeof logUndialable>;
-  #instance: string | undefined;
+  readonly #sinks: Supervisor<{ config: SinkSettings; instance: string }, RunningSink>;
 
-  constructor(options: SinkManagerOptions) {
-    const { log, folder, sessions, dial, observer, instance } = options;
-    this.#folder = folder;
-    this.#undialable = logUndialable(log, "sink");
-    this.#dialer = new SinkDialer({
-      sessions,
-      clock: monotonicClock,
-      random: Math.random,
-      resolver: ({ collections }) => limitedResolver(options.collections(), collections),
-      instance,
-      resolve: resolveHost,
-      dial,
-      observer,
-      unresolved: logUnresolved(log),
+  constructor(host: Omit<SinkHost, "instance">) {
+    this.#sinks = new Supervisor(({ config, instance }) => {
+      const sink = pluginOf<Sink>(kinds, config.kind ?? "mcp");
+      return new RunningSink(sink, config, { ...host, instance });
     });
   }
 
-  /** Where each dial-out stands. */
-  status(): readonly SinkStatus[] {
-    return this.#dialer.status();
+  status(): SinkStatus[] {
+    return this.#sinks.tasks.map((sink) => sink.status());
   }
 
-  /** Returns the `sinkBehind` alerts that are firing. */
-  alerts(): readonly Alert[] {
-    return sinkAlerts(this.status(), monotonicClock.now());
+  /** The rollout members that are not discovery streams. */
+  members(): Member[] {
+    return this.#sinks.tasks.flatMap((sink) => sink.member() ?? []);
   }
 
-  /** Dials these sinks from now on, and no others. */
+  /** Peers identify this process by `instance`, so a new one restarts every sink. */
   configure({ sinks, instance }: Settings): void {
-    // Whoever met us under another name, as stored settings had it, is to know.
-    if (this.#instance !== instance) this.#dialer.configure([]);
-    this.#instance = instance;
-    const { targets, unusable } = sinkTargets(sinks, this.#folder);
-    this.#undialable(unusable);
-    this.#dialer.configure(targets);
+    this.#sinks.configure(sinks.map((config) => ({ config, instance })));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#dialer[Symbol.asyncDispose]();
+    await this.#sinks[Symbol.asyncDispose]();
   }
 }

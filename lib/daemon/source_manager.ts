@@ -5,7 +5,7 @@
  * @module
  */
 import type { StatusSource } from "../admin/status.ts";
-import type { PullSettings, Settings } from "../model/settings.ts";
+import type { Settings, SourceSettings } from "../model/settings.ts";
 import { ValidationWorker } from "../ingest/validate/push_validator.ts";
 import type { SourceStore } from "../ingest/received.ts";
 import type { SourceEvent } from "../ingest/source_events.ts";
@@ -18,11 +18,12 @@ import { monotonicClock } from "../base/clock.ts";
 import type { Alert, HeldCandidate } from "../publish/publishing.ts";
 import type { Collections } from "../publish/source_states.ts";
 import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
-import type { Sender } from "../net/grpc/sender.ts";
-import type { PullContext, PullObserver } from "../sources/xds/link.ts";
-import { Pulls } from "../sources/xds/puller.ts";
-import { pullTargets } from "../net/dial/targets.ts";
 import type { OpenPort } from "../net/listen/listeners.ts";
+import { Supervisor } from "../base/supervisor.ts";
+import type { Logger } from "../log/log.ts";
+import { pluginOf } from "../plugin/plugin.ts";
+import { RunningSource, type Source, type SourceStreams } from "../plugin/source.ts";
+import * as kinds from "../sources/mod.ts";
 import { sourceStatuses } from "./source_status.ts";
 import { ReceiverListener, type ReceiverListenerOptions } from "../sources/mcp/listener.ts";
 
@@ -37,29 +38,19 @@ export interface SourceManagerOptions extends Omit<ReceiverListenerOptions, "reg
   readonly allowed: SourcesOptions["allowed"];
   readonly onEvent: (event: SourceEvent) => void;
   readonly workerUrl: string;
-  readonly sender: Sender;
-  readonly dial: PullContext["dial"];
-  readonly resolve: PullContext["resolve"];
-  readonly pullObserver: PullObserver;
-  /** Whether a client with this node id takes from us now, at this IP address. */
-  readonly serves: NonNullable<PullContext["serves"]>;
-  /** Told, whenever settings are put into effect, of the pulls that their settings do not let be dialled. Must not throw. */
-  readonly undialable: (all: readonly { readonly name: string; readonly reason: string }[]) => void;
+  readonly pullLog: Logger;
+  readonly streams: Omit<SourceStreams, "registry" | "judge" | "sender">;
 }
 
 /** Takes what other sources give. Disposing it ends all streams. */
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
-  readonly #options: SourceManagerOptions;
   readonly #warmup: Warmup;
   readonly #judge: ValidationWorker;
   readonly #listener: ReceiverListener;
-  #pulls: { readonly instance: string; readonly pulls: Pulls } | undefined;
-  /** What is pulled from, as last configured. */
-  #configured: readonly PullSettings[] = [];
+  readonly #pulls: Supervisor<{ config: SourceSettings; instance: string }, RunningSource>;
 
   constructor(options: SourceManagerOptions) {
-    this.#options = options;
     this.sources = new Sources({
       store: options.store,
       clock: monotonicClock,
@@ -79,6 +70,13 @@ export class SourceManager implements AsyncDisposable {
     });
     const { judge } = this.#judge;
     this.#listener = new ReceiverListener({ ...options, registry: this.sources, judge });
+    const { folder, sender, pullLog: log } = options;
+    const streams = { ...options.streams, registry: this.sources, judge, sender };
+    const host = { folder, log, streams, clock: monotonicClock, random: Math.random };
+    this.#pulls = new Supervisor(({ config, instance }) => {
+      const source = pluginOf<Source>(kinds, config.kind ?? "xds");
+      return new RunningSource(source, config, { ...host, instance });
+    });
   }
 
   /** Ports that sources can dial. */
@@ -91,7 +89,7 @@ export class SourceManager implements AsyncDisposable {
     return sourceStatuses({
       known: this.sources.status(),
       streams: this.#listener.streams,
-      pulls: this.#pulls?.pulls.status() ?? [],
+      pulls: this.#pulls.tasks.map((source) => source.status()),
       held,
     });
   }
@@ -112,13 +110,11 @@ export class SourceManager implements AsyncDisposable {
 
   /** Puts settings into effect that may change at any time: whom to pull from, and who may fill what. */
   configure(settings: Settings): void {
-    const { pull } = settings;
+    const { pull, instance } = settings;
     this.sources.configure(rulesOf(settings));
     this.#warmup.configure(rulesOf(settings));
-    this.#configured = pull;
-    const { targets, unusable } = pullTargets(pull, this.#options.folder);
-    this.#options.undialable(unusable);
-    this.#pullsOf(settings.instance)?.configure(targets);
+    // A change of `warmup` alone must not reconnect.
+    this.#pulls.configure(pull.map(({ warmup: _, ...config }) => ({ config, instance })));
   }
 
   /** Who may come in at the open port from now on; open streams are held to it too. */
@@ -135,38 +131,16 @@ export class SourceManager implements AsyncDisposable {
     this.sources.stop();
     this.#warmup[Symbol.dispose]();
     await Promise.all([
-      this.#pulls?.pulls[Symbol.asyncDispose](),
+      this.#pulls[Symbol.asyncDispose](),
       this.#listener[Symbol.asyncDispose](),
     ]);
     await this.#judge[Symbol.asyncDispose]();
     await this.sources[Symbol.asyncDispose]();
   }
-
-  /** Under another name, servers would see another client: then everyone is dialled anew. */
-  #pullsOf(instance: string): Pulls | undefined {
-    if (this.#pulls?.instance === instance) return this.#pulls.pulls;
-    if (this.#pulls === undefined && this.#configured.length === 0) return undefined;
-    void this.#pulls?.pulls[Symbol.asyncDispose]();
-    const { sender, dial, resolve, pullObserver, serves } = this.#options;
-    const pulls = new Pulls({
-      registry: this.sources,
-      judge: this.#judge.judge,
-      sender,
-      dial,
-      resolve,
-      observer: pullObserver,
-      clock: monotonicClock,
-      random: Math.random,
-      instance,
-      serves,
-    });
-    this.#pulls = { instance, pulls };
-    return pulls;
-  }
 }
 
 function rulesOf({ receive, pull }: Settings): SourceRules {
-  return { ...(receive === undefined ? {} : { receive }), pull };
+  return { ...(receive === undefined ? {} : { receive }), pull, kinds: Object.keys(kinds) };
 }
 
 const NOTHING: Collections = new Map();

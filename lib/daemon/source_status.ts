@@ -5,10 +5,9 @@
  */
 import type { StatusSource } from "../admin/status.ts";
 import { kindByCollection } from "../model/kind.ts";
-import { isPulled } from "../ingest/source_rules.ts";
 import type { SourceStatus } from "../ingest/source_events.ts";
 import type { HeldCandidate } from "../publish/publishing.ts";
-import type { PullStatus } from "../sources/xds/link.ts";
+import type { PullStatus } from "../plugin/source.ts";
 import type { ReceivedStreamInfo } from "../sources/mcp/receiver_observer.ts";
 
 /** What the status is made of. */
@@ -47,7 +46,7 @@ function ofKnown(source: SourceStatus, { streams, pulls, held }: FactsByName): S
   const waiting = held.get(name);
   return {
     name,
-    via: isPulled(name) ? "pull" : "receive",
+    via: source.pulled ? "pull" : "receive",
     address: own.at(-1)?.address ?? pull?.address ?? address,
     instance,
     ...(site && { site }),

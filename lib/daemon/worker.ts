@@ -22,10 +22,12 @@ export type WorkerRole = "load" | "judge" | "watch";
 export async function workerOf(role: string): Promise<(thread: WorkerThread) => void> {
   switch (role as WorkerRole) {
     case "load": {
-      const [{ startWorker }, { istioConverter }] = await Promise.all([
+      const [{ startWorker }, { istioConverter }, { registerKinds }] = await Promise.all([
         import("../config/worker/worker.ts"),
         import("./config/converter.ts"),
+        import("./config/kinds.ts"),
       ]);
+      registerKinds();
       return (thread) => startWorker(thread, { converter: istioConverter() });
     }
     case "judge":

@@ -17,14 +17,17 @@ export interface Expectation {
 }
 
 /** Returns the expectations under these rules. A limit of 0 disables one. */
-export function expectedSources({ receive, pull }: SourceRules): Expectation[] {
+export function expectedSources(rules: SourceRules): Expectation[] {
+  const { receive, pull } = rules;
   const patterns = new Set(receive && (receive.expect ?? defaultPatterns(receive)));
-  const inbound = [...patterns].filter((one) => !isPulled(one)).map((pattern): Expectation => ({
+  const inbound = [...patterns].filter((one) => !isPulled(one, rules)).map((
+    pattern,
+  ): Expectation => ({
     label: pattern === "*" ? "the first source" : pattern,
     limit: milliseconds(receive?.warmup),
     isMetBy: ({ name, namedBy, site }) =>
       (site !== undefined && [site, siteSourceName(site)].includes(pattern)) ||
-      (!isPulled(name) && fitsSource(pattern, name, namedBy)),
+      (!isPulled(name, rules) && fitsSource(pattern, name, namedBy)),
   }));
   const pulled = pull.map(({ url, warmup }): Expectation => ({
     label: url,

@@ -53,8 +53,8 @@ export type ValidationResult =
 
 /** What a push is judged by. */
 export interface JudgeOptions {
-  /** Which messages these are. */
-  readonly protocol: "mcp" | "sotw" | "delta";
+  /** The encoding of the push. `services` is a JSON array of `Service`. */
+  readonly protocol: "mcp" | "sotw" | "delta" | "services";
   /** Patterns of namespaces that the source may fill; empty: all. */
   readonly namespaces: readonly string[];
   /** Whose push it is: all of one source together get the worker's time as one other source does. Absent: nobody else's. */

@@ -43,6 +43,8 @@ export type ForgetReason = "unconfigured" | "expired" | "requested";
 /** Where a source stands. Times in milliseconds since the epoch. */
 export interface SourceStatus {
   readonly name: string;
+  /** Set for an entry of `include`. */
+  readonly pulled?: true;
   /** `stale`: it is away, and what it gave last is served. */
   readonly state: "connected" | "stale";
   /** When that began. */

@@ -4,12 +4,14 @@
  * @module
  */
 import { sourceRule } from "../model/identity_pattern.ts";
-import type { PullSettings, ReceiveSettings, SourceRule } from "../model/settings.ts";
+import type { ReceiveSettings, SourceRule, SourceSettings } from "../model/settings.ts";
 
 /** The settings that admit sources. */
 export interface SourceRules {
   readonly receive?: ReceiveSettings;
-  readonly pull: readonly PullSettings[];
+  readonly pull: readonly SourceSettings[];
+  /** The registered kinds of source, whose names are `<kind>://…`. Default: `xds`. */
+  readonly kinds?: readonly string[];
 }
 
 /** A source's name, and how it was established (`uri`, `dns`, `token` and so on). */
@@ -26,9 +28,9 @@ export interface SourcePolicy extends Omit<SourceRule, "source"> {
 
 const SITE_SCHEME = "site://";
 
-/** Whether the name is that of a server we pull from. */
-export function isPulled(name: string): boolean {
-  return name.startsWith("xds://");
+/** Whether the name belongs to an entry of `include`, even one that has been removed. */
+export function isPulled(name: string, { kinds = ["xds"] }: Pick<SourceRules, "kinds">): boolean {
+  return kinds.some((kind) => name.startsWith(`${kind}://`));
 }
 
 /** Whether the name is that of a site. */
@@ -44,9 +46,10 @@ export function siteSourceName(site: string): string {
 /** Returns the policy of a source, or undefined if no rule admits it. */
 export function policyOf(
   { name, namedBy }: NamedSource,
-  { receive, pull }: SourceRules,
+  rules: SourceRules,
 ): SourcePolicy | undefined {
-  if (isPulled(name)) return pull.find(({ url }) => url === name);
+  const { receive, pull } = rules;
+  if (isPulled(name, rules)) return pull.find(({ url }) => url === name);
   if (receive === undefined) return undefined;
   if (isSite(name)) {
     const rule = receive.from.find(({ site }) => site && siteSourceName(site) === name);

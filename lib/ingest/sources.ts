@@ -157,7 +157,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
       }
       source = this.#add({ name, set: emptySet(), firstSeen: this.#seenNow() });
     }
-    if (source.isProven && !isPulled(name) && !isProof(introduction.namedBy)) {
+    if (source.isProven && !isPulled(name, this.#rules) && !isProof(introduction.namedBy)) {
       return {
         refused: `${name} has proved its name by certificate or token before, and does not now`,
       };
@@ -178,7 +178,10 @@ export class Sources implements SourceRegistry, AsyncDisposable {
 
   /** Each source, in the order in which they were first seen. */
   status(): readonly SourceStatus[] {
-    return [...this.#sources.values()].map((source) => this.#sites.status(source));
+    return [...this.#sources.values()].map((source) => ({
+      ...this.#sites.status(source),
+      ...(isPulled(source.name, this.#rules) && { pulled: true }),
+    }));
   }
 
   /** Returns the identity of a known source. */
@@ -279,7 +282,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   #takeOut(source: KnownSource): void {
     const { name, leaving } = source;
     // A missing `receive` key may be a truncated file, so it needs confirmation at any size.
-    const held = leaving || (this.#rules.receive === undefined && !isPulled(name));
+    const held = leaving || (this.#rules.receive === undefined && !isPulled(name, this.#rules));
     const changedAt = this.#options.clock.now();
     source.end(`the source ${name} is no longer configured`);
     const causes = [{ kind: "settings" }, { kind: "source", name }] as const;

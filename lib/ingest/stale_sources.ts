@@ -6,7 +6,7 @@
 import { quote } from "../convert/rules/names.ts";
 import type { Alert } from "../publish/publishing.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { isPulled, siteSourceName } from "./source_rules.ts";
+import { siteSourceName } from "./source_rules.ts";
 import type { Overlap } from "../publish/merge/union.ts";
 
 /** How long a source may be disconnected before it raises an alert, in milliseconds. */
@@ -24,6 +24,7 @@ export function staleSourceAlerts(
   const live = sources.filter(({ state }) => state === "connected");
   if (stale.length === 0 || live.length === 0) return [];
   const names = new Set(live.map(({ name }) => name));
+  const pulled = new Set(sources.filter((one) => one.pulled).map(({ name }) => name));
   const won = Map.groupBy(overlaps().filter(({ loser }) => names.has(loser)), (one) => one.winner);
   const members = Map.groupBy(
     live.filter(({ since }) => now - since >= STALE_AFTER),
@@ -34,7 +35,7 @@ export function staleSourceAlerts(
     const member = members.get(subject)?.[0];
     const message = member
       ? describeUnsynced(source, member)
-      : describeOverlap(source, won.get(subject));
+      : describeOverlap(source, won.get(subject), pulled);
     if (message === undefined) return [];
     return [{ kind: "staleSource", subject, since: since + STALE_AFTER, message }];
   });
@@ -48,6 +49,7 @@ function describeUnsynced(site: SourceStatus, member: SourceStatus): string {
 function describeOverlap(
   { name, resources }: SourceStatus,
   won: readonly Overlap[] = [],
+  pulled: ReadonlySet<string>,
 ): string | undefined {
   const total = Object.values(resources).reduce((sum, count) => sum + count, 0);
   // An exact copy hides nothing. Additional resources may be ones that the successor has deleted.
@@ -60,7 +62,7 @@ function describeOverlap(
     : `duplicates ${equal} of the resources of the connected source ${quote(loser)} and keeps ${
       total - equal
     } more`;
-  const other = isPulled(name) || isPulled(loser)
+  const other = pulled.has(name) || pulled.has(loser)
     ? ""
     : ", or give both the same `site` in receive.from";
   return `the disconnected source ${quote(name)} ${effect}; remove it with ` +

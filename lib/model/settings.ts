@@ -53,22 +53,40 @@ export interface DialSettings {
   readonly headers: Readonly<Record<string, string>>;
 }
 
+/**
+ * An entry of `sinks` or `include`; its kind adds further fields. A kind that has `tls` or
+ * `tokenFile` gets their checks in `validate` and the certificate's expiry in the status.
+ */
+interface EntrySettings extends Partial<Pick<DialSettings, "address" | "tls" | "tokenFile">> {
+  /** Absent for `mcp` sinks and `xds` sources, as in the snapshots that are already stored. */
+  readonly kind?: string;
+}
+
 /** An entry of `sinks`. */
-export interface SinkSettings extends DialSettings {
+export interface SinkSettings extends EntrySettings {
+  readonly name: string;
+  readonly wave: number;
+  /** The MCP collections that it may get; empty or absent: all. */
+  readonly collections?: readonly string[];
+}
+
+export interface McpSinkSettings extends DialSettings {
   readonly name: string;
   readonly heartbeat: number;
   readonly collections: readonly string[];
   readonly wave: number;
 }
 
-/** An `xds` entry of `include`. */
-export interface PullSettings extends DialSettings {
-  /** `xds://host:port`. Unique; names the source in logs, metrics and status. */
+/** An entry of `include` that is not a file. */
+export interface SourceSettings extends EntrySettings {
+  /** `kind://address`. Unique; names the source in logs, metrics and status. */
   readonly url: string;
   readonly namespaces: readonly string[];
-  /** Overrides `receive.warmup` for this server. */
+  /** Overrides `receive.warmup` for this source. */
   readonly warmup?: WarmupLimit;
 }
+
+export type XdsSourceSettings = DialSettings & Omit<SourceSettings, "kind">;
 
 /** The `warmup` key. 0 disables the wait. */
 export type WarmupLimit = number | "unlimited";
@@ -189,7 +207,7 @@ export interface Settings {
   readonly peers: readonly PeerRule[];
   readonly sinks: readonly SinkSettings[];
   /** The entries of `include` that name servers. */
-  readonly pull: readonly PullSettings[];
+  readonly pull: readonly SourceSettings[];
   readonly receive?: ReceiveSettings;
   readonly push: PushSettings;
   readonly verify?: readonly VerifySettings[];

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ListenSettings, Settings, SinkSettings } from "../model/settings.ts";
+import type { ListenSettings, McpSinkSettings, Settings } from "../model/settings.ts";
 
 /** What format 2 had: no Envoys. */
 type Settings2 = Omit<Settings, "envoy">;
@@ -11,13 +11,13 @@ type Settings2 = Omit<Settings, "envoy">;
 /** What format 1 had: no receiver, no TLS, no rules for peers. */
 type Settings1 = Omit<Settings2, "listen" | "sinks" | "peers" | "pull" | "receive"> & {
   readonly listen: readonly Pick<ListenSettings, "address">[];
-  readonly sinks: readonly Pick<SinkSettings, "name" | "address" | "headers" | "heartbeat">[];
+  readonly sinks: readonly Pick<McpSinkSettings, "name" | "address" | "headers" | "heartbeat">[];
 };
 
 /** Settings of a file of this format, with what was added since as it then was by itself; those of today's format as they are. */
 export function upgradeSettings(settings: Settings, format: number): Settings {
   if (format >= 3) return settings;
-  return fromFormat2(format === 1 ? fromFormat1(settings as Settings1) : settings);
+  return fromFormat2(format === 1 ? fromFormat1(settings as unknown as Settings1) : settings);
 }
 
 function fromFormat2(settings: Settings2): Settings {

@@ -1,6 +1,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { ClientCertificates, clientUses } from "../../lib/daemon/client_certificates.ts";
-import type { ClientTlsSettings, PullSettings, SinkSettings } from "../../lib/model/settings.ts";
+import type {
+  ClientTlsSettings,
+  McpSinkSettings,
+  XdsSourceSettings,
+} from "../../lib/model/settings.ts";
 import { until } from "../interop/lib/wait.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
@@ -23,12 +27,12 @@ class Calendar extends FakeClock {
   }
 }
 
-function sink(name: string, tls?: ClientTlsSettings): SinkSettings {
+function sink(name: string, tls?: ClientTlsSettings): McpSinkSettings {
   const dial = { name, address: "sink.example:9901", headers: {}, heartbeat: 30_000 };
   return { ...dial, collections: [], wave: 1, ...(tls === undefined ? {} : { tls }) };
 }
 
-function pull(tls: ClientTlsSettings): PullSettings {
+function pull(tls: ClientTlsSettings): XdsSourceSettings {
   const url = "xds://hub.example:15010";
   return { url, address: "hub.example:15010", headers: {}, namespaces: [], tls };
 }

@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
+import type { PullStatus } from "../../lib/plugin/source.ts";
 import { sourceStatuses } from "../../lib/daemon/source_status.ts";
 import type { SourceStatus } from "../../lib/ingest/source_events.ts";
 import type { HeldCandidate } from "../../lib/publish/publishing.ts";
-import type { PullStatus } from "../../lib/sources/xds/link.ts";
 import type { ReceivedStreamInfo } from "../../lib/sources/mcp/receiver_observer.ts";
 
 function known(name: string, changed: Partial<SourceStatus> = {}): SourceStatus {
@@ -38,7 +38,11 @@ const HELD: HeldCandidate = {
 
 Deno.test("source status: each source has its own streams, pull and held set, and no other's", () => {
   const all = sourceStatuses({
-    known: [known("edge-a"), known("edge-b"), known("xds://hub:1", { state: "stale" })],
+    known: [
+      known("edge-a"),
+      known("edge-b"),
+      known("xds://hub:1", { state: "stale", pulled: true }),
+    ],
     streams: [
       stream("edge-b", { address: "192.0.2.2:1" }),
       stream("edge-a"),

@@ -4,7 +4,7 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import type { PullSettings, ReceiveSettings } from "../../lib/model/settings.ts";
+import type { ReceiveSettings, XdsSourceSettings } from "../../lib/model/settings.ts";
 import type { SourceStore, StoredSource, ValidationResult } from "../../lib/ingest/received.ts";
 import type { SourceConnection, SourceIntroduction } from "../../lib/ingest/registry.ts";
 import type { SourceEvent } from "../../lib/ingest/source_events.ts";
@@ -24,7 +24,7 @@ export const RECEIVE: ReceiveSettings = {
   collections: [],
 };
 
-export const PULL: PullSettings = {
+export const PULL: XdsSourceSettings = {
   url: "xds://127.0.0.1:1",
   address: "127.0.0.1:1",
   headers: {},
@@ -125,7 +125,9 @@ export class Bench implements AsyncDisposable {
   }
 }
 
-export function bench(rules: { receive?: ReceiveSettings; pull?: readonly PullSettings[] } = {}) {
+export function bench(
+  rules: { receive?: ReceiveSettings; pull?: readonly XdsSourceSettings[] } = {},
+) {
   const made = new Bench();
   made.sources.configure({ receive: RECEIVE, pull: [], ...rules });
   return made;

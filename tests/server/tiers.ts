@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { TaskSet } from "../plugin/task_set.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import { collectionResolver, typeUrlResolver } from "../../lib/protocol/resolve.ts";
@@ -14,8 +15,7 @@ import { SnapshotCache } from "../../lib/snapshot/cache.ts";
 import { emptySnapshot } from "../../lib/snapshot/snapshot.ts";
 import type { Ping } from "../../lib/net/dial/dial.ts";
 import { dialTarget } from "../../lib/net/dial/dial_target.ts";
-import type { PullContext, PullTarget } from "../../lib/sources/xds/link.ts";
-import { Pulls } from "../../lib/sources/xds/puller.ts";
+import { type PullContext, PullLink, type PullTarget } from "../../lib/sources/xds/link.ts";
 import { Sender } from "../../lib/net/grpc/sender.ts";
 import { addServices } from "../../lib/server/services/services.ts";
 import type { SessionObserver } from "../../lib/server/session/session.ts";
@@ -102,28 +102,34 @@ export interface DownstreamOptions extends Pick<PullContext, "serves"> {
 export class Downstream implements AsyncDisposable {
   readonly registry = new MemoryRegistry();
   readonly log: string[] = [];
-  readonly pulls: Pulls;
+  readonly pulls: TaskSet<PullTarget, PullLink>;
   readonly #sender = new Sender({ now });
 
   constructor(instance = "downstream", options: DownstreamOptions = {}) {
     const { ping, serves } = options;
-    this.pulls = new Pulls({
-      instance,
-      registry: this.registry,
-      judge: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
-      sender: this.#sender,
-      clock: systemClock,
-      random: () => 1, // the shortest pauses
-      resolve: (host) => Promise.resolve([host]),
-      dial: (target, address, path, { signal }) =>
-        dialTarget(target, address, path, { signal, now, ...(ping === undefined ? {} : { ping }) }),
-      ...(serves === undefined ? {} : { serves }),
-      observer: {
-        up: (_url, _address, variant) => void this.log.push(`up ${variant}`),
-        down: (_url, _address, reason) => void this.log.push(`down: ${reason}`),
-        learned: (_url, _address, reason) => void this.log.push(`learned: ${reason}`),
-      },
-    });
+    this.pulls = new TaskSet((target) =>
+      new PullLink(target, {
+        instance,
+        registry: this.registry,
+        judge: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
+        sender: this.#sender,
+        clock: systemClock,
+        random: () => 1, // the shortest pauses
+        resolve: (host) => Promise.resolve([host]),
+        dial: (target, address, path, { signal }) =>
+          dialTarget(target, address, path, {
+            signal,
+            now,
+            ...(ping === undefined ? {} : { ping }),
+          }),
+        ...(serves === undefined ? {} : { serves }),
+        observer: {
+          up: (_url, _address, variant) => void this.log.push(`up ${variant}`),
+          down: (_url, _address, reason) => void this.log.push(`down: ${reason}`),
+          learned: (_url, _address, reason) => void this.log.push(`learned: ${reason}`),
+        },
+      })
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

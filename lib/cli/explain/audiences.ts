@@ -65,7 +65,7 @@ function ofRule(
   return { who, gets: false, why };
 }
 
-function ofSink({ name, collections }: SinkSettings): Audience[] {
+function ofSink({ name, collections = [] }: SinkSettings): Audience[] {
   if (collections.length === 0) return [];
   const gets = collections.includes(kindByName(ENTRIES)!.collection);
   const who = `sink ${name}`;

@@ -71,7 +71,7 @@ async function faultsOf(written: WrittenSettings["settings"], folder: string): P
   ];
   for (const [path, { tls }] of calls) {
     faults.push(
-      ...await dialFaults({ address: "", headers: {}, ...(tls && { tls }) }, path, folder),
+      ...await dialFaults({ ...(tls && { tls }) }, path, folder),
     );
   }
   if (receive === undefined) return faults;
@@ -104,7 +104,7 @@ function filesOf(tls: TlsFiles, folder: string): TlsFiles | undefined {
 
 /** Why an attempt to dial would fail before it begins. */
 async function dialFaults(
-  { address, tls, tokenFile }: DialSettings,
+  { address = "", tls, tokenFile }: Partial<DialSettings>,
   path: Path,
   folder: string,
 ): Promise<Fault[]> {

@@ -1,10 +1,10 @@
 /**
- * The `include` section: further files with services, and MCP-over-xDS servers to pull from.
+ * The `include` section: further files with services, xDS servers, and sources of other registered kinds.
  *
  * @module
  */
 import * as z from "zod";
-import type { PullSettings } from "../../model/settings.ts";
+import type { SourceSettings, XdsSourceSettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import { checkAddress } from "./checks.ts";
 import { checkDial, dialKeys } from "./dial.ts";
@@ -20,23 +20,36 @@ import {
   toWarmupLimit,
   warmup,
 } from "./fields.ts";
+import { Kinds } from "./kinds.ts";
 
 const SCHEME = "xds://";
 
-/** One `xds` entry in its long form. `xds://host:port` is short for `{ xds: "host:port" }`. */
-export const xdsIncludeSchema = mapping({
-  xds: address("MCP-over-xDS server whose resources are served along with our own."),
-  ...dialKeys,
+const sourceKeys = {
   namespaces: orEmpty(namespacePatterns("Namespaces that it may fill. Default: all.")),
   warmup: warmup.transform(toWarmupLimit).optional(),
+};
+
+/** The value of a kind's own key is its address, from which the source gets its name. */
+export const sourceKinds = new Kinds<SourceSettings>((kind, keys) =>
+  mapping({ ...keys, ...sourceKeys }).transform((entry) => {
+    const location = String((entry as Record<string, unknown>)[kind]).replace(/^\w+:\/\//, "");
+    return { kind, url: `${kind}://${location}`, ...entry } as SourceSettings;
+  })
+);
+
+/** One `xds` entry in its long form. `xds://host:port` is short for `{ xds: "host:port" }`. */
+const xdsIncludeSchema = mapping({
+  xds: address("MCP-over-xDS server whose resources are served along with our own."),
+  ...dialKeys,
+  ...sourceKeys,
 }).transform(({ xds, ...rest }) => ({ url: SCHEME + xds, address: xds, ...rest }))
-  .transform(toModel<PullSettings>());
+  .transform(toModel<XdsSourceSettings>());
 
 type XdsInput = z.input<typeof xdsIncludeSchema>;
 type IncludeInput = string | XdsInput;
 
 /** Validates the `xds` entry at `path`, in either form. */
-export function checkXdsInclude(
+function checkXdsInclude(
   entry: IncludeInput,
   path: Path,
   environment: Environment,
@@ -57,10 +70,13 @@ function xdsPath(entry: IncludeInput, path: Path): Path {
 }
 
 /** The `include` section. It is limited because every load and poll looks up each entry. */
-export const includeSchema = z.array(z.union([
-  text("A file, a folder (its *.yaml, *.yml and *.json), a pattern, or xds://host:port."),
-  xdsIncludeSchema,
-])).max(5000, "must have at most 5000 items; name a folder or a pattern instead")
+export const includeSchema = z.array(z.lazy(() =>
+  z.union([
+    text("A file, a folder (its *.yaml, *.yml and *.json), a pattern, or xds://host:port."),
+    xdsIncludeSchema,
+    ...sourceKinds.schemas as z.ZodType<SourceSettings, XdsInput>[],
+  ])
+)).max(5000, "must have at most 5000 items; name a folder or a pattern instead")
   .describe("Further files with services, relative to this file, and other servers.").optional();
 
 function isFile(item: IncludeInput): boolean {
@@ -75,8 +91,9 @@ export function includedFiles(
 }
 
 /** Returns the settings of the entries that name servers. They must have passed {@link checkInclude}. */
-export function includedServers(items: readonly IncludeInput[]): readonly PullSettings[] {
-  return items.flatMap((item) => isFile(item) ? [] : [xdsIncludeSchema.parse(serverOf(item))]);
+export function includedServers(items: readonly IncludeInput[]): readonly SourceSettings[] {
+  return items.filter((item) => !isFile(item))
+    .map((item) => sourceKinds.parse(item) ?? xdsIncludeSchema.parse(serverOf(item)));
 }
 
 /** Validates each entry and rejects duplicate servers. Does not access the file system. */
@@ -85,17 +102,20 @@ export function checkInclude(items: readonly IncludeInput[], environment: Enviro
   return items.flatMap((item, index) => {
     const path = ["include", index];
     if (isFile(item)) return checkScheme(item as string, path);
-    const problems = checkXdsInclude(item, path, environment);
-    const { xds } = serverOf(item);
-    const expanded = expandAddress(xds, environment);
-    const server = expanded.ok ? expanded.text : xds;
+    const plugin = sourceKinds.parse(item);
+    const problems = plugin === undefined
+      ? checkXdsInclude(item, path, environment)
+      : sourceKinds.check(plugin, path, environment);
+    const name = plugin?.url ?? serverOf(item).xds;
+    const expanded = expandAddress(name, environment);
+    const server = expanded.ok ? expanded.text : name;
     const first = firsts.get(server);
     firsts.set(server, first ?? index);
     if (first === undefined) return problems;
     const message = `the items ${first + 1} and ${index + 1} of \`include\` are the same server`;
     return [
       ...problems,
-      problem("config/duplicate", xdsPath(item, path), message, "keep one of them"),
+      problem("config/duplicate", plugin ? path : xdsPath(item, path), message, "keep one of them"),
     ];
   });
 }

@@ -1,10 +1,10 @@
 /**
- * The `sinks` section: the MCP ResourceSinks that Pinnace dials.
+ * The `sinks` section: MCP ResourceSinks, and the entries of other registered kinds.
  *
  * @module
  */
 import * as z from "zod";
-import type { SinkSettings } from "../../model/settings.ts";
+import type { McpSinkSettings, SinkSettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import { addressPath, checkAddress, longForm, warning } from "./checks.ts";
 import { checkDial, dialKeys } from "./dial.ts";
@@ -19,15 +19,18 @@ import {
   toModel,
   wave,
 } from "./fields.ts";
+import { Kinds } from "./kinds.ts";
+
+const sinkName = z.string()
+  .regex(
+    /^[A-Za-z0-9](?:[\w.:-]*[A-Za-z0-9])?$/,
+    "must be letters, digits, and -_.: in between",
+  )
+  .max(128, "must be at most 128 characters long");
 
 const longSink = mapping({
-  name: z.string()
-    .regex(
-      /^[A-Za-z0-9](?:[\w.:-]*[A-Za-z0-9])?$/,
-      "must be letters, digits, and -_.: in between",
-    )
-    .max(128, "must be at most 128 characters long")
-    .describe("Unique name in logs, metrics and status. Default: the address.").optional(),
+  name: sinkName.describe("Unique name in logs, metrics and status. Default: the address.")
+    .optional(),
   address: address("Every address behind the host gets a stream of its own."),
   ...dialKeys,
   heartbeat: duration("A stream idle this long is asked for a sign of life.", "100ms", "1h")
@@ -35,10 +38,10 @@ const longSink = mapping({
   collections: collections("MCP collections that the sink may have; empty: all."),
   wave: wave.default(1),
 }).transform(({ name, ...sink }) => ({ name: name ?? sink.address, ...sink }))
-  .transform(toModel<SinkSettings>());
+  .transform(toModel<McpSinkSettings>());
 
 /** One MCP sink entry. */
-export const mcpSinkSchema = shorthand(
+const mcpSinkSchema = shorthand(
   address("Address of a sink, which is also its name."),
   "address",
   longSink,
@@ -47,7 +50,7 @@ export const mcpSinkSchema = shorthand(
 type McpSinkInput = z.input<typeof mcpSinkSchema>;
 
 /** Validates the MCP sink entry at `path`. */
-export function checkMcpSink(entry: McpSinkInput, path: Path, environment: Environment): Problem[] {
+function checkMcpSink(entry: McpSinkInput, path: Path, environment: Environment): Problem[] {
   const sink = mcpSinkSchema.parse(entry);
   return [
     ...checkAddress(sink.address, addressPath(entry, path), environment, { anyPort: false }),
@@ -55,20 +58,32 @@ export function checkMcpSink(entry: McpSinkInput, path: Path, environment: Envir
   ];
 }
 
+export const sinkKinds = new Kinds<SinkSettings>((kind, keys) =>
+  mapping({
+    name: sinkName.describe("Unique name in logs, metrics and status.").default(kind),
+    wave: wave.default(1),
+    ...keys,
+  }).transform((entry) => ({ kind, ...entry }) as SinkSettings)
+);
+
+const entrySchema = z.lazy(() => z.union([...mcpSinkSchema.options, ...sinkKinds.schemas]));
+
 /** The `sinks` section. */
 export const sinksSchema = orEmpty(
-  z.array(mcpSinkSchema).describe("ResourceSinks that are dialled."),
+  z.array(entrySchema as z.ZodType<SinkSettings, McpSinkInput>)
+    .describe("The destinations that changes are pushed to."),
 );
 
 /** Validates each entry, rejects duplicate names and warns of duplicate addresses. */
 export function checkSinks(sinks: readonly McpSinkInput[], environment: Environment): Problem[] {
   const problems: Problem[] = [];
   const names = new Map<string, number>();
-  const addresses = new Map<string, number>();
+  const addresses = new Map<string | undefined, number>();
   sinks.forEach((input, index) => {
-    const sink = mcpSinkSchema.parse(input);
+    const sink: SinkSettings = sinkKinds.parse(input) ?? mcpSinkSchema.parse(input);
     const path = ["sinks", index];
-    problems.push(...checkMcpSink(input, path, environment));
+    if (sink.kind === undefined) problems.push(...checkMcpSink(input, path, environment));
+    else problems.push(...sinkKinds.check(sink, path, environment));
     const namesake = names.get(sink.name);
     const neighbour = addresses.get(sink.address);
     if (namesake !== undefined) {
@@ -79,7 +94,7 @@ export function checkSinks(sinks: readonly McpSinkInput[], environment: Environm
       problems.push(warning("config/duplicate", path, message));
     }
     names.set(sink.name, index);
-    addresses.set(sink.address, index);
+    if (sink.address !== undefined) addresses.set(sink.address, index);
   });
   return problems;
 }

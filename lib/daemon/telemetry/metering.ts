@@ -3,15 +3,15 @@
  *
  * @module
  */
+import type { PullObserver } from "../../plugin/source.ts";
+import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { Metrics } from "../../admin/metrics.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
 import { REFUSAL_LIMITS } from "../../net/listen/connection_acceptor.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
-import type { PullObserver } from "../../sources/xds/link.ts";
 import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
-import type { LinkObserver } from "../../sinks/mcp/link.ts";
 
 /** Counts what happens on sessions. */
 export function meterSessions(metrics: Metrics): SessionObserver {

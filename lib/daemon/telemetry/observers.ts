@@ -3,10 +3,10 @@
  *
  * @module
  */
+import type { PullObserver } from "../../plugin/source.ts";
+import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
-import type { PullObserver } from "../../sources/xds/link.ts";
 import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
-import type { LinkObserver } from "../../sinks/mcp/link.ts";
 
 /** One observer of dial-outs that tells several. */
 export function linkObservers(...all: readonly LinkObserver[]): LinkObserver {

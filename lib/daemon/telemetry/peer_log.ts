@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { Event, Push } from "../../protocol/stream.ts";
 import { type Fields, type Log, type Logger, Throttle } from "../../log/log.ts";
 import type { Summary } from "./ack_summary.ts";
@@ -11,7 +12,6 @@ import { KnownDown } from "../../log/known_down.ts";
 import { Budget } from "./listener_log.ts";
 import { keptStream } from "../../server/session/duplicate_streams.ts";
 import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";
-import type { LinkObserver } from "../../sinks/mcp/link.ts";
 
 /** Warnings that a peer can cause at will are said this often per cause. Milliseconds. */
 const QUIET = 10_000;

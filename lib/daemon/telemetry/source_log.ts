@@ -3,9 +3,9 @@
  *
  * @module
  */
+import type { PullObserver } from "../../plugin/source.ts";
 import { explain, type Log, type Logger, Throttle } from "../../log/log.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
-import type { PullObserver } from "../../sources/xds/link.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { Withholding } from "../../server/session/withholding.ts";
 import { KnownDown } from "../../log/known_down.ts";
@@ -162,29 +162,6 @@ export function logTokenProblems(log: Log): (source: string, problem: string | u
     problem === undefined
       ? logger.info("the token is as it should be again", { source })
       : logger.warn("the source's token cannot be used", { source, problem });
-}
-
-/** What cannot be dialled as it is configured, and why. */
-export interface Undialable {
-  readonly name: string;
-  readonly reason: string;
-}
-
-/**
- * What the log says of settings that do not let something be dialled: each once, and again when its
- * reason changes. To be called with all there are whenever settings are put into effect. `what`: for
- * example `sink`.
- */
-export function logUndialable(log: Log, what: string): (all: readonly Undialable[]) => void {
-  const logger = log.logger(what);
-  let said = new Map<string, string>();
-  return (all) => {
-    for (const { name, reason } of all) {
-      if (said.get(name) === reason) continue;
-      logger.error(`the ${what} cannot be dialled`, { [what]: name, reason });
-    }
-    said = new Map(all.map(({ name, reason }) => [name, reason]));
-  };
 }
 
 /** Returns a function that logs the progress of warm-up and applies it to `withholding`. */

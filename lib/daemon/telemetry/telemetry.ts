@@ -3,6 +3,8 @@
  *
  * @module
  */
+import type { PullObserver } from "../../plugin/source.ts";
+import type { LinkObserver } from "../../plugin/plugin.ts";
 import { observers } from "../../server/session/session_info.ts";
 import { EventLog } from "../../admin/events.ts";
 import type { Metrics } from "../../admin/metrics.ts";
@@ -12,10 +14,8 @@ import type { PublisherEvent } from "../../publish/publisher.ts";
 import type { SnapshotCache } from "../../snapshot/cache.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
-import type { PullObserver } from "../../sources/xds/link.ts";
 import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
-import type { LinkObserver } from "../../sinks/mcp/link.ts";
 import { summariseAcks } from "./ack_summary.ts";
 import { linkObservers, listenerHooks, pullObservers, receiverObservers } from "./observers.ts";
 import { recordAnswers } from "./event_answers.ts";

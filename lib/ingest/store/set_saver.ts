@@ -39,7 +39,7 @@ export class SetSaver {
     const { clock, signal, failed } = options;
     this.#options = options;
     this.#saved = options.saved;
-    const save = async ({ state }: { readonly state: SourceState }) => {
+    const save = async ({ state }: { readonly id: string; readonly state: SourceState }) => {
       await options.save(state);
       return this.#saved = state;
     };

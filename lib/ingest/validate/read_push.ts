@@ -3,10 +3,13 @@
  *
  * @module
  */
+import { convertService } from "../../convert/convert.ts";
+import type { Service } from "../../model/service.ts";
 import { quote } from "../../convert/rules/names.ts";
 import {
   type Kind,
   kindByCollection,
+  kindByName,
   kindByTypeUrl,
   MCP_RESOURCE_TYPE_URL,
 } from "../../model/kind.ts";
@@ -58,9 +61,29 @@ const LEAST_FIELDS = 10_000;
 
 /** Reads a push. Throws `WireError` where the bytes are not the protocol's message. */
 export function readPush(bytes: Uint8Array, protocol: JudgeOptions["protocol"]): Push {
+  if (protocol === "services") return readServices(bytes);
   const fields = Math.max(LEAST_FIELDS, Math.ceil(bytes.length / BYTES_A_FIELD));
   if (protocol === "mcp") return readMcp(bytes, fields);
   return protocol === "sotw" ? readSotw(bytes, fields) : readDelta(bytes, fields);
+}
+
+/** Converts the services of a plugin to a full push of ServiceEntries. */
+function readServices(bytes: Uint8Array): Push {
+  const services: readonly Service[] = JSON.parse(new TextDecoder().decode(bytes));
+  const kind = kindByName("ServiceEntry")!;
+  return {
+    head: { type: kind.collection, nonce: "", version: "", incremental: false },
+    kind,
+    count: services.length,
+    items: lazily(services, (service, index) => {
+      const { resource, findings } = convertService(service);
+      if (resource !== undefined) return ofResource(mcpResourceCodec.decode(resource.bytes), index);
+      const { message, rule } = findings.find(({ severity }) => severity === "error")!;
+      const label = `${service.namespace}/${service.name}`;
+      return { label, told: "", problem: `${message} [${rule}]` };
+    }),
+    removed: [],
+  };
 }
 
 function readMcp(bytes: Uint8Array, fields: number): Push {

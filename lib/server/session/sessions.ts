@@ -3,8 +3,9 @@
  *
  * @module
  */
+import type { DesiredState } from "./membership.ts";
 import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
-import type { ClientKind } from "../../model/settings.ts";
+import type { ClientKind, SinkSettings } from "../../model/settings.ts";
 import type { StreamMachine } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
@@ -88,7 +89,7 @@ export class Sessions implements Disposable {
     codec: SessionCodec<Request>,
     extra: { sink?: string; wave?: number; opening?: Message } = {},
   ): Session<Request> {
-    const key = ++this.#keys;
+    const key = this.nextKey();
     const { sender, clock } = this.#options;
     let made: StreamMachine<Request> | undefined;
     const parts = {
@@ -130,6 +131,30 @@ export class Sessions implements Disposable {
     return { kind: assignment.kind, ...(snapshot === undefined ? {} : { snapshot }) };
   }
 
+  /**
+   * Returns the wave and the desired state of a sink that has no stream. With `spare`, the state
+   * leaves out parked changes. There is no state before the first publication or while withholding.
+   */
+  assignSink(
+    { name, wave: configured }: Pick<SinkSettings, "name" | "wave">,
+    spare: boolean,
+  ): { readonly wave: number; readonly spared: boolean; readonly state?: DesiredState } {
+    const facts = { id: "", annotations: {}, metadata: {}, identities: [], sink: name };
+    const assignment = this.#assignments.assign({ protocol: "mcp", ...facts }, configured);
+    const wave = assignment.wave ?? configured;
+    const spared = spare && this.#assignments.of(wave).publication?.sound !== undefined;
+    const assignments = this.#assignments.of(wave, spared);
+    const view = this.withholding.active ? undefined : assignments.snapshotOf(assignment);
+    if (view === undefined) return { wave, spared };
+    const { step = 1, snapshot: { id } } = assignments.publication!;
+    return { wave, spared, state: { wave, step, id, view } };
+  }
+
+  /** Returns a key that no other rollout member has. */
+  nextKey(): number {
+    return ++this.#keys;
+  }
+
   /** Calls `changed`, which must not throw, whenever {@link view} may give something else, until disposed. */
   onChange(changed: () => void): Disposable {
     const listener = () => changed(); // one's own, whoever else gave the same function
@@ -153,7 +178,7 @@ export class Sessions implements Disposable {
 
   /** A prefix for nonces that no session has. */
   prefix(): string {
-    return `${this.#run}-${++this.#keys}-`;
+    return `${this.#run}-${this.nextKey()}-`;
   }
 
   /** Who writes when, for all that is sent. */

@@ -10,22 +10,27 @@ import {
   RESUMES_HEADER,
   WITHHELD_HEADER,
 } from "../../model/stream_headers.ts";
-import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
-import type { Clock } from "../../base/clock.ts";
 import { McpSourceMachine } from "../../protocol/mcp/source.ts";
-import type { Resolver } from "../../protocol/resolve.ts";
-import { Redial } from "../../base/backoff.ts";
 import { mcpCodec, triggerMessage } from "../../server/session/codecs.ts";
 import { dialInTime } from "../../net/dial/dial_in_time.ts";
-import type { Dial, DialTarget } from "../../net/dial/dial_target.ts";
 import { formatLabel, keptStream, STREAM_HEADER } from "../../server/session/duplicate_streams.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { SessionInfo } from "../../server/session/session.ts";
 import type { Sessions } from "../../server/session/sessions.ts";
+import type { DialTarget } from "../../net/dial/dial_target.ts";
+import {
+  type Disconnect,
+  type LinkStatus,
+  ReconnectLoop,
+  type Timing,
+} from "../../plugin/reconnect_loop.ts";
+import type { SinkStreams } from "../../plugin/sink.ts";
+import type { Lag } from "../../plugin/sink_member.ts";
+import { limitedResolver } from "../../protocol/limited_resolver.ts";
+import { LagTracker } from "./lag.ts";
 import { explainSinkEnd } from "./failure.ts";
 import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
-import { type Lag, LagTracker } from "../../plugin/lag.ts";
 
 /** How often a standby address is redialled, as it may lead to another replica by then. Milliseconds. */
 const STANDBY_CHECK = 30_000;
@@ -41,48 +46,8 @@ export interface SinkTarget extends DialTarget {
   readonly wave: number;
 }
 
-/** What links share. */
-export interface LinkContext {
-  readonly sessions: Sessions;
-  readonly dial: Dial;
-  /** What collections stand for, to this sink. */
-  readonly resolver: (target: SinkTarget) => Resolver;
-  readonly observer: LinkObserver;
-  readonly clock: Clock;
-  /** 0 to 1. */
-  readonly random: () => number;
-  /** Our name to sinks. */
-  readonly instance: () => string;
-}
-
-/** Told how links fare. Must not throw. */
-export interface LinkObserver {
-  /** `standbyFor`: see {@link LinkStatus.standbyFor}. */
-  up(sink: string, address: string, standbyFor?: string): void;
-  down(sink: string, address: string, reason: string, retryInMs: number): void;
-}
-
-/** Where a link stands. Times in milliseconds since the epoch. */
-export type LinkState =
-  | { readonly kind: "dialling"; readonly since: number }
-  | { readonly kind: "up"; readonly since: number }
-  | { readonly kind: "waiting"; readonly retryAt: number };
-
-/** Returns how long a link has been up at `now`, or 0 if it is not up. Milliseconds. */
-export function upFor(state: LinkState, now: number): number {
-  return state.kind === "up" ? now - state.since : 0;
-}
-
-/** A link, for status. */
-export interface LinkStatus {
-  /** `host:port` of the address dialled. */
-  readonly address: string;
-  readonly state: LinkState;
-  /** Failures since a stream last stayed up; 0 while the link is up. */
-  readonly attempts: number;
-  readonly lastError?: string;
-  /** Set while this address leads to a receiver that is connected through the named address. */
-  readonly standbyFor?: string;
+export interface LinkContext extends SinkStreams, Timing {
+  readonly instance: string;
 }
 
 /** An open stream of a link. */
@@ -97,44 +62,50 @@ interface OpenStream {
 }
 
 /** What the links of one process know of each other. */
-export interface LinkGroup {
+interface LinkGroup {
   /** A UUID. */
   readonly process: string;
   /** By stream id. */
   readonly streams: Map<string, OpenStream>;
 }
 
+/** One group per daemon, so that duplicate streams are detected across sinks. */
+const groups = new WeakMap<Sessions, LinkGroup>();
+
 /** Keeps one stream to one address of a sink. Disposing it ends the stream. */
 export class SinkLink implements AsyncDisposable {
+  /** An IP address of the target, or its name if a proxy resolves it. */
+  readonly host: string;
   readonly #context: LinkContext;
   readonly #group: LinkGroup;
   readonly #target: SinkTarget;
-  readonly #host: string | undefined;
   readonly #abort = new AbortController();
-  readonly #redial = new Redial();
+  readonly #loop: ReconnectLoop;
   readonly #lag: LagTracker;
   readonly #done: Promise<void>;
-  #state: LinkState;
-  #lastError: string | undefined;
   /** The stream that carries this link's data while it is up: its own, or another link's. */
   #carrier: OpenStream | undefined;
   #standbyFor: string | undefined;
   #receiver: string | undefined;
 
-  /** `host` is one of the addresses behind the target's name; absent if a proxy resolves it. */
-  constructor(
-    target: SinkTarget,
-    host: string | undefined,
-    context: LinkContext,
-    group: LinkGroup,
-  ) {
+  constructor(target: SinkTarget, host: string, context: LinkContext) {
+    const { sessions, observer, clock } = context;
+    const { signal } = this.#abort;
+    this.host = host;
     this.#target = target;
-    this.#host = host;
     this.#context = context;
-    this.#group = group;
-    this.#lag = new LagTracker(target.collections, context.clock.now());
-    this.#state = { kind: "dialling", since: context.clock.now() };
-    this.#done = this.#run(this.#abort.signal);
+    this.#group = groups.get(sessions) ?? { process: crypto.randomUUID(), streams: new Map() };
+    groups.set(sessions, this.#group);
+    this.#lag = new LagTracker(target.collections, clock.now());
+    this.#loop = new ReconnectLoop(context);
+    this.#done = this.#loop.run(() => this.#connect(signal), ({ reason }, delay) => {
+      this.#leave();
+      observer.down(target.name, this.#address, reason, delay);
+    }, signal);
+  }
+
+  get isUp(): boolean {
+    return this.#loop.isUp;
   }
 
   /** Equal for links that were last seen to share a receiver; undefined if it never answered. */
@@ -145,10 +116,7 @@ export class SinkLink implements AsyncDisposable {
   /** Where this link stands. */
   status(): LinkStatus {
     return {
-      address: this.#address,
-      state: this.#state,
-      attempts: this.#state.kind === "up" ? 0 : this.#redial.attempts,
-      ...(this.#lastError === undefined ? {} : { lastError: this.#lastError }),
+      ...this.#loop.status(this.#address),
       ...(this.#standbyFor === undefined ? {} : { standbyFor: this.#standbyFor }),
     };
   }
@@ -157,7 +125,7 @@ export class SinkLink implements AsyncDisposable {
   lag(): Lag | undefined {
     const now = this.#context.clock.now();
     const lag = this.#carrier === undefined
-      ? this.#lag.disconnected(this.#lastError, now)
+      ? this.#lag.disconnected(this.#loop.lastError, now)
       : this.#lag.connected(this.#carrier.session, now);
     return lag && { since: lag.since, reason: `${this.#address}: ${lag.reason}` };
   }
@@ -173,71 +141,51 @@ export class SinkLink implements AsyncDisposable {
   }
 
   get #address(): string {
-    return formatHostPort(this.#host ?? this.#target.host, this.#target.port);
+    return formatHostPort(this.host, this.#target.port);
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
-    const { clock, random, observer } = this.#context;
-    while (!signal.aborted) {
-      this.#state = { kind: "dialling", since: clock.now() };
-      const reason = await this.#connect(signal);
-      if (signal.aborted) return;
-      this.#leave();
-      this.#lastError = reason;
-      const delay = this.#redial.failed(random());
-      this.#state = { kind: "waiting", retryAt: clock.now() + delay };
-      observer.down(this.#target.name, this.#address, reason, delay);
-      await clock.sleep(delay, signal);
-    }
-  }
-
-  /** Streams or stands by until that fails. Returns the reason. */
-  async #connect(signal: AbortSignal): Promise<string> {
+  /** Streams or stands by until that fails. */
+  async #connect(signal: AbortSignal): Promise<Disconnect> {
     let replaces: string | undefined;
     while (true) {
       const reason = await this.#once(replaces, signal);
       const id = keptStream(reason);
-      if (id === undefined) return reason;
+      if (id === undefined) return { reason };
       const kept = this.#group.streams.get(id);
       // One immediate retry replaces a stream that we abandoned. More would bypass the backoff.
-      if (kept === undefined && replaces !== undefined) return reason;
+      if (kept === undefined && replaces !== undefined) return { reason };
       if (kept !== undefined && !carriesAlike(kept.target, this.#target)) {
-        return `the sink ${kept.target.name} leads to the same receiver, which takes one stream ` +
+        const reason =
+          `the sink ${kept.target.name} leads to the same receiver, which takes one stream ` +
           "per source; give both the same `collections` and `wave`, or remove one";
+        return { reason };
       }
       if (kept !== undefined) await this.#standBy(kept, signal);
-      if (signal.aborted) return reason;
+      if (signal.aborted) return { reason };
       replaces = kept?.signal.aborted === false ? undefined : id;
     }
   }
 
   /** Waits until it is time to check the address again, or to take over from `kept`. */
   async #standBy(kept: OpenStream, signal: AbortSignal): Promise<void> {
-    const { clock, random } = this.#context;
+    const { clock } = this.#context;
     this.#up(kept, kept.address);
     await clock.sleep(STANDBY_CHECK, AbortSignal.any([signal, kept.signal]));
     if (!kept.signal.aborted) return;
     this.#leave();
-    const delay = this.#redial.failed(random());
-    this.#state = { kind: "waiting", retryAt: clock.now() + delay };
-    await clock.sleep(delay, signal);
-    this.#state = { kind: "dialling", since: clock.now() };
+    await this.#loop.wait(signal);
   }
 
   /** Dials and stays until the stream is over; gives the reason. */
   async #once(replaces: string | undefined, signal: AbortSignal): Promise<string> {
     const id = crypto.randomUUID();
     const label = formatLabel({ process: this.#group.process, id, replaces });
-    try {
-      return await this.#stay(id, await this.#dial(label, signal), signal);
-    } catch (error) {
-      return errorMessage(error);
-    }
+    return await this.#stay(id, await this.#dial(label, signal), signal);
   }
 
   async #dial(label: string, signal: AbortSignal): Promise<PushStream> {
     const { clock, dial, instance, sessions } = this.#context;
-    const own = { [INSTANCE_HEADER]: instance(), [RESUMES_HEADER]: "1" };
+    const own = { [INSTANCE_HEADER]: instance, [RESUMES_HEADER]: "1" };
     const withheld = sessions.withholding.active ? { [WITHHELD_HEADER]: "1" } : {};
     const fixed = {
       [STREAM_HEADER]: label,
@@ -245,7 +193,7 @@ export class SinkLink implements AsyncDisposable {
     };
     const headers = { ...own, ...withheld, ...this.#target.headers, ...fixed };
     const target = { ...this.#target, headers };
-    const address = this.#host === undefined ? {} : { host: this.#host };
+    const address = target.proxy === undefined ? { host: this.host } : {};
     return await dialInTime((signal) => dial(target, address, RESOURCE_SINK_PATH, { signal }), {
       deadline: ANSWER_DEADLINE,
       clock,
@@ -254,10 +202,10 @@ export class SinkLink implements AsyncDisposable {
   }
 
   async #stay(id: string, stream: PushStream, signal: AbortSignal): Promise<string> {
-    const { sessions, resolver } = this.#context;
+    const { sessions, collections } = this.#context;
+    const resolver = limitedResolver(collections(), this.#target.collections);
     const { name: sink, wave, heartbeat } = this.#target;
-    const machine = (prefix: string) =>
-      new McpSourceMachine({ prefix, resolver: resolver(this.#target), dialOut: true });
+    const machine = (prefix: string) => new McpSourceMachine({ prefix, resolver, dialOut: true });
     const opening = triggerMessage();
     const session = sessions.open(stream, machine, mcpCodec("mcp-sink"), { sink, wave, opening });
     const receiver = this.#receiver ?? id;
@@ -302,14 +250,12 @@ export class SinkLink implements AsyncDisposable {
       );
     if (split) carrier.receiver = crypto.randomUUID();
     this.#receiver = carrier.receiver;
-    this.#state = { kind: "up", since: this.#context.clock.now() };
-    this.#lastError = undefined;
+    this.#loop.up();
     this.#context.observer.up(this.#target.name, this.#address, standbyFor);
   }
 
   #leave(): void {
     const now = this.#context.clock.now();
-    this.#redial.wasUp(upFor(this.#state, now));
     if (this.#carrier !== undefined) this.#lag.ended(this.#carrier.session, now);
     this.#carrier = this.#standbyFor = undefined;
   }

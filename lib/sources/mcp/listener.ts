@@ -12,7 +12,7 @@ import type { SourceRegistry } from "../../ingest/registry.ts";
 import { monotonicClock } from "../../base/clock.ts";
 import { ListenError } from "../../net/listen/listener.ts";
 import { Receiver } from "./receiver.ts";
-import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
+import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import { PushServer } from "../../net/grpc/server.ts";
 import type { ServingState } from "../../net/grpc/serving_state.ts";
@@ -24,16 +24,14 @@ import {
   type Port,
 } from "../../net/listen/listeners.ts";
 import { fixedPart } from "../../net/listen/live_access.ts";
-import { SourceAccess } from "./source_access.ts";
+import { SourceAccess, type SourceAccessOptions } from "./source_access.ts";
 
 /** What the door leads to. */
-export interface ReceiverListenerOptions extends Omit<ListenersOptions, "server"> {
+export interface ReceiverListenerOptions
+  extends Omit<ListenersOptions, "server">, SourceAccessOptions {
   readonly registry: SourceRegistry;
   readonly judge: PushValidator;
   readonly sender: Sender;
-  readonly observer: ReceiverObserver;
-  /** Told of a token file that cannot be used, and when it can again (undefined). Must not throw. */
-  readonly tokenProblem: (source: string, message: string | undefined) => void;
   /** What health checks are answered with. */
   readonly state: ServingState;
 }

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import type { ReceiverObserver } from "./receiver_observer.ts";
+import type { ListenersOptions } from "../../net/listen/listeners.ts";
 import { expandAddress } from "../../config/settings/expand_address.ts";
 import type { Denial, Grant } from "../../model/access.ts";
 import { formatHostPort } from "../../base/host_port.ts";
@@ -14,9 +16,12 @@ import { nameSource, type NamingOptions } from "./source_name.ts";
 import type { TokenIndex } from "../../net/auth/token_index.ts";
 import { StreamAuthorizer } from "../../net/auth/stream_authorizer.ts";
 import { Keyring } from "../../net/auth/keyring.ts";
-import type { ReceiverListenerOptions } from "./listener.ts";
 
-type Options = Pick<ReceiverListenerOptions, "folder" | "ports" | "observer" | "tokenProblem">;
+export interface SourceAccessOptions extends Pick<ListenersOptions, "folder" | "ports"> {
+  readonly observer: ReceiverObserver;
+  /** Called when a source's token file becomes unusable, and with undefined when it recovers. */
+  readonly tokenProblem: (source: string, problem: string | undefined) => void;
+}
 
 /** How sources are named now, and a warden that goes by it. Disposing it ends watching. */
 export class SourceAccess implements NamingOptions, AsyncDisposable {
@@ -27,7 +32,10 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
   #onChange = () => {};
 
   /** No token counts before {@link SourceAccess.configure}. */
-  constructor(receive: ReceiveSettings, { folder, ports, observer, tokenProblem }: Options) {
+  constructor(
+    receive: ReceiveSettings,
+    { folder, ports, observer, tokenProblem }: SourceAccessOptions,
+  ) {
     this.#receive = receive;
     this.unproven = isPlain(receive) || receive.insecure;
     this.#keyring = new Keyring({

@@ -8,75 +8,33 @@ import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
-import type { PushValidator } from "../../ingest/received.ts";
-import type { SourceConnection, SourceRegistry } from "../../ingest/registry.ts";
-import type { Clock } from "../../base/clock.ts";
-import { Redial } from "../../base/backoff.ts";
 import { dialInTime } from "../../net/dial/dial_in_time.ts";
-import type { DialTarget, Resolve } from "../../net/dial/dial_target.ts";
 import { ADS_PATHS } from "../../server/services/method_paths.ts";
 import { NameLookUp } from "../../net/dns/lookup.ts";
-import type { Serves } from "./node.ts";
 import { ServerCapabilities } from "./server_capabilities.ts";
+import { whenAborted } from "../../base/until_aborted.ts";
+import type { SourceConnection } from "../../ingest/registry.ts";
+import type { XdsSourceSettings } from "../../model/settings.ts";
+import type { DialTarget } from "../../net/dial/dial_target.ts";
+import { targetOf } from "../../net/dial/targets.ts";
+import { type Disconnect, ReconnectLoop, type Timing } from "../../plugin/reconnect_loop.ts";
+import type { PullStatus, SourceContext, SourceStreams } from "../../plugin/source.ts";
 import { PullStream } from "./stream.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
-import type { Sender } from "../../net/grpc/sender.ts";
-import { type LinkState, upFor } from "../../sinks/mcp/link.ts";
 
 /** A server to pull from; nothing is left to expand. */
 export interface PullTarget extends DialTarget {
   /** `xds://host:port`; unique; names the source. */
   readonly url: string;
-  /** Patterns of namespaces that it may fill, which the registry knows: when they change, all is asked anew. */
-  readonly namespaces: readonly string[];
 }
 
-/** Opens a stream to `host`, or, where that is absent, to the target's own. Rejects where that fails. */
-export type PullDial = (
-  target: DialTarget,
-  address: { readonly host?: string },
-  path: string,
-  options: { readonly signal: AbortSignal },
-) => Promise<PushStream>;
-
-/** Told how pulling fares. Must not throw. */
-export interface PullObserver {
-  /** The server answered for the first time on a new stream. */
-  up(url: string, address: string, variant: AdsVariant): void;
-  down(url: string, address: string, reason: string, retryInMs: number): void;
-  /** A stream ended, and said what not to ask for; the next, which is dialled at once, is another. No failure. */
-  learned?(url: string, address: string, reason: string): void;
-}
-
-/** What all links share. */
-export interface PullContext {
-  readonly registry: SourceRegistry;
-  readonly judge: PushValidator;
-  readonly sender: Sender;
-  readonly dial: PullDial;
-  readonly resolve: Resolve;
-  readonly observer: PullObserver;
-  readonly clock: Clock;
-  /** 0 to 1. */
-  readonly random: () => number;
-  /** Our name to servers. */
+export interface PullContext extends SourceStreams, Timing {
   readonly instance: string;
-  /** Whether pulling from a server would be a circle, since it takes from us. Default: no. */
-  readonly serves?: Serves;
 }
 
-/** A server that is pulled from, for status. */
-export interface PullStatus {
-  readonly url: string;
-  /** `host:port` dialled last; absent before the name was resolved. */
-  readonly address?: string;
-  readonly state: LinkState;
-  /** Spoken on the stream that lives; absent where none does. */
+export interface XdsStatus extends PullStatus {
+  /** The ADS variant of the open stream. */
   readonly variant?: AdsVariant;
-  /** Attempts since a stream last held. */
-  readonly attempts: number;
-  readonly lastError?: string;
-  /** Of the last stream. */
   readonly types: readonly AdsTypeStatus[];
 }
 
@@ -88,6 +46,19 @@ const SOON = 100;
 
 /** How long a server that serves none of our types is left alone. Milliseconds. */
 const NOTHING_SERVED = 300_000;
+
+/** Implements `Source.run`. */
+export async function run(
+  config: XdsSourceSettings,
+  context: SourceContext,
+  signal: AbortSignal,
+): Promise<void> {
+  signal.throwIfAborted();
+  const target = { ...targetOf(config, context.folder), url: config.url };
+  await using link = new PullLink(target, { ...context, ...context.streams });
+  context.report(() => link.status());
+  await whenAborted(signal);
+}
 
 /** Keeps one stream to one server. Disposing it ends the stream. */
 export class PullLink implements AsyncDisposable {
@@ -104,32 +75,38 @@ export class PullLink implements AsyncDisposable {
   #behind = 1;
   /** Addresses in a row that serve none of our types. */
   #barren = 0;
-  #state: LinkState;
   #address: string | undefined;
   #stream: PullStream | undefined;
   #types: readonly AdsTypeStatus[] = [];
   #variant: AdsVariant | undefined;
-  readonly #redial = new Redial();
-  #lastError: string | undefined;
+  readonly #loop: ReconnectLoop;
 
   constructor(target: PullTarget, context: PullContext) {
     this.target = target;
     this.#context = context;
     this.#lookUp = new NameLookUp(() => context.resolve(target.host), context.clock);
-    this.#state = { kind: "dialling", since: context.clock.now() };
-    this.#done = this.#run(this.#abort.signal);
+    this.#loop = new ReconnectLoop(context);
+    const { signal } = this.#abort;
+    this.#done = this.#loop.run(() => this.#once(signal), ({ reason, retry }, delay) => {
+      const address = this.#address ?? formatHostPort(target.host, target.port);
+      if (retry === SOON) context.observer.learned?.(target.url, address, reason);
+      else context.observer.down(target.url, address, reason, delay);
+    }, signal);
   }
 
   /** Where this link stands. */
-  status(): PullStatus {
+  status(): XdsStatus {
     const withheld = this.#stream?.withheld?.slice(0, 500);
-    const lastError = withheld ? `the server is not serving yet: ${withheld}` : this.#lastError;
+    const lastError = withheld
+      ? `the server is not serving yet: ${withheld}`
+      : this.#loop.lastError;
+    const { state, attempts } = this.#loop.status("");
     return {
       url: this.target.url,
       ...(this.#address === undefined ? {} : { address: this.#address }),
-      state: this.#state,
+      state,
       ...(this.#variant === undefined ? {} : { variant: this.#variant }),
-      attempts: this.#redial.attempts,
+      attempts,
       ...(lastError === undefined ? {} : { lastError }),
       types: this.#stream?.status() ?? this.#types,
     };
@@ -141,25 +118,8 @@ export class PullLink implements AsyncDisposable {
     await this.#done;
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
-    const { clock, random, observer } = this.#context;
-    while (!signal.aborted) {
-      this.#state = { kind: "dialling", since: clock.now() };
-      const { reason, retry } = await this.#once(signal);
-      if (signal.aborted) return;
-      this.#redial.wasUp(upFor(this.#state, clock.now()));
-      this.#lastError = reason;
-      const delay = retry ?? this.#redial.failed(random());
-      this.#state = { kind: "waiting", retryAt: clock.now() + delay };
-      const address = this.#address ?? formatHostPort(this.target.host, this.target.port);
-      if (retry === SOON) observer.learned?.(this.target.url, address, reason);
-      else observer.down(this.target.url, address, reason, delay);
-      await clock.sleep(delay, signal);
-    }
-  }
-
   /** Dials and stays until the stream is over; gives the reason and, where back-off is not to decide, the delay. */
-  async #once(signal: AbortSignal): Promise<Lost> {
+  async #once(signal: AbortSignal): Promise<Disconnect> {
     let knowledge: ServerCapabilities | undefined;
     try {
       const host = await this.#pick(signal);
@@ -179,7 +139,7 @@ export class PullLink implements AsyncDisposable {
   }
 
   /** The next address may serve more; only where none does, all are left alone. */
-  #servesNothing(): Lost {
+  #servesNothing(): Disconnect {
     this.#turn++;
     this.#barren++;
     const retry = this.#barren % this.#behind === 0 ? NOTHING_SERVED : SOON;
@@ -226,7 +186,7 @@ export class PullLink implements AsyncDisposable {
     stream: PushStream,
     knowledge: ServerCapabilities,
     signal: AbortSignal,
-  ): Promise<Lost> {
+  ): Promise<Disconnect> {
     const { registry, clock } = this.#context;
     let end = (reason: string) => stream.end({ code: "CANCELLED", message: reason });
     const source = registry.connect({
@@ -271,16 +231,9 @@ export class PullLink implements AsyncDisposable {
       serves,
       answered: () => {
         this.#barren = 0;
-        this.#state = { kind: "up", since: clock.now() };
-        this.#lastError = undefined;
+        this.#loop.up();
         observer.up(url, this.#address!, variant);
       },
     });
   }
-}
-
-/** Why there is no stream, and, where back-off is not to decide it, when to dial again (milliseconds). */
-interface Lost {
-  readonly reason: string;
-  readonly retry?: number;
 }

@@ -5,25 +5,10 @@ import {
   logReceiver,
   logSources,
   logTokenProblems,
-  logUndialable,
 } from "../../../lib/daemon/telemetry/source_log.ts";
 import type { ReceivedStreamInfo } from "../../../lib/sources/mcp/receiver_observer.ts";
 import { FakeClock } from "../../base/fake_clock.ts";
 import { bench } from "../../log/log_bench.ts";
-
-Deno.test("log: what cannot be dialled is said once a change, not at each publication", () => {
-  const { log, lines } = bench();
-  const say = logUndialable(log, "sink");
-  const a = { name: "mesh-a", reason: "the environment variable HOST is not set" };
-  say([a]);
-  say([a]);
-  say([a, { name: "mesh-b", reason: "x is not host:port" }]);
-  assertEquals(lines.map((line) => /sink=(\S+)/.exec(line)![1]), ["mesh-a", "mesh-b"]);
-  say([{ ...a, reason: "another" }]);
-  say([]);
-  say([a]);
-  assertEquals(lines.length, 4);
-});
 
 Deno.test("log: sources that come, go and are refused", () => {
   const { log, lines } = bench();

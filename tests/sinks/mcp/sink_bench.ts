@@ -3,9 +3,9 @@
  *
  * @module
  */
+import { TaskSet } from "../../plugin/task_set.ts";
 import type { Dial } from "../../../lib/net/dial/dial_target.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
-import { limitedResolver } from "../../../lib/protocol/limited_resolver.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
@@ -66,21 +66,23 @@ export class Bench implements AsyncDisposable {
     observer: quietObserver,
     clock: this.clock,
   });
-  readonly dialer = new SinkDialer({
-    sessions: this.sessions,
-    clock: this.clock,
-    random: () => 0,
-    resolver: ({ collections }) =>
-      limitedResolver(collectionResolver({ unknownCollection: "error" }), collections),
-    resolve: (host) => this.resolve(host),
-    instance: () => "edge-1",
-    dial: (...args) => this.dial(...args),
-    observer: {
-      up: (sink, address) => void this.log.push(`up ${sink} ${address}`),
-      down: (sink, address, reason) => void this.log.push(`down ${sink} ${address}: ${reason}`),
-    },
-    unresolved: (sink, host, reason) => void this.log.push(`unresolved ${sink} ${host}: ${reason}`),
-  });
+  readonly dialer = new TaskSet((target: SinkTarget) =>
+    new SinkDialer(target, {
+      sessions: this.sessions,
+      clock: this.clock,
+      random: () => 0,
+      collections: () => collectionResolver({ unknownCollection: "error" }),
+      resolve: (host) => this.resolve(host),
+      instance: "edge-1",
+      dial: (...args) => this.dial(...args),
+      observer: {
+        up: (sink, address) => void this.log.push(`up ${sink} ${address}`),
+        down: (sink, address, reason) => void this.log.push(`down ${sink} ${address}: ${reason}`),
+      },
+      unresolved: (sink, host, reason) =>
+        void this.log.push(`unresolved ${sink} ${host}: ${reason}`),
+    })
+  );
 
   /** The newest stream's sink asks for its collection. */
   ask(stream = this.streams.at(-1)!): void {

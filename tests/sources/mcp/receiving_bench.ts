@@ -5,6 +5,7 @@
  * @module
  */
 import * as grpc from "@grpc/grpc-js";
+import type { SinkStatus } from "../../../lib/plugin/sink.ts";
 import { RESOURCE_SINK_PATH } from "../../../lib/server/services/method_paths.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
@@ -16,7 +17,7 @@ import { dialTarget } from "../../../lib/net/dial/dial_target.ts";
 import { Receiver, type ReceiverOptions } from "../../../lib/sources/mcp/receiver.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";
-import { SinkDialer, type SinkStatus } from "../../../lib/sinks/mcp/dialer.ts";
+import { SinkDialer } from "../../../lib/sinks/mcp/dialer.ts";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
 import type { SourceIntroduction, SourceRegistry } from "../../../lib/ingest/registry.ts";
 import {
@@ -257,13 +258,14 @@ export class OwnSource implements AsyncDisposable {
         closed: (_, reason) => void this.events.push(`closed ${reason ?? "left"}`),
       },
     });
-    this.#dialer = new SinkDialer({
+    const at = { name: "hub", host: "receiver.example", port: 9901, headers: {} };
+    this.#dialer = new SinkDialer({ ...at, heartbeat: 30_000, collections: [], wave: 1 }, {
       sessions: this.#sessions,
       clock: systemClock,
       random: () => 1, // the shortest back-off
-      resolver: () => collectionResolver({ unknownCollection: "empty" }),
+      collections: () => collectionResolver({ unknownCollection: "empty" }),
       resolve: () => Promise.resolve([...routes.keys()]),
-      instance: () => instance,
+      instance,
       dial: (target, address, path, options) =>
         dialTarget({ ...target, port: routes.get(address.host!)! }, { host: "127.0.0.1" }, path, {
           ...options,
@@ -272,14 +274,11 @@ export class OwnSource implements AsyncDisposable {
       observer: { up() {}, down() {} },
       unresolved() {},
     });
-    const at = { name: "hub", host: "receiver.example", port: 9901, headers: {} };
-    const target = { ...at, heartbeat: 30_000, collections: [], wave: 1 };
-    this.#dialer.configure([target]);
   }
 
   /** The status of its only sink. */
   get sink(): SinkStatus {
-    return this.#dialer.status()[0]!;
+    return this.#dialer.status();
   }
 
   /** Makes these the service entries. */

@@ -5,6 +5,7 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
+import { TaskSet } from "../../plugin/task_set.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
 import type { ValidationResult } from "../../../lib/ingest/received.ts";
@@ -15,8 +16,7 @@ import type {
   Taken,
 } from "../../../lib/ingest/registry.ts";
 import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
-import type { PullContext, PullTarget } from "../../../lib/sources/xds/link.ts";
-import { Pulls } from "../../../lib/sources/xds/puller.ts";
+import { type PullContext, PullLink, type PullTarget } from "../../../lib/sources/xds/link.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import {
@@ -40,7 +40,6 @@ export const TARGET: PullTarget = {
   host: "upstream.example",
   port: 15010,
   headers: { "x-site": "fra" },
-  namespaces: [],
 };
 
 type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
@@ -161,37 +160,39 @@ export class PullBench implements AsyncDisposable {
   addresses: string[] | Error = ["192.0.2.1"];
   /** What becomes of an attempt, in place of a stream. */
   dial: ((host: string | undefined) => Promise<PushStream> | undefined) | undefined;
-  readonly pulls: Pulls;
+  readonly pulls: TaskSet<PullTarget, PullLink>;
 
   constructor(options: Partial<PullContext> = {}) {
-    this.pulls = new Pulls({
-      registry: this.registry,
-      judge: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
-      sender: this.sender,
-      clock: this.clock,
-      random: () => 0,
-      instance: "edge-1",
-      resolve: () =>
-        this.addresses instanceof Error
-          ? Promise.reject(this.addresses)
-          : Promise.resolve(this.addresses),
-      dial: ({ headers }, { host }, path, { signal }) => {
-        this.dialled.push({ host, headers });
-        const instead = this.dial?.(host);
-        if (instead !== undefined) return instead;
-        const stream = new ServedStream(path);
-        signal.addEventListener("abort", () => stream.leave());
-        this.streams.push(stream);
-        return Promise.resolve(stream);
-      },
-      observer: {
-        up: (_url, address, variant) => void this.log.push(`up ${address} ${variant}`),
-        down: (_url, address, reason, retry) =>
-          void this.log.push(`down ${address} for ${retry}: ${reason}`),
-        learned: (_url, address, reason) => void this.log.push(`learned ${address}: ${reason}`),
-      },
-      ...options,
-    });
+    this.pulls = new TaskSet((target) =>
+      new PullLink(target, {
+        registry: this.registry,
+        judge: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
+        sender: this.sender,
+        clock: this.clock,
+        random: () => 0,
+        instance: "edge-1",
+        resolve: () =>
+          this.addresses instanceof Error
+            ? Promise.reject(this.addresses)
+            : Promise.resolve(this.addresses),
+        dial: ({ headers }, { host }, path, { signal }) => {
+          this.dialled.push({ host, headers });
+          const instead = this.dial?.(host);
+          if (instead !== undefined) return instead;
+          const stream = new ServedStream(path);
+          signal.addEventListener("abort", () => stream.leave());
+          this.streams.push(stream);
+          return Promise.resolve(stream);
+        },
+        observer: {
+          up: (_url, address, variant) => void this.log.push(`up ${address} ${variant}`),
+          down: (_url, address, reason, retry) =>
+            void this.log.push(`down ${address} for ${retry}: ${reason}`),
+          learned: (_url, address, reason) => void this.log.push(`learned ${address}: ${reason}`),
+        },
+        ...options,
+      })
+    );
   }
 
   /** The newest stream. */

@@ -3,15 +3,9 @@
  *
  * @module
  */
-import { KINDS } from "../model/kind.ts";
-import type { SessionInfo } from "../server/session/session_info.ts";
-
-/** How a sink is behind. */
-export interface Lag {
-  /** Milliseconds since the epoch. */
-  readonly since: number;
-  readonly reason: string;
-}
+import { KINDS } from "../../model/kind.ts";
+import type { Lag } from "../../plugin/sink_member.ts";
+import type { SessionInfo } from "../../server/session/session_info.ts";
 
 type LagSession = Pick<SessionInfo, "goal" | "member" | "subscriptions" | "oldestUnacked">;
 

@@ -1,9 +1,9 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { sinkAlerts } from "../../lib/daemon/sink_manager.ts";
-import { KINDS } from "../../lib/model/kind.ts";
-import { requestResourcesCodec } from "../../lib/wire/messages.ts";
-import { settle } from "../net/fakes.ts";
-import { Bench, SINK } from "../sinks/mcp/sink_bench.ts";
+import { sinkAlerts } from "../../../lib/daemon/sink_manager.ts";
+import { KINDS } from "../../../lib/model/kind.ts";
+import { requestResourcesCodec } from "../../../lib/wire/messages.ts";
+import { settle } from "../../net/fakes.ts";
+import { Bench, SINK } from "./sink_bench.ts";
 
 const behind = (bench: Bench) => bench.dialer.status()[0]!.behind;
 const alerts = (bench: Bench) => sinkAlerts(bench.dialer.status(), bench.clock.now());

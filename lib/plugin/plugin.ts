@@ -1,0 +1,95 @@
+/**
+ * The parts that sources and sinks have in common. docs/architecture.md shows how to add a kind.
+ *
+ * @module
+ */
+import type { KindSchema } from "../config/settings/kinds.ts";
+import { expandAddress } from "../config/settings/expand_address.ts";
+import { processEnvironment } from "../config/settings/expand.ts";
+import type { Logger } from "../log/log.ts";
+import { ReconnectLoop, type Timing } from "./reconnect_loop.ts";
+
+/**
+ * A kind of source or sink: the default export of `<kind>/mod.ts`. Every thread that reads a
+ * configuration loads that file, so `run` should import a large implementation lazily.
+ */
+export interface Plugin<Config, Entry, Context> extends KindSchema<Config> {
+  /**
+   * Serves one entry until `signal` is aborted, which happens when the entry changes or is removed.
+   * If it rejects or returns earlier, the error is reported and it is called again with backoff.
+   */
+  run(config: Config & Entry, context: Context, signal: AbortSignal): Promise<void>;
+}
+
+/** Looks up a kind. Stored settings may name one that this build lacks; running that one fails. */
+export function pluginOf<P>(
+  kinds: Readonly<Record<string, P>>,
+  kind: string,
+): P | Plugin<object, unknown, unknown> {
+  const fail = () => Promise.reject(new Error(`this version of Pinnace has no kind "${kind}"`));
+  return Object.hasOwn(kinds, kind) ? kinds[kind]! : { run: fail };
+}
+
+export interface PluginContext extends Timing {
+  /** The `instance` setting: the name of this process to its peers. */
+  readonly instance: string;
+  /** The absolute folder that relative paths start from. */
+  readonly folder: string;
+  readonly log: Logger;
+}
+
+/** Logs and counts connections and failures. Must not throw. */
+export interface LinkObserver {
+  /** `detail` is the ADS variant of a source, or the `standbyFor` of a sink. */
+  up(name: string, address: string, detail?: string): void;
+  down(name: string, address: string, reason: string, retryInMs: number): void;
+}
+
+/** Keeps {@link Plugin.run} running for one entry. */
+export class PluginTask implements AsyncDisposable {
+  readonly name: string;
+  /** The entry's `address` if it has one, else its name. */
+  readonly address: string;
+  readonly loop: ReconnectLoop;
+  readonly #observer: LinkObserver;
+  readonly #abort = new AbortController();
+  #done: Promise<void> | undefined;
+
+  constructor(name: string, address: string | undefined, timing: Timing, observer: LinkObserver) {
+    const expanded = address === undefined ? undefined : expandAddress(address, processEnvironment);
+    this.name = name;
+    this.address = expanded?.ok ? expanded.text : address ?? name;
+    this.loop = new ReconnectLoop(timing);
+    this.#observer = observer;
+  }
+
+  /** The signal given to `run` is also aborted when that attempt ends. */
+  start(run: (signal: AbortSignal) => Promise<void>): void {
+    const attempt = async () => {
+      const over = new AbortController();
+      try {
+        await run(AbortSignal.any([this.#abort.signal, over.signal]));
+      } finally {
+        over.abort();
+      }
+      return { reason: "stopped unexpectedly" };
+    };
+    this.#done = this.loop.run(
+      attempt,
+      ({ reason }, delay) => this.#observer.down(this.name, this.address, reason, delay),
+      this.#abort.signal,
+    );
+  }
+
+  /** Records that the current attempt works. */
+  up(): void {
+    if (this.loop.isUp) return;
+    this.loop.up();
+    this.#observer.up(this.name, this.address);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#abort.abort();
+    await this.#done;
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * The reconnect loop of all sources and sinks.
+ *
+ * @module
+ */
+import { backoffDelay, DIAL_BACKOFF } from "../base/backoff.ts";
+import type { Clock } from "../base/clock.ts";
+import { errorMessage } from "../base/error_message.ts";
+
+/** Time up that resets the backoff, so that a crash-looping peer is retried slowly. Milliseconds. */
+const STABLE = 30_000;
+
+/** Times are in milliseconds since the epoch. */
+export type LinkState =
+  | { readonly kind: "dialling"; readonly since: number }
+  | { readonly kind: "up"; readonly since: number }
+  | { readonly kind: "waiting"; readonly retryAt: number };
+
+/** The status of one connection. */
+export interface LinkStatus {
+  readonly address: string;
+  readonly state: LinkState;
+  /** Failures since the link was last stable; 0 while it is up. */
+  readonly attempts: number;
+  readonly lastError?: string;
+  /** Set while this address leads to a receiver that is connected through the named address. */
+  readonly standbyFor?: string;
+}
+
+/** The end of an attempt. */
+export interface Disconnect {
+  readonly reason: string;
+  /** Replaces the backoff, and does not count as a failure. Milliseconds. */
+  readonly retry?: number;
+}
+
+export interface Timing {
+  readonly clock: Clock;
+  /** Jitter, from 0 to 1. */
+  readonly random: () => number;
+}
+
+/** Repeats an attempt with exponential backoff, and tracks the state of the link. */
+export class ReconnectLoop {
+  readonly #timing: Timing;
+  #state: LinkState;
+  #failures = 0;
+  #lastError: string | undefined;
+
+  constructor(timing: Timing) {
+    this.#timing = timing;
+    this.#state = { kind: "dialling", since: timing.clock.now() };
+  }
+
+  get isUp(): boolean {
+    return this.#state.kind === "up";
+  }
+
+  get lastError(): string | undefined {
+    return this.#lastError;
+  }
+
+  status(address: string): LinkStatus {
+    return {
+      address,
+      state: this.#state,
+      attempts: this.isUp ? 0 : this.#failures,
+      ...(this.#lastError === undefined ? {} : { lastError: this.#lastError }),
+    };
+  }
+
+  /** Records that the peer has answered. */
+  up(): void {
+    this.#state = { kind: "up", since: this.#timing.clock.now() };
+    this.#lastError = undefined;
+  }
+
+  /** Runs until aborted. `attempt` connects and stays connected; it may throw, `onDown` must not. */
+  async run(
+    attempt: () => Promise<Disconnect>,
+    onDown: (disconnect: Disconnect, retryInMs: number) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    while (!signal.aborted) {
+      const end: Disconnect = await attempt().catch((error) => ({ reason: errorMessage(error) }));
+      if (signal.aborted) return;
+      this.#lastError = end.reason;
+      await this.wait(signal, end.retry, (delay) => onDown(end, delay));
+    }
+  }
+
+  /** Marks the link as down and waits for `retry` milliseconds, or else for the next backoff. */
+  async wait(signal: AbortSignal, retry?: number, onWait?: (delay: number) => void): Promise<void> {
+    const { clock, random } = this.#timing;
+    if (this.#state.kind === "up" && clock.now() - this.#state.since >= STABLE) this.#failures = 0;
+    const delay = retry ?? backoffDelay(++this.#failures, random(), DIAL_BACKOFF);
+    this.#state = { kind: "waiting", retryAt: clock.now() + delay };
+    onWait?.(delay);
+    await clock.sleep(delay, signal);
+    this.#state = { kind: "dialling", since: clock.now() };
+  }
+}

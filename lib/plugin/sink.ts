@@ -1,0 +1,121 @@
+/**
+ * The Sink interface, and the code that gives each sink its status, backoff and wave.
+ *
+ * @module
+ */
+import type { SinkSettings } from "../model/settings.ts";
+import type { Dial, Resolve } from "../net/dial/dial_target.ts";
+import type { Resolver } from "../protocol/resolve.ts";
+import type { Member } from "../rollout/member.ts";
+import type { DesiredState } from "../server/session/membership.ts";
+import type { Sessions } from "../server/session/sessions.ts";
+import { type LinkObserver, type Plugin, type PluginContext, PluginTask } from "./plugin.ts";
+import type { LinkStatus } from "./reconnect_loop.ts";
+import { type Lag, SinkMember } from "./sink_member.ts";
+
+/** A destination for the published resources: an entry of `sinks`. */
+export interface Sink<Config = object> extends Plugin<Config, SinkSettings, SinkContext> {
+  /**
+   * Set if the sink serves MCP or xDS through {@link SinkContext.streams}. Each of its streams is
+   * then a member of the wave, and it must not call `next`, `ack` or `nack`.
+   */
+  readonly streaming?: true;
+}
+
+export interface SinkContext extends PluginContext {
+  /**
+   * Resolves with the newest state of the sink's wave, filtered by `peers`. The first call of each
+   * run gets the current state; later calls wait for a change. Rejects when aborted.
+   */
+  next(signal: AbortSignal): Promise<DesiredState>;
+  /** Reports that the destination holds this state. The wave waits for it. */
+  ack(state: DesiredState): void;
+  /** Reports that the destination rejects this state. For an outage, throw from `run` instead. */
+  nack(state: DesiredState, message: string): void;
+  /** Replaces the default status, for a sink that has several connections. */
+  report(status: () => SinkStatus): void;
+  readonly streams: SinkStreams;
+}
+
+/** The services for sinks that speak MCP or xDS. */
+export interface SinkStreams {
+  readonly sessions: Sessions;
+  readonly dial: Dial;
+  readonly resolve: Resolve;
+  /** Maps MCP collections to kinds, under the current settings. */
+  readonly collections: () => Resolver;
+  readonly observer: LinkObserver;
+  /** Called at each failed lookup of a sink's host name. Must not throw. */
+  readonly unresolved: (sink: string, host: string, reason: string) => void;
+}
+
+export interface SinkStatus {
+  readonly name: string;
+  readonly address: string;
+  /** The DNS error, while the name does not resolve. */
+  readonly unresolved?: string;
+  /** Set while the sink, or one of its replicas, lacks the current data. */
+  readonly behind?: Lag;
+  readonly links: readonly LinkStatus[];
+}
+
+export interface SinkHost extends PluginContext {
+  readonly streams: SinkStreams;
+  /** Passes a NACK to the rollout. */
+  readonly onNack: (member: Member) => void;
+}
+
+/** Runs one configured sink. It stays in its wave while it is down, so that the wave waits. */
+export class RunningSink implements AsyncDisposable {
+  readonly #task: PluginTask;
+  readonly #member: SinkMember | undefined;
+  #reported: (() => SinkStatus) | undefined;
+
+  constructor(sink: Sink, config: SinkSettings, host: SinkHost) {
+    const task = new PluginTask(config.name, config.address, host, host.streams.observer);
+    this.#task = task;
+    this.#member = sink.streaming
+      ? undefined
+      : new SinkMember(config, host.streams.sessions, host.clock);
+    const member = () => {
+      if (this.#member === undefined) throw new TypeError("a streaming sink has no desired state");
+      return this.#member;
+    };
+    const context: SinkContext = {
+      ...host,
+      next: (signal) => member().next(signal),
+      ack: (state) => {
+        member().answer(state);
+        task.up();
+      },
+      nack: (state, message) => {
+        member().answer(state, message);
+        task.up();
+        host.log.warn("the sink rejected a change", { sink: config.name, reason: message });
+        host.onNack(member().describe());
+      },
+      report: (status) => this.#reported = status,
+    };
+    task.start((signal) => {
+      this.#member?.restart();
+      return sink.run(config, context, signal).finally(() => this.#reported = undefined);
+    });
+  }
+
+  /** Undefined for a streaming sink. */
+  member(): Member | undefined {
+    return this.#member?.describe();
+  }
+
+  status(): SinkStatus {
+    if (this.#reported !== undefined) return this.#reported();
+    const { name, address, loop } = this.#task;
+    const behind = this.#member?.lag(loop.lastError);
+    return { name, address, ...(behind && { behind }), links: [loop.status(address)] };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#member?.[Symbol.dispose]();
+    await this.#task[Symbol.asyncDispose]();
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * Makes a sink without a discovery stream a member of its wave.
+ *
+ * @module
+ */
+import type { Clock } from "../base/clock.ts";
+import { untilAborted } from "../base/until_aborted.ts";
+import type { SinkSettings } from "../model/settings.ts";
+import type { Member, Nack } from "../rollout/member.ts";
+import type { DesiredState } from "../server/session/membership.ts";
+import type { Sessions } from "../server/session/sessions.ts";
+
+/** Longest NACK message that is kept, in characters. */
+const MAX_MESSAGE = 2000;
+
+/** How a sink is behind. */
+export interface Lag {
+  /** Milliseconds since the epoch. */
+  readonly since: number;
+  readonly reason: string;
+}
+
+/** Tracks the desired state of one sink and its answers. */
+export class SinkMember implements Disposable {
+  readonly #config: SinkSettings;
+  readonly #sessions: Sessions;
+  readonly #clock: Clock;
+  readonly #key: number;
+  readonly #subscription: Disposable;
+  #changed = Promise.withResolvers<void>();
+  #wave: number;
+  #desired: DesiredState | undefined;
+  #delivered: DesiredState | undefined;
+  #answered: DesiredState | undefined;
+  #nack: Nack | undefined;
+  /** NACKs after the first ACK; undefined before it. */
+  #nacks: number | undefined;
+  /** Whether the sink gets its wave's snapshot without parked changes. */
+  #spared = false;
+  #behindSince: number | undefined;
+
+  constructor(config: SinkSettings, sessions: Sessions, clock: Clock) {
+    this.#config = config;
+    this.#sessions = sessions;
+    this.#clock = clock;
+    this.#key = sessions.nextKey();
+    this.#wave = config.wave;
+    this.#subscription = sessions.onChange(() => this.#update());
+    this.#update();
+  }
+
+  /** Makes {@link next} return the current state again. */
+  restart(): void {
+    this.#delivered = undefined;
+  }
+
+  async next(signal: AbortSignal): Promise<DesiredState> {
+    signal.throwIfAborted();
+    while (this.#desired === undefined || this.#desired === this.#delivered) {
+      await untilAborted(this.#changed.promise, signal);
+    }
+    return this.#delivered = this.#desired;
+  }
+
+  /** Records an ACK, or with a message a NACK. */
+  answer(state: DesiredState, message?: string): void {
+    this.#answered = state;
+    if (message === undefined) {
+      this.#nack = undefined;
+      this.#nacks ??= 0;
+      // A sink that keeps up with constant changes is only as late as its last ACK.
+      this.#behindSince = state === this.#desired ? undefined : this.#clock.now();
+      return;
+    }
+    const total = this.#nacks === undefined;
+    const count = this.#nacks === undefined ? 0 : ++this.#nacks;
+    const { step } = state;
+    this.#nack = {
+      step,
+      count,
+      total,
+      spared: this.#spared,
+      message: message.slice(0, MAX_MESSAGE),
+    };
+    this.#update();
+  }
+
+  describe(): Member {
+    const member = { key: this.#key, name: this.#config.name, wave: this.#wave };
+    if (this.#answered?.wave !== this.#wave) return { ...member, answered: 0 };
+    return { ...member, answered: this.#answered.step, refusal: this.#nack };
+  }
+
+  /** Returns undefined if the sink is current. `error` is set while the sink is down. */
+  lag(error: string | undefined): Lag | undefined {
+    let reason: string;
+    if (error !== undefined) reason = `not connected: ${error}`;
+    else if (this.#nack !== undefined) reason = `it rejected a push: ${this.#nack.message}`;
+    else if (this.#desired === undefined || this.#desired === this.#answered) return undefined;
+    else reason = "it has not acknowledged the latest push";
+    return { since: this.#behindSince ??= this.#clock.now(), reason };
+  }
+
+  [Symbol.dispose](): void {
+    this.#subscription[Symbol.dispose]();
+  }
+
+  #update(): void {
+    const spare = this.#spared || this.#nack?.total === true;
+    const { wave, spared, state } = this.#sessions.assignSink(this.#config, spare);
+    this.#wave = wave;
+    this.#spared = spared;
+    const old = this.#desired;
+    if (state?.wave === old?.wave && state?.step === old?.step && state?.view === old?.view) return;
+    this.#desired = state;
+    this.#behindSince = state && (this.#behindSince ?? this.#clock.now());
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+}

@@ -1,0 +1,13 @@
+/**
+ * xDS pull: subscribes to the Istio resources of an MCP-over-xDS server.
+ *
+ * @module
+ */
+import type { XdsSourceSettings } from "../../model/settings.ts";
+import type { Source } from "../../plugin/source.ts";
+
+const source: Source<XdsSourceSettings> = {
+  run: async (...args) => await (await import("./link.ts")).run(...args),
+};
+
+export default source;
