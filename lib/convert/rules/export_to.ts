@@ -1,5 +1,5 @@
 /**
- * Who may see an object.
+ * Validation of `exportTo`, which controls the namespaces that can see an object.
  *
  * @module
  */
@@ -12,7 +12,9 @@ interface Exported {
 
 const SOLE = [["*", "every namespace"], ["~", "no namespace"]] as const;
 
-/** The rule for `exportTo`; only a service may be shown to nobody (`none`, written `~`). */
+/**
+ * Returns the rule for `exportTo`. `none` allows `~` (no namespace), which only services may use.
+ */
 export function exportToRule<Spec extends Exported>(
   { none = false }: { readonly none?: boolean } = {},
 ): Rule<Spec> {
@@ -26,15 +28,15 @@ export function exportToRule<Spec extends Exported>(
         if (!seen.has(sign)) continue;
         report({
           path: ["exportTo"],
-          message: `"${sign}" already means ${meaning}`,
-          hint: "let it stand alone",
+          message: `"${sign}" means ${meaning} and cannot be combined with other entries`,
+          hint: "remove it, or remove the other entries",
         });
       }
     },
   };
 }
 
-/** The namespaces of `exportTo` that are right, "." being the object's own; reports the others. */
+/** Returns the valid entries of `exportTo` and reports the rest. "." resolves to `namespace`. */
 export function exportedNamespaces(
   exportTo: readonly string[],
   namespace: string,
@@ -47,7 +49,7 @@ export function exportedNamespaces(
     const key = entry === "." ? namespace : entry;
     if (seen.has(key)) {
       const message = key === entry
-        ? `${quote(entry)} is there twice`
+        ? `duplicate entry ${quote(entry)}`
         : `"." and ${quote(namespace)} are the same namespace`;
       return report({ path, message, hint: "remove one" });
     }
@@ -57,9 +59,11 @@ export function exportedNamespaces(
     report({
       path,
       message: entry === "~"
-        ? 'only a service can be shown to nobody ("~")'
-        : `${quote(entry)} is no namespace`,
-      hint: `"*" is all of them, "." this one, ${none ? '"~" none, ' : ""}else a name`,
+        ? 'only a service can be exported to no namespace ("~")'
+        : `invalid namespace ${quote(entry)}`,
+      hint: `use "*" for all namespaces, "." for this one, ${
+        none ? '"~" for none, ' : ""
+      }or a name`,
     });
   });
   return seen;

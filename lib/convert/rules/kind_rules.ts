@@ -1,6 +1,5 @@
 /**
- * The rules of every kind of Istio object, for whoever judges an object: of a manifest, of another
- * source.
+ * Validation rules for each Istio kind, applied to manifests and to objects from remote sources.
  *
  * @module
  */
@@ -23,7 +22,7 @@ import { WASM_PLUGIN_RULES } from "./extensions/wasm_plugin_rules.ts";
 import { WORKLOAD_ENTRY_RULES } from "./workload_entry_rules.ts";
 import { WORKLOAD_GROUP_RULES } from "./workload_group_rules.ts";
 
-/** Rules by kind; each takes the kind's body as decoding gives it. */
+/** Each rule takes the decoded spec of its kind. */
 const RULES: { readonly [K in KindName]?: readonly Rule<SpecByKind[K]>[] } = {
   AuthorizationPolicy: AUTHORIZATION_POLICY_RULES,
   DestinationRule: DESTINATION_RULE_RULES,
@@ -42,12 +41,12 @@ const RULES: { readonly [K in KindName]?: readonly Rule<SpecByKind[K]>[] } = {
   WorkloadGroup: WORKLOAD_GROUP_RULES,
 };
 
-/** The rules of a kind. */
+/** Returns the rules for a kind. A kind without rules of its own gets the metadata rules. */
 export function rulesOf<K extends KindName>(kind: K): readonly Rule<SpecByKind[K]>[] {
   return RULES[kind] ?? METADATA_RULES;
 }
 
-/** Every rule of every kind; one that several kinds have is there as often. */
+/** All rules of all kinds. A rule shared by several kinds appears once per kind. */
 export const KIND_RULES: readonly RuleInfo[] = [
   ...METADATA_RULES,
   ...Object.values(RULES).flatMap((rules): readonly RuleInfo[] => rules),

@@ -1,5 +1,5 @@
 /**
- * Labels of workloads, as Istio takes them.
+ * Validation of workload labels.
  *
  * @module
  */
@@ -7,15 +7,15 @@ import type { StringMap } from "../../wire/messages.ts";
 import { isIstioTagKey, isIstioTagValue, quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";
 
-/** Reports labels whose key or value Istio does not take. */
+/** Reports label keys and values that Istio rejects. */
 export function checkLabels(path: Path, labels: StringMap, report: Report): void {
   for (const key in labels) {
     const value = labels[key]!;
     if (!isIstioTagKey(key)) {
-      report({ path: [...path, key], message: `${quote(key)} cannot be the key of a label` });
+      report({ path: [...path, key], message: `invalid label key ${quote(key)}` });
     }
     if (!isIstioTagValue(value)) {
-      report({ path: [...path, key], message: `${quote(value)} cannot be the value of a label` });
+      report({ path: [...path, key], message: `invalid label value ${quote(value)}` });
     }
   }
 }

@@ -1,20 +1,21 @@
 /**
- * Localities as rules name them: `region/zone/subzone`, less of it, or with `*` at the end.
+ * Validation of locality patterns: `region/zone/subzone` or a prefix of it, optionally ending in
+ * `*`.
  *
  * @module
  */
 import { quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";
 
-/** A locality, and where it stands. */
+/** A locality and its path in the spec. */
 export interface PlacedLocality {
   readonly path: Path;
   readonly locality: string;
 }
 
 /**
- * Reports localities that are written wrong, or that an earlier one holds already. Istio notices the
- * narrower one before the wider in some cases only: `us/*` before `us/a` is refused, after it is not.
+ * Reports localities that are malformed or overlap an earlier one. As in Istio, overlap detection
+ * depends on order: `us/*` followed by `us/a` is rejected, but the reverse is accepted.
  */
 export function checkLocalities(localities: Iterable<PlacedLocality>, report: Report): void {
   const seen = new SeenLocalities();
@@ -24,14 +25,17 @@ export function checkLocalities(localities: Iterable<PlacedLocality>, report: Re
     else if (!seen.add(locality)) {
       report({
         path,
-        message: `${quote(locality)} overlaps with another locality of the list`,
-        hint: "name each place once",
+        message: `${quote(locality)} overlaps another locality in the list`,
+        hint: "list each locality once",
       });
     }
   }
 }
 
-/** The localities of a map so that one which holds others comes before them: Istio takes them in any order. */
+/**
+ * Sorts the keys of a locality map from widest to narrowest, because Istio may visit them in any
+ * order.
+ */
 export function widestFirst(localities: readonly string[]): string[] {
   const depth = (locality: string) =>
     locality.split("/").length + (locality.endsWith("*") ? 0 : 10);
@@ -42,18 +46,18 @@ function writtenWrong(locality: string): { message: string; hint: string } | und
   const stars = locality.split("*").length - 1;
   if (stars > 1 || (stars === 1 && !locality.endsWith("*"))) {
     return {
-      message: `the wildcard of ${quote(locality)} is not at its end`,
-      hint: "write us-east/* or us-east/zone-a/*",
+      message: `the wildcard in ${quote(locality)} must be at the end`,
+      hint: "use a pattern such as us-east/* or us-east/zone-a/*",
     };
   }
   if (!partsOf(locality).includes("")) return undefined;
   return {
-    message: `${quote(locality)} is not a locality as Istio reads it`,
-    hint: "write region, region/zone or region/zone/subzone",
+    message: `invalid locality ${quote(locality)}`,
+    hint: "use region, region/zone or region/zone/subzone",
   };
 }
 
-/** Region, zone and what is left; the subzone may hold slashes. */
+/** Splits a locality into region, zone and subzone. The subzone may contain slashes. */
 function partsOf(locality: string): string[] {
   const [region, zone, ...rest] = locality.split("/");
   return [
@@ -64,12 +68,12 @@ function partsOf(locality: string): string[] {
 }
 
 class SeenLocalities {
-  /** Places something within which was named. */
+  /** Every added locality and its ancestors. */
   readonly #named = new Set<string>();
-  /** Places that were named with all within them. */
+  /** Localities that were added along with everything inside them. */
   readonly #whole = new Set<string>();
 
-  /** False where the locality overlaps with one that was added. */
+  /** Adds a locality. Returns false if it overlaps one added earlier. */
   add(locality: string): boolean {
     const parts = partsOf(locality);
     const keys = parts.map((_, index) => JSON.stringify(parts.slice(0, index + 1)));

@@ -1,5 +1,5 @@
 /**
- * Rules for what an object has besides its body: its name, namespace and annotations.
+ * Rules for object metadata: name, namespace and annotations.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import type { Rule } from "./rule.ts";
 
 const DRY_RUN = "istio.io/dry-run";
 
-/** Annotations by which Istio marks objects of its own making; it takes them from nobody else. */
+/** Annotations that Istio sets on objects it generates and rejects on all others. */
 const INTERNAL = [
   "internal.istio.io/webhook-always-reject",
   "internal.istio.io/parent-namespace",
@@ -29,8 +29,8 @@ const dryRun: Rule<unknown> = {
     if (!Object.hasOwn(annotations, DRY_RUN)) return;
     report({
       path: ["annotations", DRY_RUN],
-      message: `the annotation ${DRY_RUN} is not for this kind of object`,
-      hint: "only an AuthorizationPolicy takes it; remove it",
+      message: `annotation ${DRY_RUN} is not supported on this kind`,
+      hint: "only AuthorizationPolicy supports it; remove it",
     });
   },
 };
@@ -44,7 +44,7 @@ const internalAnnotation: Rule<unknown> = {
       if (!Object.hasOwn(annotations, key)) continue;
       report({
         path: ["annotations", key],
-        message: `the annotation ${key} is Istio's own`,
+        message: `annotation ${key} is reserved for Istio`,
         hint: "remove it",
       });
     }
@@ -59,8 +59,8 @@ const name: Rule<unknown> = {
     if (isKubernetesSubdomain(metadata.name)) return;
     report({
       path: ["name"],
-      message: `${quote(metadata.name)} cannot be the name of an object`,
-      hint: nameHint("a-z, 0-9, '-' and '.', 253 characters at most", suggestName(metadata.name)),
+      message: `invalid object name ${quote(metadata.name)}`,
+      hint: nameHint("a-z, 0-9, '-' and '.', at most 253 characters", suggestName(metadata.name)),
     });
   },
 };
@@ -73,13 +73,13 @@ const namespace: Rule<unknown> = {
     if (isKubernetesLabel(metadata.namespace)) return;
     report({
       path: ["namespace"],
-      message: `${quote(metadata.namespace)} cannot be a namespace`,
-      hint: nameHint("a-z, 0-9 and '-', 63 characters at most", suggestLabel(metadata.namespace)),
+      message: `invalid namespace ${quote(metadata.namespace)}`,
+      hint: nameHint("a-z, 0-9 and '-', at most 63 characters", suggestLabel(metadata.namespace)),
     });
   },
 };
 
-/** Rules for the metadata of every kind of object. */
+/** Metadata rules shared by all kinds. */
 export const METADATA_RULES: readonly Rule<unknown>[] = [
   name,
   namespace,
@@ -88,6 +88,6 @@ export const METADATA_RULES: readonly Rule<unknown>[] = [
 ];
 
 function nameHint(allowed: string, suggestion: string | undefined): string {
-  const rule = `allowed are ${allowed}, beginning and ending with a letter or digit`;
-  return suggestion === undefined ? rule : `write ${suggestion} (${rule})`;
+  const rule = `allowed: ${allowed}, starting and ending with a letter or digit`;
+  return suggestion === undefined ? rule : `use ${suggestion} (${rule})`;
 }

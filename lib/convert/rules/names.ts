@@ -1,6 +1,6 @@
 /**
- * Names and labels: Istio's idea of a DNS label (which allows capitals), its domain names, and
- * Kubernetes' rules for metadata.
+ * Syntax of names and labels: Istio's DNS labels (which allow uppercase) and domain names, and
+ * Kubernetes metadata. Also formats names for messages.
  *
  * @module
  */
@@ -21,17 +21,22 @@ const LABEL_LENGTH = 63;
 const SUBDOMAIN_LENGTH = 253;
 const DOMAIN_LENGTH = 255;
 
-/** Whether this is a DNS label as Istio takes it: RFC 1123, capitals allowed, 63 characters at most. */
+/**
+ * Whether Istio accepts this as a DNS label: RFC 1123 with uppercase allowed, at most 63
+ * characters.
+ */
 export function isIstioLabel(text: string): boolean {
   return text.length <= LABEL_LENGTH && ISTIO_LABEL.test(text);
 }
 
-/** Whether this is a domain name as Istio takes it; the last label may be empty (a trailing dot). */
+/** Whether Istio accepts this as a domain name. A trailing dot is allowed. */
 export function isDomain(text: string): boolean {
   return hasDomainLength(text) && hasDomainLabels(text);
 }
 
-/** Whether this is a host as Istio takes it: a domain name whose first label may be or begin with `*`. */
+/**
+ * Whether Istio accepts this as a host: a domain name whose first label may be or start with `*`.
+ */
 export function isWildcardDomain(text: string): boolean {
   if (!hasDomainLength(text)) return false;
   const dot = text.indexOf(".");
@@ -40,12 +45,12 @@ export function isWildcardDomain(text: string): boolean {
   return dot < 0 || hasDomainLabels(text.slice(dot + 1));
 }
 
-/** Whether a host holds a `*` elsewhere than as its whole first label. */
+/** Whether the host contains `*` but is neither `*` nor starts with `*.`. */
 export function isPartialWildcard(host: string): boolean {
   return host.includes("*") && host.length !== 1 && !host.startsWith("*.");
 }
 
-/** Whether this is the key of an endpoint's label as Istio takes it. */
+/** Whether Istio accepts this as an endpoint label key. */
 export function isIstioTagKey(key: string): boolean {
   const slash = key.indexOf("/");
   const name = slash < 0 ? key : key.slice(slash + 1);
@@ -53,23 +58,23 @@ export function isIstioTagKey(key: string): boolean {
   return slash < 0 || (slash <= SUBDOMAIN_LENGTH && ISTIO_TAG_PREFIX.test(key.slice(0, slash)));
 }
 
-/** Whether this is the value of an endpoint's label as Istio takes it: of any length. */
+/** Whether Istio accepts this as an endpoint label value. There is no length limit. */
 export function isIstioTagValue(value: string): boolean {
   return TAG_VALUE.test(value);
 }
 
-/** Whether this is a DNS-1123 label as Kubernetes wants it for a namespace. */
+/** Whether this is a DNS-1123 label, as Kubernetes requires for namespaces. */
 export function isKubernetesLabel(text: string): boolean {
   return text.length <= LABEL_LENGTH && KUBERNETES_LABEL.test(text);
 }
 
-/** Whether this is a DNS-1123 subdomain as Kubernetes wants it for the name of an object. */
+/** Whether this is a DNS-1123 subdomain, as Kubernetes requires for object names. */
 export function isKubernetesSubdomain(text: string): boolean {
   return text.length <= SUBDOMAIN_LENGTH &&
     text.split(".").every((label) => KUBERNETES_LABEL.test(label));
 }
 
-/** Whether this is the key of a label or annotation as Kubernetes wants it: `[subdomain/]name`. */
+/** Whether this is a valid Kubernetes label or annotation key: `[subdomain/]name`. */
 export function isQualifiedName(key: string): boolean {
   const slash = key.indexOf("/");
   const name = slash < 0 ? key : key.slice(slash + 1);
@@ -77,12 +82,12 @@ export function isQualifiedName(key: string): boolean {
   return slash < 0 || isKubernetesSubdomain(key.slice(0, slash));
 }
 
-/** Whether this is the value of a label as Kubernetes wants it: 63 characters at most. */
+/** Whether this is a valid Kubernetes label value (at most 63 characters). */
 export function isLabelValue(value: string): boolean {
   return value.length <= LABEL_LENGTH && TAG_VALUE.test(value);
 }
 
-/** The nearest DNS-1123 subdomain to some text, for a hint; undefined where nothing is left of it. */
+/** Returns the closest DNS-1123 subdomain for use in a hint, or undefined if there is none. */
 export function suggestName(text: string): string | undefined {
   const labels = start(text).toLowerCase().split(".")
     .map((label) => trimHyphens(label.replace(/[^a-z0-9-]+/g, "-")))
@@ -91,7 +96,7 @@ export function suggestName(text: string): string | undefined {
   return isKubernetesSubdomain(name) ? name : undefined;
 }
 
-/** The nearest DNS-1123 label to some text, for a hint; undefined where nothing is left of it. */
+/** Returns the closest DNS-1123 label for use in a hint, or undefined if there is none. */
 export function suggestLabel(text: string): string | undefined {
   const label = trimHyphens(
     start(text).toLowerCase().replace(/[^a-z0-9-]+/g, "-").slice(0, LABEL_LENGTH),
@@ -99,7 +104,7 @@ export function suggestLabel(text: string): string | undefined {
   return isKubernetesLabel(label) ? label : undefined;
 }
 
-/** The nearest value of a label to some text, for a hint; undefined where nothing is left of it. */
+/** Returns the closest valid label value for use in a hint, or undefined if there is none. */
 export function suggestLabelValue(text: string): string | undefined {
   const value = start(text).replace(/[^-A-Za-z0-9_.]+/g, "-").slice(0, LABEL_LENGTH)
     .replace(/^[^A-Za-z0-9]+/, "").replace(/[^A-Za-z0-9]+$/, "");
@@ -117,12 +122,14 @@ function hasDomainLabels(text: string): boolean {
   return labels.every((label, index) => isIstioLabel(label) || (index === last && label === ""));
 }
 
-/** Whether Go reads these digits as an int: beyond 64 bits it does not, and an all-numeric domain passes. */
+/**
+ * Whether Go parses this as an int. Longer numbers overflow, so Istio accepts them as a last label.
+ */
 function isInt64(text: string): boolean {
   return DIGITS.test(text) && (text.length < 19 || BigInt(text) <= INT64_MAX);
 }
 
-/** As much of a text as a suggestion can be made of: whoever wrote a megabyte meant no name. */
+/** Truncates the input of a suggestion, to bound the work on very long strings. */
 function start(text: string): string {
   return text.slice(0, 2 * SUBDOMAIN_LENGTH);
 }
@@ -135,19 +142,21 @@ function trimEnds(text: string): string {
   return text.replace(/^[-.]+/, "").replace(/[-.]+$/, "");
 }
 
-/** Whether two texts, the second in plain small letters, are equal but for capitals, as Go folds them. */
+/**
+ * Compares case-insensitively, like Go's `EqualFold`. The second argument must be lowercase ASCII.
+ */
 export function isEqualFold(text: string, small: string): boolean {
   return text.replaceAll("\u017f", "s").toLowerCase() === small;
 }
 
-/** Names for a message to a person: some of them, each short. */
+/** Formats names for a message: the first 10, each truncated to 80 characters. */
 export function enumerate(names: readonly string[]): string {
   const shown = names.slice(0, 10).map((name) => name.length > 80 ? `${name.slice(0, 79)}…` : name);
   const more = names.length - shown.length;
   return shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
-/** A text in quotes for a message to a person: escaped, and short. */
+/** Quotes and escapes a string for a message, truncating it to 80 characters. */
 export function quote(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 79)}…` : text);
 }

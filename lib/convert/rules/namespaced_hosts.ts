@@ -1,5 +1,5 @@
 /**
- * Hosts as Gateways and Sidecars name them: `namespace/host`.
+ * Validation of `namespace/host` entries in Gateways and Sidecars.
  *
  * @module
  */
@@ -7,22 +7,24 @@ import { isAddress } from "./syntax/addresses.ts";
 import { isIstioLabel, isPartialWildcard, isWildcardDomain, quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";
 
-/** Where a host stands that is checked. */
 export interface HostUse {
-  /** A Gateway's host may do without a namespace, and be an IP address. */
+  /** In a Gateway, the namespace is optional and the host may be an IP address. */
   readonly of: "gateway" | "sidecar";
-  /** Whether `~` stands for "no namespace": in Gateways that Istio makes of those of Kubernetes. */
+  /**
+   * Whether `~` (no namespace) is allowed, as in Gateways that Istio generates from the Gateway
+   * API.
+   */
   readonly none?: boolean;
 }
 
-/** Reports a host that Istio does not take. */
+/** Reports a host that Istio rejects. */
 export function checkNamespacedHost(path: Path, text: string, use: HostUse, report: Report): void {
   const slash = text.indexOf("/");
   if (slash < 0 && use.of === "sidecar") {
     return report({
       path,
-      message: `${quote(text)} does not say of which namespace the host is`,
-      hint: `write */${text} for every namespace, ./${text} for this one`,
+      message: `host ${quote(text)} has no namespace`,
+      hint: `use */${text} for all namespaces or ./${text} for this one`,
     });
   }
   const namespace = text.slice(0, Math.max(0, slash));
@@ -30,8 +32,8 @@ export function checkNamespacedHost(path: Path, text: string, use: HostUse, repo
   if (slash >= 0 && !isNamespace(namespace, use)) {
     report({
       path,
-      message: `${quote(namespace)} is no namespace`,
-      hint: '"*" is all of them, "." this one, else a name',
+      message: `invalid namespace ${quote(namespace)}`,
+      hint: 'use "*" for all namespaces, "." for this one, or a name',
     });
   }
   const problem = hostProblem(host, use);
@@ -43,7 +45,7 @@ function isNamespace(namespace: string, { of, none = false }: HostUse): boolean 
     return namespace === "*" || namespace === "." || (none && namespace === "~") ||
       isIstioLabel(namespace);
   }
-  // "~" takes hosts out; alone it is for every namespace.
+  // A "~" prefix excludes hosts. On its own it applies to all namespaces.
   const name = namespace.startsWith("~") ? namespace.slice(1) : namespace;
   if (name === "") return namespace !== "";
   return name === "*" || name === "." || isIstioLabel(name);
@@ -53,19 +55,19 @@ function hostProblem(host: string, { of }: HostUse): { message: string; hint: st
   if (host === "*") return undefined;
   if (isPartialWildcard(host)) {
     return {
-      message: `the wildcard of ${quote(host)} is not its whole first label`,
-      hint: "write *.example.com",
+      message: `the wildcard in ${quote(host)} must be the entire first label`,
+      hint: "use the form *.example.com",
     };
   }
   if (host !== "" && !host.includes(".")) {
     return {
-      message: `the host ${quote(host)} has no domain`,
-      hint: "name it in full: orders.shop.svc.cluster.local",
+      message: `host ${quote(host)} has no domain`,
+      hint: "use a fully qualified name such as orders.shop.svc.cluster.local",
     };
   }
   if (isWildcardDomain(host) || (of === "gateway" && isAddress(host))) return undefined;
   return {
-    message: `${quote(host)} cannot be a host`,
-    hint: "api.example.com or *.example.com; letters, digits and '-' between the dots",
+    message: `invalid host ${quote(host)}`,
+    hint: "use api.example.com or *.example.com; labels may contain letters, digits and '-'",
   };
 }

@@ -1,19 +1,21 @@
 /**
- * Rules for a part that several kinds have, or one kind in several places.
+ * Rules for parts of a spec that occur in several kinds, or in several places within one kind.
  *
  * @module
  */
 import type { Metadata, Path, Report, Rule, RuleInfo } from "./rule.ts";
 
-/** A rule for a part of an object; paths of its problems are relative to the part. */
+/** A rule for one part of an object. Problem paths are relative to the part. */
 export interface PartRule<Part> extends RuleInfo {
   readonly check: (part: Part, report: Report, metadata: Metadata) => void;
 }
 
-/** A part, and where it stands in the spec. */
+/** A part and its path in the spec. */
 export type Placed<Part> = readonly [path: Path, part: Part];
 
-/** The rules for a part as rules for a kind, for each of the parts that `partsOf` finds in its spec. */
+/**
+ * Turns part rules into rules for a kind, applied to every part that `partsOf` finds in the spec.
+ */
 export function forParts<Spec, Part>(
   rules: readonly PartRule<Part>[],
   partsOf: (spec: Spec) => Iterable<Placed<Part>>,
@@ -27,12 +29,12 @@ export function forParts<Spec, Part>(
   }));
 }
 
-/** Takes problems of what stands at this path. */
+/** Wraps `report` to prefix each problem's path with `path`. */
 export function under(path: Path, report: Report): Report {
   return (problem) => report({ ...problem, path: [...path, ...problem.path] });
 }
 
-/** The parts themselves of a list, those that are there, by their place. */
+/** Yields the field `part` of each list item that has it, with its path. */
 export function* placed<Item, Part>(
   path: Path,
   items: readonly Item[],

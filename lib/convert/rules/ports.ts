@@ -1,5 +1,5 @@
 /**
- * Ports, as every kind of object has them.
+ * Validation of port numbers, names and protocols, shared by all kinds.
  *
  * @module
  */
@@ -7,35 +7,32 @@ import { isIstioLabel, quote } from "./names.ts";
 import { parseProtocol, PROTOCOL_NAMES } from "./protocols.ts";
 import type { Path, Report } from "./rule.ts";
 
-/** Whether this is the number of a port. */
 export function isPort(number: number): boolean {
   return number >= 1 && number <= 65535;
 }
 
-/** Reports what is not the number of a port. */
+/** Reports a port number outside 1 to 65535. */
 export function checkPortNumber(path: Path, number: number, report: Report): void {
   if (isPort(number)) return;
-  report({ path, message: `${number} is not a port number`, hint: "1 to 65535" });
+  report({ path, message: `invalid port number ${number}`, hint: "use 1 to 65535" });
 }
 
-/** Reports what cannot be the name of a port; Istio's names of ports are DNS labels. */
+/** Reports a port name that is not a DNS label, which Istio requires. */
 export function checkPortName(path: Path, name: string, report: Report): void {
   if (isIstioLabel(name)) return;
   report({
     path,
-    message: name === "" ? "a port needs a name" : `${quote(name)} cannot be the name of a port`,
-    hint: "letters, digits and '-', 63 at most, a letter or digit at either end",
+    message: name === "" ? "port name is required" : `invalid port name ${quote(name)}`,
+    hint: "use at most 63 letters, digits and '-', starting and ending with a letter or digit",
   });
 }
 
-/** Reports a protocol that Istio does not know. */
+/** Reports a protocol that is missing or unknown to Istio. */
 export function checkProtocol(path: Path, protocol: string, report: Report): void {
   if (parseProtocol(protocol) !== undefined) return;
   report({
     path,
-    message: protocol === ""
-      ? "the port needs a protocol"
-      : `Istio knows no protocol ${quote(protocol)}`,
-    hint: `one of ${PROTOCOL_NAMES}`,
+    message: protocol === "" ? "port protocol is required" : `unknown protocol ${quote(protocol)}`,
+    hint: `use one of ${PROTOCOL_NAMES}`,
   });
 }

@@ -1,10 +1,10 @@
 /**
- * The protocols that a port may have, as Istio reads them.
+ * Parses and classifies port protocols as Istio does.
  *
  * @module
  */
 
-/** Protocols by their name in lower case. */
+/** Keyed by lowercase name. */
 const PROTOCOLS: ReadonlyMap<string, { http?: true; tcp?: true; tls?: true }> = new Map([
   ["grpc", { http: true }],
   ["grpc-web", { http: true }],
@@ -20,28 +20,30 @@ const PROTOCOLS: ReadonlyMap<string, { http?: true; tcp?: true; tls?: true }> = 
   ["udp", {}],
 ]);
 
-/** Every protocol, for a message to a person. */
+/** The supported protocols, formatted for messages. */
 export const PROTOCOL_NAMES =
   "HTTP, HTTPS, HTTP2, GRPC, GRPC-WEB, HTTP_PROXY, TCP, TLS, MONGO, MYSQL, REDIS, UDP";
 
-/** The protocol in lower case; undefined where Istio knows none of this name (nor an empty one). */
+/** Returns the protocol in lowercase, or undefined if it is empty or unknown to Istio. */
 export function parseProtocol(protocol: string): string | undefined {
-  // Go lowers the dotted capital I to a plain i, JavaScript to an i and a combining dot.
+  // Go lowercases U+0130 to a plain "i"; JavaScript adds a combining dot.
   const name = protocol.replaceAll("\u0130", "i").toLowerCase();
   return PROTOCOLS.has(name) ? name : undefined;
 }
 
-/** Whether requests carry the host they are for: HTTP in any form but inside TLS. */
+/** Whether this is an HTTP protocol other than HTTPS, so requests carry a readable host. */
 export function isHttp(protocol: string): boolean {
   return PROTOCOLS.get(parseProtocol(protocol) ?? "")?.http === true;
 }
 
-/** Whether Istio counts this among the protocols on TCP (those of HTTP apart, TLS included). */
+/**
+ * Whether Istio classifies this as TCP. Includes TLS and HTTPS, but not the other HTTP protocols.
+ */
 export function isTcp(protocol: string): boolean {
   return PROTOCOLS.get(parseProtocol(protocol) ?? "")?.tcp === true;
 }
 
-/** Whether the connection begins with TLS, and so with the host's name. */
+/** Whether connections start with a TLS handshake, which carries the host name as SNI. */
 export function isTls(protocol: string): boolean {
   return PROTOCOLS.get(parseProtocol(protocol) ?? "")?.tls === true;
 }

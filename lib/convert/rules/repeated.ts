@@ -1,4 +1,4 @@
-/** Calls back for each item whose key an earlier item has; items without a key are left out. */
+/** Calls `callback` for each item with the same key as an earlier one. Skips undefined keys. */
 export function forEachRepeated<T>(
   items: readonly T[],
   keyOf: (item: T) => unknown,

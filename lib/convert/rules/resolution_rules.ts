@@ -1,5 +1,5 @@
 /**
- * Rules for a ServiceEntry that depend on its resolution.
+ * ServiceEntry rules that depend on the resolution.
  *
  * @module
  */
@@ -19,8 +19,8 @@ const known: Rule<ServiceEntry> = {
     if (typeof spec.resolution === "string") return;
     report({
       path: ["resolution"],
-      message: `Istio knows no resolution ${spec.resolution}`,
-      hint: `one of ${RESOLUTIONS.join(", ")}`,
+      message: `unknown resolution ${spec.resolution}`,
+      hint: `use one of ${RESOLUTIONS.join(", ")}`,
     });
   },
 };
@@ -32,8 +32,8 @@ const noneEndpoints: Rule<ServiceEntry> = {
     if (spec.resolution !== "NONE" || spec.endpoints.length === 0) return;
     report({
       path: ["endpoints"],
-      message: "resolution NONE goes to the address that was called, so it takes no endpoints",
-      hint: "STATIC for IP addresses, DNS for host names",
+      message: "resolution NONE forwards to the original destination and does not allow endpoints",
+      hint: "use STATIC for IP addresses or DNS for host names",
     });
   },
 };
@@ -45,8 +45,8 @@ const noneSelector: Rule<ServiceEntry> = {
     if (spec.resolution !== "NONE" || spec.workloadSelector === undefined) return;
     report({
       path: ["workloadSelector"],
-      message: "resolution NONE goes to the address that was called, whatever the selector takes",
-      hint: "STATIC uses the selected workloads",
+      message: "resolution NONE forwards to the original destination and ignores the selector",
+      hint: "use STATIC to route to the selected workloads",
     });
   },
 };
@@ -60,8 +60,8 @@ const dnsHosts: Rule<ServiceEntry> = {
     if (index < 0) return;
     report({
       path: ["hosts", index],
-      message: `${quote(spec.hosts[index]!)} cannot be looked up in DNS`,
-      hint: "give it endpoints, or resolution NONE, or DYNAMIC_DNS if it is outside the mesh",
+      message: `${quote(spec.hosts[index]!)} cannot be resolved by DNS`,
+      hint: "add endpoints, use resolution NONE, or use DYNAMIC_DNS if it is outside the mesh",
     });
   },
 };
@@ -73,8 +73,8 @@ const dnsRoundRobinEndpoints: Rule<ServiceEntry> = {
     if (spec.resolution !== "DNS_ROUND_ROBIN" || spec.endpoints.length < 2) return;
     report({
       path: ["endpoints"],
-      message: `resolution DNS_ROUND_ROBIN takes one endpoint, not ${spec.endpoints.length}`,
-      hint: "DNS takes any number",
+      message: `resolution DNS_ROUND_ROBIN allows one endpoint, found ${spec.endpoints.length}`,
+      hint: "use resolution DNS for multiple endpoints",
     });
   },
 };
@@ -88,10 +88,11 @@ const dnsTcpHosts: Rule<ServiceEntry> = {
     if (index < 0) return;
     report({
       path: ["ports", index],
-      message: `on TCP port ${
-        spec.ports[index]!.number
-      } the ${spec.hosts.length} hosts share the addresses and cannot be told apart`,
-      hint: "make a service of its own for each host",
+      message:
+        `the ${spec.hosts.length} hosts share their addresses and are indistinguishable on TCP port ${
+          spec.ports[index]!.number
+        }`,
+      hint: "define a separate service for each host",
     });
   },
 };
@@ -102,14 +103,14 @@ const dynamicDnsHosts: Rule<ServiceEntry> = {
   check: ({ spec }, report) => {
     if (spec.resolution !== "DYNAMIC_DNS") return;
     if (spec.hosts.length === 0) {
-      report({ path: ["hosts"], message: "resolution DYNAMIC_DNS needs a wildcard host" });
+      report({ path: ["hosts"], message: "resolution DYNAMIC_DNS requires a wildcard host" });
     }
     spec.hosts.forEach((host, index) => {
       if (host.startsWith("*")) return;
       report({
         path: ["hosts", index],
-        message: `resolution DYNAMIC_DNS takes wildcard hosts only, not ${quote(host)}`,
-        hint: "resolution DNS looks up a single host",
+        message: `resolution DYNAMIC_DNS allows only wildcard hosts, not ${quote(host)}`,
+        hint: "use resolution DNS for a single host",
       });
     });
   },
@@ -122,7 +123,7 @@ const dynamicDnsAddresses: Rule<ServiceEntry> = {
     if (spec.resolution !== "DYNAMIC_DNS" || spec.addresses.length === 0) return;
     report({
       path: ["addresses"],
-      message: "resolution DYNAMIC_DNS goes by the host alone, so it takes no addresses",
+      message: "resolution DYNAMIC_DNS routes by host only and does not allow addresses",
       hint: "remove `addresses`",
     });
   },
@@ -135,7 +136,7 @@ const dynamicDnsEndpoints: Rule<ServiceEntry> = {
     if (spec.resolution !== "DYNAMIC_DNS" || spec.endpoints.length === 0) return;
     report({
       path: ["endpoints"],
-      message: "resolution DYNAMIC_DNS looks up the host that was called, so it takes no endpoints",
+      message: "resolution DYNAMIC_DNS resolves the requested host and does not allow endpoints",
       hint: "remove `endpoints`",
     });
   },
@@ -151,10 +152,10 @@ const dynamicDnsProtocol: Rule<ServiceEntry> = {
       if (protocol !== undefined && DYNAMIC_DNS_PROTOCOLS.has(protocol)) return;
       report({
         path: ["ports", index],
-        message: `resolution DYNAMIC_DNS cannot tell the host of ${
-          port.protocol === "" ? "an unnamed protocol" : quote(port.protocol)
+        message: `resolution DYNAMIC_DNS cannot determine the host from ${
+          port.protocol === "" ? "an unspecified protocol" : quote(port.protocol)
         }`,
-        hint: "HTTP, HTTP2, GRPC or TLS",
+        hint: "use HTTP, HTTP2, GRPC or TLS",
       });
     });
   },
@@ -173,15 +174,15 @@ const dynamicDnsLocation: Rule<ServiceEntry> = {
     if (location !== "MESH_INTERNAL") {
       return report({
         path,
-        message: `Istio knows no location ${location}`,
-        hint: LOCATIONS.join(" or "),
+        message: `unknown location ${location}`,
+        hint: `use ${LOCATIONS.join(" or ")}`,
       });
     }
     if (!usesWaypoint(metadata.labels[USE_WAYPOINT])) return;
     report({
       path,
-      message: "behind a waypoint, resolution DYNAMIC_DNS is for hosts outside the mesh",
-      hint: `MESH_EXTERNAL, or no label ${USE_WAYPOINT}`,
+      message: "with a waypoint, resolution DYNAMIC_DNS supports only hosts outside the mesh",
+      hint: `use MESH_EXTERNAL, or remove the label ${USE_WAYPOINT}`,
     });
   },
 };
@@ -196,15 +197,14 @@ const multipleHosts: Rule<ServiceEntry> = {
     const { number, protocol } = spec.ports[index]!;
     report({
       path: ["ports", index],
-      message: `on port ${number} (${
+      message: `the ${spec.hosts.length} hosts are indistinguishable on port ${number} (${
         protocol === "" ? "any protocol" : quote(protocol)
-      }) the ${spec.hosts.length} hosts cannot be told apart`,
-      hint: "make a service of its own for each host, or use HTTP or TLS",
+      })`,
+      hint: "define a separate service for each host, or use HTTP or TLS",
     });
   },
 };
 
-/** Rules for a ServiceEntry that depend on its resolution. */
 export const RESOLUTION_RULES: readonly Rule<ServiceEntry>[] = [
   known,
   noneEndpoints,
@@ -221,7 +221,10 @@ export const RESOLUTION_RULES: readonly Rule<ServiceEntry>[] = [
   ...ENTRY_RULES.map(forEndpoints),
 ];
 
-/** The rule for an entry as one for every endpoint of a ServiceEntry, where its resolution takes endpoints. */
+/**
+ * Applies a WorkloadEntry rule to each endpoint of a ServiceEntry whose resolution allows
+ * endpoints.
+ */
 function forEndpoints({ id, severity, check }: EntryRule): Rule<ServiceEntry> {
   return {
     id,

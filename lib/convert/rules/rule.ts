@@ -1,15 +1,16 @@
 /**
- * What a rule is, and how rules are run.
+ * Types for validation rules, and the functions that run rules and turn their problems into
+ * findings.
  *
  * @module
  */
 import type { Finding, Severity } from "../../model/finding.ts";
 import type { StringMap } from "../../wire/messages.ts";
 
-/** Where in a document something stands, from the object's own root. */
+/** The keys and indices that lead to a value, starting at the root of the object. */
 export type Path = readonly (string | number)[];
 
-/** What is wrong, where, and what would be right. */
+/** A rule violation: its location, a description and an optional remedy. */
 export interface Problem {
   /** Relative to the spec, or to the metadata for a metadata rule. */
   readonly path: Path;
@@ -17,10 +18,10 @@ export interface Problem {
   readonly hint?: string;
 }
 
-/** Takes one problem. */
+/** Callback through which a rule reports a problem. */
 export type Report = (problem: Problem) => void;
 
-/** What sinks know of an object besides its body. */
+/** The object metadata that is sent to sinks. */
 export interface Metadata {
   readonly name: string;
   readonly namespace: string;
@@ -28,41 +29,41 @@ export interface Metadata {
   readonly annotations: StringMap;
 }
 
-/** An object under examination. */
+/** The object being validated. */
 export interface Subject<Spec> {
   readonly metadata: Metadata;
   readonly spec: Spec;
 }
 
-/** What is said of a rule in the documentation and in findings. */
+/** Identifies a rule in findings and in the documentation. */
 export interface RuleInfo {
-  /** `istio/…` gives Istio's own verdict, `pinnace/…` is ours. */
+  /** `istio/…` rules mirror Istio's validation; `pinnace/…` rules are additional checks. */
   readonly id: string;
   readonly severity: Severity;
 }
 
-/** A rule: looks at one thing only. */
+/** A single check on an object. */
 export interface Rule<Spec> extends RuleInfo {
-  /** Whether paths of its problems are relative to the metadata; else to the spec. */
+  /** Makes problem paths relative to the metadata instead of the spec. */
   readonly of?: "metadata";
-  /** A rule that says less about the same; {@link withoutReplaced} takes its findings out. */
+  /** The id of a less specific rule for the same problem. See {@link withoutReplaced}. */
   readonly replaces?: string;
   readonly check: (subject: Subject<Spec>, report: Report) => void;
 }
 
-/** Where spec and metadata stand in the document that the object was read from. */
+/** Paths of the spec and the metadata in the object's source document. */
 export interface Roots {
   readonly spec: Path;
   readonly metadata: Path;
 }
 
-/** In our own form, both stand at the root of the service. */
+/** In Pinnace's service format, spec and metadata fields are both at the root of the service. */
 export const SERVICE_ROOTS: Roots = { spec: [], metadata: [] };
 
-/** Findings of one rule on one object; what is beyond is counted in one more. */
+/** Maximum findings per rule and object. One extra finding counts the rest. */
 export const FINDINGS_PER_RULE = 20;
 
-/** Runs rules on an object; `limit` bounds the findings of each rule. */
+/** Runs rules on an object. `limit` caps the findings of each rule. */
 export function runRules<Spec>(
   rules: readonly Rule<Spec>[],
   subject: Subject<Spec>,
@@ -72,7 +73,7 @@ export function runRules<Spec>(
   const about = `${subject.metadata.namespace}/${subject.metadata.name}`;
   let rule: Rule<Spec>;
   let count = 0;
-  // One function for all rules: most find nothing, and there are many.
+  // Share one closure across rules: there are many, and most report nothing.
   const report: Report = (problem) => {
     if (++count > limit) return;
     const root = rule.of === "metadata" ? roots.metadata : roots.spec;
@@ -86,7 +87,7 @@ export function runRules<Spec>(
   return findings;
 }
 
-/** The findings without those of rules that another rule replaces, where that one found the same. */
+/** Drops the findings of each rule that is replaced by another rule that also has findings. */
 export function withoutReplaced<Spec>(
   rules: readonly Rule<Spec>[],
   findings: readonly Finding[],
@@ -97,7 +98,7 @@ export function withoutReplaced<Spec>(
   return findings.filter(({ rule }) => !replaced.has(rule));
 }
 
-/** A problem as the finding of a rule. */
+/** Converts a problem to a finding, prefixing its path with `root`. */
 export function toFinding(rule: RuleInfo, subject: string, root: Path, problem: Problem): Finding {
   const { path, message, hint } = problem;
   const at = root.length === 0 ? path : [...root, ...path];
@@ -105,13 +106,13 @@ export function toFinding(rule: RuleInfo, subject: string, root: Path, problem: 
   return hint === undefined ? finding : { ...finding, hint };
 }
 
-/** The finding that stands for those beyond the limit. */
+/** Returns the finding that summarizes the `count` findings over the limit. */
 export function andMore(rule: RuleInfo, subject: string, count: number): Finding {
-  const message = `${count} more of the same`;
+  const message = `${count} more from this rule`;
   return { severity: rule.severity, rule: rule.id, message, subject, path: [] };
 }
 
-/** Anchor of a rule's heading in `docs/rules.md`. */
+/** Returns the anchor of a rule's heading in `docs/rules.md`. */
 export function docAnchor(rule: Pick<RuleInfo, "id">): string {
   return rule.id.replaceAll("/", "");
 }

@@ -1,5 +1,5 @@
 /**
- * Selectors of workloads.
+ * Rules for workload selectors.
  *
  * @module
  */
@@ -7,13 +7,15 @@ import type { StringMap } from "../../wire/messages.ts";
 import { quote } from "./names.ts";
 import type { Path, Rule } from "./rule.ts";
 
-/** The labels of a selector, and where they stand in the spec. */
+/** The labels of a selector and their path in the spec. */
 export interface Selector {
   readonly path: Path;
   readonly labels: StringMap;
 }
 
-/** The rules for a kind's selector; `selectorOf` finds it, undefined where there is none. */
+/**
+ * Returns the selector rules for a kind. `selectorOf` returns undefined if a spec has no selector.
+ */
 export function selectorRules<Spec>(
   selectorOf: (spec: Spec) => Selector | undefined,
 ): Rule<Spec>[] {
@@ -27,12 +29,12 @@ export function selectorRules<Spec>(
         for (const key in selector.labels) {
           const value = selector.labels[key]!;
           const path = [...selector.path, key];
-          if (key === "") report({ path, message: "a selector has a label without a key" });
+          if (key === "") report({ path, message: "selector has a label with an empty key" });
           if (key.includes("*") || value.includes("*")) {
             report({
               path,
-              message: `a selector knows no wildcard: ${quote(`${key}=${value}`)}`,
-              hint: "name the label in full",
+              message: `selectors do not support wildcards: ${quote(`${key}=${value}`)}`,
+              hint: "use the exact key and value",
             });
           }
         }
@@ -46,15 +48,15 @@ export function selectorRules<Spec>(
         if (selector === undefined || Object.keys(selector.labels).length > 0) return;
         report({
           path: selector.path.slice(0, -1),
-          message: "a selector without labels takes every workload of the namespace",
-          hint: "give it labels, or remove it",
+          message: "a selector without labels matches every workload in the namespace",
+          hint: "add labels, or remove the selector",
         });
       },
     },
   ];
 }
 
-/** The selector of kinds that have it as `workloadSelector` with `labels`. */
+/** Returns the selector of a kind that uses `workloadSelector.labels`. */
 export function workloadSelectorOf(
   { workloadSelector }: { readonly workloadSelector?: { readonly labels: StringMap } },
 ): Selector | undefined {

@@ -1,6 +1,6 @@
 /**
- * Rules for a ServiceEntry: hosts, addresses, ports, selector and visibility. What depends on the
- * resolution stands in `resolution_rules.ts`, what Pinnace asks beyond Istio in `strict_rules.ts`.
+ * ServiceEntry rules for hosts, addresses, ports, selector and visibility. Rules that depend on the
+ * resolution are in `resolution_rules.ts`; checks that go beyond Istio's are in `strict_rules.ts`.
  *
  * @module
  */
@@ -25,7 +25,7 @@ const selectorOrEndpoints: Rule<ServiceEntry> = {
     if (spec.workloadSelector === undefined || spec.endpoints.length === 0) return;
     report({
       path: ["workloadSelector"],
-      message: "a service has either endpoints or a selector, not both",
+      message: "a service cannot have both endpoints and a selector",
       hint: "remove one of them",
     });
   },
@@ -35,7 +35,9 @@ const hostsRequired: Rule<ServiceEntry> = {
   id: "istio/hosts-required",
   severity: "error",
   check: ({ spec }, report) => {
-    if (spec.hosts.length === 0) report({ path: ["hosts"], message: "a service needs a host" });
+    if (spec.hosts.length === 0) {
+      report({ path: ["hosts"], message: "at least one host is required" });
+    }
   },
 };
 
@@ -47,7 +49,7 @@ const host: Rule<ServiceEntry> = {
       if (host !== "*" && isWildcardDomain(host)) return;
       report({
         path: ["hosts", index],
-        message: `${quote(host)} cannot be a host`,
+        message: `invalid host ${quote(host)}`,
         hint: hostHint(host),
       });
     });
@@ -63,8 +65,8 @@ const hostPartialWildcard: Rule<ServiceEntry> = {
       if (!isPartialWildcard(host)) return;
       report({
         path: ["hosts", index],
-        message: `the wildcard of ${quote(host)} is not its whole first label`,
-        hint: "write *.example.com",
+        message: `the wildcard in ${quote(host)} should be the entire first label`,
+        hint: "use the form *.example.com",
       });
     });
   },
@@ -79,7 +81,7 @@ const address: Rule<ServiceEntry> = {
       report({
         path: ["addresses", index],
         message: `${quote(address)} is neither an IP address nor a CIDR block`,
-        hint: "10.0.0.1, 10.0.0.0/16 or 2001:db8::/32",
+        hint: "use a value such as 10.0.0.1, 10.0.0.0/16 or 2001:db8::/32",
       });
     });
   },
@@ -94,8 +96,8 @@ const cidrResolution: Rule<ServiceEntry> = {
     if (index < 0) return;
     report({
       path: ["addresses", index],
-      message: "a CIDR block needs resolution NONE or STATIC",
-      hint: "list single addresses, or change the resolution",
+      message: "a CIDR block requires resolution NONE or STATIC",
+      hint: "list individual addresses, or change the resolution",
     });
   },
 };
@@ -107,8 +109,8 @@ const portNameUnique: Rule<ServiceEntry> = {
     forEachRepeated(spec.ports, (port) => port.name, (index, first) =>
       report({
         path: ["ports", index],
-        message: `two ports are named ${quote(spec.ports[index]!.name)}`,
-        hint: `the other is port ${spec.ports[first]!.number}; give each a name of its own`,
+        message: `duplicate port name ${quote(spec.ports[index]!.name)}`,
+        hint: `port ${spec.ports[first]!.number} has the same name; rename one`,
       }));
   },
 };
@@ -120,7 +122,7 @@ const portNumberUnique: Rule<ServiceEntry> = {
     forEachRepeated(spec.ports, (port) => port.number, (index, first) =>
       report({
         path: ["ports", index],
-        message: `port ${spec.ports[index]!.number} is there twice`,
+        message: `duplicate port number ${spec.ports[index]!.number}`,
         hint: `the other is named ${quote(spec.ports[first]!.name)}; remove one`,
       }));
   },
@@ -146,9 +148,8 @@ const tcpWithoutAddress: Rule<ServiceEntry> = {
       if (port.protocol !== "" && port.protocol !== "TCP") return;
       report({
         path: ["ports", index],
-        message:
-          `TCP port ${port.number} belongs to this service only by an address, and it has none`,
-        hint: "give the service `addresses`, or the port another protocol",
+        message: `TCP port ${port.number} can only be matched by address, but the service has none`,
+        hint: "add `addresses`, or change the port's protocol",
       });
     });
   },
@@ -184,7 +185,6 @@ const portNumber: Rule<ServiceEntry> = {
   },
 };
 
-/** Rules for a ServiceEntry, Istio's and ours. */
 export const SERVICE_ENTRY_RULES: readonly Rule<ServiceEntry>[] = [
   ...METADATA_RULES,
   hostsRequired,
@@ -206,7 +206,7 @@ export const SERVICE_ENTRY_RULES: readonly Rule<ServiceEntry>[] = [
   ...STRICT_RULES,
 ];
 
-/** Whether Istio, by its defaults, would give the service an address of its own choice. */
+/** Whether Istio would auto-allocate an address for the service under its default settings. */
 function getsAddress({ metadata, spec }: Subject<ServiceEntry>): boolean {
   const wish = metadata.labels[AUTO_ALLOCATE];
   return spec.resolution !== "NONE" && spec.addresses.length === 0 &&
@@ -214,9 +214,9 @@ function getsAddress({ metadata, spec }: Subject<ServiceEntry>): boolean {
 }
 
 function hostHint(host: string): string {
-  if (host === "*") return "the wildcard needs a domain: *.example.com";
-  if (isAddress(host)) return "an IP address belongs in `addresses`";
-  if (host.includes("://")) return "write the host alone, without a scheme";
-  if (/^[^:]+:[0-9]+$/.test(host)) return "the port belongs in `ports`";
-  return "api.example.com or *.example.com; letters, digits and '-' between the dots";
+  if (host === "*") return "a wildcard requires a domain, as in *.example.com";
+  if (isAddress(host)) return "put IP addresses in `addresses`";
+  if (host.includes("://")) return "remove the scheme";
+  if (/^[^:]+:[0-9]+$/.test(host)) return "put the port in `ports`";
+  return "use api.example.com or *.example.com; labels may contain letters, digits and '-'";
 }

@@ -1,6 +1,6 @@
 /**
- * What Pinnace asks of a ServiceEntry beyond Istio: things that Istio takes and that then do not do
- * what was meant.
+ * ServiceEntry rules that go beyond Istio's validation. They catch configuration that Istio accepts
+ * but that does not work as intended.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { isAddress } from "./syntax/addresses.ts";
 import { enumerate, isPartialWildcard, quote } from "./names.ts";
 import type { Rule } from "./rule.ts";
 
-/** Ports of a sidecar's own catch-all listeners. */
+/** Ports of the sidecar's catch-all listeners. */
 const SIDECAR_PORTS: ReadonlySet<number> = new Set([15001, 15006]);
 
 const partialWildcard: Rule<ServiceEntry> = {
@@ -22,9 +22,9 @@ const partialWildcard: Rule<ServiceEntry> = {
       if (!isPartialWildcard(host)) return;
       report({
         path: ["hosts", index],
-        message: `the wildcard of ${quote(host)} is not its whole first label; ` +
-          "as a TLS name, Envoy refuses the whole listener for it",
-        hint: "write *.example.com, or use resolution DYNAMIC_DNS",
+        message: `the wildcard in ${quote(host)} must be the entire first label; ` +
+          "Envoy rejects the whole listener if it is used as a TLS server name",
+        hint: "use the form *.example.com, or resolution DYNAMIC_DNS",
       });
     });
   },
@@ -38,8 +38,8 @@ const shortHost: Rule<ServiceEntry> = {
       if (host === "" || host.includes(".") || host.includes("*") || isAddress(host)) return;
       report({
         path: ["hosts", index],
-        message: `the host ${quote(host)} has no domain`,
-        hint: "name it in full, as clients call it: short names are expanded to a namespace",
+        message: `host ${quote(host)} has no domain`,
+        hint: "use the fully qualified name that clients call; short names expand to a namespace",
       });
     });
   },
@@ -56,7 +56,7 @@ const repeatedHost: Rule<ServiceEntry> = {
       if (seen.has(key)) {
         report({
           path: ["hosts", index],
-          message: `the host ${quote(host)} is there twice`,
+          message: `duplicate host ${quote(host)}`,
           hint: "remove one",
         });
       }
@@ -76,10 +76,10 @@ const clusterHost: Rule<ServiceEntry> = {
       if (namespace === metadata.namespace && !kubernetes) return;
       report({
         path: ["hosts", index],
-        message: `the host ${quote(host)} belongs to ${
+        message: `host ${quote(host)} belongs to ${
           kubernetes ? "the Kubernetes API server" : `namespace ${quote(namespace)}`
         }`,
-        hint: "where such a Kubernetes Service exists, sidecars get two of one host",
+        hint: "if that Kubernetes Service exists, sidecars get two services for the same host",
       });
     });
   },
@@ -94,8 +94,9 @@ const sidecarPorts: Rule<ServiceEntry> = {
       if (!SIDECAR_PORTS.has(port.number)) return;
       report({
         path: ["ports", index],
-        message: `with a CIDR block, port ${port.number} collides with a listener of every sidecar`,
-        hint: "choose another port, or list single addresses",
+        message:
+          `with a CIDR block, port ${port.number} conflicts with a listener in every sidecar`,
+        hint: "choose another port, or list individual addresses",
       });
     });
   },
@@ -112,10 +113,10 @@ const endpointPorts: Rule<ServiceEntry> = {
       if (names.length === 0 || missing.length === 0) return;
       report({
         path: ["endpoints", index, "ports"],
-        message: `the endpoint names only ${enumerate(names)}; Istio uses it for ${
+        message: `endpoint lists only ${enumerate(names)}, but Istio also uses it for ${
           enumerate(missing.map(({ name }) => name))
-        } as well`,
-        hint: "name every port, or make a service of its own for each",
+        }`,
+        hint: "list every port, or define a separate service for each",
       });
     });
   },
@@ -131,7 +132,7 @@ const repeatedEndpoint: Rule<ServiceEntry> = {
     const seen = new Set<string>();
     endpoints.forEach(({ address, ports }, index) => {
       if (address === "") return;
-      // One address with other ports is another endpoint.
+      // The same address with different ports is a different endpoint.
       const targets = spec.ports.map((port) =>
         ports[port.name] ?? (port.targetPort || port.number)
       );
@@ -139,8 +140,8 @@ const repeatedEndpoint: Rule<ServiceEntry> = {
       if (seen.has(key)) {
         report({
           path: ["endpoints", index],
-          message: `the endpoint ${quote(address)} is there twice`,
-          hint: "remove one; a larger share of the traffic is said by `weight`",
+          message: `duplicate endpoint ${quote(address)}`,
+          hint: "remove one; use `weight` to give an endpoint more traffic",
         });
       }
       seen.add(key);
@@ -148,7 +149,6 @@ const repeatedEndpoint: Rule<ServiceEntry> = {
   },
 };
 
-/** Our own rules for a ServiceEntry. */
 export const STRICT_RULES: readonly Rule<ServiceEntry>[] = [
   partialWildcard,
   shortHost,

@@ -1,5 +1,5 @@
 /**
- * How texts of requests are matched.
+ * Validation of `StringMatch` values and regular expressions.
  *
  * @module
  */
@@ -7,35 +7,35 @@ import type { StringMatch } from "../../wire/istio.ts";
 import { goRegexError } from "./syntax/go_regex.ts";
 import type { Path, Report } from "./rule.ts";
 
-/** Longest expression that Istio gives to Envoy. Bytes. */
+/** Istio's limit on the regular expressions it passes to Envoy, in bytes. */
 const LONGEST = 1024;
 
-/** Reports an expression that is too long, or that RE2 cannot read. */
+/** Reports a regular expression that is too long or is not valid RE2. */
 export function checkExpression(path: Path, text: string, report: Report): void {
   if (new TextEncoder().encode(text).length > LONGEST) {
-    return report({ path, message: `an expression has ${LONGEST} bytes at most` });
+    return report({ path, message: `regular expression exceeds ${LONGEST} bytes` });
   }
   const wrong = goRegexError(text);
   if (wrong === undefined) return;
-  const hint = "expressions are RE2's: no look-ahead, no back references";
-  report({ path, message: `the expression cannot be read: ${wrong}`, hint });
+  const hint = "use RE2 syntax, which has no lookahead or backreferences";
+  report({ path, message: `invalid regular expression: ${wrong}`, hint });
 }
 
-/** Reports an expression that is empty or cannot be read; other forms of a match are right. */
+/** Reports an empty or invalid `regex`. Other match types are not checked. */
 export function checkRegexMatch(path: Path, match: StringMatch | undefined, report: Report): void {
   if (match?.regex === undefined) return;
   const at = [...path, "regex"];
-  if (match.regex === "") report({ path: at, message: "an expression must not be empty" });
+  if (match.regex === "") report({ path: at, message: "regular expression must not be empty" });
   else checkExpression(at, match.regex, report);
 }
 
-/** Reports a match by an empty prefix, or by an expression that is not right. */
+/** Reports an empty `prefix`, or an empty or invalid `regex`. */
 export function checkTextMatch(path: Path, match: StringMatch | undefined, report: Report): void {
   if (match?.prefix === "") {
     report({
       path: [...path, "prefix"],
-      message: "a prefix must not be empty",
-      hint: "an empty match ({}) takes any text",
+      message: "prefix must not be empty",
+      hint: "use an empty match ({}) to match any value",
     });
   }
   checkRegexMatch(path, match, report);

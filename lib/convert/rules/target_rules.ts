@@ -1,5 +1,5 @@
 /**
- * Rules for what a policy is attached to: workloads by their labels, or objects by their names.
+ * Rules for policy targets: workloads selected by label, or objects referenced by name.
  *
  * @module
  */
@@ -10,14 +10,14 @@ import { forParts, type PartRule, type Placed } from "./part_rules.ts";
 import type { Rule } from "./rule.ts";
 import { type Selector, selectorRules } from "./selectors.ts";
 
-/** What kinds have in common that are attached to something. */
+/** The targeting fields shared by policy kinds. */
 interface Attached {
   readonly selector?: TypeWorkloadSelector;
   readonly targetRef?: PolicyTargetReference;
   readonly targetRefs?: readonly PolicyTargetReference[];
 }
 
-/** Kinds that a policy may be attached to, as `group/kind`. */
+/** Valid target kinds, as `group/kind`. */
 const KINDS: ReadonlySet<string> = new Set([
   "core/Service",
   "networking.istio.io/ServiceEntry",
@@ -38,8 +38,8 @@ const single: Rule<Attached> = {
     if (ways.length < 2) return;
     report({
       path: [ways.at(-1)!],
-      message: `one of ${ways.join(", ")} says what this is for, not several`,
-      hint: "make an object of its own for each",
+      message: `only one of ${ways.join(", ")} may be set`,
+      hint: "create a separate object for each",
     });
   },
 };
@@ -49,7 +49,7 @@ const name: PartRule<PolicyTargetReference> = {
   severity: "error",
   check: (target, report) => {
     if (target.name !== "") return;
-    report({ path: ["name"], message: "a target needs a name" });
+    report({ path: ["name"], message: "target name is required" });
   },
 };
 
@@ -60,8 +60,8 @@ const namespace: PartRule<PolicyTargetReference> = {
     if (target.namespace === "") return;
     report({
       path: ["namespace"],
-      message: "a target is in the namespace of the object that names it",
-      hint: `leave it out, and put this object into ${quote(target.namespace)}`,
+      message: "a target must be in the same namespace as the object that references it",
+      hint: `remove it, and move this object to ${quote(target.namespace)}`,
     });
   },
 };
@@ -74,28 +74,28 @@ const kind: PartRule<PolicyTargetReference> = {
     const group = [...KINDS].find((known) => known.endsWith(`/${target.kind}`))?.split("/")[0];
     report({
       path: group === undefined ? ["kind"] : ["group"],
-      message: `${quote(`${target.group}/${target.kind}`)} can be no target`,
+      message: `unsupported target ${quote(`${target.group}/${target.kind}`)}`,
       hint: group === undefined
-        ? "kind: Service, ServiceEntry, Gateway (of the Gateway API) or GatewayClass"
+        ? "use kind Service, ServiceEntry, Gateway (Gateway API) or GatewayClass"
         : group === "core"
-        ? "a Service has no group"
-        : `group: ${group}`,
+        ? "omit the group for a Service"
+        : `set group: ${group}`,
     });
   },
 };
 
-/** The selector of kinds that have it as `selector` with `matchLabels`. */
+/** Returns the selector of a kind that uses `selector.matchLabels`. */
 export function selectorOf({ selector }: Attached): Selector | undefined {
   return selector && { path: ["selector", "matchLabels"], labels: selector.matchLabels };
 }
 
-/** Rules for the metadata and the selector of a kind that selects workloads by labels. */
+/** Metadata and selector rules for kinds that select workloads by label. */
 export const SELECTING_RULES: readonly Rule<Attached>[] = [
   ...METADATA_RULES,
   ...selectorRules(selectorOf),
 ];
 
-/** Rules for what an object is attached to. */
+/** Rules for `selector`, `targetRef` and `targetRefs`. */
 export const TARGET_RULES: readonly Rule<Attached>[] = [
   single,
   ...selectorRules(selectorOf),

@@ -1,5 +1,5 @@
 /**
- * Rules for what a service says of its traffic: that Istio can be told of it.
+ * Rules that check whether a service's `subsets`, `split` and `failover` can be expressed in Istio.
  *
  * @module
  */
@@ -19,9 +19,10 @@ const trafficHost: TrafficRule = {
     return hosts.flatMap((host, index) =>
       host.includes(".") ? [] : [{
         path: ["hosts", index],
-        message: `traffic to the host ${quote(host)} cannot be directed: as the host of a ` +
-          "VirtualService or DestinationRule a name without a dot is a service of the mesh's own",
-        hint: "name the host in full, or take out `subsets`, `split` and `failover`",
+        message:
+          `cannot route traffic for host ${quote(host)}: a VirtualService or DestinationRule ` +
+          "treats a host without a dot as the short name of an in-mesh service",
+        hint: "use a fully qualified host, or remove `subsets`, `split` and `failover`",
       }]
     );
   },
@@ -35,15 +36,15 @@ const subsetLabel: TrafficRule = {
       Object.entries(labels).flatMap(([key, value]): Problem[] => {
         const path = ["subsets", name, key];
         if (!isIstioTagKey(key)) {
-          return [{ path, message: `${quote(key)} cannot be the key of a label` }];
+          return [{ path, message: `invalid label key ${quote(key)}` }];
         }
         if (isIstioTagValue(value)) return [];
         const suggestion = suggestLabelValue(value);
-        const message = `${quote(value)} cannot be the value of a label`;
+        const message = `invalid label value ${quote(value)}`;
         return [
           suggestion === undefined
             ? { path, message }
-            : { path, message, hint: `write ${suggestion}, here and at the endpoints` },
+            : { path, message, hint: `use ${suggestion}, here and on the endpoints` },
         ];
       })
     ),
@@ -58,9 +59,9 @@ const splitSum: TrafficRule = {
     if (weights.length < 2 || sum === WHOLE) return [];
     return [{
       path: ["split"],
-      message: `the weights add up to ${sum}, and cannot be scaled to ${WHOLE} without a rest: ` +
-        "the Istios that are sinks of MCP (1.1 to 1.7) refuse such a VirtualService",
-      hint: `where one of them is served, choose weights that add up to ${WHOLE}`,
+      message: `weights add up to ${sum} and cannot be scaled exactly to ${WHOLE}: ` +
+        "Istio 1.1 to 1.7 (MCP sinks) reject such a VirtualService",
+      hint: `if you serve one of those versions, choose weights that add up to ${WHOLE}`,
     }];
   },
 };
@@ -81,7 +82,6 @@ const splitPort: TrafficRule = {
   },
 };
 
-/** Rules for what a service says of its traffic. */
 export const TRAFFIC_RULES: readonly TrafficRule[] = [
   trafficHost,
   subsetLabel,
@@ -89,7 +89,7 @@ export const TRAFFIC_RULES: readonly TrafficRule[] = [
   splitPort,
 ];
 
-/** What is wrong with what a service says of its traffic. Paths are relative to the service. */
+/** Validates a service's traffic settings. Finding paths are relative to the service. */
 export function checkTraffic(service: Service): Finding[] {
   const about = `${service.namespace}/${service.name}`;
   return TRAFFIC_RULES.flatMap((rule) => {

@@ -1,5 +1,5 @@
 /**
- * Rules for a WorkloadEntry, be it an object of its own or an endpoint of a ServiceEntry.
+ * Rules for a WorkloadEntry, either standalone or as an endpoint of a ServiceEntry.
  *
  * @module
  */
@@ -12,18 +12,19 @@ import { checkUnixPath, isUnix, unixPath } from "./syntax/unix_sockets.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import type { Report, Rule, RuleInfo } from "./rule.ts";
 
-/** Longest path of a unix socket: Linux holds 108 bytes, the last of them a zero. */
+/** Maximum length of a Unix socket path. Linux allows 108 bytes, including the terminating NUL. */
 const UNIX_PATH_LENGTH = 107;
 
-/** What an entry is judged by besides itself. */
 export interface EntryContext {
-  /** Where addresses come from: IP or socket (`static`), IP or host (`dns`), or any of these (`alone`). */
+  /**
+   * Allowed addresses: IP or socket (`static`), IP or host name (`dns`), or all three (`alone`).
+   */
   readonly use: "static" | "dns" | "alone";
-  /** Distinct names of the ports of the ServiceEntry; undefined where the entry stands alone. */
+  /** Returns the port names of the ServiceEntry, or undefined for a standalone entry. */
   readonly servicePorts: () => ReadonlySet<string> | undefined;
 }
 
-/** A rule for one entry; paths are relative to it. */
+/** A rule for one entry. Problem paths are relative to the entry. */
 export interface EntryRule extends RuleInfo {
   readonly check: (entry: WorkloadEntry, report: Report, context: EntryContext) => void;
 }
@@ -35,8 +36,8 @@ const addressRequired: EntryRule = {
     if (use === "dns" || !lacksAddress(entry)) return;
     report({
       path: ["address"],
-      message: "an endpoint needs an address",
-      hint: "or a network, whose gateway then stands for it",
+      message: "endpoint address is required",
+      hint: "set an address, or set a network to reach the endpoint through its gateway",
     });
   },
 };
@@ -48,9 +49,9 @@ const addressUnset: EntryRule = {
     if (use === "dns" || entry.address !== "" || entry.network === "") return;
     report({
       path: ["address"],
-      message: `without an address, the endpoint is reached by the gateway of network ${
+      message: `endpoint has no address and is reachable only through the gateway of network ${
         quote(entry.network)
-      } only`,
+      }`,
     });
   },
 };
@@ -88,7 +89,7 @@ const unixPorts: EntryRule = {
     if (use === "dns" || !isUnix(entry.address) || Object.keys(entry.ports).length === 0) return;
     report({
       path: ["ports"],
-      message: "an endpoint on a unix socket has no ports",
+      message: "a unix socket endpoint cannot have ports",
       hint: "remove `ports`",
     });
   },
@@ -103,8 +104,8 @@ const unixServicePort: EntryRule = {
     if (count === 1) return;
     report({
       path: ["address"],
-      message: `a unix socket serves exactly one port, the service has ${count}`,
-      hint: "make a service of its own for each port",
+      message: `a unix socket endpoint requires exactly one service port, found ${count}`,
+      hint: "define a separate service for each port",
     });
   },
 };
@@ -121,7 +122,7 @@ const portUndefined: EntryRule = {
         path: ["ports", name],
         message: `the service has no port named ${quote(name)}`,
         hint: known.size === 0
-          ? "the service has no ports at all"
+          ? "the service defines no ports"
           : `its ports are ${enumerate([...known])}`,
       });
     }
@@ -168,8 +169,8 @@ const unixPathLength: EntryRule = {
     if (length <= UNIX_PATH_LENGTH) return;
     report({
       path: ["address"],
-      message: `the path of the socket has ${length} bytes`,
-      hint: `${UNIX_PATH_LENGTH} at most, or Envoy refuses the whole cluster`,
+      message: `socket path is ${length} bytes long`,
+      hint: `use at most ${UNIX_PATH_LENGTH}, or Envoy rejects the whole cluster`,
     });
   },
 };
@@ -182,15 +183,15 @@ const locality: EntryRule = {
     if (entry.locality === "" || (parts.length <= 3 && !parts.includes(""))) return;
     report({
       path: ["locality"],
-      message: `${quote(entry.locality)} is not a locality as Istio reads it`,
-      hint: "write region, region/zone or region/zone/subzone",
+      message: `invalid locality ${quote(entry.locality)}`,
+      hint: "use region, region/zone or region/zone/subzone",
     });
   },
 };
 
 const ALONE: EntryContext = { use: "alone", servicePorts: () => undefined };
 
-/** Rules for one entry. */
+/** Rules shared by standalone entries and ServiceEntry endpoints. */
 export const ENTRY_RULES: readonly EntryRule[] = [
   addressRequired,
   addressUnset,
@@ -206,7 +207,7 @@ export const ENTRY_RULES: readonly EntryRule[] = [
   locality,
 ];
 
-/** Rules for a WorkloadEntry that is an object of its own. */
+/** Rules for a standalone WorkloadEntry. */
 export const WORKLOAD_ENTRY_RULES: readonly Rule<WorkloadEntry>[] = [
   ...METADATA_RULES,
   ...ENTRY_RULES.map(({ id, severity, check }): Rule<WorkloadEntry> => ({
@@ -216,14 +217,16 @@ export const WORKLOAD_ENTRY_RULES: readonly Rule<WorkloadEntry>[] = [
   })),
 ];
 
-/** Where there is neither address nor network, Istio says so and looks no further. */
+/** Whether address and network are both empty. Istio reports this and skips its other checks. */
 function lacksAddress(entry: WorkloadEntry): boolean {
   return entry.address === "" && entry.network === "";
 }
 
 function addressHint(address: string, use: EntryContext["use"]): string {
-  if (isUnix(address)) return "a unix socket needs resolution STATIC";
-  if (/^[0-9.]+:[0-9]+$/.test(address)) return "the port belongs in `ports`";
-  if (use === "static" && isDomain(address)) return "a host name needs resolution DNS";
-  return use === "static" ? "10.0.0.1, 2001:db8::1 or unix:///path" : "10.0.0.1 or api.example.com";
+  if (isUnix(address)) return "a unix socket requires resolution STATIC";
+  if (/^[0-9.]+:[0-9]+$/.test(address)) return "put the port in `ports`";
+  if (use === "static" && isDomain(address)) return "a host name requires resolution DNS";
+  return use === "static"
+    ? "use an address such as 10.0.0.1, 2001:db8::1 or unix:///path"
+    : "use an address such as 10.0.0.1 or api.example.com";
 }

@@ -1,5 +1,5 @@
 /**
- * Rules for a WorkloadGroup: its template, the metadata of the entries made of it, its probe.
+ * WorkloadGroup rules for the template, the metadata of generated entries and the readiness probe.
  *
  * @module
  */
@@ -21,8 +21,8 @@ const template: Rule<WorkloadGroup> = {
     if (spec.template !== undefined) return;
     report({
       path: ["template"],
-      message: "a WorkloadGroup needs a template",
-      hint: "template: { serviceAccount: orders }; an empty one will do",
+      message: "`template` is required",
+      hint: "add template: { serviceAccount: orders }; an empty template is also valid",
     });
   },
 };
@@ -51,8 +51,8 @@ const times: ProbeRule = {
       if (probe[name] >= 0) continue;
       report({
         path: [name],
-        message: `\`${name}\` cannot be ${probe[name]}`,
-        hint: "0 or more; 0 is the default of the field",
+        message: `\`${name}\` must not be negative, got ${probe[name]}`,
+        hint: "use 0 or more; 0 selects the default",
       });
     }
   },
@@ -66,9 +66,9 @@ const method: ProbeRule = {
     report({
       path: grpc === undefined ? [] : ["grpc"],
       message: grpc === undefined
-        ? "the probe does not say what to ask"
-        : "Istio's validation refuses a probe of `grpc`, though its API has one",
-      hint: "httpGet, tcpSocket or exec",
+        ? "probe has no health check method"
+        : "Istio's validation rejects `grpc` probes, although its API defines them",
+      hint: "use httpGet, tcpSocket or exec",
     });
   },
 };
@@ -89,8 +89,8 @@ const scheme: ProbeRule = {
     if (httpGet === undefined || ["", "HTTP", "HTTPS"].includes(httpGet.scheme)) return;
     report({
       path: ["httpGet", "scheme"],
-      message: `a probe knows no scheme ${quote(httpGet.scheme)}`,
-      hint: "HTTP or HTTPS, in capitals",
+      message: `unsupported probe scheme ${quote(httpGet.scheme)}`,
+      hint: "use HTTP or HTTPS, in uppercase",
     });
   },
 };
@@ -103,8 +103,8 @@ const header: ProbeRule = {
       if (/^[-A-Za-z0-9]+$/.test(name)) return;
       report({
         path: ["httpGet", "httpHeaders", index, "name"],
-        message: name === "" ? "a header needs a name" : `${quote(name)} is no header of a probe`,
-        hint: "letters, digits and '-'",
+        message: name === "" ? "header name is required" : `invalid header name ${quote(name)}`,
+        hint: "use letters, digits and '-'",
       });
     });
   },
@@ -117,8 +117,8 @@ const command: ProbeRule = {
     if (exec === undefined || exec.command.length > 0) return;
     report({
       path: ["exec", "command"],
-      message: "the probe does not say what to run",
-      hint: "command: [cat, /tmp/ready]",
+      message: "exec probe has no command",
+      hint: "for example command: [cat, /tmp/ready]",
     });
   },
 };
@@ -130,13 +130,16 @@ const address: Rule<WorkloadGroup> = {
     if (template === undefined || template.address === "") return;
     report({
       path: ["template", "address"],
-      message: "every workload of the group brings an address of its own, and this one is not used",
-      hint: "remove it; a single workload is a WorkloadEntry",
+      message: "the template's address is ignored because each workload supplies its own",
+      hint: "remove it; use a WorkloadEntry for a single workload",
     });
   },
 };
 
-/** What Istio says of a WorkloadEntry, and would say of one made of the template, whatever its address. */
+/**
+ * Istio's WorkloadEntry rules that apply to every entry made from the template, whatever its
+ * address.
+ */
 const COPIED = ENTRY_RULES.filter(({ id }) =>
   ["istio/endpoint-port-name", "istio/endpoint-port-number", "istio/endpoint-labels"].includes(id)
 );
@@ -149,14 +152,13 @@ const entry: Rule<WorkloadGroup> = {
     const said = under(
       ["template"],
       (problem) =>
-        report({ ...problem, message: `${problem.message}: no workload could register` }),
+        report({ ...problem, message: `${problem.message}: no workload will be able to register` }),
     );
     const context = { use: "dns", servicePorts: () => undefined } as const;
     for (const { check } of COPIED) check(template, said, context);
   },
 };
 
-/** Rules for a WorkloadGroup, Istio's and ours. */
 export const WORKLOAD_GROUP_RULES: readonly Rule<WorkloadGroup>[] = [
   ...METADATA_RULES,
   template,

@@ -1,5 +1,5 @@
 /**
- * Rules for TLS to a destination, wherever its settings stand.
+ * Rules for client TLS settings in any traffic policy.
  *
  * @module
  */
@@ -22,8 +22,10 @@ const credentialPlace: TlsRule = {
     if (place !== "" && name !== "" && place === namespace) return;
     report({
       path: ["credentialName"],
-      message: `${quote(credentialName)} is no ConfigMap of namespace ${quote(namespace)}`,
-      hint: `write ${CONFIG_MAP}${namespace}/NAME`,
+      message: `${quote(credentialName)} does not name a ConfigMap in namespace ${
+        quote(namespace)
+      }`,
+      hint: `use ${CONFIG_MAP}${namespace}/NAME`,
     });
   },
 };
@@ -36,14 +38,14 @@ const unverified: TlsRule = {
     if (tls.mode !== "SIMPLE" && tls.mode !== "MUTUAL") return;
     const contrary = [
       ...(tls.caCertificates !== "" ? ["caCertificates"] : []),
-      // With MUTUAL it may hold the client's own certificate alone.
+      // In MUTUAL mode the credential may contain only the client certificate.
       ...(tls.credentialName !== "" && tls.mode === "SIMPLE" ? ["credentialName"] : []),
       ...(tls.subjectAltNames.length > 0 ? ["subjectAltNames"] : []),
     ];
     for (const name of contrary) {
       report({
         path: [name],
-        message: `\`${name}\` says what to verify, \`insecureSkipVerify\` to verify nothing`,
+        message: `\`${name}\` conflicts with \`insecureSkipVerify\`, which disables verification`,
         hint: "remove one of them",
       });
     }
@@ -59,7 +61,7 @@ const credentialOrFiles: TlsRule = {
       if (tls[name] === "") continue;
       report({
         path: [name],
-        message: `certificates come from \`credentialName\` or from files, not both`,
+        message: "`credentialName` cannot be combined with certificate files",
         hint: `remove \`${name}\` or \`credentialName\``,
       });
     }
@@ -75,8 +77,8 @@ const mutualFiles: TlsRule = {
       if (tls[name] !== "") continue;
       report({
         path: [name],
-        message: `TLS of mode MUTUAL needs \`${name}\``,
-        hint: "or `credentialName`; ISTIO_MUTUAL takes Istio's own certificates",
+        message: `TLS mode MUTUAL requires \`${name}\``,
+        hint: "set it or `credentialName`, or use ISTIO_MUTUAL for Istio's certificates",
       });
     }
   },
@@ -92,14 +94,13 @@ const ignored: TlsRule = {
     report({
       path: [names[0]!],
       message: tls.mode === "DISABLE"
-        ? `mode DISABLE is plain text and leaves ${enumerate(names)} aside`
-        : `mode ISTIO_MUTUAL takes Istio's own certificates and leaves ${enumerate(names)} aside`,
-      hint: "mode SIMPLE, or MUTUAL with a certificate of one's own",
+        ? `mode DISABLE uses plaintext and ignores ${enumerate(names)}`
+        : `mode ISTIO_MUTUAL uses Istio's certificates and ignores ${enumerate(names)}`,
+      hint: "use mode SIMPLE, or MUTUAL with your own certificate",
     });
   },
 };
 
-/** Rules for TLS to a destination. */
 export const CLIENT_TLS_RULES: readonly TlsRule[] = [
   credentialPlace,
   unverified,

@@ -1,5 +1,5 @@
 /**
- * Rules for the settings of a connection pool, wherever they stand: in a DestinationRule, in a Sidecar.
+ * Rules for connection pool settings in a DestinationRule or a Sidecar.
  *
  * @module
  */
@@ -16,13 +16,13 @@ const empty: PoolRule = {
     if (tcp !== undefined || http !== undefined) return;
     report({
       path: [],
-      message: "the connection pool says nothing",
-      hint: "give it `tcp` or `http`, or remove it",
+      message: "connection pool is empty",
+      hint: "set `tcp` or `http`, or remove it",
     });
   },
 };
 
-/** Limits of HTTP of which Istio refuses negative ones. */
+/** HTTP limits that Istio requires to be non-negative. */
 const HTTP_LIMITS = [
   "http1MaxPendingRequests",
   "http2MaxRequests",
@@ -38,8 +38,8 @@ const limits: PoolRule = {
     const negative = (path: string[], value: number) =>
       report({
         path,
-        message: `${value} is no limit`,
-        hint: "a number above 0; 0 is the default of the field",
+        message: `invalid limit ${value}`,
+        hint: "use a positive number, or 0 for the default",
       });
     for (const name of HTTP_LIMITS) {
       if (http !== undefined && http[name] < 0) negative(["http", name], http[name]);
@@ -65,7 +65,7 @@ const durations: PoolRule = {
       checkDuration(["tcp", "tcpKeepalive", name], tcp?.tcpKeepalive?.[name], report);
     }
     const idle = tcp?.idleTimeout;
-    // Of TCP alone, nothing (or next to nothing) means that connections may idle for ever.
+    // For TCP only, zero (or under 1 ms) disables the idle timeout.
     if (idle !== undefined && !isNearZero(idle)) {
       checkDuration(["tcp", "idleTimeout"], idle, report);
     }
@@ -79,7 +79,7 @@ const upgrade: PoolRule = {
     if (http?.h2UpgradePolicy !== "UPGRADE" || !http.useClientProtocol) return;
     report({
       path: ["http", "useClientProtocol"],
-      message: "connections are either upgraded to HTTP/2 or of the client's protocol, not both",
+      message: "cannot both upgrade connections to HTTP/2 and preserve the client's protocol",
       hint: "remove `h2UpgradePolicy: UPGRADE` or `useClientProtocol`",
     });
   },
@@ -95,14 +95,13 @@ const keepAlive: PoolRule = {
       if (settings[name] !== undefined) continue;
       report({
         path: ["http", "http2KeepAlive"],
-        message: `keep-alive of HTTP/2 needs \`${name}\``,
-        hint: name === "interval" ? "interval: 30s" : "timeout: 10s",
+        message: `HTTP/2 keepalive requires \`${name}\``,
+        hint: name === "interval" ? "for example interval: 30s" : "for example timeout: 10s",
       });
     }
   },
 };
 
-/** Rules for the settings of a connection pool. */
 export const CONNECTION_POOL_RULES: readonly PoolRule[] = [
   empty,
   limits,

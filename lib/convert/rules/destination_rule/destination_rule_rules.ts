@@ -1,6 +1,6 @@
 /**
- * Rules for a DestinationRule: its host, subsets, selector and visibility. What is about its policies
- * stands in `traffic_policy_rules.ts`.
+ * DestinationRule rules for the host, subsets, selector and visibility. Traffic policy rules are in
+ * `traffic_policy_rules.ts`.
  *
  * @module
  */
@@ -22,8 +22,8 @@ const host: Rule<DestinationRule> = {
     if (isWildcardDomain(host)) return;
     report({
       path: ["host"],
-      message: host === "" ? "the rule needs a host" : `${quote(host)} cannot be a host`,
-      hint: "the host of a service in full, or with a wildcard: *.example.com",
+      message: host === "" ? "host is required" : `invalid host ${quote(host)}`,
+      hint: "use a fully qualified service host, or a wildcard such as *.example.com",
     });
   },
 };
@@ -36,10 +36,8 @@ const subsetName: Rule<DestinationRule> = {
       if (isIstioLabel(name)) return;
       report({
         path: ["subsets", index, "name"],
-        message: name === ""
-          ? "a subset needs a name"
-          : `${quote(name)} cannot be the name of a subset`,
-        hint: "letters, digits and '-', 63 at most, a letter or digit at either end",
+        message: name === "" ? "subset name is required" : `invalid subset name ${quote(name)}`,
+        hint: "use at most 63 letters, digits and '-', starting and ending with a letter or digit",
       });
     });
   },
@@ -52,8 +50,8 @@ const subsetNameUnique: Rule<DestinationRule> = {
     forEachRepeated(subsets, ({ name }) => name, (index) => {
       report({
         path: ["subsets", index, "name"],
-        message: `two subsets are named ${quote(subsets[index]!.name)}`,
-        hint: "give each a name of its own",
+        message: `duplicate subset name ${quote(subsets[index]!.name)}`,
+        hint: "give each subset a unique name",
       });
     });
   },
@@ -78,8 +76,8 @@ const selectorExportTo: Rule<DestinationRule> = {
     if (seen.size === 0 || (seen.size === 1 && seen.has(namespace))) return;
     report({
       path: ["exportTo"],
-      message: "a rule with a selector is for its own namespace only",
-      hint: 'exportTo: ["."]',
+      message: "a rule with a selector can only be exported to its own namespace",
+      hint: 'set exportTo: ["."]',
     });
   },
 };
@@ -91,9 +89,9 @@ const shortHost: Rule<DestinationRule> = {
     if (host === "" || host.includes(".") || host.includes("*")) return;
     report({
       path: ["host"],
-      message: `the host ${quote(host)} has no domain: Istio adds namespace ${quote(namespace)} ` +
-        "and the domain of the cluster",
-      hint: "name it in full, as the service names it",
+      message: `host ${quote(host)} has no domain: Istio appends namespace ${quote(namespace)} ` +
+        "and the cluster domain",
+      hint: "use the fully qualified host of the service",
     });
   },
 };
@@ -105,19 +103,18 @@ const gatewayCredential: Rule<DestinationRule> = {
     if (spec.workloadSelector !== undefined) return;
     for (const [path, { mode, credentialName }] of settingsOf("tls")(spec)) {
       if (mode !== "SIMPLE" && mode !== "MUTUAL") continue;
-      // Whoever may read the rule may read a ConfigMap.
+      // A ConfigMap is readable by every proxy that can see the rule.
       if (credentialName === "" || credentialName.startsWith("configmap://")) continue;
       report({
         path: [...path, "credentialName"],
-        message: "without a `workloadSelector` only gateways use the credential; " +
-          "sidecars leave TLS out and send plain text",
-        hint: "select the workloads that are to use it, or name files",
+        message: "without a `workloadSelector`, only gateways use the credential; " +
+          "sidecars skip TLS and send plaintext",
+        hint: "select the workloads that should use it, or use certificate files",
       });
     }
   },
 };
 
-/** Rules for a DestinationRule, Istio's and ours. */
 export const DESTINATION_RULE_RULES: readonly Rule<DestinationRule>[] = [
   ...METADATA_RULES,
   host,

@@ -1,5 +1,5 @@
 /**
- * Rules for the settings of a load balancer. What is about localities stands in `locality_rules.ts`.
+ * Rules for load balancer settings. Locality rules are in `locality_rules.ts`.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { forEachRepeated } from "../repeated.ts";
 
 type BalancerRule = PartRule<LoadBalancerSettings>;
 
-/** The first size of a Maglev table that Envoy refuses; a prime itself. */
+/** Exclusive upper bound on the Maglev table size. The bound itself is prime. */
 const MAGLEV_LIMIT = 5_000_011;
 
 const COOKIE = ["consistentHash", "httpCookie"];
@@ -23,7 +23,7 @@ const cookieName: BalancerRule = {
   severity: "error",
   check: ({ consistentHash }, report) => {
     if (consistentHash?.httpCookie?.name !== "") return;
-    report({ path: [...COOKIE, "name"], message: "a cookie needs a name" });
+    report({ path: [...COOKIE, "name"], message: "cookie name is required" });
   },
 };
 
@@ -36,14 +36,14 @@ const cookieAttributes: BalancerRule = {
       if (name !== "") return;
       report({
         path: [...COOKIE, "attributes", index, "name"],
-        message: "an attribute of a cookie needs a name",
+        message: "cookie attribute name is required",
         hint: "for example SameSite",
       });
     });
     forEachRepeated(attributes, ({ name }) => name === "" ? undefined : name, (index) => {
       report({
         path: [...COOKIE, "attributes", index, "name"],
-        message: `the attribute ${quote(attributes[index]!.name)} is there twice`,
+        message: `duplicate cookie attribute ${quote(attributes[index]!.name)}`,
         hint: "remove one",
       });
     });
@@ -58,8 +58,8 @@ const ringSize: BalancerRule = {
     if (consistentHash.ringHash === undefined && consistentHash.maglev === undefined) return;
     report({
       path: ["consistentHash", "minimumRingSize"],
-      message: "the size of the ring is said twice",
-      hint: "remove it: `ringHash` has a `minimumRingSize` of its own",
+      message: "`minimumRingSize` cannot be combined with `ringHash` or `maglev`",
+      hint: "remove it; `ringHash` has its own `minimumRingSize`",
     });
   },
 };
@@ -74,8 +74,8 @@ const tableSize: BalancerRule = {
       path: ["consistentHash", "maglev", "tableSize"],
       message: size < MAGLEV_LIMIT
         ? `${size} is not a prime number`
-        : `a table of ${size} is more than Envoy takes`,
-      hint: "a prime number below 5000011; Envoy's own is 65537",
+        : `table size ${size} exceeds Envoy's limit`,
+      hint: "use a prime below 5000011; Envoy's default is 65537",
     });
   },
 };
@@ -88,23 +88,23 @@ const warmup: BalancerRule = {
     if (warmup.duration === undefined) {
       report({
         path: ["warmup"],
-        message: "`warmup` needs a duration",
-        hint: "duration: 30s",
+        message: "`warmup` requires a duration",
+        hint: "for example duration: 30s",
       });
     }
     if (warmup.minimumPercent !== undefined && warmup.minimumPercent.value > 100) {
       report({
         path: ["warmup", "minimumPercent"],
-        message: `${warmup.minimumPercent.value} is no percentage`,
-        hint: "0 to 100",
+        message: `invalid percentage ${warmup.minimumPercent.value}`,
+        hint: "use 0 to 100",
       });
     }
-    // NaN is not at or below 0 either.
+    // NaN passes, because it fails this comparison too.
     if (warmup.aggression !== undefined && warmup.aggression.value <= 0) {
       report({
         path: ["warmup", "aggression"],
-        message: `an aggression of ${warmup.aggression.value} never warms up`,
-        hint: "above 0; 1 grows evenly",
+        message: `invalid aggression ${warmup.aggression.value}`,
+        hint: "use a value above 0; 1 ramps up linearly",
       });
     }
   },
@@ -118,7 +118,7 @@ const warmupDuration: BalancerRule = {
   },
 };
 
-/** Load balancers that Istio warms endpoints up for. */
+/** Load balancers for which Istio applies warmup. */
 const WARMING: ReadonlySet<unknown> = new Set([
   undefined,
   "UNSPECIFIED",
@@ -140,13 +140,12 @@ const warmupIgnored: BalancerRule = {
     report({
       path: [name],
       message: `with ${consistentHash === undefined ? simple : "a consistent hash"}, ` +
-        "new endpoints get their full share at once",
-      hint: "ROUND_ROBIN and LEAST_REQUEST warm up",
+        "new endpoints get their full share of traffic immediately",
+      hint: "use ROUND_ROBIN or LEAST_REQUEST, which support warmup",
     });
   },
 };
 
-/** Rules for the settings of a load balancer. */
 export const LOAD_BALANCER_RULES: readonly BalancerRule[] = [
   cookieName,
   cookieAttributes,
@@ -158,7 +157,7 @@ export const LOAD_BALANCER_RULES: readonly BalancerRule[] = [
   ...LOCALITY_RULES,
 ];
 
-/** Whether an algorithm of the old way is to have a size of its ring; that way is out of use. */
+/** Whether the deprecated `consistentHash.minimumRingSize` is set. */
 export function namesRingSize({ consistentHash }: LoadBalancerSettings): boolean {
   return consistentHash !== undefined && !isZero(consistentHash.minimumRingSize);
 }
@@ -167,7 +166,7 @@ function isZero(number: Int64): boolean {
   return number === 0 || number === 0n;
 }
 
-/** Whether a number below {@link MAGLEV_LIMIT} is prime; 1 counts as one, as Envoy counts it. */
+/** Whether a number below {@link MAGLEV_LIMIT} is prime. As in Envoy, 1 counts as prime. */
 function isPrime(number: number): boolean {
   if (number < 4) return number !== 0;
   if (number % 2 === 0) return false;

@@ -1,5 +1,5 @@
 /**
- * Rules for where a load balancer sends what: by locality, or aware of zones.
+ * Rules for locality and zone-aware load balancing.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import type { Path, Report } from "../rule.ts";
 
 type BalancerRule = PartRule<LoadBalancerSettings>;
 
-/** What Istio itself sorts endpoints by, so that failover among regions leaves no room for it. */
+/** Labels that Istio already uses for failover, so `failoverPriority` cannot repeat them. */
 const TOPOLOGY_LABELS: ReadonlySet<string> = new Set([
   "topology.kubernetes.io/region",
   "topology.kubernetes.io/zone",
@@ -27,7 +27,7 @@ const either: BalancerRule = {
     if (localityLbSetting === undefined || zoneAwareLbSetting === undefined) return;
     report({
       path: ["zoneAwareLbSetting"],
-      message: "load is balanced either by locality or aware of zones, not both",
+      message: "locality and zone-aware load balancing cannot be combined",
       hint: "remove `localityLbSetting` or `zoneAwareLbSetting`",
     });
   },
@@ -41,7 +41,7 @@ const distributeOrFailover: BalancerRule = {
     if (setting.distribute.length === 0 || setting.failover.length === 0) return;
     report({
       path: ["localityLbSetting", "failover"],
-      message: "localities are either given shares or fail over, not both",
+      message: "weighted distribution and failover cannot be combined",
       hint: "remove `distribute` or `failover`",
     });
   },
@@ -58,13 +58,17 @@ const weights: BalancerRule = {
       for (const [locality, weight] of wrong) {
         report({
           path: [...path, locality],
-          message: `${weight} is no share of the load`,
-          hint: "1 to 100; leave out localities that get nothing",
+          message: `invalid locality weight ${weight}`,
+          hint: "use 1 to 100, and omit localities that should get no traffic",
         });
       }
       const total = entries.reduce((sum, [, weight]) => sum + weight, 0);
       if (wrong.length > 0 || total === WHOLE) return;
-      report({ path, message: `the shares add up to ${total}`, hint: "100 in all" });
+      report({
+        path,
+        message: `locality weights add up to ${total}`,
+        hint: "they must add up to 100",
+      });
     });
   },
 };
@@ -113,21 +117,20 @@ const priorityLabels: BalancerRule = {
         report({
           path: [setting, "failoverPriority", index],
           message: `${quote(label)}: ${message}`,
-          hint: "name labels of your own here",
+          hint: "list only non-topology labels here",
         });
       });
     if (localityLbSetting !== undefined && localityLbSetting.failover.length > 0) {
       const { failoverPriority } = localityLbSetting;
-      check("localityLbSetting", failoverPriority, "`failover` already goes by the topology");
+      check("localityLbSetting", failoverPriority, "`failover` already uses the topology labels");
     }
     if (zoneAwareLbSetting !== undefined) {
       const { failoverPriority } = zoneAwareLbSetting;
-      check("zoneAwareLbSetting", failoverPriority, "awareness of zones already goes by it");
+      check("zoneAwareLbSetting", failoverPriority, "zone-aware routing already uses this label");
     }
   },
 };
 
-/** Rules for localities in the settings of a load balancer. */
 export const LOCALITY_RULES: readonly BalancerRule[] = [
   either,
   distributeOrFailover,
@@ -146,7 +149,7 @@ function checkRegions(
     report({
       path: [...path, "to"],
       message: `${quote(to)} fails over to itself`,
-      hint: "name another region",
+      hint: "choose a different region",
     });
   }
   for (const [name, region] of [["from", from], ["to", to]] as const) {
@@ -154,7 +157,7 @@ function checkRegions(
     report({
       path: [...path, name],
       message: `${quote(region)} is not a region`,
-      hint: "a region alone, without zone and wildcard: zones fail over by themselves",
+      hint: "use a region without a zone or wildcard; zones fail over automatically",
     });
   }
 }

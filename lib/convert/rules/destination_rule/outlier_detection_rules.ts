@@ -15,7 +15,11 @@ const percentages: OutlierRule = {
   check: (outlier, report) => {
     for (const name of ["maxEjectionPercent", "minHealthPercent"] as const) {
       if (outlier[name] >= 0 && outlier[name] <= 100) continue;
-      report({ path: [name], message: `${outlier[name]} is no percentage`, hint: "0 to 100" });
+      report({
+        path: [name],
+        message: `invalid percentage ${outlier[name]}`,
+        hint: "use 0 to 100",
+      });
     }
   },
 };
@@ -28,7 +32,7 @@ const localFailures: OutlierRule = {
     if ((outlier.consecutiveLocalOriginFailures?.value ?? 0) === 0) return;
     report({
       path: ["consecutiveLocalOriginFailures"],
-      message: "failures to connect are not counted apart from those of the server",
+      message: "local origin failures are not counted separately from upstream errors",
       hint: "add splitExternalLocalOriginErrors: true",
     });
   },
@@ -44,7 +48,6 @@ const durations: OutlierRule = {
   },
 };
 
-/** Rules for outlier detection. */
 export const OUTLIER_DETECTION_RULES: readonly OutlierRule[] = [
   percentages,
   localFailures,

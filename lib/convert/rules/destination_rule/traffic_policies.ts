@@ -1,22 +1,22 @@
 /**
- * Where policies stand in a DestinationRule: for the host, for each subset, and in either for single
- * ports.
+ * Finds the traffic policies in a DestinationRule: top-level, per subset, and per port within
+ * either.
  *
  * @module
  */
 import type { DestinationRule, TrafficPolicy } from "../../../wire/istio.ts";
 import { type Placed, placed } from "../part_rules.ts";
 
-/** What a policy may say of a port as well as of a host. */
+/** Settings that can be specified per port as well as per host. */
 export type PolicySettings = Pick<
   TrafficPolicy,
   "loadBalancer" | "connectionPool" | "outlierDetection" | "tls"
 >;
 
-/** Names of these settings. */
+/** The keys of {@link PolicySettings}. */
 export const SETTINGS = ["loadBalancer", "connectionPool", "outlierDetection", "tls"] as const;
 
-/** The policies for the host and for its subsets. */
+/** Yields the top-level policy and the subset policies. */
 export function* policiesOf(
   { trafficPolicy, subsets }: DestinationRule,
 ): Iterable<Placed<TrafficPolicy>> {
@@ -24,7 +24,7 @@ export function* policiesOf(
   yield* placed(["subsets"], subsets, "trafficPolicy", (subset) => subset.trafficPolicy);
 }
 
-/** One kind of settings of every policy, those for single ports included. */
+/** Returns a function that yields one setting from every policy, including port-level ones. */
 export function settingsOf<Name extends keyof PolicySettings>(
   name: Name,
 ): (rule: DestinationRule) => Iterable<Placed<NonNullable<PolicySettings[Name]>>> {

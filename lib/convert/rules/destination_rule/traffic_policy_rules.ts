@@ -1,5 +1,5 @@
 /**
- * Rules for the policies of a DestinationRule.
+ * Rules for the traffic policies of a DestinationRule.
  *
  * @module
  */
@@ -18,8 +18,8 @@ import { policiesOf, SETTINGS, settingsOf } from "./traffic_policies.ts";
 type PolicyRule = PartRule<TrafficPolicy>;
 
 const NOTHING = {
-  message: "the policy says nothing",
-  hint: `give it ${SETTINGS.join(", ")}, or remove it`,
+  message: "traffic policy is empty",
+  hint: `set one of ${SETTINGS.join(", ")}, or remove it`,
 };
 
 const empty: PolicyRule = {
@@ -45,8 +45,8 @@ const port: PolicyRule = {
       if (port !== undefined) return;
       report({
         path: ["portLevelSettings", index],
-        message: "the policy of a port does not say which",
-        hint: "port: { number: 80 }",
+        message: "port-level policy has no port",
+        hint: "for example port: { number: 80 }",
       });
     });
   },
@@ -59,7 +59,7 @@ const tunnelOrProxyProtocol: PolicyRule = {
     if (tunnel === undefined || proxyProtocol === undefined) return;
     report({
       path: ["proxyProtocol"],
-      message: "a connection is either tunnelled or begins with the PROXY protocol, not both",
+      message: "tunneling and the PROXY protocol cannot be combined",
       hint: "remove `tunnel` or `proxyProtocol`",
     });
   },
@@ -74,15 +74,15 @@ const tunnel: PolicyRule = {
     if (!["", "CONNECT", "POST"].includes(protocol)) {
       report({
         path: ["tunnel", "protocol"],
-        message: `${quote(protocol)} is no protocol of a tunnel`,
-        hint: "CONNECT or POST",
+        message: `unsupported tunnel protocol ${quote(protocol)}`,
+        hint: "use CONNECT or POST",
       });
     }
     if (!isDomain(targetHost) && !isAddress(targetHost)) {
       report({
         path: ["tunnel", "targetHost"],
         message: `${quote(targetHost)} is neither a domain name nor an IP address`,
-        hint: "where the far end of the tunnel goes to: api.example.com or 10.0.0.1",
+        hint: "set the tunnel's final destination, such as api.example.com or 10.0.0.1",
       });
     }
     checkPortNumber(["tunnel", "targetPort"], targetPort, report);
@@ -96,8 +96,8 @@ const proxyProtocol: PolicyRule = {
     if (proxyProtocol === undefined || typeof proxyProtocol.version === "string") return;
     report({
       path: ["proxyProtocol", "version"],
-      message: `the PROXY protocol has no version ${proxyProtocol.version}`,
-      hint: "V1 or V2",
+      message: `unknown PROXY protocol version ${proxyProtocol.version}`,
+      hint: "use V1 or V2",
     });
   },
 };
@@ -109,8 +109,8 @@ const consecutiveErrors: Rule<DestinationRule> = {
     if ((trafficPolicy?.outlierDetection?.consecutiveErrors ?? 0) === 0) return;
     report({
       path: ["trafficPolicy", "outlierDetection", "consecutiveErrors"],
-      message: "`consecutiveErrors` is out of use",
-      hint: "consecutiveGatewayErrors or consecutive5xxErrors",
+      message: "`consecutiveErrors` is deprecated",
+      hint: "use consecutiveGatewayErrors or consecutive5xxErrors",
     });
   },
 };
@@ -123,8 +123,8 @@ const ringSize: Rule<DestinationRule> = {
     if (balancer === undefined || !namesRingSize(balancer)) return;
     report({
       path: ["trafficPolicy", "loadBalancer", "consistentHash", "minimumRingSize"],
-      message: "`minimumRingSize` is out of use here",
-      hint: "ringHash: { minimumRingSize: 1024 }",
+      message: "`minimumRingSize` is deprecated here",
+      hint: "use ringHash: { minimumRingSize: 1024 }",
     });
   },
 };
@@ -141,17 +141,14 @@ const failover: Rule<DestinationRule> = {
       if (setting.failover.length + setting.failoverPriority.length === 0) continue;
       report({
         path: ["trafficPolicy", "loadBalancer", name],
-        message: "without outlier detection nothing ever fails over",
+        message: "failover has no effect without outlier detection",
         hint: "add `outlierDetection` to the policy",
       });
     }
   },
 };
 
-/**
- * Rules for the policies of a DestinationRule. Warnings are for the host's own alone, because that is
- * where Istio warns.
- */
+/** Istio's warnings cover only the top-level policy, so the matching rules here do the same. */
 export const TRAFFIC_POLICY_RULES: readonly Rule<DestinationRule>[] = [
   ...forParts([empty, port, tunnelOrProxyProtocol, tunnel, proxyProtocol], policiesOf),
   ...forParts(OUTLIER_DETECTION_RULES, settingsOf("outlierDetection")),

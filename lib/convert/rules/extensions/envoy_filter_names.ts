@@ -1,13 +1,13 @@
 /**
- * Names that Envoy's filters had, and what they are called since.
+ * Maps deprecated Envoy filter names to their canonical names.
  *
  * @module
  */
 
-/** The filter that HTTP goes through; it alone has filters within it. */
+/** The network filter that handles HTTP. It is the only filter that can have a `subFilter`. */
 export const HTTP_CONNECTION_MANAGER = "envoy.filters.network.http_connection_manager";
 
-/** What {@link HTTP_CONNECTION_MANAGER} was called. */
+/** The deprecated name of {@link HTTP_CONNECTION_MANAGER}. */
 export const OLD_HTTP_CONNECTION_MANAGER = "envoy.http_connection_manager";
 
 const HTTP_NAMES = [
@@ -47,7 +47,7 @@ const NEW_NAMES: ReadonlyMap<string, string> = new Map([
   ...HTTP_NAMES.map((name) => [`envoy.${name}`, `envoy.filters.http.${name}`] as const),
   ["envoy.http_dynamo_filter", "envoy.filters.http.dynamo"],
   ["envoy.rate_limit", "envoy.filters.http.ratelimit"],
-  // Of HTTP and of TCP: which one is meant, the name does not say.
+  // Ambiguous: the HTTP filter and the network filter shared this name.
   ["envoy.ext_authz", "envoy.filters.http.ext_authz or envoy.filters.network.ext_authz"],
   ...LISTENER_NAMES.map((name) =>
     [`envoy.listener.${name}`, `envoy.filters.listener.${name}`] as const
@@ -55,7 +55,7 @@ const NEW_NAMES: ReadonlyMap<string, string> = new Map([
   ...NETWORK_NAMES.map((name) => [`envoy.${name}`, `envoy.filters.network.${name}`] as const),
 ]);
 
-/** What a filter of this name is called now; undefined where the name is none of the old ones. */
+/** Returns the canonical name for a deprecated filter name, or undefined for any other name. */
 export function newFilterName(name: string): string | undefined {
   return NEW_NAMES.get(name);
 }

@@ -1,6 +1,6 @@
 /**
- * Rules for EnvoyFilters: what Istio's validation says of them, and what it takes and then ignores. What is in
- * the patches themselves is judged in `envoy_patch_rules.ts`.
+ * EnvoyFilter rules: Istio's validation, plus warnings for settings that Istio accepts but ignores.
+ * Patch values are validated in `envoy_patch_rules.ts`.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const internals: Rule<EnvoyFilter> = {
     report({
       path: [],
       message: "an EnvoyFilter depends on how Istio configures Envoy, which any release may change",
-      hint: "prefer another kind where one does it, and try the filter out before an upgrade",
+      hint: "prefer another kind if one meets the need, and test the filter before upgrading",
     });
   },
 };
@@ -39,33 +39,33 @@ const incomplete: PartRule<ConfigPatch> = {
     if (applyTo === "INVALID") {
       report({
         path: ["applyTo"],
-        message: "a patch says what it applies to",
+        message: "`applyTo` is required",
         hint: "for example HTTP_FILTER or CLUSTER",
       });
     }
     if (patch === undefined) {
       report({
         path: ["patch"],
-        message: "there is no patch",
+        message: "`patch` is required",
         hint: "add `operation` and `value`",
       });
     } else if (patch.operation === "INVALID") {
       report({
         path: ["patch", "operation"],
-        message: "a patch has an operation",
+        message: "patch operation is required",
         hint: "for example MERGE or INSERT_BEFORE",
       });
     } else if (patch.operation !== "REMOVE" && patch.value === undefined) {
       report({
         path: ["patch", "value"],
-        message: `${patch.operation} needs a value`,
-        hint: "REMOVE alone needs none",
+        message: `${patch.operation} requires a value`,
+        hint: "only REMOVE can omit the value",
       });
     }
   },
 };
 
-/** Istio does not read longer ones. In bytes. */
+/** Istio ignores longer `proxyVersion` expressions. In bytes. */
 const LONGEST_VERSION = 1024;
 
 function isLongVersion(version: string): boolean {
@@ -82,7 +82,7 @@ const version: PartRule<ConfigPatch> = {
     if (error === undefined) return;
     report({
       path: ["match", "proxy", "proxyVersion"],
-      message: `${quote(text)} is not a regular expression: ${error}`,
+      message: `invalid regular expression ${quote(text)}: ${error}`,
       hint: "for example ^1\\.29.*",
     });
   },
@@ -95,7 +95,7 @@ const longVersion: PartRule<ConfigPatch> = {
     if (!isLongVersion(match?.proxy?.proxyVersion ?? "")) return;
     report({
       path: ["match", "proxy", "proxyVersion"],
-      message: `an expression of more than ${LONGEST_VERSION} bytes is ignored`,
+      message: `a regular expression longer than ${LONGEST_VERSION} bytes is ignored`,
       hint: "for example ^1\\.29.*",
     });
   },
@@ -103,7 +103,7 @@ const longVersion: PartRule<ConfigPatch> = {
 
 const OBJECT_MATCHES = ["listener", "routeConfiguration", "cluster", "waypoint"] as const;
 
-/** What may be matched, by what a patch applies to. Where nothing is said, Istio looks at none. */
+/** The match type allowed for each `applyTo`. Istio does not check the values missing here. */
 const MATCH_OF: ReadonlyMap<ConfigPatch["applyTo"], typeof OBJECT_MATCHES[number]> = new Map([
   ["LISTENER", "listener"],
   ["FILTER_CHAIN", "listener"],
@@ -125,15 +125,15 @@ const objectMatch: PartRule<ConfigPatch> = {
     if (found === undefined || match?.[wanted] !== undefined) return;
     report({
       path: ["match", found],
-      message: `${applyTo} has no \`${found}\` to match`,
-      hint: `match by \`${wanted}\``,
+      message: `${applyTo} does not support a \`${found}\` match`,
+      hint: `use a \`${wanted}\` match`,
     });
   },
 };
 
 const FILTER_PATH: Path = ["match", "listener", "filterChain", "filter"];
 
-/** The filter that a patch of listeners looks for. */
+/** Returns the filter that a listener patch matches, if any. */
 function filterOf({ applyTo, match }: ConfigPatch) {
   return MATCH_OF.get(applyTo) === "listener" ? match?.listener?.filterChain?.filter : undefined;
 }
@@ -148,26 +148,26 @@ const filterMatch: PartRule<ConfigPatch> = {
     if (name === "") {
       report({
         path: [...FILTER_PATH, "name"],
-        message: "a filter is matched by its name",
+        message: "filter name is required",
         hint: `for example ${HTTP_CONNECTION_MANAGER}`,
       });
     } else if (subFilter === undefined) return;
     else if (patch.applyTo !== "HTTP_FILTER") {
       report({
         path: [...FILTER_PATH, "subFilter"],
-        message: `${patch.applyTo} has no filters within a filter`,
-        hint: "apply it to HTTP_FILTER, or remove `subFilter`",
+        message: `${patch.applyTo} does not support a subfilter match`,
+        hint: "apply the patch to HTTP_FILTER, or remove `subFilter`",
       });
     } else if (name !== HTTP_CONNECTION_MANAGER && name !== OLD_HTTP_CONNECTION_MANAGER) {
       report({
         path: [...FILTER_PATH, "name"],
-        message: `${quote(name)} has no filters within it`,
-        hint: `name ${HTTP_CONNECTION_MANAGER}`,
+        message: `filter ${quote(name)} has no subfilters`,
+        hint: `use ${HTTP_CONNECTION_MANAGER}`,
       });
     } else if (subFilter.name === "") {
       report({
         path: [...FILTER_PATH, "subFilter", "name"],
-        message: "a filter is matched by its name",
+        message: "subfilter name is required",
         hint: "for example envoy.filters.http.router",
       });
     }
@@ -184,7 +184,7 @@ const filterUnused: PartRule<ConfigPatch> = {
     }
     report({
       path: FILTER_PATH,
-      message: `a filter is not looked at where a patch applies to ${applyTo}`,
+      message: `the filter match is ignored when the patch applies to ${applyTo}`,
       hint: "remove `filter`, or apply the patch to NETWORK_FILTER or HTTP_FILTER",
     });
   },
@@ -204,8 +204,8 @@ const filterName: PartRule<ConfigPatch> = {
       if (now === undefined) continue;
       report({
         path,
-        message: `${quote(name!)} is an old name of the filter`,
-        hint: `write ${now}`,
+        message: `filter name ${quote(name!)} is deprecated`,
+        hint: `use ${now}`,
       });
     }
   },
@@ -215,7 +215,7 @@ type Operation = NonNullable<ConfigPatch["patch"]>["operation"];
 
 const MERGES: readonly Operation[] = ["MERGE", "MERGE_AND_REPLACE_LIST"];
 
-/** Operations that do something, by what the patch applies to, where some do not. */
+/** The effective operations for each `applyTo` that ignores some of them. */
 const OPERATIONS: ReadonlyMap<ConfigPatch["applyTo"], readonly Operation[]> = new Map([
   ["CLUSTER", [...MERGES, "ADD", "REMOVE"]],
   ["LISTENER", [...MERGES, "ADD", "REMOVE"]],
@@ -234,16 +234,19 @@ const operation: PartRule<ConfigPatch> = {
     if (useful === undefined || found === "INVALID" || useful.includes(found)) return;
     report({
       path: ["patch", "operation"],
-      message: `Istio ignores ${found} where a patch applies to ${applyTo}`,
-      hint: `write ${enumerate(useful.map(String))}`,
+      message: `Istio ignores ${found} when the patch applies to ${applyTo}`,
+      hint: `use ${enumerate(useful.map(String))}`,
     });
   },
 };
 
-/** Operations whose outcome depends on which filter came before, unless they do nothing (`envoy-operation`). */
+/**
+ * Operations whose result depends on the order of EnvoyFilters. If Istio ignores the operation,
+ * `pinnace/envoy-operation` reports it instead.
+ */
 const RELATIVE: readonly Operation[] = ["INSERT_BEFORE", "INSERT_AFTER", "REPLACE", "REMOVE"];
 
-/** As the analyzer of `istioctl` (IST0151). */
+/** Mirrors the `istioctl` analyzer IST0151. */
 const order: Rule<EnvoyFilter> = {
   id: "pinnace/envoy-patch-order",
   severity: "warning",
@@ -255,22 +258,21 @@ const order: Rule<EnvoyFilter> = {
       if (OPERATIONS.get(applyTo)?.includes(found) === false) continue;
       report({
         path: [...path, "patch", "operation"],
-        message: `${found} needs what other filters may add or take away, and nothing says which ` +
-          "comes first",
+        message: `${found} depends on what other EnvoyFilters add or remove, and their order ` +
+          "is not specified",
         hint: "give the EnvoyFilter a `priority`, or use INSERT_FIRST or ADD",
       });
     }
   },
 };
 
-/** The patches that are judged: of those for waypoints, Istio says nothing. */
+/** Yields the patches to validate. Istio does not validate waypoint patches. */
 function* patchesOf({ configPatches }: EnvoyFilter): Iterable<Placed<ConfigPatch>> {
   for (const [index, patch] of configPatches.entries()) {
     if (patch.match?.context !== "WAYPOINT") yield [["configPatches", index], patch];
   }
 }
 
-/** Rules for an EnvoyFilter. */
 export const ENVOY_FILTER_RULES: readonly Rule<EnvoyFilter>[] = [
   ...METADATA_RULES,
   internals,

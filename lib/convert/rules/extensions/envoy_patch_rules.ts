@@ -1,5 +1,5 @@
 /**
- * Rules for the values of an EnvoyFilter's patches, which are messages of Envoy's.
+ * Rules for EnvoyFilter patch values, which are Envoy protobuf messages.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import type { Path, Report } from "../rule.ts";
 
 type ConfigPatch = EnvoyFilterEnvoyConfigObjectPatch;
 
-/** What a value is a message of, by what the patch applies to. */
+/** The message type of the patch value for each `applyTo`. */
 const MESSAGES: ReadonlyMap<ConfigPatch["applyTo"], string> = new Map([
   ["CLUSTER", "envoy.config.cluster.v3.Cluster"],
   ["LISTENER", "envoy.config.listener.v3.Listener"],
@@ -32,14 +32,14 @@ const MESSAGES: ReadonlyMap<ConfigPatch["applyTo"], string> = new Map([
 
 const VALUE_PATH: Path = ["patch", "value"];
 
-/** A value that was read: the rules ask one after the other. */
+/** A parsed patch value, cached because several rules use it. */
 interface Read extends IstioJson {
   readonly typeName: string;
 }
 
 const reads = new WeakMap<ConfigPatch, Read>();
 
-/** The value as a message; undefined where there is none, or nothing says of which type. */
+/** Parses the patch value. Returns undefined if there is no value or its type is unknown. */
 function readValue(configPatch: ConfigPatch): Read | undefined {
   const typeName = MESSAGES.get(configPatch.applyTo);
   const value = configPatch.patch?.value;
@@ -68,7 +68,7 @@ const value: PartRule<ConfigPatch> = {
     if (patch?.value !== undefined && applyTo !== "INVALID" && !MESSAGES.has(applyTo)) {
       report({
         path: ["applyTo"],
-        message: `${applyTo} is nothing that a patch applies to`,
+        message: `unsupported \`applyTo\` value ${applyTo}`,
         hint: "for example HTTP_FILTER or CLUSTER",
       });
     }
@@ -93,21 +93,20 @@ const typedConfig: PartRule<ConfigPatch> = {
   severity: "warning",
   check: (configPatch, report) => {
     const read = readValue(configPatch);
-    // Istio looks for this in what it read without any complaint.
+    // Istio runs this check only on values that parsed without problems.
     if (read?.message === undefined) return;
     for (const { path, name } of unconfigured(read.typeName, read.message)) {
       report({
         path: [...VALUE_PATH, ...path],
         message: `${
           quote(name)
-        } has no \`typed_config\`: that Envoy finds extensions by name will end`,
+        } has no \`typed_config\`: Envoy's lookup of extensions by name is deprecated`,
         hint: "add `typed_config` with the `@type` of its configuration",
       });
     }
   },
 };
 
-/** Rules for a patch's value. */
 export const ENVOY_PATCH_RULES: readonly PartRule<ConfigPatch>[] = [
   value,
   field,

@@ -1,5 +1,5 @@
 /**
- * Rules for the metrics of a Telemetry.
+ * Rules for the metric overrides of a Telemetry.
  *
  * @module
  */
@@ -17,7 +17,7 @@ const customMetric: PartRule<MetricsOverrides> = {
   severity: "error",
   check: ({ match }, report) => {
     if (match?.customMetric !== "") return;
-    report({ path: ["match", "customMetric"], message: "a metric of one's own needs a name" });
+    report({ path: ["match", "customMetric"], message: "custom metric name is required" });
   },
 };
 
@@ -26,7 +26,7 @@ const tagName: PartRule<MetricsOverrides> = {
   severity: "warning",
   check: ({ tagOverrides }, report) => {
     if (!Object.hasOwn(tagOverrides, "")) return;
-    report({ path: ["tagOverrides", ""], message: "a tag needs a name" });
+    report({ path: ["tagOverrides", ""], message: "tag name is required" });
   },
 };
 
@@ -40,14 +40,13 @@ const tagValue: PartRule<MetricsOverrides> = {
       const [message, hint] = problem;
       report({
         path: ["tagOverrides", name, "value"],
-        message: `the tag ${quote(name)} ${message}`,
+        message: `tag ${quote(name)} ${message}`,
         hint,
       });
     }
   },
 };
 
-/** Rules for the metrics of a Telemetry. */
 export const TELEMETRY_METRIC_RULES: readonly Rule<Telemetry>[] = forParts(
   [customMetric, tagName, tagValue],
   overridesOf,
@@ -65,10 +64,13 @@ function tagProblem(
   { operation, value }: MetricsOverridesTagOverride,
 ): readonly [message: string, hint: string] | undefined {
   if (operation === "UPSERT" && value === "") {
-    return ["is set to nothing", "an expression, such as request.host; REMOVE takes the tag away"];
+    return [
+      "has no value",
+      "set an expression such as request.host, or use REMOVE to drop the tag",
+    ];
   }
   if (operation === "REMOVE" && value !== "") {
-    return ["is removed, so it has no value", "remove `value`, or make the operation UPSERT"];
+    return ["cannot have a value with operation REMOVE", "remove `value`, or use UPSERT"];
   }
   return undefined;
 }

@@ -24,8 +24,8 @@ const provider: Rule<Telemetry> = {
           if (name !== "") return;
           report({
             path: [section, index, "providers", place, "name"],
-            message: "a provider needs a name",
-            hint: "one of `extensionProviders` of the mesh's configuration",
+            message: "provider name is required",
+            hint: "use one of the `extensionProviders` in the mesh config",
           });
         })
       );
@@ -38,14 +38,14 @@ const tracingSingle: Rule<Telemetry> = {
   severity: "warning",
   check: ({ spec }, report) => {
     if (spec.tracing.length > 1) {
-      report({ path: ["tracing", 1], message: "Istio looks at one entry of `tracing`" });
+      report({ path: ["tracing", 1], message: "Istio supports only one `tracing` entry" });
     }
     spec.tracing.forEach(({ providers }, index) => {
       if (providers.length < 2) return;
       report({
         path: ["tracing", index, "providers", 1],
-        message: "Istio sends traces to one provider",
-        hint: "let that one pass them on to the others",
+        message: "Istio sends traces to only one provider",
+        hint: "have that provider forward traces to the others",
       });
     });
   },
@@ -60,8 +60,8 @@ const sampling: Rule<Telemetry> = {
       if (!(share < 0 || share > 100)) return;
       report({
         path: ["tracing", index, "randomSamplingPercentage"],
-        message: `${share} is no share in percent`,
-        hint: "0 to 100; 0.5 traces one request of 200",
+        message: `invalid percentage ${share}`,
+        hint: "use 0 to 100; 0.5 traces one request in 200",
       });
     });
   },
@@ -74,12 +74,12 @@ const customTag: Rule<Telemetry> = {
     spec.tracing.forEach(({ customTags }, index) => {
       for (const name in customTags) {
         const path = ["tracing", index, "customTags", name];
-        if (name === "") report({ path, message: "a tag needs a name" });
+        if (name === "") report({ path, message: "tag name is required" });
         const missing = missingOf(customTags[name]!);
         if (missing === undefined) continue;
         report({
           path: [...path, ...missing],
-          message: `nothing says what the tag ${quote(name)} holds`,
+          message: `tag ${quote(name)} has no value`,
         });
       }
     });
@@ -97,15 +97,14 @@ const filter: Rule<Telemetry> = {
       report({
         path: ["accessLogging", index, "filter", "expression"],
         message: filter.expression === ""
-          ? "a filter needs an expression"
-          : `this is no expression of CEL: at character ${fault.at + 1}, ${fault.message}`,
-        hint: "response.code >= 500",
+          ? "filter expression is required"
+          : `invalid CEL expression at character ${fault.at + 1}: ${fault.message}`,
+        hint: "for example response.code >= 500",
       });
     });
   },
 };
 
-/** Rules for a Telemetry. */
 export const TELEMETRY_RULES: readonly Rule<Telemetry>[] = [
   ...METADATA_RULES,
   ...TARGET_RULES,
@@ -117,7 +116,7 @@ export const TELEMETRY_RULES: readonly Rule<Telemetry>[] = [
   filter,
 ];
 
-/** Where a tag lacks what it takes its value from. */
+/** Returns the path of the tag's value source if it is empty. */
 function missingOf({ literal, header, environment }: TracingCustomTag): string[] | undefined {
   if (literal?.value === "") return ["literal", "value"];
   if (header?.name === "") return ["header", "name"];

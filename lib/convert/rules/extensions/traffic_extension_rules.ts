@@ -10,7 +10,7 @@ import type { Rule } from "../rule.ts";
 import { TARGET_RULES } from "../target_rules.ts";
 import { MATCH_PORT, WASM_RULES } from "./wasm_rules.ts";
 
-/** Longest script, in bytes. */
+/** Maximum size of a Lua script, in bytes. */
 const SCRIPT_LENGTH = 65_536;
 
 const body: Rule<TrafficExtension> = {
@@ -21,9 +21,9 @@ const body: Rule<TrafficExtension> = {
     report({
       path: [],
       message: spec.wasm === undefined
-        ? "nothing says what is done with the traffic"
-        : "an extension is a module or a script, not both",
-      hint: "give either wasm or lua",
+        ? "extension has neither a Wasm module nor a Lua script"
+        : "an extension cannot have both a Wasm module and a Lua script",
+      hint: "set either wasm or lua",
     });
   },
 };
@@ -35,13 +35,12 @@ const script: Rule<TrafficExtension> = {
     if (spec.lua === undefined) return;
     const path = ["lua", "inlineCode"];
     const { inlineCode } = spec.lua;
-    if (inlineCode === "") return report({ path, message: "a script needs code" });
+    if (inlineCode === "") return report({ path, message: "Lua script is empty" });
     if (new TextEncoder().encode(inlineCode).length <= SCRIPT_LENGTH) return;
-    report({ path, message: `a script has ${SCRIPT_LENGTH} bytes at most` });
+    report({ path, message: `Lua script exceeds ${SCRIPT_LENGTH} bytes` });
   },
 };
 
-/** Rules for a TrafficExtension. */
 export const TRAFFIC_EXTENSION_RULES: readonly Rule<TrafficExtension>[] = [
   ...METADATA_RULES,
   ...TARGET_RULES,

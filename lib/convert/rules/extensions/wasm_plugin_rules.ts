@@ -10,7 +10,6 @@ import type { Rule } from "../rule.ts";
 import { TARGET_RULES } from "../target_rules.ts";
 import { MATCH_PORT, WASM_RULES } from "./wasm_rules.ts";
 
-/** Rules for a WasmPlugin. */
 export const WASM_PLUGIN_RULES: readonly Rule<WasmPlugin>[] = [
   ...METADATA_RULES,
   ...TARGET_RULES,

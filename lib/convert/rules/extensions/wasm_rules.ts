@@ -1,5 +1,5 @@
 /**
- * Rules for Wasm modules, which a WasmPlugin is and a TrafficExtension may hold.
+ * Rules for Wasm modules, shared by WasmPlugin and TrafficExtension.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { PartRule } from "../part_rules.ts";
 import { checkPortNumber } from "../ports.ts";
 import { forEachRepeated } from "../repeated.ts";
 
-/** What kinds that load a module say of it. */
+/** The module fields that both kinds have. */
 export interface WasmModule {
   readonly url: string;
   readonly sha256: string;
@@ -19,7 +19,7 @@ export interface WasmModule {
   readonly vmConfig?: VmConfig;
 }
 
-/** Where traffic is taken up. */
+/** Selects the traffic that an extension applies to. */
 export interface TrafficMatch {
   readonly match: readonly { readonly ports: readonly { readonly number: number }[] }[];
 }
@@ -34,14 +34,14 @@ const url: PartRule<WasmModule> = {
   severity: "error",
   check: ({ url }, report) => {
     const path = ["url"];
-    const hint = "oci://registry.example.com/filter:v1, https:// or file://";
-    if (url === "") return report({ path, message: "nothing says where the module is", hint });
+    const hint = "use a URL such as oci://registry.example.com/filter:v1, https:// or file://";
+    if (url === "") return report({ path, message: "module URL is required", hint });
     const scheme = schemeOf(url);
     if (scheme === undefined) {
-      return report({ path, message: `${quote(url)} is no URL`, hint });
+      return report({ path, message: `invalid URL ${quote(url)}`, hint });
     }
     if (SCHEMES.has(scheme)) return;
-    report({ path, message: `no module is fetched by ${quote(scheme)}`, hint });
+    report({ path, message: `unsupported URL scheme ${quote(scheme)}`, hint });
   },
 };
 
@@ -52,8 +52,8 @@ const sha256: PartRule<WasmModule> = {
     if (sha256 === "" || /^[a-f0-9]{64}$/.test(sha256)) return;
     report({
       path: ["sha256"],
-      message: `${quote(sha256)} is no SHA-256`,
-      hint: "64 digits of 0-9 and a-f, as `sha256sum` writes them",
+      message: `invalid SHA-256 checksum ${quote(sha256)}`,
+      hint: "use 64 lowercase hex digits, as printed by `sha256sum`",
     });
   },
 };
@@ -63,10 +63,10 @@ const names: PartRule<WasmModule> = {
   severity: "error",
   check: ({ imagePullSecret, pluginName }, report) => {
     if (isLonger(imagePullSecret, SECRET_LENGTH)) {
-      report({ path: ["imagePullSecret"], message: `more than ${SECRET_LENGTH} bytes of a name` });
+      report({ path: ["imagePullSecret"], message: `name exceeds ${SECRET_LENGTH} bytes` });
     }
     if (isLonger(pluginName, NAME_LENGTH)) {
-      report({ path: ["pluginName"], message: `more than ${NAME_LENGTH} bytes of a name` });
+      report({ path: ["pluginName"], message: `name exceeds ${NAME_LENGTH} bytes` });
     }
   },
 };
@@ -79,15 +79,15 @@ const environment: PartRule<WasmModule> = {
     env.forEach(({ name, value, valueFrom }, index) => {
       const path = ["vmConfig", "env", index];
       if (name === "") {
-        report({ path: [...path, "name"], message: "a variable needs a name" });
+        report({ path: [...path, "name"], message: "variable name is required" });
       } else if (isLonger(name, NAME_LENGTH)) {
-        report({ path: [...path, "name"], message: `more than ${NAME_LENGTH} bytes of a name` });
+        report({ path: [...path, "name"], message: `name exceeds ${NAME_LENGTH} bytes` });
       }
       if (valueFrom === "INLINE" || value === "") return;
       report({
         path: [...path, "value"],
-        message: "a variable that is taken from elsewhere has no value of its own",
-        hint: "remove `value`, or make valueFrom INLINE",
+        message: "a variable can have a value only if valueFrom is INLINE",
+        hint: "remove `value`, or set valueFrom to INLINE",
       });
     });
     forEachRepeated(env, ({ name }) => name, (index, first) =>
@@ -98,10 +98,9 @@ const environment: PartRule<WasmModule> = {
   },
 };
 
-/** Rules for a module. */
 export const WASM_RULES: readonly PartRule<WasmModule>[] = [url, sha256, names, environment];
 
-/** The rule for the ports where traffic is taken up. */
+/** Validates the port numbers in `match`. */
 export const MATCH_PORT: PartRule<TrafficMatch> = {
   id: "istio/match-port",
   severity: "error",
@@ -114,7 +113,10 @@ export const MATCH_PORT: PartRule<TrafficMatch> = {
   },
 };
 
-/** The scheme of a module's URL; one without counts as an image's name. Undefined: it is no URL. */
+/**
+ * Returns the scheme of a module URL, or undefined if the URL is invalid. A URL without a scheme is
+ * treated as an image name.
+ */
 function schemeOf(text: string): string | undefined {
   const whole = parseGoRequestUrl(text);
   const image = `http://${text}`;

@@ -21,8 +21,8 @@ const required: ServerRule = {
     if (port !== undefined) return;
     report({
       path: ["port"],
-      message: "a server needs a port",
-      hint: "port: { number: 443, name: https, protocol: HTTPS }",
+      message: "server port is required",
+      hint: "for example port: { number: 443, name: https, protocol: HTTPS }",
     });
   },
 };
@@ -44,8 +44,8 @@ const number: ServerRule = {
     if (port.number === 0) return;
     report({
       path: ["port", "number"],
-      message: "a unix socket has no number",
-      hint: "number: 0",
+      message: "a unix socket cannot have a port number",
+      hint: "set number: 0",
     });
   },
 };
@@ -57,8 +57,8 @@ const targetPort: ServerRule = {
     if (port === undefined || port.targetPort === 0) return;
     report({
       path: ["port", "targetPort"],
-      message: "a Gateway opens the port itself, so there is no `targetPort`",
-      hint: "remove it; a VirtualService says where requests go",
+      message: "`targetPort` is not supported on a Gateway, which opens the port itself",
+      hint: "remove it; use a VirtualService to route requests",
     });
   },
 };
@@ -70,7 +70,7 @@ const name: ServerRule = {
     if (port === undefined || port.name !== "") return;
     report({
       path: ["port", "name"],
-      message: "a port needs a name",
+      message: "port name is required",
       hint: "for example https-443",
     });
   },
@@ -83,14 +83,14 @@ const nameUnique: Rule<Gateway> = {
     forEachRepeated(servers, ({ port }) => port?.name, (index) => {
       report({
         path: ["servers", index, "port", "name"],
-        message: `two ports are named ${quote(servers[index]!.port!.name)}`,
-        hint: "give each server's port a name of its own",
+        message: `duplicate port name ${quote(servers[index]!.port!.name)}`,
+        hint: "give each server's port a unique name",
       });
     });
   },
 };
 
-/** Rules for the ports of a Gateway: of each of its servers, and of all of them together. */
+/** Gateway port rules: those that check one server, and those that compare all servers. */
 export const GATEWAY_PORT_RULES: {
   readonly ofServers: readonly ServerRule[];
   readonly ofAll: readonly Rule<Gateway>[];
@@ -99,7 +99,7 @@ export const GATEWAY_PORT_RULES: {
   ofAll: [nameUnique],
 };
 
-/** Whether Istio takes the server's port; else it does not look at what its protocol asks for. */
+/** Whether Istio accepts the server's port. If not, it skips the protocol-specific checks. */
 export function hasSoundPort({ port, bind }: Server): boolean {
   return port !== undefined && parseProtocol(port.protocol) !== undefined &&
     (isPort(port.number) || (port.number === 0 && isUnix(bind))) &&

@@ -1,5 +1,5 @@
 /**
- * Rules for a Gateway: its name, and its servers' hosts, addresses and TLS. What is about ports stands in
+ * Gateway rules for the name and for each server's hosts, bind address and TLS. Port rules are in
  * `gateway_port_rules.ts`.
  *
  * @module
@@ -18,7 +18,7 @@ import { checkUnixPath, isUnix } from "../syntax/unix_sockets.ts";
 
 type ServerRule = PartRule<Server>;
 
-/** By this, Istio marks what it makes of the Gateways of Kubernetes. */
+/** Annotation that marks the Gateways that Istio generates from the Kubernetes Gateway API. */
 const SEMANTICS = "internal.istio.io/gateway-semantics";
 
 const name: Rule<Gateway> = {
@@ -30,9 +30,9 @@ const name: Rule<Gateway> = {
     const suggestion = suggestLabel(metadata.name.replaceAll(".", "-"));
     report({
       path: ["name"],
-      message: `${quote(metadata.name)} cannot be the name of a Gateway`,
-      hint: "letters, digits and '-', no dots, 63 characters at most" +
-        (suggestion === undefined ? "" : `: ${suggestion}`),
+      message: `invalid Gateway name ${quote(metadata.name)}`,
+      hint: "use at most 63 letters, digits and '-', without dots" +
+        (suggestion === undefined ? "" : `, for example ${suggestion}`),
     });
   },
 };
@@ -44,9 +44,9 @@ const servers: Rule<Gateway> = {
     if (spec.servers.length > 0) return;
     report({
       path: ["servers"],
-      message: "a Gateway needs a server",
+      message: "at least one server is required",
       hint:
-        "servers: [{ port: { number: 80, name: http, protocol: HTTP }, hosts: [api.example.com] }]",
+        "add servers: [{ port: { number: 80, name: http, protocol: HTTP }, hosts: [api.example.com] }]",
     });
   },
 };
@@ -58,8 +58,8 @@ const hosts: ServerRule = {
     if (hosts.length === 0) {
       report({
         path: ["hosts"],
-        message: "a server needs a host",
-        hint: '"*" takes those of every VirtualService',
+        message: "a server requires at least one host",
+        hint: 'use "*" to accept the hosts of every VirtualService',
       });
     }
     const use = { of: "gateway", none: isOfKubernetes(metadata) } as const;
@@ -76,7 +76,7 @@ const bind: ServerRule = {
     report({
       path: ["bind"],
       message: `${quote(bind)} is not an IP address`,
-      hint: "0.0.0.0, 2001:db8::1 or unix:///path",
+      hint: "use an address such as 0.0.0.0, 2001:db8::1 or unix:///path",
     });
   },
 };
@@ -91,20 +91,20 @@ const tls: ServerRule = {
     if (tls === undefined) {
       return report({
         path: ["tls"],
-        message: `port ${port.number} of protocol ${port.protocol} needs \`tls\``,
-        hint: "tls: { mode: SIMPLE, credentialName: NAME-OF-SECRET }; or mode PASSTHROUGH",
+        message: `port ${port.number} with protocol ${port.protocol} requires \`tls\``,
+        hint: "add tls: { mode: SIMPLE, credentialName: NAME-OF-SECRET }, or use mode PASSTHROUGH",
       });
     }
-    // All that plain HTTP may say of TLS is that clients are sent there.
+    // On a plain HTTP port, `tls` can only configure the redirect to HTTPS.
     const passes = tls.mode === "PASSTHROUGH" || tls.mode === "AUTO_PASSTHROUGH";
     const files = tls.caCertificates + tls.privateKey + tls.serverCertificate;
     if (isHttp(port.protocol) && passes && files === "") return;
     report({
       path: ["tls"],
-      message: `port ${port.number} of protocol ${port.protocol} is without TLS`,
+      message: `port ${port.number} with protocol ${port.protocol} does not support TLS settings`,
       hint: isHttp(port.protocol)
-        ? "protocol HTTPS; or `tls: { httpsRedirect: true }` alone, to send clients there"
-        : "protocol TLS, or no `tls`",
+        ? "use protocol HTTPS, or set only `tls: { httpsRedirect: true }` to redirect clients"
+        : "use protocol TLS, or remove `tls`",
     });
   },
 };
@@ -118,7 +118,7 @@ const redirect: Rule<Gateway> = {
       report({
         path: ["servers", index, "tls", "httpsRedirect"],
         message: `only plain HTTP can be redirected to HTTPS, not ${quote(port.protocol)}`,
-        hint: "move it to the server of port 80",
+        hint: "move it to the server for port 80",
       });
     });
   },
@@ -131,13 +131,12 @@ const selector: Rule<Gateway> = {
     if (Object.keys(spec.selector).length > 0) return;
     report({
       path: ["selector"],
-      message: "without a selector, every gateway of the mesh opens these ports",
-      hint: "selector: { istio: ingressgateway }",
+      message: "without a selector, every gateway in the mesh opens these ports",
+      hint: "for example selector: { istio: ingressgateway }",
     });
   },
 };
 
-/** Rules for a Gateway, Istio's and ours. */
 export const GATEWAY_RULES: readonly Rule<Gateway>[] = [
   ...METADATA_RULES,
   name,

@@ -14,11 +14,10 @@ const concurrency: Rule<ProxyConfig> = {
     if (spec.concurrency === undefined || spec.concurrency.value >= 0) return;
     report({
       path: ["concurrency"],
-      message: "a proxy cannot have fewer than no threads",
-      hint: "0 takes as many as there are cores",
+      message: "concurrency must not be negative",
+      hint: "use 0 for one thread per core",
     });
   },
 };
 
-/** Rules for a ProxyConfig. */
 export const PROXY_CONFIG_RULES: readonly Rule<ProxyConfig>[] = [...SELECTING_RULES, concurrency];

@@ -1,5 +1,5 @@
 /**
- * Rules for the certificates of a server.
+ * Rules for the certificates in server TLS settings.
  *
  * @module
  */
@@ -9,10 +9,10 @@ import type { PartRule } from "../part_rules.ts";
 
 type TlsRule = PartRule<ServerTLSSettings>;
 
-/** Certificates that Envoy holds for a server: one of each kind of key. */
+/** Maximum certificates per server. Envoy uses one for each key type. */
 const CERTIFICATES = 2;
 
-/** What a server's certificates can come from, in any combination of fields. */
+/** All fields that can supply a server's certificates. */
 const CERTIFICATE_FIELDS = [
   "serverCertificate",
   "privateKey",
@@ -31,8 +31,8 @@ const istioMutual: TlsRule = {
       if (tls[name].length === 0) continue;
       report({
         path: [name],
-        message: "mode ISTIO_MUTUAL takes Istio's own certificates",
-        hint: `remove \`${name}\`, or choose mode MUTUAL`,
+        message: "mode ISTIO_MUTUAL uses Istio's certificates",
+        hint: `remove \`${name}\`, or use mode MUTUAL`,
       });
     }
   },
@@ -47,8 +47,8 @@ const passthrough: TlsRule = {
       if (tls[name].length === 0) continue;
       report({
         path: [name],
-        message: `mode ${tls.mode} hands TLS on as it is and needs no certificate`,
-        hint: `remove \`${name}\`, or choose mode SIMPLE`,
+        message: `mode ${tls.mode} does not terminate TLS and needs no certificate`,
+        hint: `remove \`${name}\`, or use mode SIMPLE`,
       });
     }
   },
@@ -67,7 +67,7 @@ const sources: TlsRule = {
     if (names.length < 2) return;
     report({
       path: [names[1]!],
-      message: `the certificates of the server are given more than once: ${enumerate(names)}`,
+      message: `server certificates have more than one source: ${enumerate(names)}`,
       hint: "keep one of them",
     });
   },
@@ -86,8 +86,8 @@ const files: TlsRule = {
         if (pair[name] !== "") continue;
         report({
           path: [...path, name],
-          message: `TLS of mode ${tls.mode} needs \`${name}\``,
-          hint: "or `credentialName`, the name of a Secret",
+          message: `TLS mode ${tls.mode} requires \`${name}\``,
+          hint: "set it, or set `credentialName` to the name of a Secret",
         });
       }
     }
@@ -102,8 +102,8 @@ const clientCa: TlsRule = {
     if (fetches(tls) || tls.caCertificates !== "") return;
     report({
       path: ["caCertificates"],
-      message: `TLS of mode ${tls.mode} needs the CA that clients are verified by`,
-      hint: "caCertificates: /etc/certs/ca.pem, or `credentialName`",
+      message: `TLS mode ${tls.mode} requires a CA to verify clients`,
+      hint: "set caCertificates: /etc/certs/ca.pem, or `credentialName`",
     });
   },
 };
@@ -116,8 +116,8 @@ const tooMany: TlsRule = {
     report({
       path: ["tlsCertificates", CERTIFICATES],
       message:
-        `a server has ${CERTIFICATES} certificates at most, not ${tls.tlsCertificates.length}`,
-      hint: "one for RSA and one for ECDSA; other hosts are servers of their own",
+        `a server can have at most ${CERTIFICATES} certificates, found ${tls.tlsCertificates.length}`,
+      hint: "use one for RSA and one for ECDSA; define separate servers for other hosts",
     });
   },
 };
@@ -132,20 +132,20 @@ const crl: TlsRule = {
     if (tls.credentialName !== "") {
       report({
         path: ["caCrl"],
-        message: "a revocation list comes with the credential, or from a file, not both",
-        hint: "put it into the Secret",
+        message: "a revocation list file cannot be combined with `credentialName`",
+        hint: "put the list in the Secret",
       });
     } else if (tls.mode === "SIMPLE") {
       report({
         path: ["caCrl"],
-        message: "TLS of mode SIMPLE asks no client for a certificate that could be revoked",
-        hint: "remove it, or choose mode MUTUAL",
+        message:
+          "TLS mode SIMPLE requests no client certificate, so a revocation list does not apply",
+        hint: "remove it, or use mode MUTUAL",
       });
     }
   },
 };
 
-/** Rules for the certificates of a server. */
 export const SERVER_CERTIFICATE_RULES: readonly TlsRule[] = [
   istioMutual,
   passthrough,
@@ -156,12 +156,12 @@ export const SERVER_CERTIFICATE_RULES: readonly TlsRule[] = [
   crl,
 ];
 
-/** Whether TLS ends at the server, with certificates of its own. */
+/** Whether the server terminates TLS with user-supplied certificates. */
 function terminates({ mode }: ServerTLSSettings): boolean {
   return mode === "SIMPLE" || mode === "MUTUAL" || mode === "OPTIONAL_MUTUAL";
 }
 
-/** Whether certificates are fetched by name; Istio then looks no further. */
+/** Whether certificates are fetched by credential name. Istio then skips the file checks. */
 function fetches({ credentialName, credentialNames }: ServerTLSSettings): boolean {
   return credentialName !== "" || credentialNames.length > 0;
 }

@@ -1,6 +1,6 @@
 /**
- * Rules for TLS of a server: one of a Gateway, or a listener of a Sidecar. Where its certificates come
- * from is in `server_certificate_rules.ts`.
+ * Rules for the TLS settings of a Gateway server or a Sidecar listener. Certificate rules are in
+ * `server_certificate_rules.ts`.
  *
  * @module
  */
@@ -32,8 +32,8 @@ const CIPHER_SUITES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * A name, and not an operator of an expression of ciphers, which Istio leaves alone. It looks at the first
- * byte as if it were a character, so that of what is beyond ASCII only U+05C0 to U+05FF passes.
+ * Matches a cipher name, as opposed to a cipher list operator, which Istio does not validate. Istio
+ * treats the first byte as a character, so outside ASCII only U+05C0 to U+05FF count as operators.
  */
 const NAME = /^[0-9A-Za-z\u{80}-\u{5bf}\u{600}-\u{10ffff}]/u;
 
@@ -47,8 +47,8 @@ const oldVersion: TlsRule = {
     if (cipherSuites.length > 0) return;
     report({
       path: ["minProtocolVersion"],
-      message: "the ciphers that are used by default are for TLS 1.2 and later",
-      hint: "add `cipherSuites` that the older version has, or remove it",
+      message: "the default cipher suites require TLS 1.2 or later",
+      hint: "add `cipherSuites` that the older version supports, or remove the minimum version",
     });
   },
 };
@@ -61,8 +61,8 @@ const cipherSuite: TlsRule = {
       if (isCipherSuite(suite)) return;
       report({
         path: ["cipherSuites", index],
-        message: `Istio leaves out the cipher suite ${quote(suite)}`,
-        hint: "write it in OpenSSL's way, for example ECDHE-RSA-AES128-GCM-SHA256",
+        message: `Istio ignores cipher suite ${quote(suite)}`,
+        hint: "use the OpenSSL name, for example ECDHE-RSA-AES128-GCM-SHA256",
       });
     });
   },
@@ -76,7 +76,7 @@ const cipherSuiteRepeated: TlsRule = {
     forEachRepeated(cipherSuites, keyOf, (index) => {
       report({
         path: ["cipherSuites", index],
-        message: `the cipher suite ${quote(cipherSuites[index]!)} is there twice`,
+        message: `duplicate cipher suite ${quote(cipherSuites[index]!)}`,
         hint: "remove one",
       });
     });
@@ -92,15 +92,14 @@ const versions: TlsRule = {
     if (most < 0 || least <= most) return;
     report({
       path: ["maxProtocolVersion"],
-      message: `no version is from ${VERSIONS[least]} on and up to ${
+      message: `minimum version ${VERSIONS[least]} is above maximum version ${
         VERSIONS[most]
-      }: no client gets through`,
-      hint: "exchange the two, or remove one",
+      }: no client can connect`,
+      hint: "swap the two, or remove one",
     });
   },
 };
 
-/** Rules for TLS of a server. */
 export const SERVER_TLS_RULES: readonly TlsRule[] = [
   oldVersion,
   cipherSuite,
@@ -109,14 +108,17 @@ export const SERVER_TLS_RULES: readonly TlsRule[] = [
   versions,
 ];
 
-/** What these are about, a Sidecar's listener has none of, which `istio/sidecar-ingress-tls` says. */
+/**
+ * Rules for settings that Sidecar listeners do not support; `istio/sidecar-ingress-tls` reports
+ * those.
+ */
 const NOT_OF_LISTENERS: ReadonlySet<string> = new Set([
   "istio/tls-istio-mutual",
   "istio/tls-certificate-sources",
   "istio/tls-certificates-number",
 ]);
 
-/** Rules for TLS of a listener of a Sidecar. */
+/** TLS rules for Sidecar ingress listeners. */
 export const LISTENER_TLS_RULES: readonly TlsRule[] = SERVER_TLS_RULES.filter(({ id }) =>
   !NOT_OF_LISTENERS.has(id)
 );

@@ -1,5 +1,5 @@
 /**
- * Rules for the listeners of a Sidecar that take what goes out.
+ * Rules for the egress listeners of a Sidecar.
  *
  * @module
  */
@@ -21,7 +21,7 @@ const port: ListenerRule = {
   check: ({ port }, report) => {
     if (port === undefined) return;
     checkSidecarPort(["port"], port, report);
-    // Without a number it is a unix socket.
+    // Port 0 means a Unix socket.
     if (port.number !== 0) checkPortNumber(["port", "number"], port.number, report);
   },
 };
@@ -35,8 +35,8 @@ const bind: ListenerRule = {
     if (isUnix(bind)) return checkUnixPath(["bind"], bind, report);
     report({
       path: ["bind"],
-      message: "a port without a number is a unix socket, and needs its path",
-      hint: "bind: unix:///path/to/socket; or number: 9080",
+      message: "a port without a number requires a unix socket path",
+      hint: "set bind: unix:///path/to/socket, or a port number such as 9080",
     });
   },
 };
@@ -48,8 +48,8 @@ const captureMode: ListenerRule = {
     if (port?.number !== 0 || captureMode === "DEFAULT" || captureMode === "NONE") return;
     report({
       path: ["captureMode"],
-      message: `what goes to a unix socket cannot be captured by ${captureMode}`,
-      hint: "NONE or DEFAULT",
+      message: `capture mode ${captureMode} is not supported for a unix socket`,
+      hint: "use NONE or DEFAULT",
     });
   },
 };
@@ -61,8 +61,8 @@ const hosts: ListenerRule = {
     if (hosts.length === 0) {
       report({
         path: ["hosts"],
-        message: "a listener for what goes out needs a host",
-        hint: '"./*" is all of this namespace, "*/*" all there are',
+        message: "an egress listener requires at least one host",
+        hint: 'use "./*" for all hosts in this namespace, or "*/*" for all hosts',
       });
     }
     hosts.forEach((host, index) => {
@@ -86,7 +86,7 @@ const hostRepeated: ListenerRule = {
       if (!repeated) return;
       report({
         path: ["hosts", index],
-        message: `${quote(text)} is among the hosts already, by itself or by a wildcard`,
+        message: `${quote(text)} duplicates or overlaps an earlier host`,
         hint: "remove one",
       });
     });
@@ -103,8 +103,8 @@ const everyHost: ListenerRule = {
     if (listed.every(([place]) => place === "*")) return;
     report({
       path: ["hosts"],
-      message: '"*/*" is every host there is, so the others add nothing',
-      hint: "let it stand alone, or remove it",
+      message: '"*/*" matches every host, so the other entries are redundant',
+      hint: "remove it, or remove the other entries",
     });
   },
 };
@@ -117,7 +117,7 @@ const catchAll: Rule<Sidecar> = {
       if (port !== undefined || index === egress.length - 1) return;
       report({
         path: ["egress", index],
-        message: "a listener without a port takes all that is left, so it comes last",
+        message: "a listener without a port is a catch-all and must be last",
         hint: "move it to the end, or give it a port",
       });
     });
@@ -133,18 +133,17 @@ const portUnique: Rule<Sidecar> = {
     forEachRepeated(egress, keyOf, (index) => {
       report({
         path: ["egress", index, "port"],
-        message: `two listeners for what goes out have ${
+        message: `two egress listeners use ${
           egress[index]!.port!.number === 0
-            ? `the socket ${quote(egress[index]!.bind)}`
+            ? `socket ${quote(egress[index]!.bind)}`
             : `port ${egress[index]!.port!.number}`
         }`,
-        hint: "put their hosts into one",
+        hint: "merge their hosts into one listener",
       });
     });
   },
 };
 
-/** Rules for the listeners that take what goes out. */
 export const SIDECAR_EGRESS_RULES: readonly Rule<Sidecar>[] = [
   ...forParts([port, bind, captureMode, hosts, hostRepeated, everyHost], listenersOf),
   catchAll,
@@ -155,7 +154,9 @@ function* listenersOf({ egress }: Sidecar): Iterable<Placed<IstioEgressListener>
   for (const [index, listener] of egress.entries()) yield [["egress", index], listener];
 }
 
-/** Namespace and host; no host where there is no namespace, or where hosts are taken out by `~`. */
+/**
+ * Splits `namespace/host`. The host is undefined if there is no namespace or it is a `~` exclusion.
+ */
 function splitHost(text: string, own: string): [namespace: string, host: string | undefined] {
   const slash = text.indexOf("/");
   if (slash < 0 || text.startsWith("~")) return [text, undefined];

@@ -1,5 +1,5 @@
 /**
- * Rules for the listeners of a Sidecar that take what comes in.
+ * Rules for the ingress listeners of a Sidecar.
  *
  * @module
  */
@@ -17,7 +17,9 @@ import { checkUnixPath, isUnix } from "../syntax/unix_sockets.ts";
 
 type ListenerRule = PartRule<IstioIngressListener>;
 
-/** An endpoint as Go splits and reads it: the host may be empty, or one of those for "this machine". */
+/**
+ * Matches `host:port` as Go parses it. The host must be empty, loopback or the unspecified address.
+ */
 const ENDPOINT =
   /^(?:127\.0\.0\.1|0\.0\.0\.0|\[(?:127\.0\.0\.1|0\.0\.0\.0|::1?)?\])?:([-+]?[0-9]+)$/;
 
@@ -28,8 +30,8 @@ const port: ListenerRule = {
     if (port === undefined) {
       return report({
         path: ["port"],
-        message: "a listener for what comes in needs a port",
-        hint: "port: { number: 9080, name: http, protocol: HTTP }",
+        message: "an ingress listener requires a port",
+        hint: "for example port: { number: 9080, name: http, protocol: HTTP }",
       });
     }
     checkSidecarPort(["port"], port, report);
@@ -56,13 +58,14 @@ const endpoint: ListenerRule = {
     if (number !== undefined && isPort(Number(number))) return;
     report({
       path,
-      message: `${quote(defaultEndpoint)} is no endpoint beside the sidecar`,
-      hint: "127.0.0.1:8080, 0.0.0.0:8080, [::1]:8080, [::]:8080, :8080 or unix:///path",
+      message: `invalid default endpoint ${quote(defaultEndpoint)}`,
+      hint:
+        "use the form 127.0.0.1:8080, 0.0.0.0:8080, [::1]:8080, [::]:8080, :8080 or unix:///path",
     });
   },
 };
 
-/** What TLS of a Gateway's server has, and that of a Sidecar's listener has not. */
+/** TLS fields that Gateway servers support but Sidecar listeners do not. */
 const TLS_FIELDS = [
   "subjectAltNames",
   "credentialName",
@@ -79,22 +82,24 @@ const tls: ListenerRule = {
     for (const name of [...unsupported, ...(tls.httpsRedirect ? ["httpsRedirect"] : [])]) {
       report({
         path: ["tls", name],
-        message: `TLS of a Sidecar's listener knows no \`${name}\``,
-        hint: "remove it; certificates are files: serverCertificate, privateKey, caCertificates",
+        message: `Sidecar listeners do not support the TLS field \`${name}\``,
+        hint: "remove it; use certificate files: serverCertificate, privateKey, caCertificates",
       });
     }
     if (tls.mode === "ISTIO_MUTUAL" || tls.mode === "AUTO_PASSTHROUGH") {
       report({
         path: ["tls", "mode"],
-        message: `TLS of a Sidecar's listener knows no mode ${tls.mode}`,
-        hint: "SIMPLE or MUTUAL; a PeerAuthentication asks for Istio's own",
+        message: `Sidecar listeners do not support TLS mode ${tls.mode}`,
+        hint: "use SIMPLE or MUTUAL; for Istio mutual TLS, use a PeerAuthentication",
       });
     }
     if (isTls(port.protocol)) return;
     report({
       path: ["tls"],
-      message: `port ${port.number} of protocol ${quote(port.protocol)} is without TLS`,
-      hint: "protocol HTTPS or TLS",
+      message: `port ${port.number} with protocol ${
+        quote(port.protocol)
+      } does not support TLS settings`,
+      hint: "use protocol HTTPS or TLS",
     });
   },
 };
@@ -106,7 +111,7 @@ const portUnique: Rule<Sidecar> = {
     forEachRepeated(ingress, ({ port }) => port?.number, (index) => {
       report({
         path: ["ingress", index, "port", "number"],
-        message: `two listeners for what comes in have port ${ingress[index]!.port!.number}`,
+        message: `two ingress listeners use port ${ingress[index]!.port!.number}`,
         hint: "remove one",
       });
     });
@@ -120,13 +125,12 @@ const poolProtocol: ListenerRule = {
     if (port === undefined || connectionPool?.http === undefined || isHttp(port.protocol)) return;
     report({
       path: ["connectionPool", "http"],
-      message: `port ${port.number} of protocol ${quote(port.protocol)} has no settings of HTTP`,
-      hint: "protocol HTTP, HTTP2 or GRPC; or settings of `tcp` alone",
+      message: `port ${port.number} with protocol ${quote(port.protocol)} ignores HTTP settings`,
+      hint: "use protocol HTTP, HTTP2 or GRPC, or set only `tcp`",
     });
   },
 };
 
-/** Rules for the listeners that take what comes in. */
 export const SIDECAR_INGRESS_RULES: readonly Rule<Sidecar>[] = [
   ...forParts([port, bind, endpoint, tls, poolProtocol], listenersOf),
   portUnique,

@@ -1,5 +1,5 @@
 /**
- * What holds for the port of every listener of a Sidecar.
+ * Port and bind address checks shared by the ingress and egress listeners of a Sidecar.
  *
  * @module
  */
@@ -9,24 +9,24 @@ import { quote } from "../names.ts";
 import { checkPortName, checkProtocol } from "../ports.ts";
 import type { Path, Report } from "../rule.ts";
 
-/** Reports the name, protocol and target of a port that Istio does not take. */
+/** Reports an invalid port name or protocol, and any `targetPort`. */
 export function checkSidecarPort(path: Path, port: SidecarPort, report: Report): void {
   if (port.name !== "") checkPortName([...path, "name"], port.name, report);
   if (port.protocol !== "") checkProtocol([...path, "protocol"], port.protocol, report);
   if (port.targetPort === 0) return;
   report({
     path: [...path, "targetPort"],
-    message: "a listener of a Sidecar has no `targetPort`",
-    hint: "`defaultEndpoint` of an ingress listener says where requests go",
+    message: "Sidecar listeners do not support `targetPort`",
+    hint: "use `defaultEndpoint` on an ingress listener to forward requests",
   });
 }
 
-/** Reports the address of a listener that is none. */
+/** Reports a bind address that is set but is not an IP address. */
 export function checkBind(path: Path, bind: string, report: Report): void {
   if (bind === "" || isAddress(bind)) return;
   report({
     path,
     message: `${quote(bind)} is not an IP address`,
-    hint: "127.0.0.1 or ::1; leave it out for every address",
+    hint: "use an address such as 127.0.0.1 or ::1, or omit it to bind all addresses",
   });
 }

@@ -1,5 +1,5 @@
 /**
- * Rules for a Sidecar. What is about one of its listeners stands in `sidecar_ingress_rules.ts` and
+ * Rules for a Sidecar. Listener rules are in `sidecar_ingress_rules.ts` and
  * `sidecar_egress_rules.ts`.
  *
  * @module
@@ -15,7 +15,7 @@ import { selectorRules, workloadSelectorOf } from "../selectors.ts";
 import { SIDECAR_EGRESS_RULES } from "./sidecar_egress_rules.ts";
 import { SIDECAR_INGRESS_RULES } from "./sidecar_ingress_rules.ts";
 
-/** What MeshConfig calls ALLOW_ANY_DYNAMIC_DNS; a Sidecar has no name for it. */
+/** The value of MeshConfig's ALLOW_ANY_DYNAMIC_DNS, which has no name in the Sidecar enum. */
 const DYNAMIC_DNS = 3;
 
 const empty: Rule<Sidecar> = {
@@ -28,8 +28,8 @@ const empty: Rule<Sidecar> = {
     }
     report({
       path: [],
-      message: "the Sidecar says nothing",
-      hint: 'give it `egress`, for example [{ hosts: ["./*", "istio-system/*"] }]',
+      message: "Sidecar is empty",
+      hint: 'add `egress`, for example [{ hosts: ["./*", "istio-system/*"] }]',
     });
   },
 };
@@ -41,8 +41,8 @@ const mode: Rule<Sidecar> = {
     if (outboundTrafficPolicy?.mode !== DYNAMIC_DNS) return;
     report({
       path: ["outboundTrafficPolicy", "mode"],
-      message: "ALLOW_ANY_DYNAMIC_DNS is for the mesh as a whole",
-      hint: "ALLOW_ANY or REGISTRY_ONLY",
+      message: "ALLOW_ANY_DYNAMIC_DNS can only be set mesh-wide",
+      hint: "use ALLOW_ANY or REGISTRY_ONLY",
     });
   },
 };
@@ -55,8 +55,8 @@ const proxyMode: Rule<Sidecar> = {
     if (policy.mode === DYNAMIC_DNS) return;
     report({
       path: ["outboundTrafficPolicy", "egressProxy"],
-      message: "only what is allowed out without being known can be sent through a proxy",
-      hint: "mode: ALLOW_ANY",
+      message: "an egress proxy requires that traffic to unknown destinations is allowed",
+      hint: "set mode: ALLOW_ANY",
     });
   },
 };
@@ -71,21 +71,20 @@ const proxy: Rule<Sidecar> = {
     if (egressProxy.port === undefined) {
       report({
         path: [...path, "port"],
-        message: "the proxy needs a port",
-        hint: "port: { number: 443 }",
+        message: "egress proxy port is required",
+        hint: "for example port: { number: 443 }",
       });
     }
     if (!isDomain(egressProxy.host)) {
       report({
         path: [...path, "host"],
-        message: `${quote(egressProxy.host)} is not the name of a host`,
-        hint: "one host in full, without a wildcard",
+        message: `invalid host name ${quote(egressProxy.host)}`,
+        hint: "use a fully qualified host without a wildcard",
       });
     } else checkDestination(path, egressProxy, report);
   },
 };
 
-/** Rules for a Sidecar, Istio's and ours. */
 export const SIDECAR_RULES: readonly Rule<Sidecar>[] = [
   ...METADATA_RULES,
   ...selectorRules<Sidecar>(workloadSelectorOf),
@@ -104,7 +103,7 @@ export const SIDECAR_RULES: readonly Rule<Sidecar>[] = [
 
 type WithProxy = OutboundTrafficPolicy & Required<Pick<OutboundTrafficPolicy, "egressProxy">>;
 
-/** Whether Istio looks at the proxy. */
+/** Whether the policy has an egress proxy that Istio validates. */
 function usesProxy(policy: OutboundTrafficPolicy): policy is WithProxy {
   return policy.egressProxy !== undefined && policy.mode === "ALLOW_ANY";
 }

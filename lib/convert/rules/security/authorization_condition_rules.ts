@@ -17,7 +17,7 @@ import {
 } from "./policy_values.ts";
 import type { Rule } from "../rule.ts";
 
-/** How values are checked, by the key. */
+/** The value check for each condition key. */
 const VALUES: ReadonlyMap<string, ValuesCheck> = new Map([
   ["source.ip", checkAddresses],
   ["remote.ip", checkAddresses],
@@ -33,15 +33,15 @@ const VALUES: ReadonlyMap<string, ValuesCheck> = new Map([
   ["connection.sni", checkFilled],
 ]);
 
-/** Keys that name one of many in brackets. */
+/** Key prefixes that require a name in brackets, as in `request.headers[name]`. */
 const BRACKETED = ["request.headers", "request.auth.claims", "experimental.envoy.filters."];
 
-/** Keys of times past, and what has come in their place. */
+/** Deprecated keys, with a hint for each. */
 const GONE: ReadonlyMap<string, string> = new Map([
-  ["destination.namespace", "a policy is for its own namespace"],
-  ["destination.labels", "choose workloads by `selector`"],
-  ["destination.name", "choose workloads by `selector`"],
-  ["destination.user", "choose workloads by `selector`"],
+  ["destination.namespace", "a policy applies to its own namespace"],
+  ["destination.labels", "use `selector` to select workloads"],
+  ["destination.name", "use `selector` to select workloads"],
+  ["destination.user", "use `selector` to select workloads"],
 ]);
 
 const required: PartRule<Condition> = {
@@ -49,12 +49,12 @@ const required: PartRule<Condition> = {
   severity: "error",
   check: ({ key, values, notValues }, report) => {
     if (key === "") {
-      report({ path: ["key"], message: "a condition needs a key", hint: keyHint(key) });
+      report({ path: ["key"], message: "condition key is required", hint: keyHint(key) });
     } else if (values.length + notValues.length === 0) {
       report({
         path: ["values"],
-        message: `nothing says what ${quote(key)} is to be`,
-        hint: "give `values` or `notValues`",
+        message: `condition ${quote(key)} has no values`,
+        hint: "set `values` or `notValues`",
       });
     }
   },
@@ -70,9 +70,13 @@ const known: PartRule<Condition> = {
     if (base !== undefined) {
       if (isBracketed(key)) return;
       const hint = base.endsWith(".") ? `${base}a.b[name]` : `${base}[name]`;
-      return report({ path, message: `${quote(key)} names none of many`, hint });
+      return report({
+        path,
+        message: `condition key ${quote(key)} requires a name in brackets`,
+        hint,
+      });
     }
-    report({ path, message: `a condition cannot be about ${quote(key)}`, hint: keyHint(key) });
+    report({ path, message: `unsupported condition key ${quote(key)}`, hint: keyHint(key) });
   },
 };
 
@@ -87,7 +91,6 @@ const values: PartRule<Condition> = {
   },
 };
 
-/** Rules for the conditions of an AuthorizationPolicy. */
 export const CONDITION_RULES: readonly Rule<AuthorizationPolicy>[] = forParts(
   [required, known, values],
   ({ rules }: AuthorizationPolicy) =>
@@ -96,7 +99,7 @@ export const CONDITION_RULES: readonly Rule<AuthorizationPolicy>[] = forParts(
     ),
 );
 
-/** Whether something stands in brackets at the end, and something before them. */
+/** Whether the key has the form `prefix[name]`, with both parts non-empty. */
 function isBracketed(key: string): boolean {
   const open = key.indexOf("[");
   return key.endsWith("]") && open > 0 && open < key.length - 2;
@@ -106,5 +109,5 @@ function keyHint(key: string): string {
   const gone = GONE.get(key.startsWith("destination.labels") ? "destination.labels" : key);
   if (gone !== undefined) return gone;
   const keys = [...VALUES.keys(), ...BRACKETED.slice(0, 2).map((base) => `${base}[…]`)];
-  return nearest(key, keys) ?? `one of ${keys.join(", ")}`;
+  return nearest(key, keys) ?? `use one of ${keys.join(", ")}`;
 }

@@ -13,7 +13,7 @@ const checkPaths: ValuesCheck = (path, values, report) => {
   checkTemplates(path, values, report);
 };
 
-/** How values are checked. */
+/** The value check for each field. */
 const VALUES: Readonly<Record<keyof Operation, ValuesCheck>> = {
   hosts: checkFilled,
   notHosts: checkFilled,
@@ -36,8 +36,8 @@ const required: Rule<AuthorizationPolicy> = {
         if (operation !== undefined && FIELDS.some((field) => operation[field].length > 0)) return;
         report({
           path: ["rules", rule, "to", index, "operation"],
-          message: "nothing says what requests are about",
-          hint: "methods: [GET]; whatever they are about: no `to` at all",
+          message: "operation is empty",
+          hint: "set a field such as methods: [GET], or omit `to` to match any operation",
         });
       })
     );
@@ -62,8 +62,8 @@ const method: PartRule<Operation> = {
         if (name === upper || !KNOWN_METHODS.has(upper)) return;
         report({
           path: [field, index],
-          message: `methods are compared letter by letter: ${name} is not ${upper}`,
-          hint: upper,
+          message: `methods are case-sensitive: ${name} does not match ${upper}`,
+          hint: `use ${upper}`,
         });
       });
     }
@@ -74,7 +74,6 @@ const KNOWN_METHODS: ReadonlySet<string> = new Set(
   ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "CONNECT", "TRACE"],
 );
 
-/** Rules for the operations of an AuthorizationPolicy. */
 export const OPERATION_RULES: readonly Rule<AuthorizationPolicy>[] = [
   required,
   ...forParts(

@@ -1,5 +1,5 @@
 /**
- * Rules for an AuthorizationPolicy as a whole, and for what belongs to its action.
+ * Top-level AuthorizationPolicy rules, including those that depend on the action.
  *
  * @module
  */
@@ -14,10 +14,10 @@ import { TARGET_RULES } from "../target_rules.ts";
 
 const DRY_RUN = "istio.io/dry-run";
 
-/** What Go takes for true and false. */
+/** The strings that Go's `strconv.ParseBool` accepts. */
 const GO_BOOLEAN = /^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/;
 
-/** What a source may not be told by where someone else decides. */
+/** Source fields that action CUSTOM does not support. */
 const NOT_CUSTOM = [
   "principals",
   "notPrincipals",
@@ -31,11 +31,11 @@ const NOT_CUSTOM = [
   "notTrustDomains",
 ] as const;
 
-/** Nor a condition. */
+/** Condition keys that action CUSTOM does not support. */
 const NOT_CUSTOM_KEYS =
   /^(?:source\.(?:namespace|serviceAccount|trustDomain|principal)$|request\.auth\.)/;
 
-/** What tells a source without looking into HTTP. */
+/** Source fields that can be matched on TCP traffic. */
 const TCP_SOURCE = [
   "principals",
   "notPrincipals",
@@ -60,11 +60,15 @@ const dryRun: Rule<AuthorizationPolicy> = {
     if (spec.action !== "ALLOW" && spec.action !== "DENY") {
       report({
         path,
-        message: `a policy of action ${spec.action} cannot be tried out`,
-        hint: "ALLOW and DENY can",
+        message: `action ${spec.action} does not support dry run`,
+        hint: "only ALLOW and DENY support it",
       });
     } else if (!GO_BOOLEAN.test(value)) {
-      report({ path, message: `${quote(value)} is neither true nor false`, hint: '"true"' });
+      report({
+        path,
+        message: `${quote(value)} is neither true nor false`,
+        hint: 'use "true" or "false"',
+      });
     }
   },
 };
@@ -76,8 +80,8 @@ const withoutRules: Rule<AuthorizationPolicy> = {
     if (spec.rules.length > 0 || (spec.action !== "DENY" && spec.action !== "CUSTOM")) return;
     report({
       path: ["rules"],
-      message: `without rules, action ${spec.action} never comes to pass`,
-      hint: "rules: [{}] means every request",
+      message: `action ${spec.action} has no effect without rules`,
+      hint: "use rules: [{}] to match every request",
     });
   },
 };
@@ -90,14 +94,14 @@ const provider: Rule<AuthorizationPolicy> = {
       if (spec.rules.length === 0 || (spec.provider?.name ?? "") !== "") return;
       report({
         path: ["provider", "name"],
-        message: "action CUSTOM needs the name of whoever decides",
-        hint: "one of `extensionProviders` of the mesh's configuration",
+        message: "action CUSTOM requires a provider name",
+        hint: "use one of the `extensionProviders` in the mesh config",
       });
     } else if (spec.provider !== undefined) {
       report({
         path: ["provider"],
-        message: `action ${spec.action} asks no provider`,
-        hint: "action: CUSTOM does",
+        message: `action ${spec.action} does not use a provider`,
+        hint: "remove it, or set action: CUSTOM",
       });
     }
   },
@@ -121,14 +125,14 @@ const denyTcp: Rule<AuthorizationPolicy> = {
       if (!deniesAllTcp(rule)) return;
       report({
         path: ["rules", index],
-        message: "on TCP ports, where there is nothing of HTTP to look at, this denies everything",
-        hint: 'name the ports that are meant: to: [{ operation: { ports: ["8080"] } }]',
+        message:
+          "this rule denies all traffic on TCP ports, which have no HTTP attributes to match",
+        hint: 'limit it to specific ports: to: [{ operation: { ports: ["8080"] } }]',
       });
     });
   },
 };
 
-/** Rules for an AuthorizationPolicy. */
 export const AUTHORIZATION_POLICY_RULES: readonly Rule<AuthorizationPolicy>[] = [
   ...METADATA_RULES.filter(({ id }) => id !== "istio/dry-run-annotation"),
   dryRun,
@@ -143,13 +147,13 @@ export const AUTHORIZATION_POLICY_RULES: readonly Rule<AuthorizationPolicy>[] = 
 ];
 
 function checkCustom({ from, when }: PolicyRule, index: number, report: Report): void {
-  const hint = "whoever decides can look at it; or use ALLOW or DENY";
+  const hint = "check it in the external authorizer, or use ALLOW or DENY";
   from.forEach(({ source }, place) => {
     for (const field of NOT_CUSTOM) {
       if (source === undefined || source[field].length === 0) continue;
       report({
         path: ["rules", index, "from", place, "source", field],
-        message: `action CUSTOM does not look at ${field}`,
+        message: `action CUSTOM does not support ${field}`,
         hint,
       });
     }
@@ -158,7 +162,7 @@ function checkCustom({ from, when }: PolicyRule, index: number, report: Report):
     if (!NOT_CUSTOM_KEYS.test(key)) return;
     report({
       path: ["rules", index, "when", place, "key"],
-      message: `action CUSTOM does not look at ${quote(key)}`,
+      message: `action CUSTOM does not support ${quote(key)}`,
       hint,
     });
   });

@@ -14,7 +14,7 @@ import {
 } from "./policy_values.ts";
 import type { Rule } from "../rule.ts";
 
-/** How values are checked. */
+/** The value check for each field. */
 const VALUES: Readonly<Record<keyof Source, ValuesCheck>> = {
   principals: checkFilled,
   notPrincipals: checkFilled,
@@ -43,8 +43,8 @@ const required: Rule<AuthorizationPolicy> = {
         if (source !== undefined && FIELDS.some((field) => source[field].length > 0)) return;
         report({
           path: ["rules", rule, "from", index, "source"],
-          message: "nothing says where requests come from",
-          hint: "namespaces: [shop]; from anywhere: no `from` at all",
+          message: "source is empty",
+          hint: "set a field such as namespaces: [shop], or omit `from` to match any source",
         });
       })
     );
@@ -61,8 +61,8 @@ const together: PartRule<Source> = {
     if (other === undefined) return;
     report({
       path: [other],
-      message: `service accounts and ${other} cannot stand in one source`,
-      hint: "write namespace/name as the service account",
+      message: `service accounts and ${other} cannot be combined in one source`,
+      hint: "write the service account as namespace/name",
     });
   },
 };
@@ -75,7 +75,6 @@ const values: PartRule<Source> = {
   },
 };
 
-/** Rules for the sources of an AuthorizationPolicy. */
 export const SOURCE_RULES: readonly Rule<AuthorizationPolicy>[] = [
   required,
   ...forParts(

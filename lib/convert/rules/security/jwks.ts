@@ -1,5 +1,6 @@
 /**
- * Sets of keys for JWTs (RFC 7517), as Istio's library takes them: a set, or a single key.
+ * Validates a JSON Web Key Set (RFC 7517) the way Istio's library does. A single key is also
+ * accepted.
  *
  * @module
  */
@@ -8,13 +9,12 @@ import { X509Certificate } from "node:crypto";
 import { isEqualFold, quote } from "../names.ts";
 import { isMembers, type JsonMembers, type JsonValue, readJson } from "../syntax/json_text.ts";
 
-/** A set as it was read. */
 export interface Jwks {
-  /** Places of the keys that hold what only their owner may know. */
+  /** Indices of the private and symmetric keys. */
   readonly secret: readonly number[];
 }
 
-/** How a key's member is written. */
+/** The encoding of a key member. */
 type Form = "text" | "bytes" | "texts" | "certificates";
 
 const COMMON: Readonly<Record<string, Form>> = {
@@ -29,7 +29,7 @@ const COMMON: Readonly<Record<string, Form>> = {
   x5u: "text",
 };
 
-/** Members of the types of keys. What is in `public` must be there; a key with `d` is a private one. */
+/** Members by key type. Those in `public` are required. A key with `d` is a private key. */
 const TYPES: ReadonlyMap<string, { public: readonly string[]; private: readonly string[] }> =
   new Map([
     ["RSA", { public: ["e", "n"], private: ["dp", "dq", "p", "q", "qi"] }],
@@ -38,17 +38,16 @@ const TYPES: ReadonlyMap<string, { public: readonly string[]; private: readonly 
     ["oct", { public: ["k"], private: [] }],
   ]);
 
-/** With this byte every certificate begins. */
+/** The DER tag that every certificate starts with. */
 const SEQUENCE = 0x30;
 
-/** Why a set cannot be read. */
 class Fault extends Error {}
 
-/** Reads a set; a text says why it cannot be read. */
+/** Parses a key set. Returns an error message if it is invalid. */
 export function readJwks(text: string): Jwks | string {
   try {
     const value = readJson(text);
-    if (value === undefined || !isMembers(value)) throw new Fault("it is no JSON object");
+    if (value === undefined || !isMembers(value)) throw new Fault("not a JSON object");
     const keys = keysOf(value);
     const secret = keys.flatMap((key, index) => readKey(key, index) ? [index] : []);
     return { secret };
@@ -63,15 +62,17 @@ function keysOf(set: JsonMembers): JsonValue[] {
   if (lists.length === 0) return [set];
   return lists.flatMap((list) => {
     if (list === null) return [];
-    if (!Array.isArray(list)) throw new Fault("`keys` is no list");
+    if (!Array.isArray(list)) throw new Fault("`keys` is not a list");
     return list as readonly JsonValue[];
   });
 }
 
-/** Whether the key is a secret one; throws a {@link Fault} where it cannot be read. */
+/**
+ * Validates a key and returns whether it is private or symmetric. Throws {@link Fault} if invalid.
+ */
 function readKey(key: JsonValue, index: number): boolean {
   const of = `of key ${index}`;
-  if (!isMembers(key)) throw new Fault(`key ${index} is no object`);
+  if (!isMembers(key)) throw new Fault(`key ${index} is not an object`);
   const type = typeOf(key, of);
   const known = TYPES.get(type);
   if (known === undefined) {
@@ -85,7 +86,7 @@ function readKey(key: JsonValue, index: number): boolean {
     if (form === "bytes" && !bytes.has(name)) continue;
     if (name === "crv" && !bytes.has(name)) continue;
     if (!hasForm(form!, value)) throw new Fault(`\`${name}\` ${of} is not ${FORMS[form!]}`);
-    if (name === "kty" && value !== type) throw new Fault(`\`kty\` ${of} is there twice`);
+    if (name === "kty" && value !== type) throw new Fault(`\`kty\` ${of} has conflicting values`);
   }
   const missing = required.find((name) => !key.members.some(([other]) => other === name));
   if (missing !== undefined) throw new Fault(`\`${missing}\` ${of} is missing`);
@@ -93,18 +94,20 @@ function readKey(key: JsonValue, index: number): boolean {
 }
 
 const FORMS: Readonly<Record<Form, string>> = {
-  text: "a text",
+  text: "a string",
   bytes: "base64",
-  texts: "a list of texts",
-  certificates: "a list of certificates in base64",
+  texts: "a list of strings",
+  certificates: "a list of base64 certificates",
 };
 
-/** The type by which the library chooses how to read a key: it takes `kty` in any capitals here. */
+/**
+ * Returns the key type that Istio's library uses to pick a parser. It matches `kty` in any case.
+ */
 function typeOf(key: JsonMembers, of: string): string {
   let type = "";
   for (const [name, value] of key.members) {
     if (!isEqualFold(name.replaceAll("\u212a", "k"), "kty") || value === null) continue;
-    if (typeof value !== "string") throw new Fault(`\`kty\` ${of} is no text`);
+    if (typeof value !== "string") throw new Fault(`\`kty\` ${of} is not a string`);
     type = value;
   }
   return type;
@@ -123,12 +126,15 @@ function hasForm(form: Form, value: JsonValue): boolean {
   }
 }
 
-/** Null stands for an empty text. */
+/** Whether the value is a string or null, which counts as an empty string. */
 function isText(value: JsonValue): value is string | null {
   return value === null || typeof value === "string";
 }
 
-/** Base64 with or without padding, in either alphabet, but not in both; ends of lines mean nothing. */
+/**
+ * Whether this is standard or URL-safe base64, not mixed. Padding is optional; newlines are
+ * ignored.
+ */
 function isBase64(text: string): boolean {
   const padded = text.endsWith("=");
   const plain = text.replace(/[\r\n]/g, "");
@@ -139,8 +145,8 @@ function isBase64(text: string): boolean {
 }
 
 /**
- * Whether this is a certificate: DER alone, and all of it. Go looks closer than Node does at one that
- * is damaged within, so such a one may pass here; none is refused that Go takes.
+ * Whether this is exactly one base64-encoded DER certificate. Go's parser is stricter than Node's,
+ * so a corrupt certificate may pass here, but none that Go accepts is rejected.
  */
 function isCertificate(value: JsonValue): boolean {
   if (typeof value !== "string" || !isBase64(value)) return false;
@@ -154,7 +160,7 @@ function isCertificate(value: JsonValue): boolean {
   }
 }
 
-/** Length of the value that DER begins with, tag and length included (X.690, 8.1.3). */
+/** Returns the length of the first DER value, including its tag and length bytes (X.690, 8.1.3). */
 function encodedLength(der: Buffer): number | undefined {
   const first = der[1];
   if (first === undefined || first < 0x80) return first && first + 2;

@@ -17,8 +17,8 @@ const portsOfWorkloads: Rule<PeerAuthentication> = {
     if (Object.keys(spec.selector?.matchLabels ?? {}).length > 0) return;
     report({
       path: ["portLevelMtls"],
-      message: "ports can be treated apart for chosen workloads only, not for a whole namespace",
-      hint: "choose workloads: selector: { matchLabels: { app: … } }",
+      message: "port-level mTLS requires a workload selector and cannot apply to a whole namespace",
+      hint: "add selector: { matchLabels: { app: … } }",
     });
   },
 };
@@ -31,14 +31,13 @@ const portNumber: Rule<PeerAuthentication> = {
       if (isPort(Number(port))) continue;
       report({
         path: ["portLevelMtls", port],
-        message: `${quote(port)} is not a port number`,
-        hint: "1 to 65535",
+        message: `invalid port number ${quote(port)}`,
+        hint: "use 1 to 65535",
       });
     }
   },
 };
 
-/** Rules for a PeerAuthentication. */
 export const PEER_AUTHENTICATION_RULES: readonly Rule<PeerAuthentication>[] = [
   ...SELECTING_RULES,
   portsOfWorkloads,

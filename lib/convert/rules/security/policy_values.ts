@@ -1,5 +1,5 @@
 /**
- * Values by which an AuthorizationPolicy tells sources, requests and conditions.
+ * Checks for the values in the sources, operations and conditions of an AuthorizationPolicy.
  *
  * @module
  */
@@ -7,50 +7,53 @@ import { isAddress, isPrefix } from "../syntax/addresses.ts";
 import { quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";
 
-/** Checks a list of values that stands at a path. */
+/** Validates the list of values at `path`. */
 export type ValuesCheck = (path: Path, values: readonly string[], report: Report) => void;
 
-/** Service accounts in one list. */
+/** Maximum number of service accounts in one list. */
 const MOST_ACCOUNTS = 16;
-/** Of a service account with its namespace, in bytes. */
+/** Maximum length of a service account, including its namespace, in bytes. */
 const ACCOUNT_LENGTH = 320;
 const encoder = new TextEncoder();
 
-/** Reports values that are empty. */
+/** Reports empty values. */
 export const checkFilled: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
     if (value === "") report({ path: [...path, index], message: "an empty value matches nothing" });
   });
 };
 
-/** Reports what is neither an IP address nor a range. */
+/** Reports values that are neither an IP address nor a CIDR block. */
 export const checkAddresses: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
     if (value.includes("/") ? isPrefix(value) : isAddress(value)) return;
     report({
       path: [...path, index],
-      message: `${quote(value)} is neither an IP address nor a range of them`,
-      hint: "10.0.0.1, 10.0.0.0/8 or 2001:db8::/32",
+      message: `${quote(value)} is neither an IP address nor a CIDR block`,
+      hint: "use a value such as 10.0.0.1, 10.0.0.0/8 or 2001:db8::/32",
     });
   });
 };
 
-/** Reports what is not the number of a port, 0 being one. */
+/** Reports invalid port numbers. Port 0 is accepted. */
 export const checkPorts: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
     if (/^[0-9]+$/.test(value) && Number(value) <= 65535) return;
     report({
       path: [...path, index],
-      message: `${quote(value)} is not a port number`,
-      hint: '"1" to "65535"',
+      message: `invalid port number ${quote(value)}`,
+      hint: 'use "1" to "65535"',
     });
   });
 };
 
-/** Reports what cannot be a service account, as `name` or `namespace/name`. */
+/** Reports service accounts that are not `name` or `namespace/name`, or that exceed the limits. */
 export const checkAccounts: ValuesCheck = (path, values, report) => {
   if (values.length > MOST_ACCOUNTS) {
-    report({ path, message: `${values.length} service accounts are more than ${MOST_ACCOUNTS}` });
+    report({
+      path,
+      message: `${values.length} service accounts exceed the limit of ${MOST_ACCOUNTS}`,
+    });
   }
   values.forEach((value, index) => {
     const parts = value.split("/");
@@ -59,14 +62,14 @@ export const checkAccounts: ValuesCheck = (path, values, report) => {
     report({
       path: [...path, index],
       message: formed
-        ? `a service account has ${ACCOUNT_LENGTH} bytes at most`
-        : `${quote(value)} is not a service account`,
-      hint: "name or namespace/name, without wildcards",
+        ? `service account exceeds ${ACCOUNT_LENGTH} bytes`
+        : `invalid service account ${quote(value)}`,
+      hint: "use name or namespace/name, without wildcards",
     });
   });
 };
 
-/** Reports values whose wildcard is not their first or last letter, or not their only one. */
+/** Reports values that are empty, have several wildcards, or have a wildcard in the middle. */
 export const checkWildcards: ValuesCheck = (path, values, report) => {
   checkFilled(path, values, report);
   values.forEach((value, index) => {
@@ -76,21 +79,21 @@ export const checkWildcards: ValuesCheck = (path, values, report) => {
     if (single && (star === 0 || star === value.length - 1)) return;
     report({
       path: [...path, index],
-      message: `in ${quote(value)} a wildcard is not where one can be`,
-      hint: "one, at the beginning or at the end",
+      message: `invalid wildcard in ${quote(value)}`,
+      hint: "use a single wildcard, at the start or the end",
     });
   });
 };
 
-/** Reports what cannot be a trust domain. */
+/** Reports invalid trust domains. */
 export const checkTrustDomains: ValuesCheck = (path, values, report) => {
   checkWildcards(path, values, report);
   values.forEach((value, index) => {
     if (!value.includes("/")) return;
     report({
       path: [...path, index],
-      message: `${quote(value)} is not a trust domain`,
-      hint: "the domain alone: cluster.local",
+      message: `invalid trust domain ${quote(value)}`,
+      hint: "use only the domain, such as cluster.local",
     });
   });
 };
@@ -99,7 +102,7 @@ const ONE = "{*}";
 const REST = "{**}";
 const LITERAL = /^[a-zA-Z0-9\-._~%!$&'()+,;:@=]+$/;
 
-/** Reports paths whose braces are no template, `{*}` for a segment and `{**}` for what is left. */
+/** Reports invalid path templates. `{*}` matches one segment and `{**}` matches the rest. */
 export const checkTemplates: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
     const fault = templateFault(value);
@@ -107,7 +110,7 @@ export const checkTemplates: ValuesCheck = (path, values, report) => {
     report({
       path: [...path, index],
       message: `${quote(value)}: ${fault}`,
-      hint: "/orders/{*}/items or /files/{**}",
+      hint: "for example /orders/{*}/items or /files/{**}",
     });
   });
 };
@@ -117,12 +120,12 @@ function templateFault(path: string): string | undefined {
   let rest = false;
   for (const segment of path.replace(/^\/+/, "").replace(/\/+$/, "").split("/")) {
     if (segment === ONE || segment === REST) {
-      if (rest) return `nothing of braces stands behind ${REST}`;
+      if (rest) return `${REST} must be the last template operator`;
       rest = segment === REST;
     } else if (/[{}]/.test(segment)) {
-      return `braces are a segment of their own: ${ONE} or ${REST}`;
+      return `braces are allowed only as a whole segment: ${ONE} or ${REST}`;
     } else if (template && !LITERAL.test(segment)) {
-      return `${quote(segment)} cannot stand beside ${ONE} and ${REST}`;
+      return `segment ${quote(segment)} is not allowed in a path with ${ONE} or ${REST}`;
     }
   }
   return undefined;

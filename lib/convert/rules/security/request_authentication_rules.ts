@@ -23,8 +23,8 @@ const issuer: PartRule<JWTRule> = {
     if (rule.issuer !== "" || rule.jwksUri !== "") return;
     report({
       path: ["issuer"],
-      message: "nothing says whose tokens these are",
-      hint: "give the `iss` of the tokens, or a jwksUri",
+      message: "JWT rule has no issuer",
+      hint: "set issuer to the tokens' `iss` claim, or set jwksUri",
     });
   },
 };
@@ -45,8 +45,8 @@ const jwksUri: PartRule<JWTRule> = {
     if (known && BigInt(portOf(url.host)) <= INT64_MAX) return;
     report({
       path: ["jwksUri"],
-      message: `keys cannot be fetched from ${quote(jwksUri)}`,
-      hint: "https://issuer.example.com/keys.json",
+      message: `invalid JWKS URI ${quote(jwksUri)}`,
+      hint: "for example https://issuer.example.com/keys.json",
     });
   },
 };
@@ -60,8 +60,8 @@ const jwks: PartRule<JWTRule> = {
     if (typeof read !== "string") return;
     report({
       path: ["jwks"],
-      message: `this is no set of keys: ${read}`,
-      hint: '{"keys": [{"kty": "RSA", "e": "AQAB", "n": …}]}; a URL belongs into jwksUri',
+      message: `invalid JWKS: ${read}`,
+      hint: 'expected {"keys": [{"kty": "RSA", "e": "AQAB", "n": …}]}; put a URL in jwksUri',
     });
   },
 };
@@ -76,8 +76,8 @@ const secretKey: PartRule<JWTRule> = {
     for (const index of read.secret) {
       report({
         path: ["jwks"],
-        message: `key ${index} of the set holds what only the issuer may know`,
-        hint: "give the public part of the key alone, and make a new key",
+        message: `key ${index} of the JWKS contains secret key material`,
+        hint: "generate a new key, and include only its public part",
       });
     }
   },
@@ -89,7 +89,7 @@ const location: PartRule<JWTRule> = {
   check: (rule, report) => {
     rule.fromHeaders.forEach(({ name }, index) => {
       if (name !== "") return;
-      report({ path: ["fromHeaders", index, "name"], message: "a header needs a name" });
+      report({ path: ["fromHeaders", index, "name"], message: "header name is required" });
     });
     checkFilled(["fromParams"], rule.fromParams, "a parameter", report);
     checkFilled(["fromCookies"], rule.fromCookies, "a cookie", report);
@@ -105,14 +105,14 @@ const claimHeader: PartRule<JWTRule> = {
       if (claim === "" || header === "") {
         return report({
           path: [...path, claim === "" ? "claim" : "header"],
-          message: "a claim goes to a header: both need a name",
+          message: "both the claim and the header are required",
         });
       }
       if (HEADER.test(header)) return;
       report({
         path: [...path, "header"],
-        message: `${quote(header)} cannot be the name of a header`,
-        hint: "letters, digits, '-' and '_'",
+        message: `invalid header name ${quote(header)}`,
+        hint: "use letters, digits, '-' and '_'",
       });
     });
   },
@@ -124,7 +124,6 @@ const timeout: PartRule<JWTRule> = {
   check: (rule, report) => checkDuration(["timeout"], rule.timeout, report),
 };
 
-/** Rules for a RequestAuthentication. */
 export const REQUEST_AUTHENTICATION_RULES: readonly Rule<RequestAuthentication>[] = [
   ...METADATA_RULES,
   ...TARGET_RULES,
@@ -137,6 +136,6 @@ export const REQUEST_AUTHENTICATION_RULES: readonly Rule<RequestAuthentication>[
 
 function checkFilled(path: Path, values: readonly string[], what: string, report: Report): void {
   values.forEach((value, index) => {
-    if (value === "") report({ path: [...path, index], message: `${what} needs a name` });
+    if (value === "") report({ path: [...path, index], message: `${what} must not be empty` });
   });
 }

@@ -1,6 +1,6 @@
 /**
- * IP addresses and prefixes. Whether one is valid is what Go's `net/netip` says, to the letter (no
- * leading zeros, zones on IPv6 only), because Istio asks that; ranges come from ipaddr.js.
+ * IP addresses and CIDR prefixes. Validation matches Go's `net/netip`, which Istio uses: no leading
+ * zeros, and zones only on IPv6. Ranges are computed with ipaddr.js.
  *
  * @module
  */
@@ -11,20 +11,21 @@ const IPV4 = new RegExp(`^${OCTET}(?:\\.${OCTET}){3}$`);
 const GROUP = /^[0-9a-fA-F]{1,4}$/;
 const BITS = /^(?:0|[1-9][0-9]{0,2})$/;
 
-/** Groups of 16 bits in an IPv6 address. */
+/** Number of 16-bit groups in an IPv6 address. */
 const GROUPS = 8;
 
-/** Whether this is an IP address; an IPv6 one may have a zone (`fe80::1%eth0`). */
+/** Whether this is an IP address. An IPv6 address may have a zone (`fe80::1%eth0`). */
 export function isAddress(text: string): boolean {
   return IPV4.test(text) || isIpv6(text, true);
 }
 
-/** Whether this is an IPv4 address. */
 export function isIpv4(text: string): boolean {
   return IPV4.test(text);
 }
 
-/** Whether this is a prefix such as `10.0.0.0/8`; bits below the length may be set, a zone may not. */
+/**
+ * Whether this is a CIDR prefix such as `10.0.0.0/8`. Host bits may be set; a zone is not allowed.
+ */
 export function isPrefix(text: string): boolean {
   const slash = text.lastIndexOf("/");
   if (slash < 0) return false;
@@ -35,20 +36,25 @@ export function isPrefix(text: string): boolean {
   return isIpv6(address, false) && Number(bits) <= 128;
 }
 
-/** Whether this is an address of a service: an IP address, or, with exactly one slash, a prefix. */
+/**
+ * Whether this is a valid service address: a prefix if it has exactly one slash, else an IP
+ * address.
+ */
 export function isAddressOrPrefix(text: string): boolean {
   const slash = text.indexOf("/");
   const single = slash >= 0 && text.indexOf("/", slash + 1) < 0;
   return single ? isPrefix(text) : isAddress(text);
 }
 
-/** A range of addresses of one family. The bounds are hex of equal length, so they compare as text. */
+/**
+ * An address range within one family. The bounds are fixed-width hex, so they compare as strings.
+ */
 export interface AddressRange {
   readonly first: string;
   readonly last: string;
 }
 
-/** The addresses that an address or a prefix stands for; undefined where it is neither. */
+/** Returns the range covered by an address or prefix, or undefined if the input is neither. */
 export function toRange(text: string): AddressRange | undefined {
   if (!isAddressOrPrefix(text)) return undefined;
   const [address, bits] = split(text);
@@ -65,7 +71,7 @@ function split(text: string): [address: string, bits: number | undefined] {
     : [address.slice(0, slash), Number(address.slice(slash + 1))];
 }
 
-/** The bytes in hex, with the lowest `free` bits all set to those of `fill`; a letter tells the families apart. */
+/** Formats bytes as hex with a family prefix, taking the lowest `free` bits from `fill`. */
 function hex(bytes: readonly number[], free: number, fill: number): string {
   const digits = bytes.map((byte, index) => {
     const below = Math.min(8, Math.max(0, free - (bytes.length - 1 - index) * 8));
@@ -89,7 +95,9 @@ function isIpv6(text: string, zoneAllowed: boolean): boolean {
   return halves.length === 2 ? total < GROUPS : total === GROUPS;
 }
 
-/** How many groups stand between colons, an IPv4 address at the end being two; NaN where one is none. */
+/**
+ * Counts colon-separated groups; a trailing IPv4 address counts as two. NaN if a group is invalid.
+ */
 function countGroups(text: string, last: boolean): number {
   const groups = text.split(":");
   const tail = groups.at(-1)!;

@@ -1,23 +1,25 @@
 /**
- * Whether a text is an expression of CEL (cel-spec, "Syntax"), as far as its grammar and its macros
- * tell: names and types are known to proxies only. It is read, not kept.
+ * Checks the grammar and macros of a CEL expression (cel-spec, "Syntax") without building a syntax
+ * tree. Names and types are not checked, because only the proxy knows them.
  *
  * @module
  */
 import { CelFault, type CelToken, celTokens, checkNumber } from "./cel_tokens.ts";
 
-/** Characters. */
+/** Maximum expression length, in code points. */
 const LONGEST = 100_000;
-/** Steps within steps, and brackets within brackets. */
+/** Maximum nesting depth of operations and of brackets. */
 const DEEPEST = 250;
 
-/** Names that are kept for later. */
+/** Reserved words, which cannot be identifiers. */
 const RESERVED: ReadonlySet<string> = new Set(
   ("as break const continue else for function if import let loop package namespace return var void " +
     "while").split(" "),
 );
 
-/** Macros called on a list: how many arguments they have, the first of which is a plain name. */
+/**
+ * Allowed argument counts of the comprehension macros. The first argument must be an identifier.
+ */
 const MACROS: Readonly<Record<string, readonly number[]>> = {
   all: [2],
   exists: [2],
@@ -26,23 +28,26 @@ const MACROS: Readonly<Record<string, readonly number[]>> = {
   filter: [2],
 };
 
-/** What was read: a name alone, a field of something (`a.b`), or anything else. */
+/** A parsed subexpression: an identifier, a field selection (`a.b`), or anything else. */
 interface Node {
   readonly name?: string;
   readonly field?: true;
-  /** Steps within steps. */
+  /** Nesting depth of operations. */
   readonly depth: number;
 }
 
-/** Signs between two values, from those that bind least. */
+/** Binary operators, from lowest to highest precedence. */
 const RELATIONS: ReadonlySet<string> = new Set(["<", "<=", ">=", ">", "==", "!=", "in"]);
 const SUMS: ReadonlySet<string> = new Set(["+", "-"]);
 const PRODUCTS: ReadonlySet<string> = new Set(["*", "/", "%"]);
 
-/** What is wrong with an expression, and where (UTF-16 units from the start); undefined: nothing. */
+/**
+ * Returns the first syntax error and its offset in UTF-16 code units, or undefined if there is
+ * none.
+ */
 export function celFault(text: string): { message: string; at: number } | undefined {
   if (text.length > LONGEST && [...text].length > LONGEST) {
-    return { message: `more than ${LONGEST} characters`, at: 0 };
+    return { message: `expression exceeds ${LONGEST} characters`, at: 0 };
   }
   try {
     new Reader(celTokens(text)).read();
@@ -56,7 +61,7 @@ export function celFault(text: string): { message: string; at: number } | undefi
 class Reader {
   readonly #tokens: readonly CelToken[];
   #next = 0;
-  /** Rules of the grammar that are being read within themselves. */
+  /** Current recursion depth of each grammar rule. */
   readonly #within = { expression: 0, relation: 0, sum: 0 };
 
   constructor(tokens: Iterable<CelToken>) {
@@ -78,7 +83,7 @@ class Reader {
     });
   }
 
-  /** Chains of `||` and `&&`: long ones are balanced, so they add nothing to the depth. */
+  /** Parses a chain of `||` and `&&`. CEL balances these chains, so they add no depth. */
   #logic(): Node {
     let depth = 0;
     let chained = false;
@@ -98,7 +103,9 @@ class Reader {
     });
   }
 
-  /** Sums where `binding` is 0, products up to 1, a single value at 2. */
+  /**
+   * Parses sums if `binding` is 0, products if it is at most 1, and a single operand if it is 2.
+   */
   #sum(binding: number): Node {
     return this.#nested("sum", () => {
       let left = this.#signed();
@@ -113,7 +120,7 @@ class Reader {
   #signed(): Node {
     let signs = 0;
     const sign = this.#token.text === "!" ? "!" : "-";
-    // A single minus before a number is the number's own.
+    // A single minus before a number is part of the literal.
     const literal = sign === "-" &&
       /^(?:int|float)$/.test(this.#tokens[this.#next + 1]?.kind ?? "");
     if (literal && this.#token.text === "-") return this.#member();
@@ -146,10 +153,12 @@ class Reader {
     return this.#step(node, ...args);
   }
 
-  /** The variable of a macro is a name of one's own. */
+  /**
+   * Throws unless the macro's variable is an identifier other than the accumulator `__result__`.
+   */
   #checkVariable(macro: CelToken, { name }: Node): void {
     if (name !== undefined && name !== "__result__") return;
-    throw new CelFault(`the first argument of ${macro.text}() is a plain name`, macro.at);
+    throw new CelFault(`the first argument of ${macro.text}() must be an identifier`, macro.at);
   }
 
   #primary(): Node {
@@ -176,7 +185,9 @@ class Reader {
     return this.#literal();
   }
 
-  /** A name, a call, or a message such as `a.B{c: 1}`; a dot may stand before it. */
+  /**
+   * Parses an identifier, a call, or a message such as `a.B{c: 1}`, with an optional leading dot.
+   */
   #named(dot: string): Node {
     const start = this.#next;
     const name = this.#name();
@@ -187,12 +198,12 @@ class Reader {
       return deepest(this.#list("}", () => this.#entry(() => this.#field()), true));
     }
     this.#next = start + 1;
-    if (RESERVED.has(name.text)) throw new CelFault(`${name.text} is a word of CEL`, name.at);
+    if (RESERVED.has(name.text)) throw new CelFault(`${name.text} is a reserved word`, name.at);
     if (!this.#take("(")) return { name: dot + name.text, depth: 0 };
     const args = this.#list(")", () => this.#expression(), false);
     if (dot + name.text === "has" && args.length === 1) {
       if (args[0]!.field) return { field: true, depth: args[0]!.depth };
-      throw new CelFault("has() asks for a field, such as has(a.b)", name.at);
+      throw new CelFault("has() requires a field selection, such as has(a.b)", name.at);
     }
     return deepest(args);
   }
@@ -220,7 +231,7 @@ class Reader {
     return { depth: 0 };
   }
 
-  /** What stands between commas up to a bracket; a comma may come last where `trailing`. */
+  /** Parses comma-separated items up to `end`. `trailing` allows a trailing comma. */
   #list(end: string, item: () => Node, trailing: boolean): Node[] {
     const items: Node[] = [];
     if (trailing && this.#token.text === "," && this.#tokens[this.#next + 1]?.text === end) {
@@ -272,17 +283,19 @@ class Reader {
   }
 
   #demand(sign: string): void {
-    if (!this.#take(sign)) this.#fail(`${sign} is missing`);
+    if (!this.#take(sign)) this.#fail(`expected ${sign}`);
   }
 
   #fail(reason?: string): never {
     const { kind, text, at } = this.#token;
-    const what = kind === "end" ? "it ends too early" : `${text.slice(0, 20)} cannot stand here`;
+    const what = kind === "end"
+      ? "unexpected end of expression"
+      : `unexpected ${text.slice(0, 20)}`;
     throw new CelFault(reason ?? what, at);
   }
 
   #tooDeep(): never {
-    throw new CelFault(`more than ${DEEPEST} steps within each other`, this.#token.at);
+    throw new CelFault(`nesting exceeds ${DEEPEST} levels`, this.#token.at);
   }
 }
 

@@ -1,11 +1,13 @@
 /**
- * What an expression of CEL is written with (cel-spec, "Syntax"): its tokens, as Istio's CEL reads
- * them.
+ * Tokenizes CEL expressions (cel-spec, "Syntax") the way Istio's CEL library does.
  *
  * @module
  */
 
-/** What a token is; a field's name may be quoted by backticks. A sign or a keyword is its own kind. */
+/**
+ * A token. `quoted` is a field name in backticks; `sign` covers operators, punctuation and
+ * keywords.
+ */
 export interface CelToken {
   readonly kind:
     | "name"
@@ -18,13 +20,13 @@ export interface CelToken {
     | "end"
     | "sign";
   readonly text: string;
-  /** UTF-16 units from the start. */
+  /** Offset in UTF-16 code units. */
   readonly at: number;
 }
 
-/** Why an expression is none, and where. */
+/** A syntax error in a CEL expression. */
 export class CelFault extends Error {
-  /** UTF-16 units from the start. */
+  /** Offset in UTF-16 code units. */
   readonly at: number;
 
   constructor(message: string, at: number) {
@@ -61,18 +63,21 @@ const TOKENS: readonly (readonly [CelToken["kind"], RegExp])[] = [
   ["sign", /==|!=|<=|>=|&&|\|\||[<>[\](){}.,\-!?:+*/%]/y],
 ];
 
-/** Words that are signs, not names. */
+/** Keywords, which are tokenized as `sign` rather than `name`. */
 const WORDS: ReadonlySet<string> = new Set(["in", "true", "false", "null"]);
 
 const INT64_MAX = 2n ** 63n - 1n;
 const UINT64_MAX = 2n ** 64n - 1n;
 
-/** The tokens of an expression, one at its end. Throws a {@link CelFault}. */
+/**
+ * Yields the tokens of an expression, then an `end` token. Throws {@link CelFault} on invalid
+ * input.
+ */
 export function* celTokens(text: string): Iterable<CelToken> {
   for (let at = skip(text, 0); at < text.length;) {
     const token = next(text, at);
     if (token === undefined) {
-      throw new CelFault(`${JSON.stringify(text.slice(at, at + 8))} means nothing`, at);
+      throw new CelFault(`unrecognized input ${JSON.stringify(text.slice(at, at + 8))}`, at);
     }
     yield token;
     at = skip(text, at + token.text.length);
@@ -93,22 +98,22 @@ function next(text: string, at: number): CelToken | undefined {
     const token = { kind: WORDS.has(found) ? "sign" : kind, text: found, at } as const;
     if (kind === "string" || kind === "bytes") checkEscapes(token);
     if (kind === "uint" && BigInt(found.slice(0, -1)) > UINT64_MAX) {
-      throw new CelFault(`${found} has more than 64 bits`, at);
+      throw new CelFault(`${found} does not fit in 64 bits`, at);
     }
     return token;
   }
   return undefined;
 }
 
-/** Throws a {@link CelFault} for a number that is too large for its type. */
+/** Throws {@link CelFault} if a number is out of range for its type. */
 export function checkNumber({ kind, text, at }: CelToken, negative: boolean): void {
   const fits = kind === "float"
     ? Number.isFinite(Number(text))
     : BigInt(text) <= (negative ? INT64_MAX + 1n : INT64_MAX);
-  if (!fits) throw new CelFault(`${text} is too large a number`, at);
+  if (!fits) throw new CelFault(`number ${text} is out of range`, at);
 }
 
-/** A text holds no half of a surrogate pair, bytes hold no letters by number. */
+/** Throws on a Unicode escape in a bytes literal, or one that is a surrogate or out of range. */
 function checkEscapes({ kind, text, at }: CelToken): void {
   if (/^[bB]?[rR]/.test(text)) return;
   for (const [escape, digits] of text.matchAll(/\\(?:[uU]([0-9a-fA-F]{4,8})|[^])/g)) {
@@ -116,6 +121,6 @@ function checkEscapes({ kind, text, at }: CelToken): void {
     const long = escape[1] === "U";
     const code = parseInt(long ? digits : digits.slice(0, 4), 16);
     const letter = code <= 0x10ffff && (code < 0xd800 || code > 0xdfff);
-    if (kind === "bytes" || !letter) throw new CelFault(`${escape} stands for no letter`, at);
+    if (kind === "bytes" || !letter) throw new CelFault(`invalid Unicode escape ${escape}`, at);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Durations as Istio's validation takes them: whole milliseconds, one at least.
+ * Validates durations as Istio does: they must be whole milliseconds, and at least 1 ms.
  *
  * @module
  */
@@ -10,33 +10,33 @@ const SECOND = 1_000_000_000n;
 const MILLISECOND = 1_000_000n;
 const LONGEST = 2n ** 63n - 1n;
 
-/** A duration in nanoseconds as Go holds it: what 64 bits cannot hold becomes the longest that they can. */
+/** Converts a duration to nanoseconds, saturating at the int64 limits as Go does. */
 export function toNanos({ seconds, nanos }: Duration): bigint {
   const whole = BigInt(seconds) * SECOND;
-  // Seconds that are too many by themselves no nanoseconds bring back.
+  // If the seconds alone overflow, the result saturates regardless of the nanoseconds.
   return clamped(whole) === whole ? clamped(whole + BigInt(nanos)) : clamped(whole);
 }
 
-/** Whether a duration is whole milliseconds, and one at least. */
+/** Whether a duration is a whole number of milliseconds, and at least 1 ms. */
 export function isMilliseconds(duration: Duration): boolean {
   const nanos = toNanos(duration);
   return nanos >= MILLISECOND && nanos % MILLISECOND === 0n;
 }
 
-/** Whether a duration is less than a millisecond either way, which some fields take for "none". */
+/** Whether a duration is within 1 ms of zero (exclusive), which some fields treat as disabled. */
 export function isNearZero(duration: Duration): boolean {
   return toNanos(duration) / MILLISECOND === 0n;
 }
 
-/** Reports a duration, where there is one, that is not whole milliseconds, or less than one. */
+/** Reports a duration that is under 1 ms or is not whole milliseconds. Ignores undefined. */
 export function checkDuration(path: Path, duration: Duration | undefined, report: Report): void {
   if (duration === undefined || isMilliseconds(duration)) return;
   report({
     path,
     message: toNanos(duration) < MILLISECOND
-      ? "a duration is a millisecond at least"
-      : "Istio takes no part of a millisecond",
-    hint: "write 1ms, 30s, 5m or 1.5h",
+      ? "duration must be at least 1ms"
+      : "duration must be a whole number of milliseconds",
+    hint: "use a value such as 1ms, 30s, 5m or 1.5h",
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * Regular expressions as Go takes them.
+ * Validates regular expressions against Go's RE2 syntax.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { RE2JS } from "re2js";
 import { errorMessage } from "../../../base/error_message.ts";
 import { readRe2 } from "../../../model/re2_syntax.ts";
 
-/** What is wrong with an expression, in the words of RE2; undefined where Go compiles it. */
+/** Returns RE2's error message for an expression, or undefined if Go would compile it. */
 export function goRegexError(text: string): string | undefined {
   try {
-    // Where the expression can be read, compiling it costs what its length does, whatever it repeats.
+    // Compile the bare form if possible, so that the cost depends on length, not on repeat counts.
     RE2JS.compile(readRe2(text)?.bare ?? text);
     return undefined;
   } catch (error) {

@@ -1,33 +1,33 @@
 /**
- * URLs as Go's `net/url` reads them, which takes more than the URLs of browsers are: Istio asks it.
+ * Parses URLs like Go's `net/url`, which Istio uses and which accepts more than browsers do.
  *
  * @module
  */
 import { isAddress, isIpv4 } from "./addresses.ts";
 
-/** What is asked of a URL that was read. */
+/** The parts of a parsed URL that the rules need. */
 export interface GoUrl {
-  /** In small letters; empty where there is none. */
+  /** Lowercase; empty if absent. */
   readonly scheme: string;
-  /** As written, with the port; empty where there is none. */
+  /** As written, including the port; empty if absent. */
   readonly host: string;
 }
 
-/** How a URL is read: as a reference within a document, or as the target of a request. */
+/** Whether to parse a URL reference or an HTTP request target. */
 type Use = "reference" | "request";
 
-// deno-lint-ignore no-control-regex -- these are what no URL holds
+// deno-lint-ignore no-control-regex -- URLs cannot contain these characters
 const CONTROL = /[\u0000-\u001f\u007f]/;
 const SCHEME = /^([A-Za-z][A-Za-z0-9+.-]*):(.*)$/s;
 const BAD_ESCAPE = /%(?![0-9a-fA-F]{2})/;
-/** An escape of an ASCII byte, save of `%` itself: hosts take none. */
+/** Matches an escaped ASCII byte other than `%`. Hosts cannot contain these. */
 const ASCII_ESCAPE = /%(?!25)[0-7][0-9a-fA-F]/;
-/** ASCII that is not of a host; brackets and `<>"` pass. */
+/** Matches ASCII characters that are invalid in a host. Brackets and `<>"` are allowed. */
 const NOT_OF_HOST = /[^A-Za-z0-9\-_.~!$&'()*+,;=:[\]<>"%\u0080-\u{10ffff}]/u;
 const USER_INFO = /^[A-Za-z0-9\-._:~!$&'()*+,;=%@]*$/;
 const PORT = /^(?::[0-9]*)?$/;
 
-/** Reads a URL as Go's `Parse` does; undefined where that refuses it. */
+/** Parses a URL like Go's `url.Parse`. Returns undefined if Go rejects it. */
 export function parseGoUrl(text: string): GoUrl | undefined {
   const hash = text.indexOf("#");
   if (hash < 0) return parse(text, "reference");
@@ -35,12 +35,12 @@ export function parseGoUrl(text: string): GoUrl | undefined {
   return parse(text.slice(0, hash), "reference");
 }
 
-/** Reads a URL as Go's `ParseRequestURI` does: absolute, a `#` being nothing special. */
+/** Parses a URL like Go's `url.ParseRequestURI`: it must be absolute, and `#` is not special. */
 export function parseGoRequestUrl(text: string): GoUrl | undefined {
   return text === "" ? undefined : parse(text, "request");
 }
 
-/** The port of a host as written: empty where there is none. */
+/** Returns the port of a host as written, or an empty string if it has none. */
 export function portOf(host: string): string {
   return /:([0-9]*)$/.exec(host)?.[1] ?? "";
 }
@@ -78,7 +78,7 @@ function isHost(scheme: string, host: string): boolean {
   return (colon < 0 || PORT.test(host.slice(colon))) && isHostText(host);
 }
 
-/** Whether this is an IPv6 address in brackets, after which a port may stand. */
+/** Whether this is a bracketed IPv6 address with an optional port. */
 function isLiteral(host: string): boolean {
   const end = host.lastIndexOf("]");
   if (end < 0 || !PORT.test(host.slice(end + 1))) return false;
@@ -93,7 +93,7 @@ function isHostText(text: string): boolean {
   return !BAD_ESCAPE.test(text) && !ASCII_ESCAPE.test(text) && !NOT_OF_HOST.test(text);
 }
 
-/** In a zone, what could stand unescaped may be escaped as well, and a space. */
+/** Whether this is a valid IPv6 zone. It may escape `%`, a space or any ASCII host character. */
 function isZone(text: string): boolean {
   if (BAD_ESCAPE.test(text) || NOT_OF_HOST.test(text)) return false;
   return [...text.matchAll(/%([0-9a-fA-F]{2})/g)].every(([, digits]) => {
@@ -103,7 +103,10 @@ function isZone(text: string): boolean {
   });
 }
 
-/** The text with every escape in place of a byte; what matters of it is ASCII. */
+/**
+ * Decodes each percent escape to one character. UTF-8 is not decoded, since only ASCII matters
+ * here.
+ */
 function unescapeBytes(text: string): string {
   return text.replace(
     /%([0-9a-fA-F]{2})/g,

@@ -1,30 +1,29 @@
 /**
- * JSON as Go reads it from a stream: one value, whatever comes behind it, and of an object every
- * member in its order, repeated ones too. `JSON.parse` keeps the last and says nothing.
+ * Parses JSON like Go's stream decoder: reads one value and ignores what follows. Object members
+ * are kept in order, including duplicates, which `JSON.parse` silently drops.
  *
  * @module
  */
 
-/** An object. */
+/** A JSON object as an ordered list of members. */
 export interface JsonMembers {
   readonly members: readonly (readonly [key: string, value: JsonValue])[];
 }
 
-/** A value. */
 export type JsonValue = JsonMembers | readonly JsonValue[] | string | number | boolean | null;
 
-/** Deeper than people or programs write it; Go itself gives up at 10,000. */
+/** Maximum nesting depth, far beyond realistic input. Go's limit is 10,000. */
 const DEEPEST = 500;
 
 const SPACE = /[ \t\r\n]*/y;
-// deno-lint-ignore no-control-regex -- these are what JSON's texts cannot hold
+// deno-lint-ignore no-control-regex -- JSON strings cannot contain these characters
 const TEXT = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
 const NUMBER = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
 const WORD = /true|false|null/y;
 
 class NoJson extends Error {}
 
-/** Reads the value that a text begins with; undefined where there is none. */
+/** Parses the JSON value at the start of a string. Returns undefined if it is invalid. */
 export function readJson(text: string): JsonValue | undefined {
   try {
     return new Reader(text).value(0);
@@ -34,7 +33,6 @@ export function readJson(text: string): JsonValue | undefined {
   }
 }
 
-/** Whether a value is an object. */
 export function isMembers(value: JsonValue): value is JsonMembers {
   return typeof value === "object" && value !== null && "members" in value;
 }
@@ -61,7 +59,7 @@ class Reader {
     const word = this.#match(WORD);
     if (word !== undefined) return JSON.parse(word) as JsonValue;
     const number = Number(this.#match(NUMBER) ?? NaN);
-    // What a double cannot hold, Go refuses.
+    // Go rejects numbers that overflow a double.
     if (!Number.isFinite(number)) throw new NoJson();
     return number;
   }
@@ -73,7 +71,7 @@ class Reader {
     return [key, this.value(depth)];
   }
 
-  /** What stands between brackets, after commas. */
+  /** Parses comma-separated items up to the closing bracket `end`. */
   #list<T>(end: string, item: () => T): T[] {
     this.#at++;
     const items: T[] = [];

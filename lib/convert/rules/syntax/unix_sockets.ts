@@ -1,5 +1,5 @@
 /**
- * Unix sockets as addresses: `unix:///path`, or `unix://@name` for an abstract one.
+ * Unix socket addresses: `unix:///path`, or `unix://@name` for an abstract socket.
  *
  * @module
  */
@@ -8,23 +8,23 @@ import type { Path, Report } from "../rule.ts";
 
 const UNIX = "unix://";
 
-/** Whether an address names a unix socket. */
+/** Whether an address starts with `unix://`. */
 export function isUnix(address: string): boolean {
   return address.startsWith(UNIX);
 }
 
-/** The path in the address of a unix socket. */
+/** Returns the address without its `unix://` prefix. */
 export function unixPath(address: string): string {
   return address.slice(UNIX.length);
 }
 
-/** Reports a path that no socket can have: not absolute, or that of a folder. */
+/** Reports a socket path that is relative or ends in a slash. Abstract names are accepted. */
 export function checkUnixPath(at: Path, address: string, report: Report): void {
   const path = unixPath(address);
   if (path.startsWith("@") || (path.startsWith("/") && !path.endsWith("/"))) return;
   report({
     path: at,
     message: `${quote(path)} is not an absolute path to a socket`,
-    hint: "write unix:///path/to/socket, or unix://@name for an abstract one",
+    hint: "use unix:///path/to/socket, or unix://@name for an abstract socket",
   });
 }

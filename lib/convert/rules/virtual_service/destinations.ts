@@ -1,5 +1,5 @@
 /**
- * Where requests are sent to: a host, one of its subsets, a port.
+ * Validation of route destinations.
  *
  * @module
  */
@@ -8,21 +8,21 @@ import { isIstioLabel, isWildcardDomain, quote } from "../names.ts";
 import { checkPortNumber } from "../ports.ts";
 import type { Path, Report } from "../rule.ts";
 
-/** Reports what is wrong with a destination. */
+/** Reports an invalid host, subset name or port. */
 export function checkDestination(path: Path, destination: Destination, report: Report): void {
   const { host, subset, port } = destination;
   if (host === "*" || !isWildcardDomain(host)) {
     report({
       path: [...path, "host"],
-      message: host === "" ? "a destination needs a host" : `${quote(host)} cannot be a host`,
-      hint: "the host of a service in full: orders.shop.svc.cluster.local",
+      message: host === "" ? "destination host is required" : `invalid host ${quote(host)}`,
+      hint: "use a fully qualified service host such as orders.shop.svc.cluster.local",
     });
   }
   if (subset !== "" && !isIstioLabel(subset)) {
     report({
       path: [...path, "subset"],
-      message: `${quote(subset)} cannot be the name of a subset`,
-      hint: "letters, digits and '-', 63 at most, a letter or digit at either end",
+      message: `invalid subset name ${quote(subset)}`,
+      hint: "use at most 63 letters, digits and '-', starting and ending with a letter or digit",
     });
   }
   if (port !== undefined) checkPortNumber([...path, "port", "number"], port.number, report);

@@ -1,18 +1,17 @@
 /**
- * Names of Gateways in VirtualServices: `namespace/name`, `mesh`, or, as it once was, a domain name.
+ * Gateway references in a VirtualService: `namespace/name`, `mesh`, or the legacy domain name form.
  *
  * @module
  */
 import { isDomain, isIstioLabel, quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";
 
-/** How names are read. */
 export interface GatewayUse {
-  /** Whether the object was made of a route of the Gateway API, whose names may be any. */
+  /** Whether the object was generated from a Gateway API route, which allows any non-empty name. */
   readonly derived?: boolean;
 }
 
-/** Reports names that Istio does not take. Behind one without a slash it looks no further. */
+/** Reports names that Istio rejects. Like Istio, stops after the first name without a slash. */
 export function checkGatewayNames(
   path: Path,
   names: readonly string[],
@@ -24,17 +23,20 @@ export function checkGatewayNames(
     const slash = text.indexOf("/");
     if (slash < 0) {
       if (!isDomain(text)) {
-        report({ path: at, message: `${quote(text)} is not a Gateway`, hint: HINT });
+        report({ path: at, message: `invalid Gateway name ${quote(text)}`, hint: HINT });
       }
       return;
     }
     const [namespace, name] = [text.slice(0, slash), text.slice(slash + 1)];
     if (isIstioLabel(namespace) && (isIstioLabel(name) || (derived && name !== ""))) continue;
-    report({ path: at, message: `${quote(text)} is not a Gateway`, hint: HINT });
+    report({ path: at, message: `invalid Gateway name ${quote(text)}`, hint: HINT });
   }
 }
 
-/** The name in the form of old (`name.namespace.svc.…`) that is looked at first, and what it is today. */
+/**
+ * Returns the first name without a slash and its `namespace/name` equivalent, if that name has the
+ * legacy form `name.namespace.svc.…`.
+ */
 export function legacyGatewayName(
   names: readonly string[],
 ): { readonly index: number; readonly text: string; readonly better: string } | undefined {
@@ -45,4 +47,4 @@ export function legacyGatewayName(
   return { index, text, better: `${namespace}/${name}` };
 }
 
-const HINT = "write namespace/name, or mesh for sidecars";
+const HINT = "use namespace/name, or mesh for sidecars";

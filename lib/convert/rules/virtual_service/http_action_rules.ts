@@ -1,5 +1,5 @@
 /**
- * Rules for what an HTTP route does to requests besides sending them on.
+ * Rules for HTTP route actions: header changes, CORS, mirroring, redirects, rewrites and timeouts.
  *
  * @module
  */
@@ -46,7 +46,7 @@ const authority: PartRule<HTTPRoute> = {
         if (!isAuthority(name)) continue;
         if (written) {
           const path = ["headers", "request", how, name];
-          report({ path, message: "the authority is written twice", hint: "keep one" });
+          report({ path, message: "the authority is set more than once", hint: "keep one" });
           return;
         }
         written = value !== "";
@@ -65,23 +65,31 @@ const cors: PartRule<HTTPRoute> = {
     allowOrigins.forEach((origin, index) => {
       const path = at("allowOrigins", index);
       const text = origin.exact ?? origin.prefix ?? origin.regex ?? "";
-      if (text === "") report({ path, message: "an origin must not be empty" });
+      if (text === "") report({ path, message: "origin must not be empty" });
       else checkRegexMatch(path, origin, report);
     });
     allowMethods.forEach((method, index) => {
       if (METHODS.includes(method)) return;
-      const message = `${quote(method)} is not a method of HTTP`;
-      report({ path: at("allowMethods", index), message, hint: `one of ${enumerate(METHODS)}` });
+      const message = `invalid HTTP method ${quote(method)}`;
+      report({
+        path: at("allowMethods", index),
+        message,
+        hint: `use one of ${enumerate(METHODS)}`,
+      });
     });
     for (const [key, names] of Object.entries({ allowHeaders, exposeHeaders })) {
       names.forEach((name, index) => {
         if (name === "*" || isHeaderName(name)) return;
-        report({ path: at(key, index), message: `${quote(name)} is not the name of a header` });
+        report({ path: at(key, index), message: `invalid header name ${quote(name)}` });
       });
     }
     checkDuration(at("maxAge"), maxAge, report);
     if (maxAge !== undefined && maxAge.nanos > 0) {
-      report({ path: at("maxAge"), message: "browsers are told whole seconds", hint: "write 5s" });
+      report({
+        path: at("maxAge"),
+        message: "`maxAge` must be a whole number of seconds",
+        hint: "for example 5s",
+      });
     }
   },
 };
@@ -94,7 +102,7 @@ const mirrors: PartRule<HTTPRoute> = {
     mirrors.forEach(({ destination, percentage }, index) => {
       const path = ["mirrors", index];
       if (destination === undefined) {
-        return report({ path, message: "a mirror needs a destination" });
+        return report({ path, message: "mirror destination is required" });
       }
       checkDestination([...path, "destination"], destination, report);
       checkShare([...path, "percentage"], percentage?.value, report);
@@ -106,7 +114,7 @@ const mirrors: PartRule<HTTPRoute> = {
 
 function checkShare(path: Path, value: number | undefined, report: Report): void {
   if (value === undefined || !(value > 100 || value < 0)) return;
-  report({ path, message: `${value} is no share in percent`, hint: "0 to 100" });
+  report({ path, message: `invalid percentage ${value}`, hint: "use 0 to 100" });
 }
 
 const mirrorPercent: PartRule<HTTPRoute> = {
@@ -117,8 +125,8 @@ const mirrorPercent: PartRule<HTTPRoute> = {
     const { value } = mirrorPercent;
     report({
       path: ["mirrorPercent"],
-      message: "`mirrorPercent` is out of date",
-      hint: `write mirrorPercentage: { value: ${value} }`,
+      message: "`mirrorPercent` is deprecated",
+      hint: `use mirrorPercentage: { value: ${value} }`,
     });
   },
 };
@@ -132,25 +140,25 @@ const redirect: PartRule<HTTPRoute> = {
     const say = (key: string, message: string, hint?: string) =>
       report({ path: ["redirect", key], message, ...(hint && { hint }) });
     if (uri !== "" && prefixRewrite !== "") {
-      return say("prefixRewrite", "a redirect has a `uri` or a `prefixRewrite`, not both");
+      return say("prefixRewrite", "a redirect cannot have both `uri` and `prefixRewrite`");
     }
     const others = match.some(({ uri }) => uri !== undefined && uri.prefix === undefined);
     if (prefixRewrite !== "" && others) {
-      say("prefixRewrite", "there is no prefix to rewrite", "match each `uri` by its prefix");
+      say("prefixRewrite", "`prefixRewrite` requires a prefix match", "match each `uri` by prefix");
     }
     const says = uri !== "" || prefixRewrite !== "" || authority !== "" || scheme !== "" ||
       port !== undefined || derivePort !== undefined;
     if (!says) {
-      const message = "a redirect says where to: uri, authority, scheme or port";
+      const message = "a redirect requires a uri, authority, scheme or port";
       report({ path: ["redirect"], message });
     }
     if (redirectCode !== 0 && (redirectCode < 300 || redirectCode > 399)) {
-      say("redirectCode", `${redirectCode} is no code of a redirect`, "300 to 399");
+      say("redirectCode", `invalid redirect code ${redirectCode}`, "use 300 to 399");
     }
     if (scheme !== "" && scheme !== "http" && scheme !== "https") {
-      say("scheme", `${quote(scheme)} is no scheme of HTTP`, "http or https");
+      say("scheme", `invalid redirect scheme ${quote(scheme)}`, "use http or https");
     }
-    if (port !== undefined && port > 65535) say("port", `${port} is not a port number`);
+    if (port !== undefined && port > 65535) say("port", `invalid port number ${port}`);
   },
 };
 
@@ -162,15 +170,15 @@ const rewrite: PartRule<HTTPRoute> = {
     const { uri, uriRegexRewrite: regex, authority } = rewrite;
     const path = ["rewrite"];
     if (uri !== "" && regex !== undefined) {
-      return report({ path, message: "it has a `uri` or a `uriRegexRewrite`, not both" });
+      return report({ path, message: "a rewrite cannot have both `uri` and `uriRegexRewrite`" });
     }
     if (uri === "" && regex === undefined && authority === "") {
-      return report({ path, message: "it says nothing: uri, uriRegexRewrite or authority" });
+      return report({ path, message: "a rewrite requires a uri, uriRegexRewrite or authority" });
     }
     if (regex === undefined) return;
     const at = [...path, "uriRegexRewrite"];
     if (regex.match === "" || regex.rewrite === "") {
-      report({ path: at, message: "it needs both `match` and `rewrite`" });
+      report({ path: at, message: "both `match` and `rewrite` are required" });
     } else checkExpression([...at, "match"], regex.match, report);
   },
 };
@@ -181,7 +189,7 @@ const timeout: PartRule<HTTPRoute> = {
   check: ({ timeout }, report) => checkDuration(["timeout"], timeout, report),
 };
 
-/** Rules for an HTTP route; paths are relative to it. */
+/** Problem paths are relative to the HTTP route. */
 export const HTTP_ACTION_RULES: readonly PartRule<HTTPRoute>[] = [
   headers,
   authority,

@@ -1,5 +1,5 @@
 /**
- * Rules for faults, answers and retries of an HTTP route.
+ * Rules for fault injection, direct responses and retries in an HTTP route.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { enumerate, quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
 import type { Path, Report } from "../rule.ts";
 
-/** Codes of gRPC by the names that Envoy is told them by. */
+/** The gRPC status names that an abort accepts. */
 const GRPC_STATUSES = [
   "OK",
   "CANCELLED",
@@ -30,7 +30,7 @@ const GRPC_STATUSES = [
   "UNAUTHENTICATED",
 ];
 
-/** Conditions on which Envoy tries again. */
+/** The retry conditions that Envoy supports. */
 const RETRY_CONDITIONS = [
   "5xx",
   "gateway-error",
@@ -50,7 +50,7 @@ const RETRY_CONDITIONS = [
   "unavailable",
 ];
 
-/** Ranges of the status codes that Go has a text for. */
+/** Ranges of the status codes known to Go's `http.StatusText`. */
 const HTTP_STATUSES: readonly (readonly [number, number])[] = [
   [100, 103],
   [200, 208],
@@ -75,17 +75,24 @@ const fault: PartRule<HTTPRoute> = {
     if (fault === undefined) return;
     const { abort, delay } = fault;
     if (abort === undefined && delay === undefined) {
-      report({ path: ["fault"], message: "a fault is an abort, a delay, or both" });
+      report({ path: ["fault"], message: "a fault requires an abort, a delay, or both" });
     }
     checkPercentage(["fault", "abort", "percentage"], abort?.percentage?.value, report);
     checkPercentage(["fault", "delay", "percentage"], delay?.percentage?.value, report);
     const path = ["fault", "abort"];
     if (abort?.grpcStatus !== undefined && !GRPC_STATUSES.includes(abort.grpcStatus)) {
-      const message = `${quote(abort.grpcStatus)} is no status of gRPC`;
-      report({ path: [...path, "grpcStatus"], message, hint: `as UNAVAILABLE or NOT_FOUND` });
+      const message = `unknown gRPC status ${quote(abort.grpcStatus)}`;
+      report({
+        path: [...path, "grpcStatus"],
+        message,
+        hint: "for example UNAVAILABLE or NOT_FOUND",
+      });
     }
     if (abort?.http2Error !== undefined) {
-      report({ path: [...path, "http2Error"], message: "Istio has no aborts by HTTP/2 error yet" });
+      report({
+        path: [...path, "http2Error"],
+        message: "Istio does not support HTTP/2 error aborts",
+      });
     }
     if (abort?.httpStatus !== undefined) {
       checkStatus([...path, "httpStatus"], abort.httpStatus, report);
@@ -93,13 +100,17 @@ const fault: PartRule<HTTPRoute> = {
     checkDuration(["fault", "delay", "fixedDelay"], delay?.fixedDelay, report);
     if (delay?.exponentialDelay !== undefined) {
       const at = ["fault", "delay", "exponentialDelay"];
-      report({ path: at, message: "Istio has no such delays yet", hint: "write fixedDelay" });
+      report({
+        path: at,
+        message: "Istio does not support exponential delays",
+        hint: "use fixedDelay",
+      });
     }
   },
 };
 
 const abortType: PartRule<HTTPRoute> = {
-  // Istio would warn of it, but loses what it has to say on the way.
+  // Istio has a warning for this but drops it before returning.
   id: "pinnace/http-abort-type",
   severity: "warning",
   check: ({ fault }, report) => {
@@ -109,8 +120,8 @@ const abortType: PartRule<HTTPRoute> = {
     if ([grpcStatus, http2Error, httpStatus].some((how) => how !== undefined)) return;
     report({
       path: ["fault", "abort"],
-      message: "the abort does not say how",
-      hint: "give httpStatus, or grpcStatus",
+      message: "abort has no error type",
+      hint: "set httpStatus or grpcStatus",
     });
   },
 };
@@ -122,7 +133,7 @@ const directResponse: PartRule<HTTPRoute> = {
     if (directResponse === undefined) return;
     checkStatus(["directResponse", "status"], directResponse.status, report);
     if (bodySize(directResponse.body) <= KIB * KIB) return;
-    report({ path: ["directResponse", "body"], message: "the body has more than 1 MiB" });
+    report({ path: ["directResponse", "body"], message: "body exceeds 1 MiB" });
   },
 };
 
@@ -134,7 +145,7 @@ const responseSize: PartRule<HTTPRoute> = {
     if (size <= 100 * KIB || size > KIB * KIB) return;
     report({
       path: ["directResponse", "body"],
-      message: "the body has more than 100 KiB, which goes to every proxy with each push",
+      message: "body exceeds 100 KiB and is sent to every proxy with each push",
     });
   },
 };
@@ -153,10 +164,16 @@ const retries: PartRule<HTTPRoute> = {
     const { attempts, perTryTimeout, retryOn, retryRemoteLocalities, backoff } = retries;
     const more = perTryTimeout !== undefined || retryOn !== "" ||
       retryRemoteLocalities !== undefined;
-    if (attempts < 0) report({ path: ["retries", "attempts"], message: "it must not be negative" });
+    if (attempts < 0) {
+      report({ path: ["retries", "attempts"], message: "attempts must not be negative" });
+    }
     if (attempts === 0 && more) {
-      const message = "nothing is tried again with 0 attempts, but there is more said of it";
-      report({ path: ["retries", "attempts"], message, hint: "give 1 or more, or nothing else" });
+      const message = "0 attempts disables retries, but other retry settings are present";
+      report({
+        path: ["retries", "attempts"],
+        message,
+        hint: "use 1 or more, or remove the others",
+      });
     }
     checkDuration(["retries", "perTryTimeout"], perTryTimeout, report);
     checkDuration(["retries", "backoff"], backoff, report);
@@ -164,14 +181,14 @@ const retries: PartRule<HTTPRoute> = {
       if (RETRY_CONDITIONS.includes(condition) || isKnownStatus(condition)) continue;
       report({
         path: ["retries", "retryOn"],
-        message: `${quote(condition)} is nothing to try again on`,
-        hint: `a status of HTTP, or ${enumerate(RETRY_CONDITIONS)}, without blanks`,
+        message: `unknown retry condition ${quote(condition)}`,
+        hint: `use an HTTP status code or ${enumerate(RETRY_CONDITIONS)}, without spaces`,
       });
     }
   },
 };
 
-/** As the analyzer of `istioctl` (IST0002). */
+/** Mirrors the `istioctl` analyzer IST0002. */
 const oldPercent: PartRule<HTTPRoute> = {
   id: "pinnace/fault-percent",
   severity: "warning",
@@ -180,8 +197,8 @@ const oldPercent: PartRule<HTTPRoute> = {
     if (percent <= 0) return;
     report({
       path: ["fault", "delay", "percent"],
-      message: "`percent` is out of use",
-      hint: `write percentage: { value: ${percent} }`,
+      message: "`percent` is deprecated",
+      hint: `use percentage: { value: ${percent} }`,
     });
   },
 };
@@ -194,16 +211,16 @@ function isKnownStatus(text: string): boolean {
 
 function checkStatus(path: Path, status: number, report: Report): void {
   if (status >= 200 && status <= 600) return;
-  report({ path, message: `${status} is no status to answer with`, hint: "200 to 599" });
+  report({ path, message: `invalid HTTP status ${status}`, hint: "use 200 to 599" });
 }
 
 function checkPercentage(path: Path, value: number | undefined, report: Report): void {
   if (value === undefined) return;
   if (!(value < 0 || value > 100 || (value > 0 && value < 0.0001))) return;
-  report({ path, message: `${value} is no share in percent`, hint: "0, or 0.0001 to 100" });
+  report({ path, message: `invalid percentage ${value}`, hint: "use 0, or 0.0001 to 100" });
 }
 
-/** Rules for an HTTP route; paths are relative to it. */
+/** Problem paths are relative to the HTTP route. */
 export const HTTP_FAULT_RULES: readonly PartRule<HTTPRoute>[] = [
   fault,
   abortType,

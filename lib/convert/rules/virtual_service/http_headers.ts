@@ -1,5 +1,5 @@
 /**
- * HTTP headers in routes: their names, and the values that Envoy formats.
+ * Validates header names in routes, and header values against Envoy's format syntax.
  *
  * @module
  */
@@ -7,19 +7,19 @@ import type { Headers } from "../../../wire/istio.ts";
 import { isEqualFold, quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";
 
-/** A token of RFC 9110, section 5.6.2; Istio takes a comma as well. */
+/** A token as defined in RFC 9110, section 5.6.2. Istio also allows commas. */
 const TOKEN = /^[-!#$%&'*+,.^_`|~0-9A-Za-z]+$/;
 const PSEUDO = [":method", ":scheme", ":authority", ":path", ":status"];
 const CLAIMS = "@request.auth.claims";
 // deno-lint-ignore no-control-regex
 const UNPRINTABLE = /[\x00-\x08\x0a-\x1f\x7f]/;
 
-/** Whether this is the name of a header, as it stands in a CORS policy. */
+/** Whether this is a valid header name in a CORS policy. */
 export function isHeaderName(name: string): boolean {
   return TOKEN.test(name);
 }
 
-/** Whether a name stands for a claim of a token: `@request.auth.claims.group`, or `…[group]`. */
+/** Whether a name refers to a JWT claim: `@request.auth.claims.group` or `…[group]`. */
 export function isClaim(name: string): boolean {
   if (!name.toLowerCase().startsWith(CLAIMS)) return false;
   const rest = name.slice(CLAIMS.length);
@@ -27,17 +27,17 @@ export function isClaim(name: string): boolean {
     (rest.startsWith("[") && rest.endsWith("]") && rest.length > 2);
 }
 
-/** Whether requests can be matched by a header, or claim, of this name. */
+/** Whether a route can match on this name: a header, a pseudo-header or a JWT claim. */
 export function isMatchedName(name: string): boolean {
   return isClaim(name) || PSEUDO.includes(name) || TOKEN.test(name);
 }
 
-/** Whether a header says to whom a request is addressed. */
+/** Whether this is the `:authority` or `host` header, in any case. */
 export function isAuthority(name: string): boolean {
   return isEqualFold(name, ":authority") || isEqualFold(name, "host");
 }
 
-/** Reports changes of headers that Envoy does not make. */
+/** Reports header operations that Envoy does not support. */
 export function checkHeaders(path: Path, headers: Headers | undefined, report: Report): void {
   for (const side of ["request", "response"] as const) {
     const changes = headers?.[side];
@@ -62,30 +62,36 @@ function checkChanged(
   { addressable }: { readonly addressable: boolean },
   report: Report,
 ): void {
-  if (name === "") return report({ path, message: "a header needs a name" });
+  if (name === "") return report({ path, message: "header name is required" });
   const isInternal = name.startsWith(":") || isEqualFold(name, "host");
   if (!isInternal || (addressable && isAuthority(name))) return;
   report({
     path,
-    message: `the header ${quote(name)} cannot be changed here`,
+    message: `header ${quote(name)} cannot be modified here`,
     hint: isAuthority(name)
-      ? "it can be added or set in requests, or rewritten: rewrite: { authority: … }"
-      : "names that begin with a colon are HTTP's own",
+      ? "add or set it on requests only, or use rewrite: { authority: … }"
+      : "names that start with a colon are HTTP pseudo-headers",
   });
 }
 
 function checkValue(path: Path, value: string, report: Report): void {
   const message = UNPRINTABLE.test(value)
-    ? `${quote(value)} cannot be the value of a header`
+    ? `invalid header value ${quote(value)}`
     : formatError(value);
   if (message === undefined) return;
-  report({ path, message, hint: "%NAME% or %NAME(ARGUMENT)% is replaced; a percent sign is %%" });
+  report({
+    path,
+    message,
+    hint: "use %NAME% or %NAME(ARGUMENT)% for a variable, and %% for a percent sign",
+  });
 }
 
-/** Places within a variable of Envoy's format: `%NAME%`, `%NAME(text)%` or `%NAME(["text", …])%`. */
+/**
+ * Parser states for Envoy's format variables: `%NAME%`, `%NAME(text)%` or `%NAME(["text", …])%`.
+ */
 type State = "literal" | "name" | "arguments" | "text" | "item" | "afterItem" | "close" | "end";
 
-/** What is wrong with a value that Envoy formats. */
+/** Returns the syntax error in an Envoy format string, if any. */
 function formatError(value: string): string | undefined {
   let state: State = "literal";
   for (let at = 0; at < value.length; at++) {
@@ -94,7 +100,7 @@ function formatError(value: string): string | undefined {
     if (next === "skip") at++;
     else state = next;
   }
-  return state === "literal" ? undefined : `a variable in ${quote(value)} has no end`;
+  return state === "literal" ? undefined : `unterminated variable in ${quote(value)}`;
 }
 
 type Step = State | "skip" | { readonly error: string };
@@ -105,7 +111,7 @@ function step(state: State, value: string, at: number): Step {
   switch (state) {
     case "literal":
       if (char !== "%") return state;
-      if (isLast) return { error: `the percent sign at the end of ${quote(value)} stands alone` };
+      if (isLast) return { error: `unescaped percent sign at the end of ${quote(value)}` };
       return value[at + 1] === "%" ? "skip" : "name";
     case "name":
       return char === "%" ? "literal" : char === "(" ? "arguments" : state;
@@ -113,7 +119,7 @@ function step(state: State, value: string, at: number): Step {
       return char === "[" ? "item" : char === " " ? state : "text";
     case "text":
       if (char === "\\") {
-        return isLast ? { error: `a backslash ends ${quote(value)}` } : "skip";
+        return isLast ? { error: `trailing backslash in ${quote(value)}` } : "skip";
       }
       return char === ")" ? "end" : char === '"' ? "afterItem" : state;
     case "item":
@@ -130,5 +136,5 @@ function step(state: State, value: string, at: number): Step {
 function expect(char: string, next: Readonly<Record<string, State>>, state: State): Step {
   if (char === " ") return state;
   if (Object.hasOwn(next, char)) return next[char]!;
-  return { error: `within a variable stands ${quote(char)} instead of ${Object.keys(next)[0]}` };
+  return { error: `unexpected ${quote(char)} in a variable, expected ${Object.keys(next)[0]}` };
 }

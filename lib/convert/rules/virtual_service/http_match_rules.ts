@@ -1,5 +1,5 @@
 /**
- * Rules for which requests an HTTP route is for.
+ * Rules for the match conditions of HTTP routes.
  *
  * @module
  */
@@ -22,7 +22,7 @@ const texts: PartRule<HTTPMatchRequest> = {
   id: "istio/http-match",
   severity: "error",
   check: (match, report) => {
-    // A prefix of a path may be empty: every path begins with it.
+    // An empty URI prefix is allowed and matches every path.
     checkRegexMatch(["uri"], match.uri, report);
     for (const key of ["scheme", "method", "authority"] as const) {
       checkTextMatch([key], match[key], report);
@@ -38,11 +38,11 @@ const headers: PartRule<HTTPMatchRequest> = {
     for (const [key, matches] of Object.entries({ headers, withoutHeaders })) {
       for (const name of Object.keys(matches)) {
         if (isMatchedName(name)) continue;
-        report({ path: [key, name], message: `${quote(name)} is not the name of a header` });
+        report({ path: [key, name], message: `invalid header name ${quote(name)}` });
       }
     }
     checkNamed(["headers"], headers, report);
-    // An asterisk stands for any value there; it is no expression.
+    // In `withoutHeaders`, "*" means any value and is not a regular expression.
     const others = Object.entries(withoutHeaders).filter(([, { regex }]) => regex !== "*");
     checkNamed(["withoutHeaders"], Object.fromEntries(others), report);
   },
@@ -58,7 +58,7 @@ const source: PartRule<HTTPMatchRequest> = {
     if (sourceNamespace === "" || isIstioLabel(sourceNamespace)) return;
     report({
       path: ["sourceNamespace"],
-      message: `${quote(sourceNamespace)} is not a namespace`,
+      message: `invalid namespace ${quote(sourceNamespace)}`,
     });
   },
 };
@@ -73,7 +73,7 @@ function checkNamed(
   }
 }
 
-/** The matches of HTTP routes, by their places. */
+/** Yields every match of the HTTP routes, with its path. */
 export function* matchesOf(
   routes: readonly Pick<HTTPRoute, "match">[],
 ): Iterable<Placed<HTTPMatchRequest>> {
@@ -82,7 +82,6 @@ export function* matchesOf(
   }
 }
 
-/** Rules for the matches of HTTP routes. */
 export const HTTP_MATCH_RULES: readonly Rule<VirtualService>[] = forParts(
   [texts, headers, source],
   ({ http }) => matchesOf(http),

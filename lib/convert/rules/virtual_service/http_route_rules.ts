@@ -1,5 +1,5 @@
 /**
- * Rules for what an HTTP route is: it sends requests on, redirects or answers them, or leaves them to
+ * Rules for HTTP routes. Each route must forward, redirect, respond directly, or delegate to
  * another VirtualService.
  *
  * @module
@@ -21,29 +21,31 @@ const action: Rule<VirtualService> = {
       const path = ["http", index];
       const say = (key: string, message: string) => report({ path: [...path, key], message });
       if (!isDelegate && route.delegate !== undefined) {
-        if (route.redirect !== undefined) say("redirect", "a route that delegates has no redirect");
-        if (route.route.length > 0) say("route", "a route that delegates has no destinations");
+        if (route.redirect !== undefined) {
+          say("redirect", "a delegating route cannot have a redirect");
+        }
+        if (route.route.length > 0) say("route", "a delegating route cannot have destinations");
         return;
       }
       if (isDelegate && route.delegate !== undefined) {
-        say("delegate", "what is delegated to cannot delegate further");
+        say("delegate", "a delegate VirtualService cannot delegate further");
       }
       if (route.mirror !== undefined && route.mirrors.length > 0) {
-        say("mirror", "a route has a `mirror` or `mirrors`, not both");
+        say("mirror", "a route cannot have both `mirror` and `mirrors`");
       }
       for (const key of clashesOf(route)) {
-        say(key, `a route with a \`${answerOf(route)}\` has no \`${key}\``);
+        say(key, `a route with a \`${answerOf(route)}\` cannot have \`${key}\``);
       }
       if (route.route.length > 0 || answerOf(route) !== undefined) return;
       const hint = isSplit(http, index)
         ? SPLIT_HINT
-        : "give it a `route`, a `redirect`, a `directResponse` or a `delegate`";
-      report({ path, message: "the route leads nowhere", hint });
+        : "add a `route`, `redirect`, `directResponse` or `delegate`";
+      report({ path, message: "route has no destination", hint });
     });
   },
 };
 
-/** What a route does in place of sending requests on. */
+/** Returns the field that makes the route respond instead of forwarding, if any. */
 function answerOf({ redirect, directResponse }: HTTPRoute): string | undefined {
   if (redirect !== undefined) return "redirect";
   return directResponse === undefined ? undefined : "directResponse";
@@ -64,7 +66,6 @@ function httpOf({ http }: VirtualService): Iterable<Placed<HTTPRoute>> {
   return http.entries().map(([index, route]): Placed<HTTPRoute> => [["http", index], route]);
 }
 
-/** Rules for HTTP routes. */
 export const HTTP_ROUTE_RULES: readonly Rule<VirtualService>[] = [
   action,
   ...HTTP_MATCH_RULES,

@@ -1,5 +1,5 @@
 /**
- * Rules for routes of connections: plain TCP, and TLS by the name that is asked for.
+ * Rules for TCP routes and SNI-based TLS routes.
  *
  * @module
  */
@@ -22,7 +22,7 @@ const tcp: Rule<VirtualService> = {
       match.forEach((one, at) => checkMatch([...path, "match", at], one, report));
       if (route.length > 0) return;
       const hint = isSplit(tcp, index) ? SPLIT_HINT : ROUTE;
-      report({ path, message: "the route leads nowhere", hint });
+      report({ path, message: "route has no destination", hint });
     });
   },
 };
@@ -34,18 +34,18 @@ const tls: Rule<VirtualService> = {
     tls.forEach(({ match, route }, index) => {
       const path = ["tls", index];
       if (match.length === 0) {
-        const hint = "match: [{ sniHosts: […] }]";
-        report({ path, message: "a TLS route needs a match", hint });
+        const hint = "add match: [{ sniHosts: […] }]";
+        report({ path, message: "a TLS route requires a match", hint });
       }
       match.forEach((one, at) => {
         const place = [...path, "match", at];
         checkMatch(place, one, report);
         if (one.sniHosts.length > 0) return;
-        report({ path: place, message: "a TLS match needs `sniHosts`" });
+        report({ path: place, message: "a TLS match requires `sniHosts`" });
       });
       if (route.length > 0) return;
       const hint = isSplit(tls, index) ? SPLIT_HINT : ROUTE;
-      report({ path, message: "the route leads nowhere", hint });
+      report({ path, message: "route has no destination", hint });
     });
   },
 };
@@ -60,12 +60,12 @@ const sniHosts: Rule<VirtualService> = {
     for (const [path, host] of sniHostsOf(spec)) {
       if (!isHost(host)) {
         if (isAddress(host)) continue;
-        report({ path, message: `${quote(host)} cannot be asked for by SNI` });
+        report({ path, message: `invalid SNI host ${quote(host)}` });
       } else if (!spec.hosts.some((one) => isSubsetOf(host, one))) {
         report({
           path,
-          message: `${quote(host)} is none of the hosts of the VirtualService`,
-          hint: `they are ${enumerate(spec.hosts)}`,
+          message: `SNI host ${quote(host)} is not covered by the hosts of the VirtualService`,
+          hint: `its hosts are ${enumerate(spec.hosts)}`,
         });
       }
     }
@@ -78,13 +78,13 @@ const sniAddress: Rule<VirtualService> = {
   check: ({ spec }, report) => {
     for (const [path, host] of sniHostsOf(spec)) {
       if (!isAddress(host) || isWildcardDomain(host)) continue;
-      const message = `clients do not ask for an address (${quote(host)}) by SNI`;
-      report({ path, message, hint: "write the host's name" });
+      const message = `clients do not send an IP address (${quote(host)}) as SNI`;
+      report({ path, message, hint: "use the host name" });
     }
   },
 };
 
-const ROUTE = "route: [{ destination: { host: … } }]";
+const ROUTE = "add route: [{ destination: { host: … } }]";
 
 function* sniHostsOf({ tls }: VirtualService): Iterable<readonly [Path, string]> {
   for (const [index, { match }] of tls.entries()) {
@@ -106,8 +106,8 @@ function checkMatch(
     if (isAddressOrPrefix(subnet)) return;
     report({
       path: [...path, "destinationSubnets", index],
-      message: `${quote(subnet)} is neither an address nor a prefix`,
-      hint: "as 10.0.0.0/8",
+      message: `${quote(subnet)} is neither an IP address nor a CIDR block`,
+      hint: "for example 10.0.0.0/8",
     });
   });
   if (port !== 0) checkPortNumber([...path, "port"], port, report);
@@ -115,5 +115,4 @@ function checkMatch(
   checkGatewayNames([...path, "gateways"], gateways, {}, report);
 }
 
-/** Rules for TCP and TLS routes. */
 export const L4_ROUTE_RULES: readonly Rule<VirtualService>[] = [tcp, tls, sniHosts, sniAddress];

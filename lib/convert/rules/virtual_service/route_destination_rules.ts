@@ -1,5 +1,5 @@
 /**
- * Rules for where routes lead to, of whatever protocol.
+ * Rules for the destinations and weights of HTTP, TCP and TLS routes.
  *
  * @module
  */
@@ -18,8 +18,8 @@ const destinations: Rule<VirtualService> = {
     for (const [path, route] of routesOf(spec)) {
       route.forEach(({ destination }, index) => {
         const at = [...path, index];
-        if (destination === undefined) report({ path: at, message: "it needs a destination" });
-        // Objects made of the Gateway API's routes lead to services of other forms.
+        if (destination === undefined) report({ path: at, message: "destination is required" });
+        // Objects generated from Gateway API routes use other forms of destination.
         else if (!isDerived(metadata)) {
           checkDestination([...at, "destination"], destination, report);
         }
@@ -35,15 +35,15 @@ const weights: Rule<VirtualService> = {
     for (const [path, route] of routesOf(spec)) {
       route.forEach(({ weight }, index) => {
         if (weight >= 0) return;
-        report({ path: [...path, index, "weight"], message: "a weight must not be negative" });
+        report({ path: [...path, index, "weight"], message: "weight must not be negative" });
       });
-      // As a sum of 32 bits, which is what Istio makes.
+      // Istio sums the weights as an int32.
       const total = route.reduce((sum, { weight }) => (sum + weight) | 0, 0);
       if (route.length < 2 || total !== 0) continue;
       report({
         path,
-        message: "all weights are 0, so nothing gets any request",
-        hint: "give each a `weight`: shares, as 80 and 20",
+        message: "all weights are 0, so no destination receives traffic",
+        hint: "give each destination a `weight`, such as 80 and 20",
       });
     }
   },
@@ -55,5 +55,4 @@ function* routesOf({ http, tcp, tls }: VirtualService): Iterable<Placed<Route>> 
   }
 }
 
-/** Rules for the destinations of every route. */
 export const ROUTE_DESTINATION_RULES: readonly Rule<VirtualService>[] = [destinations, weights];

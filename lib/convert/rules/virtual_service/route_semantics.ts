@@ -1,11 +1,11 @@
 /**
- * VirtualServices that Istio makes of the Gateway API's routes: it is laxer with them.
+ * Detects VirtualServices generated from Gateway API routes, which Istio validates less strictly.
  *
  * @module
  */
 import type { Metadata } from "../rule.ts";
 
-/** Whether the object says that it was made of a route of the Gateway API. */
+/** Whether the object is annotated as generated from a Gateway API route. */
 export function isDerived({ annotations }: Metadata): boolean {
   const key = "internal.istio.io/route-semantics";
   return Object.hasOwn(annotations, key) && annotations[key] === "gateway";

@@ -1,5 +1,5 @@
 /**
- * Rules for routes that no request reaches, since those before them take all.
+ * Rules for routes and matches that are shadowed by earlier routes.
  *
  * @module
  */
@@ -12,17 +12,17 @@ import type {
 } from "../../../wire/istio.ts";
 import type { Rule } from "../rule.ts";
 
-/** A route, as far as it is looked at. */
+/** The route fields that these rules use. */
 interface Matched {
   readonly name?: string;
   readonly match: readonly object[];
 }
 
-/** A match that another one before it makes pointless; at `undefined` all of the route. */
+/** A match that an earlier one shadows. If `match` is undefined, the whole route is shadowed. */
 interface Lost {
   readonly route: number;
   readonly match?: number;
-  /** The route before it; undefined: one without matches. */
+  /** Index of the shadowing route, or undefined if that is a catch-all route. */
   readonly by: number | undefined;
 }
 
@@ -36,8 +36,8 @@ const unreachable: Rule<VirtualService> = {
         report({
           path: [key, route],
           message: by === undefined
-            ? "a route before it has no `match` and takes everything"
-            : "routes before it have all of its matches",
+            ? "an earlier route has no `match` and catches all traffic"
+            : "earlier routes already have all of this route's matches",
           hint: "put the route without a match last",
         });
       }
@@ -53,13 +53,13 @@ const ineffective: Rule<VirtualService> = {
       for (const { route, match, by } of lostIn(routes)) {
         if (match === undefined || by === undefined) continue;
         const path = [key, route, "match", match];
-        report({ path, message: `route ${by + 1} has the same match, and comes first` });
+        report({ path, message: `route ${by + 1} has the same match and comes first` });
       }
     }
     for (const { route, match, by } of coveredIn(http)) {
       report({
         path: ["http", route, "match", match, "uri"],
-        message: `route ${by + 1} has a shorter prefix, and comes first`,
+        message: `route ${by + 1} has a shorter prefix and comes first`,
         hint: "put the longer prefix first",
       });
     }
@@ -90,7 +90,7 @@ function lostIn(routes: readonly Matched[]): Lost[] {
   return lost;
 }
 
-/** A match by the prefix of a path, with what else it asks for. */
+/** A URI prefix match and its other conditions. */
 interface ByPrefix {
   readonly route: number;
   readonly match: number;
@@ -110,7 +110,7 @@ function coveredIn(http: readonly HTTPRoute[]) {
   );
 }
 
-/** Those that are not lost already. */
+/** Filters out the matches that are already reported as shadowed. */
 function withoutRepeated(http: readonly HTTPRoute[], all: readonly ByPrefix[]): ByPrefix[] {
   const lost = new Set(lostIn(http).map(({ route, match }) => `${route} ${match}`));
   return all.filter(({ route, match }) => !lost.has(`${route} ${match}`));
@@ -135,7 +135,7 @@ function textOf(match: StringMatch | undefined): string {
   return match?.prefix === undefined || match.prefix === "" ? "" : `prefix ${match.prefix}`;
 }
 
-/** Whether the first one takes everything that the other would, as Istio tells it. */
+/** Whether `one` matches every request that `other` does, by Istio's criteria. */
 function covers(one: ByPrefix, other: ByPrefix): boolean {
   if (!other.prefix.startsWith(one.prefix) || one.port !== other.port) return false;
   if (one.texts.size !== other.texts.size) return false;
@@ -145,5 +145,4 @@ function covers(one: ByPrefix, other: ByPrefix): boolean {
   });
 }
 
-/** Warnings about routes and matches without effect. */
 export const UNREACHABLE_RULES: readonly Rule<VirtualService>[] = [unreachable, ineffective];

@@ -1,5 +1,5 @@
 /**
- * Hosts of VirtualServices, which may be wildcards, held against each other.
+ * Validates and compares VirtualService hosts, which may be wildcards.
  *
  * @module
  */
@@ -8,8 +8,8 @@ import { isWildcardDomain } from "../names.ts";
 const encoder = new TextEncoder();
 
 /**
- * Whether a host may stand in a VirtualService of Gateways. With `sni` also such as Istio makes of
- * services: `outbound_.80_._.api.example.com`.
+ * Whether a host is valid in a VirtualService bound only to Gateways. `sni` also allows the SNI
+ * names that Istio generates for services, such as `outbound_.80_._.api.example.com`.
  */
 export function isGatewayHost(host: string, { sni }: { readonly sni: boolean }): boolean {
   if (!sni || !host.startsWith("outbound_")) return isWildcardDomain(host);
@@ -18,12 +18,12 @@ export function isGatewayHost(host: string, { sni }: { readonly sni: boolean }):
   return parts.length >= 4 && /[0-9]/.test(parts[1]!) && /[a-zA-Z]/.test(parts[3]!);
 }
 
-/** Whether some host fits both. */
+/** Whether some host matches both patterns. */
 export function overlap(one: string, other: string): boolean {
   return isSubsetOf(one, other) || isSubsetOf(other, one);
 }
 
-/** Whether every host that fits the first fits the second. */
+/** Whether every host that matches `one` also matches `other`. */
 export function isSubsetOf(one: string, other: string): boolean {
   if (!other.startsWith("*")) return one === other;
   const end = other.slice(1);

@@ -1,6 +1,6 @@
 /**
- * Rules for a VirtualService as a whole: its hosts, gateways and visibility. What is about its routes
- * stands in `http_route_rules.ts`, `l4_route_rules.ts` and `route_destination_rules.ts`.
+ * VirtualService rules for hosts, gateways and visibility. Route rules are in
+ * `http_route_rules.ts`, `l4_route_rules.ts` and `route_destination_rules.ts`.
  *
  * @module
  */
@@ -32,19 +32,22 @@ const hosts: Rule<VirtualService> = {
   },
 };
 
-/** What is wrong with a host; an address is one to Istio. */
+/** Returns the problem with a host, if any. Istio accepts an IP address as a host. */
 function hostError(host: string, spec: VirtualService) {
   const sni = spec.tls.some(({ match }) => match.some(({ sniHosts }) => sniHosts.length > 0));
   const isHost = isForGateways(spec) ? isGatewayHost(host, { sni }) : isWildcardDomain(host);
   if (!isHost) {
     if (isAddress(host)) return undefined;
-    const hint = "the host of a service in full, or with a wildcard: *.example.com";
-    return { message: host === "" ? "a host is empty" : `${quote(host)} cannot be a host`, hint };
+    const hint = "use a fully qualified service host, or a wildcard such as *.example.com";
+    return {
+      message: host === "" ? "host must not be empty" : `invalid host ${quote(host)}`,
+      hint,
+    };
   }
   if (host !== "*" || isForGateways(spec)) return undefined;
   return {
-    message: "the host * cannot be for sidecars",
-    hint: "name the hosts, or the `gateways` that it is for",
+    message: "host * is not allowed for sidecars",
+    hint: "list specific hosts, or set `gateways`",
   };
 }
 
@@ -57,7 +60,7 @@ const hostsUnique: Rule<VirtualService> = {
   severity: "error",
   check: ({ spec }, report) => {
     const { hosts } = spec;
-    // Of hosts that are wrong Istio makes no more of.
+    // Istio skips this check if any host is invalid.
     if (hosts.some((host) => hostError(host, spec) !== undefined)) return;
     hosts.forEach((host, index) => {
       const earlier = hosts.slice(0, index).find((one) => overlap(one, host));
@@ -65,8 +68,8 @@ const hostsUnique: Rule<VirtualService> = {
       report({
         path: ["hosts", index],
         message: host === earlier
-          ? `${quote(host)} is there twice`
-          : `${quote(host)} and ${quote(earlier)} have hosts in common`,
+          ? `duplicate host ${quote(host)}`
+          : `hosts ${quote(host)} and ${quote(earlier)} overlap`,
         hint: "keep one",
       });
     });
@@ -78,7 +81,11 @@ const routes: Rule<VirtualService> = {
   severity: "error",
   check: ({ spec: { http, tcp, tls } }, report) => {
     if (http.length + tcp.length + tls.length > 0) return;
-    report({ path: [], message: "there is no route", hint: "give `http`, `tls` or `tcp`" });
+    report({
+      path: [],
+      message: "at least one route is required",
+      hint: "add `http`, `tls` or `tcp`",
+    });
   },
 };
 
@@ -91,8 +98,8 @@ const delegate: Rule<VirtualService> = {
       if (spec[key].length === 0) continue;
       report({
         path: [key],
-        message: `without hosts it is one that others delegate to, which has no \`${key}\``,
-        hint: "give it `hosts`, if others do not delegate to it",
+        message: `a VirtualService without hosts is a delegate and cannot have \`${key}\``,
+        hint: "add `hosts` if it is not meant to be a delegate",
       });
     }
   },
@@ -113,13 +120,13 @@ const gatewayForm: Rule<VirtualService> = {
       const found = legacyGatewayName(names);
       if (found === undefined) continue;
       const { index, text, better } = found;
-      const message = `${quote(text)} is a name in the form of old`;
-      report({ path: [...path, index], message, hint: `write ${better}` });
+      const message = `${quote(text)} uses the legacy Gateway name format`;
+      report({ path: [...path, index], message, hint: `use ${better}` });
     }
   },
 };
 
-/** Where Istio warns of names of old: of matches in those of TLS alone. */
+/** Yields the gateway lists that Istio checks for legacy names: top-level and in TLS matches. */
 function* gatewaysIn({ gateways, tls }: VirtualService): Iterable<Placed<readonly string[]>> {
   yield [["gateways"], gateways];
   for (const [index, { match }] of tls.entries()) {
@@ -139,8 +146,8 @@ const claims: Rule<VirtualService> = {
         for (const name of Object.keys(matches).filter(isClaim)) {
           report({
             path: [...path, key, name],
-            message: "claims of tokens can be matched at Gateways only",
-            hint: "name the `gateways`, and not mesh",
+            message: "JWT claims can only be matched on Gateways",
+            hint: "set `gateways` and do not include mesh",
           });
         }
       }
@@ -148,7 +155,6 @@ const claims: Rule<VirtualService> = {
   },
 };
 
-/** Rules for a VirtualService. */
 export const VIRTUAL_SERVICE_RULES: readonly Rule<VirtualService>[] = [
   ...METADATA_RULES,
   hosts,
