@@ -1,18 +1,18 @@
 /**
- * Turns the .proto files into the descriptor that is embedded in the program, and Istio's into interfaces. Run by
- * `deno task proto`; protobufjs's parser is used here alone, never in the program itself.
+ * Generates the embedded descriptor and the Istio interfaces from the .proto files. Run it with
+ * `deno task proto`. The protobufjs parser is used only here, never at run time.
  *
  * @module
  */
 import protobuf from "protobufjs";
 import { buildInterfaces, INTERFACES_FILE } from "./interfaces.ts";
 
-/** Name of the generated module, beside the .proto files. */
+/** File name of the generated module, which is written next to the .proto files. */
 export const DESCRIPTOR_FILE = "descriptor.ts";
 
 /**
- * The text of the generated module for the .proto files under a folder.
- * Throws an Error that names the file where one cannot be parsed, or imports what is not there.
+ * Returns the source of the descriptor module for the .proto files in a folder. Throws an error
+ * that names the file if one cannot be parsed or has a missing import.
  */
 export function buildDescriptor(folder: string): string {
   const json = JSON.stringify(parseFolder(folder).toJSON());
@@ -33,7 +33,7 @@ export function buildDescriptor(folder: string): string {
   ].join("\n");
 }
 
-/** All .proto files under a folder as one reflection root, every type resolved. */
+/** Parses all .proto files in a folder into one fully resolved root. */
 export function parseFolder(folder: string): protobuf.Root {
   const root = new protobuf.Root();
   const paths = protoFiles(folder, "");
@@ -43,7 +43,7 @@ export function parseFolder(folder: string): protobuf.Root {
     try {
       imports = protobuf.parse(text, root, { keepCase: false }).imports ?? [];
     } catch (cause) {
-      throw new Error(`${path} cannot be parsed`, { cause });
+      throw new Error(`cannot parse ${path}`, { cause });
     }
     const missing = imports.filter((name) => !paths.includes(name));
     if (missing.length > 0) throw new Error(`${path} imports ${missing.join(", ")}: no such file`);
@@ -53,14 +53,17 @@ export function parseFolder(folder: string): protobuf.Root {
   return root;
 }
 
-/** protobufjs leaves the underscore before a digit (`consecutive_5xxErrors`); protobuf's JSON has none. */
+/**
+ * Renames fields to their JSON names. protobufjs keeps an underscore before a digit
+ * (`consecutive_5xxErrors`), but protobuf JSON does not.
+ */
 function nameAsJson(scope: protobuf.NamespaceBase): void {
   for (const item of scope.nestedArray) {
     if (!(item instanceof protobuf.Namespace)) continue;
     nameAsJson(item);
     if (!(item instanceof protobuf.Type)) continue;
     for (const field of item.fieldsArray.filter(({ name, jsonName }) => name !== jsonName)) {
-      if (field.partOf) throw new Error(`${field.fullName}: a oneof member cannot be renamed here`);
+      if (field.partOf) throw new Error(`${field.fullName}: cannot rename a oneof member`);
       item.remove(field);
       field.name = field.jsonName;
       item.add(field);
@@ -68,14 +71,14 @@ function nameAsJson(scope: protobuf.NamespaceBase): void {
   }
 }
 
-/** Where a definition is found: its file. */
+/** The package and top-level definitions of a .proto file. */
 export interface ProtoFileNames {
   readonly package: string;
-  /** Names of messages, enums and services at its top. */
+  /** Names of the top-level messages, enums and services. */
   readonly names: readonly string[];
 }
 
-/** What each .proto file under a folder defines, by its path. */
+/** Returns the definitions of each .proto file in a folder, by path. */
 function filesOf(folder: string): Record<string, ProtoFileNames> {
   return Object.fromEntries(
     protoFiles(folder, "").map((path) => {
@@ -93,7 +96,7 @@ function filesOf(folder: string): Record<string, ProtoFileNames> {
   );
 }
 
-/** Paths of the .proto files, relative to `root`, in the order of their names. */
+/** Returns the paths of the .proto files relative to `root`, sorted by name. */
 function protoFiles(root: string, folder: string): string[] {
   const entries = [...Deno.readDirSync(`${root}/${folder}`)];
   entries.sort((a, b) => (a.name < b.name ? -1 : 1));

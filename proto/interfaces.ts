@@ -1,14 +1,17 @@
 /**
- * The interfaces of Istio's objects, made of the .proto files as `descriptor.ts` is.
+ * Generates TypeScript interfaces for Istio's messages from the .proto files.
  *
  * @module
  */
 import protobuf from "protobufjs";
 
-/** Name of the generated module, beside the .proto files. */
+/** File name of the generated module, which is written next to the .proto files. */
 export const INTERFACES_FILE = "istio_messages.ts";
 
-/** The packages whose messages become interfaces. A name that two of them have gets the word before it. */
+/**
+ * The packages to generate interfaces for, each with a prefix for names that occur in more than one
+ * package. Networking names are never prefixed.
+ */
 const PACKAGES = [
   ["istio.networking.v1alpha3", "Networking"],
   ["istio.networking.v1beta1", "Networking"],
@@ -18,7 +21,7 @@ const PACKAGES = [
   ["istio.type.v1beta1", "Type"],
 ] as const;
 
-/** Google's types, by the text of the type that `lib/wire/messages/common.ts` has for them. */
+/** Maps well-known types to their TypeScript types in `lib/wire/messages/common.ts`. */
 const GOOGLE: Readonly<Record<string, string>> = {
   "google.protobuf.Any": "Any",
   "google.protobuf.Duration": "Duration",
@@ -45,7 +48,7 @@ const SCALARS: Readonly<Record<string, string>> = {
 
 type Named = protobuf.Type | protobuf.Enum;
 
-/** The text of the generated module for these definitions. Throws where a field has a type that no interface is made of. */
+/** Returns the source of the interfaces module. Throws if a field has an unsupported type. */
 export function buildInterfaces(root: protobuf.Root): string {
   const names = namesOf(root);
   const body = [...names.keys()].flatMap((type) =>
@@ -84,7 +87,7 @@ function* typesIn(scope: protobuf.NamespaceBase): Generator<Named> {
   }
 }
 
-/** Types within types: `Server.TLSOptions` is `ServerTLSOptions`. */
+/** Flattens a nested type name: `Server.TLSOptions` becomes `ServerTLSOptions`. */
 function nameIn(type: Named, pack: string): string {
   return type.fullName.slice(pack.length + 2).replaceAll(/[._]/g, "");
 }
@@ -120,6 +123,6 @@ function itemOf(field: protobuf.Field, names: ReadonlyMap<Named, string>): strin
     return [...values, "number"].join(" | ");
   }
   const text = GOOGLE[resolvedType.fullName.slice(1)] ?? names.get(resolvedType as Named);
-  if (text === undefined) throw new Error(`${field.fullName}: no interface for its type`);
+  if (text === undefined) throw new Error(`${field.fullName}: unsupported field type`);
   return text;
 }

@@ -1,5 +1,5 @@
 /**
- * Aliases that are also names of other services, as clients that are served by xDS may ask for them.
+ * Finds aliases that shadow a name by which xDS clients look up another service.
  *
  * @module
  */
@@ -8,10 +8,13 @@ import type { Neighbour } from "../model/service.ts";
 import { enumerate } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 
-/** An alias that another service goes by as well. */
+/** An alias is also a name of another service. */
 export const ALIAS_RULE: RuleInfo = { id: "pinnace/alias-taken", severity: "warning" };
 
-/** Aliases that are names which follow from another service's own: NAME, NAME.NAMESPACE, NAME.NAMESPACE.svc, addresses. */
+/**
+ * Reports aliases that equal a derived name of another service: NAME, NAME.NAMESPACE,
+ * NAME.NAMESPACE.svc or one of its addresses.
+ */
 export function checkAliases(
   services: readonly Neighbour[],
 ): { readonly service: number; readonly finding: Finding }[] {
@@ -37,15 +40,15 @@ export function checkAliases(
       service: index,
       finding: toFinding(ALIAS_RULE, `${namespace}/${own}`, [], {
         path: ["aliases", place],
-        message: `the alias ${aliases[place]} is also short for ${enumerate(owners)}, ` +
-          "which clients cannot reach by it any more",
-        hint: "choose an alias that no other service goes by",
+        message: `the alias ${aliases[place]} is also a name of ${enumerate(owners)}, ` +
+          "which clients can no longer reach by that name",
+        hint: "choose an alias that no other service uses",
       }),
     };
   });
 }
 
-/** In small letters. Hosts are left to the conflicts of aliases. */
+/** Returns the names in lower case. Hosts are omitted because `pinnace/same-alias` covers them. */
 function derivedNames({ name, namespace, addresses }: Neighbour): readonly string[] {
   return [
     name,

@@ -1,6 +1,6 @@
 /**
- * What two services, or objects of manifests, cannot both have: a name, a host in one namespace, an
- * alias. Who loads the files knows the places and says which are involved; nothing is merged silently.
+ * Finds services and manifest objects that share a name, an alias, or a host within one namespace.
+ * Duplicates are never merged; the config loader reports them with their file positions.
  *
  * @module
  */
@@ -8,45 +8,43 @@ import { OWN_KINDS, ownNames } from "../model/own_names.ts";
 import type { Service } from "../model/service.ts";
 import type { RuleInfo } from "./rules/rule.ts";
 
-/** What is a conflict. */
 export const CONFLICT_RULES = [
   { id: "pinnace/same-name", severity: "error" },
   { id: "pinnace/same-host", severity: "error" },
   { id: "pinnace/same-alias", severity: "error" },
 ] as const satisfies readonly RuleInfo[];
 
-/** Something that several claim. */
+/** A name, host or alias that has more than one claimant. */
 export interface Conflict {
   readonly rule: (typeof CONFLICT_RULES)[number]["id"];
-  /** What they claim: `namespace/name`, a host, or an alias. */
+  /** The duplicated value: `namespace/name`, a host or an alias. */
   readonly what: string;
-  /** Who claims it, as indexes into the list given, ascending; two or more. */
+  /** Two or more indexes into the input list, ascending. */
   readonly claimants: readonly number[];
-  /** What is wrong, for a finding of any of them. */
+  /** Worded so that it can be reported against any of the claimants. */
   readonly message: string;
 }
 
-/** The part of a service that can conflict with others. */
+/** The fields of a service that can conflict with other services. */
 export type ServiceClaims = Pick<
   Service,
   "name" | "namespace" | "hosts" | "aliases" | "subsets" | "split" | "failover"
 >;
 
-/** What an object of a manifest claims. */
+/** The fields of a manifest object that can conflict with other objects. */
 export interface ObjectClaims {
   readonly kind: string;
   /** `namespace/name`. */
   readonly name: string;
-  /** Of a ServiceEntry; empty otherwise. */
+  /** Empty unless the object is a ServiceEntry. */
   readonly hosts: readonly string[];
 }
 
-/** A service of ours, or an object of a manifest. */
 export type Claims = ServiceClaims | ObjectClaims;
 
 /**
- * Every conflict, in the order in which they were met. Hosts and aliases are compared without regard to
- * capitals. An alias also conflicts with another's host, since clients ask for either in the same way.
+ * Returns all conflicts in the order found. Hosts and aliases are compared case-insensitively. An
+ * alias also conflicts with another claimant's host, because clients look up both in the same way.
  */
 export function conflicts(claimants: readonly Claims[]): Conflict[] {
   const objects = new Claimed();
@@ -72,19 +70,19 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
       const [kind, what] = key.split(" ");
       const who = whoOf(indexes);
       const named = kind === "ServiceEntry" && who.endsWith("services");
-      const message = named ? `${who} are named ${what}` : `${who} come to a ${kind} named ${what}`;
+      const message = named ? `${who} are named ${what}` : `${who} produce a ${kind} named ${what}`;
       return { rule: "pinnace/same-name", what: what!, claimants: indexes, message };
     }),
     ...hosts.shared().map(([key, indexes]): Conflict => {
       const [namespace, host] = key.split(" ");
-      const message = `${whoOf(indexes)} of namespace ${namespace} have the host ${host}`;
+      const message = `${whoOf(indexes)} in namespace ${namespace} have the host ${host}`;
       return { rule: "pinnace/same-host", what: host!, claimants: indexes, message };
     }),
     ...aliases.shared().map(([what, indexes]): Conflict => ({
       rule: "pinnace/same-alias",
       what,
       claimants: indexes,
-      message: `${whoOf(indexes)} answer to the name ${what}`,
+      message: `${whoOf(indexes)} use the name ${what}`,
     })),
   ];
 }
@@ -106,7 +104,7 @@ function namespaceOf(claims: Claims): string {
   return "kind" in claims ? claims.name.slice(0, claims.name.indexOf("/")) : claims.namespace;
 }
 
-/** Who claims what. Made for very many claims of which nearly all are of one service alone. */
+/** Maps keys to their claimants. Optimized for many keys, nearly all with a single claimant. */
 class Claimed {
   readonly #first = new Map<string, number>();
   readonly #shared = new Map<string, Set<number>>();
@@ -121,7 +119,7 @@ class Claimed {
     else this.#share(key, first, index);
   }
 
-  /** A further claim of what is claimed already; nothing if it is not. */
+  /** Adds a claimant only if the key is already claimed. */
   join(key: string, index: number): void {
     const first = this.#first.get(key);
     if (first !== undefined) this.#share(key, first, index);

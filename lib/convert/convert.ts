@@ -1,6 +1,6 @@
 /**
- * From a service to the resources that sinks get: labels that cannot be are dropped, rules are run, and
- * what has no error is encoded. Pure: the same service gives the same bytes everywhere.
+ * Converts a service to Istio resources: drops invalid labels, runs the validation rules and
+ * encodes the result if there are no errors. The same service always produces the same bytes.
  *
  * @module
  */
@@ -28,29 +28,28 @@ import { toDestinationRules, toVirtualService } from "./traffic.ts";
 
 export { encodeResource } from "./encode_resource.ts";
 
-/** One object that a service became. */
+/** One Istio object generated from a service. */
 export interface Converted {
   readonly kind: OwnKind;
   readonly resource: Resource;
 }
 
-/** What a service came to. */
 export interface Conversion {
-  /** The ServiceEntry. Absent where any finding is an error. */
+  /** The ServiceEntry. Absent if any finding is an error. */
   readonly resource?: Resource;
-  /** Every object, the ServiceEntry first; none where any finding is an error. */
+  /** All generated objects, ServiceEntry first. Empty if any finding is an error. */
   readonly resources: readonly Converted[];
   /** Paths are relative to the service. */
   readonly findings: readonly Finding[];
 }
 
-/** What the codec cannot take, and no other rule names. */
+/** The codec rejected a value that no other rule caught. */
 export const ENCODING_RULE: RuleInfo = { id: "pinnace/encoding", severity: "error" };
 
-/** The objects of a service, each an encoded `istio.mcp.v1alpha1.Resource`, and what there is to say about it. */
+/** Validates a service and encodes each of its objects as an `istio.mcp.v1alpha1.Resource`. */
 export function convertService(service: Service): Conversion {
   const { service: clean, findings: dropped } = dropLabels(service);
-  // Endpoints that drain are none of the mesh's business, but have to be right all the same.
+  // Draining endpoints are not served to the mesh, but they must still be valid.
   const message = toServiceEntry(clean);
   const subject = { metadata: clean, spec: completeServiceEntry(message) };
   const found = withoutReplaced(SERVICE_ENTRY_RULES, runRules(SERVICE_ENTRY_RULES, subject));
@@ -74,7 +73,10 @@ export function convertService(service: Service): Conversion {
   }
 }
 
-/** The objects that direct traffic. They have the labels of the service, so that who is given it gets them too. */
+/**
+ * Encodes the VirtualService and DestinationRules. They inherit the service's labels so that every
+ * peer that receives the service also receives them.
+ */
 function encodeRules(service: Service, endpoints: readonly Endpoint[]): Converted[] {
   const { name, namespace, labels } = service;
   const encode = (kind: OwnKind, own: string, body: Any): Converted => ({

@@ -1,6 +1,6 @@
 /**
- * Endpoints that drain, for Istio, which knows no such thing: they are left out of the ServiceEntry, so
- * that nothing new is sent to them; what they have goes on.
+ * Implements `drain` for Istio, which has no such field. Draining endpoints are omitted from the
+ * ServiceEntry, so they get no new traffic while existing connections continue.
  *
  * @module
  */
@@ -10,10 +10,13 @@ import type { Endpoint, Service } from "../model/service.ts";
 import { enumerate } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 
-/** Endpoints that drain and stay in service, since too few would be left. */
+/** Draining endpoints stay in service because too few others would remain. */
 export const DRAIN_RULE: RuleInfo = { id: "pinnace/drain-ignored", severity: "warning" };
 
-/** The endpoints that a mesh is told of (those of the service itself where none drains), and what there is to say of it. */
+/**
+ * Returns the endpoints to serve to the mesh, and a warning if `drain` had to be ignored. Returns
+ * the service's own array if no endpoint is draining.
+ */
 export function endpointsInService(
   service: Service,
 ): { readonly endpoints: readonly Endpoint[]; readonly findings: readonly Finding[] } {
@@ -32,7 +35,7 @@ export function endpointsInService(
 
 type Subset = readonly [name: string, labels: Readonly<Record<string, string>>];
 
-/** Subsets that `split` sends traffic to and of which every endpoint drains. */
+/** Returns the subsets that receive traffic from `split` and have only draining endpoints. */
 function drainedSubsets({ subsets = {}, split = {}, endpoints }: Service): readonly Subset[] {
   return Object.entries(subsets).filter(([name, labels]) => {
     if ((split[name] ?? 0) === 0) return false;
@@ -49,12 +52,12 @@ function ignoredFinding(service: Service, draining: readonly Endpoint[]): Findin
   return toFinding(DRAIN_RULE, nameOf(service), [], {
     path: ["endpoints", index, "drain"],
     message: isAll
-      ? "every endpoint drains, so all of them stay in service"
-      : `${staying} of ${endpoints.length} endpoints do not drain, which is less than ` +
-        `\`minHealthy\` (${percent(minHealthy)}), so all of them stay in service`,
+      ? "all endpoints are draining, so they all stay in service"
+      : `${staying} of ${endpoints.length} endpoints are not draining, which is below ` +
+        `\`minHealthy\` (${percent(minHealthy)}), so all endpoints stay in service`,
     hint: isAll
-      ? "add endpoints that do not, or take the service out"
-      : "add endpoints, or let fewer drain at a time",
+      ? "add an endpoint that is not draining, or remove the service"
+      : "add endpoints, or drain fewer at a time",
   });
 }
 
@@ -62,9 +65,9 @@ function subsetFinding(service: Service, names: readonly string[]): Finding {
   const plural = names.length === 1 ? "subset" : "subsets";
   return toFinding(DRAIN_RULE, nameOf(service), [], {
     path: ["split", names[0]!],
-    message: `every endpoint of the ${plural} ${enumerate(names)} drains, and \`split\` sends ` +
+    message: `all endpoints of ${plural} ${enumerate(names)} are draining, but \`split\` sends ` +
       "traffic there, so these endpoints stay in service",
-    hint: "give what drains the weight 0 under `split`",
+    hint: "set the weight of each draining subset to 0 in `split`",
   });
 }
 

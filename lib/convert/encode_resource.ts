@@ -1,6 +1,6 @@
 /**
- * Resources as bytes. Whoever encodes one, out of a service or out of what another source sent, does
- * it here, so that equal content has equal versions and equal bytes.
+ * Encodes resources as bytes. Local services and resources from remote sources all go through this
+ * module, so equal content always has the same version and bytes.
  *
  * @module
  */
@@ -9,19 +9,22 @@ import { contentHash } from "../wire/hash.ts";
 import { type Any, mcpResourceCodec, type StringMap, type Timestamp } from "../wire/messages.ts";
 import type { Metadata } from "./rules/rule.ts";
 
-/** 2020-01-01T00:00:00Z: a time that never moves, for resources that have none of their own. */
+/** The fixed creation time (2020-01-01T00:00:00Z) of resources that do not specify one. */
 export const CREATE_TIME: Timestamp = { seconds: 1577836800, nanos: 0 };
 
-/** Whether a resource has a time of its own. */
+/** Whether a creation time differs from the default, {@link CREATE_TIME}. */
 export function isOwnTime({ seconds, nanos }: Timestamp): boolean {
   return Number(seconds) !== CREATE_TIME.seconds || nanos !== 0;
 }
 
 /**
- * A resource of this body. Its version says content only: body, labels and annotations, and with
- * `timeCounts` a time of its own. That is for times that a person wrote, since of rival objects the
- * oldest is followed; other sources may stamp each push anew.
- * Throws `WireError` for what the wire cannot hold.
+ * Encodes a resource. Its version is a hash of the body, labels and annotations.
+ *
+ * With `timeCounts`, the version also covers an explicit creation time. Set it for times from a
+ * manifest, because the oldest of several conflicting objects wins. Leave it unset for remote
+ * sources, which may change the timestamp on every push.
+ *
+ * Throws `WireError` if a value cannot be encoded.
  */
 export function encodeResource(
   metadata: Metadata,
@@ -42,7 +45,7 @@ export function encodeResource(
   return { name, version, bytes };
 }
 
-/** Pairs in the order of their keys: unlike an object, an array keeps that order for numeric keys as well. */
+/** Serializes maps as pairs sorted by key. An object would reorder numeric keys. */
 function mapsText(...maps: readonly StringMap[]): string {
   return JSON.stringify(
     maps.map((map) => Object.keys(map).sort().map((key) => [key, map[key]])),

@@ -1,11 +1,13 @@
 /**
- * `failover` for Istio. Its own failover goes from a client's locality to others; an order that is the
- * same for every client it knows by labels alone (`failoverPriority`): of a list of labels, the more of
- * them an endpoint has, counted from the first on, the sooner it is used. So endpoints get labels of ours,
- * the first to be used all of them, the next one less, and the last none.
+ * Implements `failover` for Istio.
  *
- * Istio heeds priorities only beside an `outlierDetection`. Ours leaves out what cannot be connected
- * to; an endpoint that answers with errors stays.
+ * Istio's locality failover is relative to the client. The only way to give all clients the same
+ * order is `failoverPriority`, a list of labels: the longer the prefix of that list an endpoint
+ * matches, the higher its priority. Endpoints therefore get generated labels: all of them for the
+ * highest priority, one fewer for the next, and none for the lowest.
+ *
+ * Istio applies priorities only if `outlierDetection` is set. The generated policy ejects endpoints
+ * on connection failures but not on error responses.
  *
  * @module
  */
@@ -14,12 +16,15 @@ import { FAILOVER_LABEL } from "../model/own_names.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 import type { Partially, TrafficPolicy } from "../wire/messages.ts";
 
-/** Failures to connect in a row after which an endpoint is left out for a while, as is Envoy's default. */
+/** Consecutive connection failures before an endpoint is ejected. This is Envoy's default. */
 const FAILURES = 5;
 
 const LABEL_VALUE = "true";
 
-/** The endpoints with the labels that {@link failoverPolicy} speaks of; the same ones without `failover`. */
+/**
+ * Adds the labels that {@link failoverPolicy} refers to. Returns the input array if `failover` is
+ * not set.
+ */
 export function withFailoverLabels(
   endpoints: readonly Endpoint[],
   { failover }: Pick<Service, "failover">,
@@ -35,7 +40,10 @@ export function withFailoverLabels(
   });
 }
 
-/** The policy that puts these endpoints (those that the mesh is told of) in order; undefined where all come first. */
+/**
+ * Returns the traffic policy that prioritizes the served endpoints, or undefined if they all have
+ * the highest priority.
+ */
 export function failoverPolicy(
   endpoints: readonly Endpoint[],
   { failover, minHealthy = 0 }: Pick<Service, "failover" | "minHealthy">,
@@ -61,7 +69,7 @@ export function failoverPolicy(
   };
 }
 
-/** The first `count` labels. */
+/** Returns the names of the first `count` failover labels. */
 function labelNames(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${FAILOVER_LABEL}${index + 1}`);
 }

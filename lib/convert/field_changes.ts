@@ -1,25 +1,27 @@
 /**
- * What differs between two objects as people write them, field by field.
+ * Computes a field-by-field diff of two objects in manifest form.
  *
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Json, JsonObject } from "../wire/proto_json.ts";
 
-/** One field that differs. */
 export interface FieldChange {
-  /** For example `spec.ports[0].number`; of items of lists the place in the new list, or in the old one where it is gone. */
+  /**
+   * For example `spec.ports[0].number`. An index refers to the new list, or to the old list if the
+   * item was removed.
+   */
   readonly path: string;
-  /** Absent: it is new. */
+  /** Absent if the field was added. */
   readonly old?: Json;
-  /** Absent: it is gone. */
+  /** Absent if the field was removed. */
   readonly new?: Json;
 }
 
 /**
- * The fields of two objects that differ, each at the deepest place that says it. Items of lists are held
- * against each other by what names them (`name`, `address`, `host`, …), so that one more at the front is
- * one item more. A list whose items changed places is shown whole.
+ * Returns the fields that differ, each at the deepest possible path. List items are matched by an
+ * identifying field (`name`, `address`, `host`, …), so an insertion at the front is a single
+ * change. A reordered list is reported as a whole.
  */
 export function fieldChanges(before: JsonObject, after: JsonObject): FieldChange[] {
   const changes: FieldChange[] = [];
@@ -53,7 +55,7 @@ function own(object: JsonObject, key: string): Json | undefined {
   return Object.hasOwn(object, key) ? object[key] : undefined;
 }
 
-/** A key as it is added to a path; what could be mistaken there is in brackets and quotes. */
+/** Formats a key as a path segment. Ambiguous keys are quoted in brackets. */
 function step(key: string, path: string): string {
   if (!/^[A-Za-z_][\w-]*$/.test(key)) return `[${JSON.stringify(key)}]`;
   return path === "" ? key : `.${key}`;
@@ -67,12 +69,12 @@ function compareLists(before: readonly Json[], after: readonly Json[], place: Pl
   while (tail < left && isDeepStrictEqual(before.at(-1 - tail), after.at(-1 - tail))) tail++;
   const had = indexes(from, before.length - tail);
   const has = indexes(from, after.length - tail);
-  // A single item in place of a single one is that item changed, whatever it is named by.
+  // One item replaced by one item counts as an edit, even if its identifying field changed.
   const pairs = had.length === 1 && has.length === 1
     ? [[had[0]!, has[0]!] as const]
     : pairsOf(before, after, had, has);
   const { path, changes } = place;
-  // Of routes the first that matches counts, so their order is no small thing.
+  // Order matters because the first matching route wins.
   const isMoved = pairs.some(([, j], at) => at > 0 && j < pairs[at - 1]![1]);
   if (isMoved) return void changes.push({ path, old: before, new: after });
   const [paired, pairedNow] = [new Set(pairs.map(([i]) => i)), new Set(pairs.map(([, j]) => j))];
@@ -89,7 +91,7 @@ function indexes(from: number, to: number): number[] {
   return Array.from({ length: Math.max(0, to - from) }, (_, i) => from + i);
 }
 
-/** Which items are the same one, in the order of the old list. */
+/** Matches old and new items by identity. Returns index pairs in the order of the old list. */
 function pairsOf(
   before: readonly Json[],
   after: readonly Json[],
@@ -110,7 +112,7 @@ function pairsOf(
   });
 }
 
-/** Fields that name an item of a list, the one that says most first. */
+/** Fields that identify a list item, most specific first. */
 const NAMING = ["name", "address", "host", "number", "destination"];
 
 function identityOf(item: Json): string {

@@ -1,6 +1,6 @@
 /**
- * Labels and annotations that no sink would take. They are left out, and the person is told: one bad
- * label should not keep a service from its clients.
+ * Drops labels and annotations that a sink would reject, with a warning for each. One invalid label
+ * should not prevent a service from being served.
  *
  * @module
  */
@@ -24,13 +24,16 @@ import {
   toFinding,
 } from "./rules/rule.ts";
 
-/** A label of a service or of an endpoint that is left out. */
+/** An invalid service or endpoint label was dropped. */
 export const LABEL_RULE: RuleInfo = { id: "pinnace/label", severity: "warning" };
 
-/** An annotation of a service that is left out. */
+/** An invalid service annotation was dropped. */
 export const ANNOTATION_RULE: RuleInfo = { id: "pinnace/annotation", severity: "warning" };
 
-/** The service without what no sink would take (itself, if there was none), and what was left out. */
+/**
+ * Returns the service without its invalid labels and annotations, and findings for those dropped.
+ * Returns the same service object if all are valid.
+ */
 export function dropLabels(service: Service): { service: Service; findings: readonly Finding[] } {
   const dropped = new Dropped(`${service.namespace}/${service.name}`);
   const labels = dropped.labels(service.labels, ["labels"], KUBERNETES);
@@ -43,19 +46,18 @@ export function dropLabels(service: Service): { service: Service; findings: read
   return { service: { ...service, labels, annotations, endpoints }, findings: dropped.findings };
 }
 
-/** Who judges keys and values. */
 interface PushValidator {
   readonly isKey: (key: string) => boolean;
   readonly isValue: (value: string) => boolean;
 }
 
-/** Labels of an object, as the Kubernetes API takes them. */
+/** Kubernetes API syntax, for object labels. */
 const KUBERNETES: PushValidator = { isKey: isQualifiedName, isValue: isLabelValue };
 
-/** Labels of an endpoint, as Istio's validation takes them. */
+/** Istio's syntax, for endpoint labels. */
 const ISTIO: PushValidator = { isKey: isIstioTagKey, isValue: isIstioTagValue };
 
-/** Collects what was left out. */
+/** Filters labels and annotations, and collects findings for the dropped ones. */
 class Dropped {
   count = 0;
   readonly #subject: string;
@@ -85,7 +87,7 @@ class Dropped {
     return this.#filter(annotations, (key) => {
       if (isQualifiedName(key.toLowerCase())) return true;
       const path = ["annotations", key];
-      const message = `${quote(key)} cannot be the key of an annotation; it is left out`;
+      const message = `dropping annotation with invalid key ${quote(key)}`;
       this.#add(ANNOTATION_RULE, { path, message, hint: KEY_HINT });
       return false;
     });
@@ -106,19 +108,19 @@ class Dropped {
   }
 }
 
-const KEY_HINT = "write name or example.com/name; letters, digits, '-', '_' and '.', 63 at most";
+const KEY_HINT = "use name or example.com/name; at most 63 letters, digits, '-', '_' and '.'";
 
 function labelProblem(key: string, value: string, goodKey: boolean, path: Path): Problem {
   if (!goodKey) {
-    const message = `${quote(key)} cannot be the key of a label; the label is left out`;
+    const message = `dropping label with invalid key ${quote(key)}`;
     return { path, message, hint: KEY_HINT };
   }
   const suggestion = suggestLabelValue(value);
   return {
     path,
-    message: `${quote(value)} cannot be the value of a label; the label is left out`,
-    hint: suggestion === undefined ? VALUE_HINT : `write ${suggestion} (${VALUE_HINT})`,
+    message: `dropping label with invalid value ${quote(value)}`,
+    hint: suggestion === undefined ? VALUE_HINT : `use ${suggestion} (${VALUE_HINT})`,
   };
 }
 
-const VALUE_HINT = "letters, digits, '-', '_' and '.', 63 at most";
+const VALUE_HINT = "at most 63 letters, digits, '-', '_' and '.'";

@@ -1,12 +1,12 @@
 /**
- * Checks over all services that need not run again when only endpoints changed, as in most edits.
+ * Caches checks across all services. Most edits change only endpoints, which these checks ignore.
  *
  * @module
  */
 
 /**
- * `check`, answered from the last call where the list is the same, item for item, in all that `outline`
- * gives of an item. That has to hold all that `check` reads.
+ * Wraps `check` so that it reuses its last result if every item has the same `project` value as in
+ * the last call. `project` must return everything that `check` reads from an item.
  */
 export function memoize<T, R>(
   check: (items: readonly T[]) => R,

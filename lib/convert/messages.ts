@@ -1,18 +1,18 @@
 /**
- * ServiceEntry and WorkloadEntry in the two forms of conversion: as short as the wire codec takes
- * them (what has its default is left out), and complete, as rules read them.
+ * Expands sparse ServiceEntry and WorkloadEntry messages, which the codec accepts, into the
+ * complete form that validation rules read.
  *
  * @module
  */
 import type { Partially, ServiceEntry, ServiceEntryPort, WorkloadEntry } from "../wire/messages.ts";
 
-/** Every `ServiceEntry.Resolution`, by name. */
+/** The `ServiceEntry.Resolution` enum names. */
 export const RESOLUTIONS = ["NONE", "STATIC", "DNS", "DNS_ROUND_ROBIN", "DYNAMIC_DNS"] as const;
 
-/** Every `ServiceEntry.Location`, by name. */
+/** The `ServiceEntry.Location` enum names. */
 export const LOCATIONS = ["MESH_EXTERNAL", "MESH_INTERNAL"] as const;
 
-/** The message with every default filled in. */
+/** Fills in the default of every omitted field. */
 export function completeServiceEntry(message: Partially<ServiceEntry>): ServiceEntry {
   const { workloadSelector } = message;
   return {
@@ -30,7 +30,7 @@ export function completeServiceEntry(message: Partially<ServiceEntry>): ServiceE
   };
 }
 
-/** The message with every default filled in. */
+/** Fills in the default of every omitted field. */
 export function completeWorkloadEntry(message: Partially<WorkloadEntry>): WorkloadEntry {
   return {
     address: message.address ?? "",
@@ -52,7 +52,9 @@ function completePort(port: Partially<ServiceEntryPort>): ServiceEntryPort {
   };
 }
 
-/** A map never holds undefined in practice: the type merely allows a whole message to be partial. */
+/**
+ * The cast is safe: map values are typed as possibly undefined only because `Partially` is deep.
+ */
 function completeMap<V>(
   map: Readonly<Record<string, V | undefined>> | undefined,
 ): Readonly<Record<string, V>> {

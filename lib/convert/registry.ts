@@ -1,5 +1,5 @@
 /**
- * Every rule of conversion, for whoever explains findings: docs/rules.md has a section on each.
+ * Lists all conversion rules. Each has a section in docs/rules.md.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { TRAFFIC_RULES } from "./rules/traffic_rules.ts";
 import { TCP_PORT_RULE } from "./together.ts";
 import { WILDCARD_RULE } from "./wildcards.ts";
 
-/** Every rule once, sorted by name. */
+/** All rules, deduplicated and sorted by id. */
 export const RULES: readonly RuleInfo[] = [
   ...new Map<string, RuleInfo>(
     [

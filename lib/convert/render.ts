@@ -1,5 +1,5 @@
 /**
- * A resource as people and `kubectl` write it: apiVersion, kind, metadata, spec.
+ * Renders a resource as a Kubernetes manifest: apiVersion, kind, metadata and spec.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
 import { type JsonObject, messageJson, timeText } from "../wire/proto_json.ts";
 import { isOwnTime } from "./encode_resource.ts";
 
-/** An Istio object in the form of the Kubernetes API. Keys stand in the order in which they are to be written. */
+/** An Istio object in Kubernetes API form. Keys are in output order. */
 export interface RenderedObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -18,7 +18,7 @@ export interface RenderedObject {
     readonly namespace?: string;
     readonly labels?: StringMap;
     readonly annotations?: StringMap;
-    /** Absent where it has no time of its own. */
+    /** Absent if the resource has the default creation time. */
     readonly creationTimestamp?: string;
   };
   readonly spec: JsonObject;
@@ -26,36 +26,39 @@ export interface RenderedObject {
 
 const TYPE_PREFIX = "type.googleapis.com/";
 
-/** Fields that people write before the others of their kind; those come in the order of their numbers. */
+/** Fields to render first, by kind. The others follow in field number order. */
 const FIRST: { readonly [kind: string]: readonly string[] } = {
   ServiceEntry: [
     ...["hosts", "addresses", "ports", "location", "resolution", "endpoints", "workloadSelector"],
   ],
 };
 
-/** Fields that are shown with their defaults too. */
+/** Fields that are rendered even when they have their default value. */
 const ALWAYS: { readonly [kind: string]: JsonObject } = {
   ServiceEntry: { location: "MESH_EXTERNAL", resolution: "NONE" },
 };
 
 /**
- * Decodes a resource (an `istio.mcp.v1alpha1.Resource`) and gives it the form of the Kubernetes API, in
- * the newest served version: the JSON that Istio reads back to the same message, without what has its
- * default, but for a ServiceEntry's location and resolution, which always show. Throws `WireError` for
- * bytes that are no such resource, `TypeError` for a body of no kind of ours, or with fields that are not
- * known here.
+ * Decodes an `istio.mcp.v1alpha1.Resource` and renders it in the newest served API version. Istio
+ * parses the JSON back to the same message. Default values are omitted, except for a ServiceEntry's
+ * location and resolution.
+ *
+ * Throws `WireError` if the bytes are malformed, and `TypeError` if the body has an unsupported
+ * kind or unknown fields.
  */
 export function renderResource(resource: Resource): RenderedObject {
   const { metadata, body } = mcpResourceCodec.decode(resource.bytes);
   const message = body?.typeUrl.replace(TYPE_PREFIX, "");
   const kind = KINDS.find((k) => k.message === message);
   if (body === undefined || kind === undefined) {
-    throw new TypeError(`the body of ${resource.name} cannot be shown: ${message ?? "none"}`);
+    throw new TypeError(
+      `cannot render ${resource.name}: unsupported body type ${message ?? "none"}`,
+    );
   }
   const { json, unknownBytes } = messageJson(kind.message, body.value);
-  // What is not known is skipped in reading, and must not look as if it were not there.
+  // Decoding skips unknown fields. Fail rather than render an incomplete object.
   if (unknownBytes > 0) {
-    throw new TypeError(`the body of ${resource.name} cannot be shown: it has fields unknown here`);
+    throw new TypeError(`cannot render ${resource.name}: its body has unknown fields`);
   }
   const [name, namespace] = resource.name.split("/").reverse();
   const time = metadata?.createTime;

@@ -1,15 +1,14 @@
 /**
- * Service → ServiceEntry. Pure: fields that have their default are left out, lists keep the order in
- * which they were written (the order of hosts, ports and endpoints is the person's, and a sink shows it
- * as it stands in the file), and maps go by reference, since the wire codec sorts them. So the bytes are
- * the same on every instance.
+ * Converts a service to a ServiceEntry, with identical bytes on every instance. Default values are
+ * omitted. Hosts, ports and endpoints keep their order from the file, which is how sinks display
+ * them. Maps are passed by reference because the codec sorts them.
  *
  * @module
  */
 import type { Endpoint, Service, ServicePort } from "../model/service.ts";
 import type { Partially, ServiceEntry, ServiceEntryPort, WorkloadEntry } from "../wire/messages.ts";
 
-/** The `istio.networking.v1alpha3.ServiceEntry` of a service, as the wire codec takes it. */
+/** Returns the sparse `istio.networking.v1alpha3.ServiceEntry` for a service. */
 export function toServiceEntry(service: Service): Partially<ServiceEntry> {
   const { hosts, addresses, ports, endpoints, workloadSelector, exportTo, subjectAltNames } =
     service;
@@ -28,7 +27,7 @@ export function toServiceEntry(service: Service): Partially<ServiceEntry> {
   return message;
 }
 
-/** The `istio.networking.v1alpha3.WorkloadEntry` of an endpoint. */
+/** Returns the sparse `istio.networking.v1alpha3.WorkloadEntry` for an endpoint. */
 export function toWorkloadEntry(endpoint: Endpoint): Partially<WorkloadEntry> {
   const { address, ports, labels, network, locality, weight, serviceAccount } = endpoint;
   const message: Mutable<Partially<WorkloadEntry>> = {};
@@ -43,16 +42,16 @@ export function toWorkloadEntry(endpoint: Endpoint): Partially<WorkloadEntry> {
 }
 
 /**
- * The endpoints with the ports that follow from `targetPort`. An Istio up to 1.7, so every Pilot that is
- * an MCP sink, does not know `targetPort` and would send to the service's own port; an endpoint's
- * `ports` mean the same to all of them.
+ * Copies `targetPort` into each endpoint's `ports`. Istio 1.7 and earlier, which includes every
+ * Pilot that is an MCP sink, ignores `targetPort` and would use the service port. All versions
+ * honour endpoint `ports`.
  */
 function withTargetPorts({ ports, endpoints }: Service): readonly Endpoint[] {
   const targets = ports.filter(({ targetPort }) => targetPort !== undefined);
   if (targets.length === 0) return endpoints;
   const targetOf = ({ name, targetPort, number }: ServicePort) => [name, targetPort ?? number];
   return endpoints.map((endpoint) => {
-    if (endpoint.address.startsWith("unix://")) return endpoint; // has no ports
+    if (endpoint.address.startsWith("unix://")) return endpoint; // Unix sockets have no ports.
     const implied = isEmpty(endpoint.ports) ? ports : targets;
     return {
       ...endpoint,

@@ -1,6 +1,6 @@
 /**
- * What is wrong with services only together: plain TCP ports that a sidecar cannot tell apart, aliases
- * that are names of others, wildcards under which others are.
+ * Checks that span several services: plain TCP ports that a sidecar cannot distinguish, aliases
+ * that shadow other services, and wildcard hosts that cover other services.
  *
  * @module
  */
@@ -13,24 +13,25 @@ import { isTcp, isTls, parseProtocol } from "./rules/protocols.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 import { checkWildcards } from "./wildcards.ts";
 
-/** A finding about one of the services that were looked at together. */
 export interface ServiceFinding {
-  /** Index into the list given. */
+  /** Index into the input list. */
   readonly service: number;
-  /** Its path is relative to that service. */
+  /** The path is relative to the service. */
   readonly finding: Finding;
 }
 
-/** Two services take the same plain TCP port of the same, or of no, address. */
+/** Two services use the same plain TCP port, with overlapping addresses or both without any. */
 export const TCP_PORT_RULE: RuleInfo = { id: "pinnace/tcp-port-taken", severity: "warning" };
 
-/** Findings for one port number; what is beyond is counted in the last. */
+/** Maximum findings per port number. The last finding includes a count of the rest. */
 export const FINDINGS_PER_PORT = 10;
 
 /**
- * Warnings that concern several services, of ports, aliases and wildcards. A sidecar listens for a plain TCP port on the service's
- * addresses, or on 0.0.0.0 where it has none; of two services that come to the same, one gets nothing.
- * Only services that some namespace sees both of are held against each other. Time grows with n log n.
+ * Returns warnings about ports, aliases and wildcards across services. Runs in O(n log n).
+ *
+ * A sidecar listens for a plain TCP port on the service's addresses, or on 0.0.0.0 if it has none.
+ * If two services map to the same listener, one gets no traffic. Two services are compared only if
+ * some namespace can see both.
  */
 export function checkTogether(services: readonly Neighbour[]): ServiceFinding[] {
   return [...checkPorts(services), ...checkAliases(services), ...checkWildcards(services)];
@@ -56,7 +57,7 @@ interface Claim {
   readonly portIndex: number;
 }
 
-/** A claim that is too late, the one before it, and what both want. */
+/** A claim, the earlier claim that it conflicts with, and the address in conflict. */
 interface Clash {
   readonly claim: Claim;
   readonly earlier: Claim;
@@ -72,7 +73,7 @@ function checkPort(claims: readonly Claim[]): ServiceFinding[] {
   const more = clashes.length - findings.length;
   if (more <= 0) return findings;
   const last = findings.pop()!;
-  const message = `${last.finding.message} (and ${more} more clashes on this port)`;
+  const message = `${last.finding.message} (and ${more} more conflicts on this port)`;
   return [...findings, { ...last, finding: { ...last.finding, message } }];
 }
 
@@ -83,14 +84,14 @@ function describe({ claim, earlier, address }: Clash): ServiceFinding {
   const finding = toFinding(TCP_PORT_RULE, `${service.namespace}/${service.name}`, [], {
     path: ["ports", portIndex],
     message: address === ""
-      ? `TCP port ${port} without an address is taken by ${other} already`
-      : `TCP port ${port} of ${address} is taken by ${other} already`,
-    hint: "a sidecar sends all of it to one of the two; give each addresses or a port of its own",
+      ? `TCP port ${port} without an address is already used by ${other}`
+      : `TCP port ${port} on ${address} is already used by ${other}`,
+    hint: "sidecars send all traffic to one of the two; give each its own addresses or port",
   });
   return { service: index, finding };
 }
 
-/** Each claim of 0.0.0.0 clashes with the first one that someone sees together with it. */
+/** Pairs each claim on 0.0.0.0 with the first earlier claim visible from the same namespace. */
 function clashesOfWildcards(claims: readonly Claim[]): Clash[] {
   const seen = new Audience();
   return claims.flatMap((claim) => {
@@ -105,7 +106,10 @@ interface RangeClaim {
   readonly claim: Claim;
 }
 
-/** Of two prefixes one holds the other or they have nothing in common: what holds a range is a short stack. */
+/**
+ * Finds overlapping address ranges. Two CIDR prefixes are either nested or disjoint, so a short
+ * stack holds all ranges that enclose the current one.
+ */
 function clashesOfRanges(claims: readonly Claim[]): Clash[] {
   const ranges = claims.flatMap(rangesOf);
   ranges.sort(({ range: a, claim: { index: i } }, { range: b, claim: { index: j } }) =>
@@ -135,15 +139,15 @@ function rangesOf(claim: Claim): RangeClaim[] {
   });
 }
 
-/** Who was seen by which namespace. */
+/** Records the first claim visible from each namespace. */
 class Audience {
-  /** The first service that every namespace sees. */
+  /** The first claim visible from every namespace. */
   #everywhere: Claim | undefined;
-  /** The first service that anyone sees at all. */
+  /** The first claim visible from any namespace. */
   #anywhere: Claim | undefined;
   readonly #byNamespace = new Map<string, Claim>();
 
-  /** Another service, remembered before, that some namespace sees together with this one. */
+  /** Returns a recorded claim by another service that shares a viewing namespace with this one. */
   find({ index, service }: Claim): Claim | undefined {
     const audience = audienceOf(service);
     const candidates = audience === "*"
@@ -152,7 +156,7 @@ class Audience {
     return candidates.find((claim) => claim !== undefined && claim.index !== index);
   }
 
-  /** As {@link find}; then this one is remembered. */
+  /** Like {@link find}, but also records the claim. */
   meet(claim: Claim): Claim | undefined {
     const met = this.find(claim);
     const audience = audienceOf(claim.service);
@@ -167,7 +171,7 @@ class Audience {
   }
 }
 
-/** Protocols in which nothing before the first bytes of the payload tells one service from another. */
+/** Whether the protocol lacks a host header or SNI that would identify the service. */
 function isPlainTcp({ protocol }: ServicePort): boolean {
   if (protocol === "TCP" || protocol === "") return true;
   return parseProtocol(protocol) !== undefined && isTcp(protocol) && !isTls(protocol);

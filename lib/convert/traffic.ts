@@ -1,6 +1,6 @@
 /**
- * What a service says of its traffic → Istio's objects for it: a DestinationRule for each host, with
- * the subsets, and a VirtualService with the weights. Deterministic to the byte, as conversion is.
+ * Converts a service's traffic settings to Istio objects: one DestinationRule per host for the
+ * subsets, and a VirtualService for the weights. The output is deterministic.
  *
  * @module
  */
@@ -15,13 +15,16 @@ import type {
 import { failoverPolicy } from "./failover.ts";
 import { isHttp, isTcp, isTls } from "./rules/protocols.ts";
 
-/** A DestinationRule and its name, without the namespace. */
+/** A DestinationRule and its name without the namespace. */
 export interface NamedRule {
   readonly name: string;
   readonly message: Partially<DestinationRule>;
 }
 
-/** A DestinationRule for each host; none where there is nothing to say. `endpoints`: those that the mesh is told of. */
+/**
+ * Returns one DestinationRule per host, or none if there are no subsets and no failover policy.
+ * `endpoints` are the endpoints served to the mesh.
+ */
 export function toDestinationRules(
   service: Service,
   endpoints: readonly Endpoint[],
@@ -42,8 +45,8 @@ export function toDestinationRules(
 }
 
 /**
- * The VirtualService of a service with `split`; undefined without, and where no port can be split. All
- * of its hosts are sent to the first one's subsets: the hosts of a service have the same endpoints.
+ * Returns the VirtualService for `split`, or undefined if `split` is unset or no port is routable.
+ * All hosts route to the first host's subsets, because they share the same endpoints.
  */
 export function toVirtualService(service: Service): Partially<VirtualService> | undefined {
   const { split, ports } = service;
@@ -54,7 +57,7 @@ export function toVirtualService(service: Service): Partially<VirtualService> | 
   if (http.length + tls.length + tcp.length === 0) return undefined;
   return {
     hosts,
-    // Without a port a destination means the one that was called, so one route does for all.
+    // A destination without a port uses the requested port, so one route covers all HTTP ports.
     ...(http.length === 0 ? {} : { http: [{ route }] }),
     ...(tcp.length === 0
       ? {}
@@ -66,7 +69,7 @@ export function toVirtualService(service: Service): Partially<VirtualService> | 
   };
 }
 
-/** Ports by how Istio routes them. What is neither, UDP, it does not route at all. */
+/** Groups ports by Istio route type. UDP ports are omitted because Istio does not route them. */
 export function sortPorts(
   ports: readonly ServicePort[],
 ): Readonly<Record<"http" | "tls" | "tcp", readonly ServicePort[]>> {
@@ -78,10 +81,13 @@ export function sortPorts(
   };
 }
 
-/** What Istio up to 1.7 demands of the weights of a route. */
+/** Istio 1.7 and earlier require the weights of a route to add up to this. */
 export const WHOLE = 100;
 
-/** The weights above 0, by subset in the order of names; scaled to add up to 100 where that is exact. */
+/**
+ * Returns the positive weights, sorted by subset name. They are scaled to add up to 100 if that
+ * needs no rounding.
+ */
 export function scaledWeights(
   split: Readonly<Record<string, number>>,
 ): readonly (readonly [subset: string, weight: number])[] {
@@ -102,7 +108,7 @@ function toDestinations(
   }));
 }
 
-/** The hosts without those that a wildcard among them covers: Istio takes no host twice. */
+/** Removes hosts that a wildcard in the list covers, because Istio rejects duplicate hosts. */
 function distinctHosts(hosts: readonly string[]): readonly string[] {
   return hosts.filter((host) =>
     !hosts.some((other) => other !== host && other.startsWith("*") && covers(other, host))
@@ -113,7 +119,10 @@ function covers(wildcard: string, host: string): boolean {
   return host.toLowerCase().endsWith(wildcard.slice(1).toLowerCase());
 }
 
-/** As the service's own. Only a ServiceEntry may be for nobody; rules for one then matter to nobody else. */
+/**
+ * Returns the service's `exportTo` with `~` replaced by `.`. Only a ServiceEntry may use `~`, and
+ * rules for a hidden service affect no other namespace.
+ */
 function exportToOf({ exportTo }: Service): readonly string[] {
   return exportTo.map((entry) => entry === "~" ? "." : entry);
 }

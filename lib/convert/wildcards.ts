@@ -1,6 +1,6 @@
 /**
- * Services whose traffic another one's rules take along: a VirtualService or DestinationRule for a
- * wildcard host holds for every host under it that has none of its own.
+ * Finds services that inherit another service's traffic rules. A VirtualService or DestinationRule
+ * for a wildcard host applies to every matching host that has none of its own.
  *
  * @module
  */
@@ -9,10 +9,13 @@ import type { Neighbour } from "../model/service.ts";
 import { enumerate, quote } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 
-/** A wildcard host whose rules hold for other services as well. */
+/** The traffic rules of a wildcard host also apply to other services. */
 export const WILDCARD_RULE: RuleInfo = { id: "pinnace/traffic-wildcard", severity: "warning" };
 
-/** Of each service with `split` or `failover` and a wildcard host: the services under it that have neither. Time grows with n. */
+/**
+ * For each wildcard host with `split` or `failover`, reports the matching services that have
+ * neither. Runs in linear time.
+ */
 export function checkWildcards(
   services: readonly Neighbour[],
 ): { readonly service: number; readonly finding: Finding }[] {
@@ -38,14 +41,14 @@ export function checkWildcards(
   }));
 }
 
-/** A wildcard host that traffic is directed of, and the services under it. */
+/** A wildcard host with traffic rules, and the services that it covers. */
 interface Ruler {
   readonly index: number;
   readonly place: number;
   readonly under: Set<string>;
 }
 
-/** The longest wildcard that the host is under. */
+/** Returns the longest wildcard that matches the host. */
 function rulerOf(host: string, rulers: ReadonlyMap<string, Ruler>): Ruler | undefined {
   for (let dot = host.indexOf("."); dot >= 0; dot = host.indexOf(".", dot + 1)) {
     const ruler = rulers.get(host.slice(dot));
@@ -57,9 +60,9 @@ function rulerOf(host: string, rulers: ReadonlyMap<string, Ruler>): Ruler | unde
 function describe({ namespace, name, hosts }: Neighbour, { place, under }: Ruler): Finding {
   return toFinding(WILDCARD_RULE, `${namespace}/${name}`, [], {
     path: ["hosts", place],
-    message: `what directs the traffic of ${quote(hosts[place]!)} also directs that of ` +
-      `${enumerate([...under])}, with hosts under it`,
-    hint: "give those a `split` of their own, or name the hosts of this service one by one",
+    message: `the traffic rules for ${quote(hosts[place]!)} also apply to ` +
+      `${enumerate([...under])}, whose hosts match the wildcard`,
+    hint: "give those services their own `split`, or list this service's hosts explicitly",
   });
 }
 

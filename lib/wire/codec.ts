@@ -1,15 +1,15 @@
 /**
- * Messages to bytes and back. The wire types are those of `proto/`, embedded as a descriptor;
- * protobufjs does the coding.
+ * Encodes and decodes protobuf messages with protobufjs, using the descriptor built from `proto/`.
  *
- * What decoding gives, and what encoding takes:
- * - plain objects with field names in camelCase; scalars, lists and maps are always there, messages
- *   and members of a oneof only where they were sent (`errorDetail` with code 0 is there: a NACK);
- * - maps as objects without a prototype, so that no key of a peer's finds what it did not send;
- * - enums as their names, unknown ones as numbers; 64-bit integers as numbers where those are exact,
- *   else as bigints; bytes as views of the input, not copies.
+ * Messages are plain objects with camelCase field names:
+ *   - Scalars, lists and maps are always present. Nested messages and oneof members are present
+ *     only if they were sent, so an `errorDetail` with code 0 is still a NACK.
+ *   - Maps have no prototype, so a lookup never finds a key that the peer did not send.
+ *   - Enum values are names, or numbers if unknown.
+ *   - 64-bit integers are numbers if they are safe integers, and bigints otherwise.
+ *   - Decoded bytes are views of the input, not copies.
  *
- * Encoding is deterministic: fields in the order of their numbers, maps in the order of their keys.
+ * Encoding is deterministic: fields are in field number order and map entries in key order.
  *
  * @module
  */
@@ -21,7 +21,10 @@ import { WireError } from "./wire_error.ts";
 
 export { WireError } from "./wire_error.ts";
 
-/** Encodes a message. Throws {@link WireError} for an unknown type, an unknown field or a value that does not fit; its message says where. */
+/**
+ * Encodes a message. Throws {@link WireError} for an unknown type, an unknown field or an invalid
+ * value. The error message includes the field path.
+ */
 export function encode(typeName: string, value: object): Uint8Array {
   const { type, shape } = lookup(typeName);
   try {
@@ -34,22 +37,24 @@ export function encode(typeName: string, value: object): Uint8Array {
   }
 }
 
-/** Bounds of decoding. */
 export interface DecodeOptions {
-  /** Most texts, byte strings, messages and map entries that a message may hold, at all depths together; {@link MAX_FIELDS} unless given. */
+  /**
+   * Maximum total number of strings, byte strings, messages and map entries at all depths. Defaults
+   * to {@link MAX_FIELDS}.
+   */
   readonly fields?: number;
 }
 
 /**
- * Default bound of a message: 300,000 entries of `initial_resource_versions` and more. Without one, 16 MB
- * of empty messages, two bytes each, would become eight million objects.
+ * The default field limit, enough for over 300,000 `initial_resource_versions` entries. Without a
+ * limit, 16 MB of empty two-byte messages would decode to eight million objects.
  */
 export const MAX_FIELDS = 1_000_000;
 
 /**
- * Decodes a message. Unknown fields are skipped; a message nested deeper than 100 is refused, as other
- * implementations do. Throws {@link WireError} for an unknown type, for bytes that are not that message
- * (cut short, not UTF-8, …) and for what exceeds a bound.
+ * Decodes a message, skipping unknown fields. Like other implementations, it rejects nesting deeper
+ * than 100. Throws {@link WireError} for an unknown type, malformed bytes (such as truncated input
+ * or invalid UTF-8) or an exceeded limit.
  */
 export function decode<T>(typeName: string, bytes: Uint8Array, options: DecodeOptions = {}): T {
   const { type, shape } = lookup(typeName);
@@ -64,39 +69,42 @@ export function decode<T>(typeName: string, bytes: Uint8Array, options: DecodeOp
   }
 }
 
-/** Counts what has a length: it is asked for the size of each. */
+/** Limits the number of length-delimited fields by counting calls to `size()`. */
 class BoundedReader extends protobuf.Reader {
   #left: number;
 
   constructor(bytes: Uint8Array, private readonly limit: number) {
-    // A Buffer would be read by protobufjs in another, laxer way.
+    // protobufjs validates a Buffer less strictly than a plain Uint8Array.
     super(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
     this.#left = limit;
   }
 
-  /** A field number has 29 bits; protobufjs drops what a tag has beyond, and would take it for another field. */
+  /**
+   * Rejects field numbers over 29 bits. protobufjs would drop the excess bits and read a different
+   * field.
+   */
   override tag(): number {
     const from = this.pos;
     const tag = super.tag();
     for (let at = from + 4; at < this.pos; at++) {
       const beyond = at === from + 4 ? 0x70 : 0x7f;
-      if ((this.buf[at]! & beyond) !== 0) throw new RangeError("a tag has more than 32 bits");
+      if ((this.buf[at]! & beyond) !== 0) throw new RangeError("tag is longer than 32 bits");
     }
     return tag;
   }
 
-  /** A varint has ten bytes at most; protobufjs skips over any number of them. */
+  /** Rejects varints over ten bytes. protobufjs would skip a varint of any length. */
   override skip(length?: number): this {
     const from = this.pos;
     super.skip(length);
     if (length === undefined && this.pos - from > 10) {
-      throw new RangeError("a varint has more than ten bytes");
+      throw new RangeError("varint is longer than 10 bytes");
     }
     return this;
   }
 
   override size(): number {
-    if (this.#left-- === 0) throw new RangeError(`it holds more than ${this.limit} fields`);
+    if (this.#left-- === 0) throw new RangeError(`message has more than ${this.limit} fields`);
     return super.size();
   }
 }
@@ -106,7 +114,7 @@ interface Entry {
   readonly shape: Shape;
 }
 
-/** By name; each made when first used, never changed. */
+/** Cache by type name. Entries are created on first use and never change. */
 const entries = new Map<string, Entry>();
 const shapeOf = Shape.cache();
 
@@ -114,7 +122,7 @@ function lookup(typeName: string): Entry {
   let entry = entries.get(typeName);
   if (entry === undefined) {
     const type = messageType(typeName);
-    if (type === undefined) throw new WireError(`no message type is named ${typeName}`);
+    if (type === undefined) throw new WireError(`unknown message type ${typeName}`);
     entry = { type, shape: shapeOf(type) };
     entries.set(typeName, entry);
   }

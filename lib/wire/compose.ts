@@ -1,7 +1,7 @@
 /**
- * Responses made of ready bytes. Each resource is encoded once; a run of resources is laid out once
- * per response format and shared by every response of every peer. What is private to a response is a
- * short head (version) and tail (type, removed names, nonce), which protobuf allows in any order.
+ * Builds responses from pre-encoded bytes. Each resource is encoded once, and a run of resources is
+ * laid out once per format and shared by all peers. Only a short head (version) and tail (type,
+ * removed names, nonce) are written per response; protobuf allows fields in any order.
  *
  * @module
  */
@@ -10,39 +10,44 @@ import type { Resource } from "../model/resource.ts";
 import { utf8Length, writeUtf8 } from "./utf8.ts";
 
 /**
- * How a response lists its resources:
- * - `sotw`: `DiscoveryResponse.resources`, an Any each (field 2);
- * - `delta`: `DeltaDiscoveryResponse.resources`, version, Any and name each (field 2);
- * - `mcp`: `istio.mcp.v1alpha1.Resources.resources`, the message itself (field 3);
- * - `mesh-config`: `MeshConfigResponse.resources` and `IncrementalMeshConfigResponse.resources`, the
- *   message itself (field 2).
+ * The layout of the resource list in a response:
+ *   - `sotw`: `DiscoveryResponse.resources` (field 2), one Any each.
+ *   - `delta`: `DeltaDiscoveryResponse.resources` (field 2), each with version, Any and name.
+ *   - `mcp`: `istio.mcp.v1alpha1.Resources.resources` (field 3), the bare messages.
+ *   - `mesh-config`: `resources` of `MeshConfigResponse` and `IncrementalMeshConfigResponse`
+ *     (field 2), the bare messages.
  */
 export type Format = "sotw" | "delta" | "mcp" | "mesh-config";
 
-/** A message as shared and private pieces of bytes, to be written one after the other. */
+/** An encoded message as shared and per-response chunks, to be written in order. */
 export interface Message {
   readonly pieces: readonly Uint8Array[];
-  /** Sum of the lengths of the pieces. Bytes. */
+  /** Total length of the chunks in bytes. */
   readonly length: number;
 }
 
-/** What all kinds of response have besides their resources. */
+/** The fields of a response other than its resources. */
 export interface Envelope {
-  /** The type URL or collection, exactly as the peer asked for it. */
+  /** The type URL or collection, exactly as the peer requested it. */
   readonly type: string;
   readonly version: string;
   readonly nonce: string;
-  /** Names that are gone; delta and incremental MCP, new form or old, only. */
+  /** Names of removed resources. Only for delta xDS and both forms of incremental MCP. */
   readonly removed?: readonly string[];
-  /** `Resources` only: whether the resources add to what the sink has. */
+  /**
+   * Whether the response adds to the sink's state instead of replacing it. Only for `Resources`.
+   */
   readonly incremental?: boolean;
-  /** xDS only: our instance name, `control_plane.identifier`. */
+  /** This instance's name, sent as `control_plane.identifier`. Only for xDS. */
   readonly controlPlane?: string;
 }
 
 const encoder = new TextEncoder();
 
-/** Lays out resources as the repeated field of a response. `anyType` is the `type_url` of each Any (not used by `mcp` and `mesh-config`). */
+/**
+ * Encodes resources as the repeated field of a response. `anyType` is the `type_url` of each Any;
+ * the `mcp` and `mesh-config` formats ignore it.
+ */
 export function encodeResources(
   format: Format,
   anyType: string,
@@ -68,7 +73,7 @@ export function encodeResources(
   return out.cut();
 }
 
-/** A `DiscoveryResponse` (xDS state of the world). */
+/** Builds a `DiscoveryResponse` (state-of-the-world xDS). */
 export function composeSotw(envelope: Envelope, resources: readonly Uint8Array[]): Message {
   const out = begin(envelope);
   const head = out.cut();
@@ -76,7 +81,7 @@ export function composeSotw(envelope: Envelope, resources: readonly Uint8Array[]
   return message(head, resources, out.cut());
 }
 
-/** A `DeltaDiscoveryResponse`. */
+/** Builds a `DeltaDiscoveryResponse`. */
 export function composeDelta(envelope: Envelope, resources: readonly Uint8Array[]): Message {
   const out = begin(envelope);
   const head = out.cut();
@@ -84,7 +89,7 @@ export function composeDelta(envelope: Envelope, resources: readonly Uint8Array[
   return message(head, resources, out.controlPlane(7, envelope.controlPlane).cut());
 }
 
-/** An `istio.mcp.v1alpha1.Resources`. */
+/** Builds an `istio.mcp.v1alpha1.Resources`. */
 export function composeMcp(envelope: Envelope, resources: readonly Uint8Array[]): Message {
   const out = begin(envelope);
   const head = out.text(2, envelope.type).cut();
@@ -93,14 +98,14 @@ export function composeMcp(envelope: Envelope, resources: readonly Uint8Array[])
   return message(head, resources, out.cut());
 }
 
-/** An `istio.mcp.v1alpha1.MeshConfigResponse`. */
+/** Builds an `istio.mcp.v1alpha1.MeshConfigResponse`. */
 export function composeMeshConfig(envelope: Envelope, resources: readonly Uint8Array[]): Message {
   const out = begin(envelope);
   const head = out.cut();
   return message(head, resources, out.text(3, envelope.type).text(4, envelope.nonce).cut());
 }
 
-/** An `istio.mcp.v1alpha1.IncrementalMeshConfigResponse`, which names no type. */
+/** Builds an `istio.mcp.v1alpha1.IncrementalMeshConfigResponse`, which has no type field. */
 export function composeIncrementalMeshConfig(
   envelope: Envelope,
   resources: readonly Uint8Array[],
@@ -110,7 +115,7 @@ export function composeIncrementalMeshConfig(
   return message(head, resources, out.items(3, envelope.removed).text(4, envelope.nonce).cut());
 }
 
-/** The message as one run of bytes, for a transport that cannot write pieces. */
+/** Concatenates the chunks, for transports that cannot write them separately. */
 export function flatten(message: Message): Uint8Array {
   const out = new Uint8Array(message.length);
   let offset = 0;
@@ -123,12 +128,15 @@ export function flatten(message: Message): Uint8Array {
 
 const INCREMENTAL = Uint8Array.of(6 << 3, 1);
 
-/** A writer with room for all that is private to a response, and with the version, which all have first. */
+/**
+ * Returns a writer large enough for the head and tail, with the version (always field 1) already
+ * written.
+ */
 function begin({ type, version, nonce, removed = [], controlPlane = "" }: Envelope): Writer {
   let size = sizeOfText(type) + sizeOfText(version) + sizeOfText(nonce) + INCREMENTAL.length +
     sizeOfField(sizeOfText(controlPlane));
   for (const name of removed) size += sizeOfText(name);
-  // Out of the runtime's pool: a buffer of its own would cost more than all the rest of a small push.
+  // Use the Buffer pool: a dedicated allocation would cost more than the rest of a small push.
   const { buffer, byteOffset } = Buffer.allocUnsafe(size);
   return new Writer(new Uint8Array(buffer, byteOffset, size)).text(1, version);
 }
@@ -142,7 +150,7 @@ function sizeOfText(text: string): number {
   return sizeOfField(utf8Length(text));
 }
 
-/** Bytes of a length-delimited field with a number below 16. */
+/** Returns the encoded size of a length-delimited field with a field number below 16. */
 function sizeOfField(length: number): number {
   return 1 + sizeOfVarint(length) + length;
 }
@@ -156,7 +164,7 @@ function sizeOfVarint(value: number): number {
   return size;
 }
 
-/** Fills a buffer that is large enough; protobuf's wire format, length-delimited fields 1 to 15 only. */
+/** Writes length-delimited protobuf fields numbered 1 to 15. The buffer must be large enough. */
 class Writer {
   readonly #bytes: Uint8Array;
   #from = 0;
@@ -166,7 +174,7 @@ class Writer {
     this.#bytes = bytes;
   }
 
-  /** What was written since the last cut. */
+  /** Returns the bytes written since the last call. */
   cut(): Uint8Array {
     return this.#bytes.subarray(this.#from, this.#from = this.#offset);
   }
@@ -187,20 +195,20 @@ class Writer {
     return this;
   }
 
-  /** A string field, even an empty one. */
+  /** Writes a string field, even if it is empty. */
   item(field: number, value: string): this {
     this.tag(field, utf8Length(value));
     this.#offset += writeUtf8(value, this.#bytes, this.#offset);
     return this;
   }
 
-  /** A repeated string field. */
+  /** Writes a repeated string field. */
   items(field: number, values: readonly string[] = []): this {
     for (const value of values) this.item(field, value);
     return this;
   }
 
-  /** A string field; empty strings are left out, as proto3 does. */
+  /** Writes a string field unless it is empty, as proto3 does. */
   text(field: number, value: string): this {
     return value === "" ? this : this.item(field, value);
   }

@@ -1,5 +1,5 @@
 /**
- * ServiceEntries as they are served, read from their bytes.
+ * Decodes a served ServiceEntry resource.
  *
  * @module
  */
@@ -13,7 +13,6 @@ import {
 } from "./messages.ts";
 import { WireError } from "./wire_error.ts";
 
-/** A resource that is a ServiceEntry, decoded. */
 export interface DecodedEntry {
   readonly labels: StringMap;
   readonly annotations: StringMap;
@@ -21,7 +20,7 @@ export interface DecodedEntry {
   readonly entry: ServiceEntry;
 }
 
-/** The ServiceEntry in a resource; undefined where the bytes are none. */
+/** Returns the ServiceEntry and its metadata, or undefined if the bytes do not decode as one. */
 export function decodeEntry({ bytes }: Resource): DecodedEntry | undefined {
   try {
     const { metadata, body } = mcpResourceCodec.decode(bytes);

@@ -1,33 +1,36 @@
 /**
- * The embedded descriptor. A type is built when it is first asked for, with those that it refers to:
- * building all of them would be the longest step of a start.
+ * Loads types from the embedded descriptor. Each type is built on first use, with its dependencies,
+ * because building all of them would be the slowest step of startup.
  *
  * @module
  */
 import protobuf from "protobufjs/light.js";
 import { descriptorJson } from "../../proto/descriptor.ts";
 
-/** A package, message, enum or service in protobufjs's JSON, as far as it is read here. */
+/** The fields used here of a package, message, enum or service in protobufjs's JSON format. */
 interface Definition {
   readonly nested?: Readonly<Record<string, Definition>>;
   readonly fields?: Readonly<Record<string, { readonly type: string }>>;
   readonly values?: unknown;
 }
 
-/** Made when first used; never changed. */
+/** Created on first use and never changed. */
 let whole: protobuf.Namespace | undefined;
 let definitions: Definition | undefined;
 
-/** What was asked for so far. */
+/** The types built so far. */
 const used = new protobuf.Root();
 const built = new Set<Definition>();
 
-/** Everything that `proto/` defines, every type resolved. Its types are not those of {@link messageType}. */
+/**
+ * Returns a fully resolved root with everything in `proto/`. Its types are separate instances from
+ * those that {@link messageType} returns.
+ */
 export function descriptorRoot(): protobuf.Namespace {
   return whole ??= protobuf.Root.fromJSON(JSON.parse(descriptorJson)).resolveAll();
 }
 
-/** The message of this full name, which has no leading dot; resolved. */
+/** Returns the resolved message type with this full name (no leading dot), if it exists. */
 export function messageType(typeName: string): protobuf.Type | undefined {
   const path = typeName.split(".");
   if (definitionsTo(path)?.at(-1)?.fields === undefined) return undefined;
@@ -35,7 +38,7 @@ export function messageType(typeName: string): protobuf.Type | undefined {
   return used.lookupType(`.${typeName}`);
 }
 
-/** What each part of a full name stands for; undefined where there is no such thing. */
+/** Returns the definition for each segment of a full name, or undefined if the name is unknown. */
 function definitionsTo(path: readonly string[]): Definition[] | undefined {
   const found: Definition[] = [definitions ??= JSON.parse(descriptorJson)];
   for (const name of path) {
@@ -46,7 +49,7 @@ function definitionsTo(path: readonly string[]): Definition[] | undefined {
   return found.slice(1);
 }
 
-/** Builds the outermost message or enum of a full name; false where that was there. */
+/** Builds the outermost message or enum in a full name. Returns false if it was already built. */
 function build(path: readonly string[]): boolean {
   const all = definitionsTo(path)!;
   const at = all.findIndex(({ fields, values }) => (fields ?? values) !== undefined);
@@ -65,7 +68,7 @@ function buildReferred(scope: readonly string[], { fields = {}, nested = {} }: D
   for (const [name, inner] of Object.entries(nested)) buildReferred([...scope, name], inner);
 }
 
-/** A name is looked for from the innermost scope outwards, as protobuf has it. */
+/** Resolves a type name from the innermost scope outwards, following protobuf's scoping rules. */
 function fullName(scope: readonly string[], name: string): string[] {
   if (name.startsWith(".")) return name.slice(1).split(".");
   const path = [...scope, ...name.split(".")];

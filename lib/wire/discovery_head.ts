@@ -1,5 +1,5 @@
 /**
- * What an xDS response says besides its resources, read without reading those.
+ * Reads the envelope fields of an xDS response without decoding its resources.
  *
  * @module
  */
@@ -7,30 +7,30 @@ import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
 import { WireError } from "./wire_error.ts";
 
-/** The head of a `DiscoveryResponse` or `DeltaDiscoveryResponse`. */
+/** The envelope fields of a `DiscoveryResponse` or `DeltaDiscoveryResponse`. */
 export interface DiscoveryHead {
   /** `type_url`. */
   readonly type: string;
   readonly nonce: string;
   /** `version_info` or `system_version_info`. */
   readonly version: string;
-  /** `control_plane.identifier`: who answers; empty where that is not said. */
+  /** `control_plane.identifier`, or empty if the server did not send one. */
   readonly controlPlane: string;
 }
 
-/** Numbers of the fields; those of the other variant stand for something else. */
+/** Field numbers by protocol variant. Fields 6 and 7 have different meanings in the two. */
 const FIELDS = {
   sotw: { version: 1, type: 4, nonce: 5, controlPlane: 6 },
   delta: { version: 1, type: 4, nonce: 5, controlPlane: 7 },
 } as const;
 
-/** `ControlPlane.identifier`. */
+/** Field number of `ControlPlane.identifier`. */
 const IDENTIFIER = 1;
 
-/** Length-delimited, as all that is read here. */
+/** The length-delimited wire type, which all fields read here have. */
 const DELIMITED = 2;
 
-/** Reads the head of a response. Throws {@link WireError} where the bytes are no message at all. */
+/** Reads the envelope fields. Throws {@link WireError} if the bytes are not valid protobuf. */
 export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"): DiscoveryHead {
   const fields = FIELDS[variant];
   const head = { type: "", nonce: "", version: "", controlPlane: "" };
@@ -44,7 +44,7 @@ export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"):
     });
   } catch (cause) {
     const reason = errorMessage(cause);
-    throw new WireError(`not a discovery response: ${reason}`, { cause });
+    throw new WireError(`invalid discovery response: ${reason}`, { cause });
   }
   return head;
 }
@@ -58,9 +58,9 @@ function identifier(bytes: Uint8Array): string {
   return text;
 }
 
-/** Calls for each length-delimited field; `read` must read or skip it. */
+/** Calls `read` for each length-delimited field. `read` must consume or skip the field. */
 function eachText(bytes: Uint8Array, read: (field: number, reader: protobuf.Reader) => void): void {
-  // A Buffer would be read by protobufjs in another, laxer way.
+  // protobufjs validates a Buffer less strictly than a plain Uint8Array.
   const reader = new protobuf.Reader(
     new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength),
   );

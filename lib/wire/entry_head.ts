@@ -1,6 +1,6 @@
 /**
- * Reads single fields of a ServiceEntry or WorkloadEntry without decoding the rest, which may be a
- * hundred times as large.
+ * Reads individual fields of a ServiceEntry or WorkloadEntry without decoding the rest, which may
+ * be a hundred times larger.
  *
  * @module
  */
@@ -8,15 +8,15 @@ import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
 import { WireError } from "./wire_error.ts";
 
-/** The head of a ServiceEntry. */
+/** The hosts and visibility of a ServiceEntry. */
 export interface EntryHead {
-  /** As written. */
+  /** As written, not normalized. */
   readonly hosts: readonly string[];
-  /** As written; empty: all. */
+  /** As written. Empty means all namespaces. */
   readonly exportTo: readonly string[];
 }
 
-/** Numbers of the fields: of `istio.mcp.v1alpha1.Resource`, `google.protobuf.Any` and ServiceEntry. */
+/** Field numbers in `istio.mcp.v1alpha1.Resource`, `google.protobuf.Any` and ServiceEntry. */
 const BODY = 2;
 const VALUE = 2;
 const HOSTS = 1;
@@ -25,15 +25,20 @@ const EXPORT_TO = 7;
 const WORKLOAD_SELECTOR = 9;
 const METADATA = 1;
 
-/** The number of `labels` in WorkloadSelector, WorkloadEntry and `istio.mcp.v1alpha1.Metadata`. */
+/**
+ * Field numbers of `labels` in WorkloadSelector, WorkloadEntry and `istio.mcp.v1alpha1.Metadata`.
+ */
 const SELECTOR_LABELS = 1;
 const WORKLOAD_LABELS = 3;
 const METADATA_LABELS = 4;
 
-/** Wire type of texts, bytes and messages. */
+/** The wire type of strings, bytes and messages. */
 const DELIMITED = 2;
 
-/** Reads the head of a resource (`istio.mcp.v1alpha1.Resource`) that is a ServiceEntry. Throws {@link WireError} where the bytes are none. */
+/**
+ * Reads `hosts` and `exportTo` from an `istio.mcp.v1alpha1.Resource` that holds a ServiceEntry.
+ * Throws {@link WireError} if the bytes are malformed.
+ */
 export function readEntryHead(bytes: Uint8Array): EntryHead {
   const hosts: string[] = [];
   const exportTo: string[] = [];
@@ -46,21 +51,20 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
     });
   } catch (cause) {
     const reason = errorMessage(cause);
-    throw new WireError(`no ServiceEntry: ${reason}`, { cause });
+    throw new WireError(`invalid ServiceEntry: ${reason}`, { cause });
   }
   return { hosts, exportTo };
 }
 
-/** Labels by key. */
 export type Labels = ReadonlyMap<string, string>;
 
-/** The endpoint fields of a ServiceEntry. `inline`: it lists at least one endpoint. */
+/** The endpoint fields of a ServiceEntry. `inline` is true if it lists at least one endpoint. */
 export interface EndpointSource {
   readonly inline: boolean;
   readonly selector?: Labels;
 }
 
-/** Reads where a resource gets its endpoints. One that is no ServiceEntry has none. */
+/** Reads the endpoint fields of a ServiceEntry. Malformed bytes count as having no endpoints. */
 export function readEndpointSource(bytes: Uint8Array): EndpointSource {
   try {
     const spec = specOf(bytes);
@@ -74,7 +78,7 @@ export function readEndpointSource(bytes: Uint8Array): EndpointSource {
   }
 }
 
-/** Reads the labels of a WorkloadEntry. As in Istio, those of its metadata override the spec's. */
+/** Reads the labels of a WorkloadEntry. As in Istio, metadata labels override spec labels. */
 export function readWorkloadLabels(bytes: Uint8Array): Labels {
   try {
     const metadata = within(bytes, METADATA).at(-1) ?? NOTHING;
@@ -89,7 +93,7 @@ export function readWorkloadLabels(bytes: Uint8Array): Labels {
 
 const decoder = new TextDecoder();
 
-/** The entries of a `map<string, string>` field. */
+/** Returns the entries of a `map<string, string>` field. */
 function mapEntries(bytes: Uint8Array, number: number): [string, string][] {
   const text = (entry: Uint8Array, field: number) => decoder.decode(within(entry, field).at(-1));
   return within(bytes, number).map((entry) => [text(entry, 1), text(entry, 2)]);
@@ -101,7 +105,7 @@ function specOf(resource: Uint8Array): Uint8Array {
   return within(within(resource, BODY).at(-1) ?? NOTHING, VALUE).at(-1) ?? NOTHING;
 }
 
-/** The bytes of each field of this number. */
+/** Returns the bytes of each occurrence of a field. */
 function within(bytes: Uint8Array, number: number): Uint8Array[] {
   const found: Uint8Array[] = [];
   each(bytes, (field, reader) => {
@@ -112,12 +116,12 @@ function within(bytes: Uint8Array, number: number): Uint8Array[] {
   return found;
 }
 
-/** Goes through texts, bytes and messages; what `take` does not read, which it says, is skipped. */
+/** Calls `visit` for each length-delimited field, and skips the field if it returns false. */
 function each(
   bytes: Uint8Array,
   take: (field: number, reader: protobuf.Reader) => boolean,
 ): void {
-  // A Buffer would be read by protobufjs in another, laxer way.
+  // protobufjs validates a Buffer less strictly than a plain Uint8Array.
   const reader = new protobuf.Reader(
     new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength),
   );

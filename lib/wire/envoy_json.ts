@@ -1,6 +1,6 @@
 /**
- * Structs read as Envoy's messages, as Istio reads the patches of an EnvoyFilter: it writes the Struct as
- * JSON, and reads that by the same laws as its own objects' (`istio_json.ts`).
+ * Parses Structs as Envoy messages, the way Istio parses EnvoyFilter patches: it converts the
+ * Struct to JSON and applies the same rules as for its own objects (see `istio_json.ts`).
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { structJson } from "./proto_json.ts";
 
 const readers = new MessageReaders({
   messageType: envoyMessageType,
-  // What is read here is looked at, and never sent.
+  // These messages are only validated and never sent, so they need not be encoded.
   pack: () => new Uint8Array(0),
   hint: (typeName) => {
     const meant = nearestEnvoyMessage(typeName);
@@ -23,14 +23,14 @@ const readers = new MessageReaders({
 });
 
 /**
- * Reads a Struct as the message of Envoy of this full name. Of the problems, Istio refuses a `value`, and
- * warns of an `unknown-field`. Throws WireError where no message has that name.
+ * Parses a Struct as the Envoy message with this full name. Istio rejects `value` problems and
+ * warns about `unknown-field` problems. Throws `WireError` if the type is unknown.
  */
 export function readEnvoyJson(typeName: string, struct: Struct): IstioJson {
   const place = new Place("doubles");
   const path = withoutKind(struct);
   if (path !== undefined) {
-    const message = "a value is none of those that JSON has";
+    const message = "a Struct value has no kind, so it cannot be converted to JSON";
     return { problems: [{ kind: "value", path, message, hint: "set its kind" }] };
   }
   const message = readers.of(typeName)(structJson(struct.fields as Fields), place);
@@ -40,7 +40,9 @@ export function readEnvoyJson(typeName: string, struct: Struct): IstioJson {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Where a Value is that has no kind, which no JSON makes, and the wire can. */
+/**
+ * Returns the path of the first Value with no kind set, which is possible in protobuf but not JSON.
+ */
 function withoutKind({ fields }: Struct): JsonPath | undefined {
   for (const key of Object.keys(fields)) {
     const path = kindless(fields[key]!);
@@ -58,16 +60,17 @@ function kindless(value: Value): JsonPath | undefined {
   return Object.values(value).some((kind) => kind !== undefined) ? undefined : [];
 }
 
-/** An extension that is named, and not configured. */
+/** An extension that has a name but no configuration. */
 export interface Unconfigured {
-  /** From the root of the message. */
+  /** Relative to the root of the message. */
   readonly path: JsonPath;
   readonly name: string;
 }
 
 /**
- * The messages within one that {@link readEnvoyJson} read, itself included, that are to have a `typedConfig`
- * and have none. Istio does not look into lists and maps, nor into what an Any holds.
+ * Yields the extensions that lack a `typedConfig` in a message from {@link readEnvoyJson},
+ * including the message itself. Like Istio, it does not search lists, maps or the contents of an
+ * Any.
  */
 export function* unconfigured(typeName: string, message: object): Iterable<Unconfigured> {
   yield* within(envoyMessageType(typeName)!, message as Fields, []);

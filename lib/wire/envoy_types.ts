@@ -1,8 +1,8 @@
 /**
- * Envoy's types that Istio knows: those that its program links, which is far more than we speak.
+ * The Envoy types that are linked into Istio, a much larger set than Pinnace serves.
  *
- * They are there to read EnvoyFilters with, and nothing else: they are unpacked when the first is met, and
- * of the two descriptors, this one never codes a message.
+ * They are used only to validate EnvoyFilters and are decompressed when the first one is seen. This
+ * descriptor is never used to encode or decode messages.
  *
  * @module
  */
@@ -12,9 +12,9 @@ import protobuf from "protobufjs/light.js";
 import { envoyTypes } from "../../proto/envoy_types.ts";
 import { nearest } from "../base/nearest.ts";
 
-/** Made when first used; never changed. */
+/** Created on first use and never changed. */
 let root: protobuf.Root | undefined;
-/** Full names of messages by the last part of the name; made when first used. */
+/** Full message names by their last segment. Created on first use. */
 let byShortName: Map<string, string[]> | undefined;
 
 function envoyRoot(): protobuf.Root {
@@ -23,15 +23,15 @@ function envoyRoot(): protobuf.Root {
   return root = protobuf.Root.fromJSON(JSON.parse(json));
 }
 
-/** The message of this full name, which has no leading dot. */
+/** Returns the message type with this full name (no leading dot), if it exists. */
 export function envoyMessageType(typeName: string): protobuf.Type | undefined {
   const found = envoyRoot().lookup(typeName, protobuf.Type);
   return found instanceof protobuf.Type && found.fullName === `.${typeName}` ? found : undefined;
 }
 
 /**
- * The message that was most likely meant by a name that none has: one of another package, such as of an older
- * version, or one that is mistyped.
+ * Suggests a message for an unknown name that is misspelled or has the wrong package, such as an
+ * older API version.
  */
 export function nearestEnvoyMessage(typeName: string): string | undefined {
   byShortName ??= namesOf(envoyRoot());

@@ -1,18 +1,17 @@
 /**
- * A .proto file as a `google.protobuf.FileDescriptorProto`, made of its parsed definitions. All our
- * files are proto3 without extensions, which is what is understood here.
+ * Encodes the parsed definitions of a .proto file as a `google.protobuf.FileDescriptorProto`. Only
+ * proto3 without extensions is supported, which covers every file in `proto/`.
  *
  * @module
  */
 import descriptor from "protobufjs/ext/descriptor.js";
 import protobuf from "protobufjs/light.js";
 
-/** A .proto file and what it defines. */
 export interface ProtoFile {
-  /** Path, as other files import it. */
+  /** The import path. */
   readonly path: string;
   readonly package: string;
-  /** Messages, enums and services at its top, resolved. */
+  /** Resolved top-level messages, enums and services. */
   readonly definitions: readonly protobuf.ReflectionObject[];
 }
 
@@ -30,7 +29,7 @@ export function encodeFile(file: ProtoFile, dependencies: readonly string[]): Ui
   });
 }
 
-/** The definitions that this one names: types of fields, requests and responses. */
+/** Returns the types that a definition uses for its fields, requests and responses. */
 export function namedBy(definition: protobuf.ReflectionObject): protobuf.ReflectionObject[] {
   if (definition instanceof protobuf.Service) {
     return definition.methodsArray.flatMap((method) => {
@@ -46,7 +45,7 @@ export function namedBy(definition: protobuf.ReflectionObject): protobuf.Reflect
   ];
 }
 
-/** Numbers of `FieldDescriptorProto.Type`. */
+/** Values of `FieldDescriptorProto.Type`. */
 const TYPES: Readonly<Record<string, number>> = {
   double: 1,
   float: 2,
@@ -67,7 +66,7 @@ const TYPES: Readonly<Record<string, number>> = {
 const MESSAGE = 11;
 const ENUM = 14;
 
-/** Numbers of `FieldDescriptorProto.Label`. */
+/** Values of `FieldDescriptorProto.Label`. */
 const OPTIONAL = 1;
 const REPEATED = 3;
 
@@ -80,7 +79,7 @@ function encodeDescriptor(name: string, fields: Fields): Uint8Array {
 
 function messageOf(type: protobuf.Type): Fields {
   const fields = type.fieldsArray;
-  // Those of single fields (`optional`) come after those that were written.
+  // Synthetic oneofs (for `optional` fields) come after the declared ones.
   const oneofs = type.oneofsArray.toSorted((a, b) =>
     Number(isSynthetic(a)) - Number(isSynthetic(b))
   );
@@ -122,7 +121,7 @@ function typeOf(name: string, resolved: protobuf.Type | protobuf.Enum | null): F
   return { type: resolved instanceof protobuf.Enum ? ENUM : MESSAGE, typeName: resolved.fullName };
 }
 
-/** The message that an entry of a map is. */
+/** Returns the descriptor of a map field's entry message. */
 function entryOf(field: protobuf.MapField): Fields {
   return {
     name: entryName(field),
@@ -140,7 +139,10 @@ function entryOf(field: protobuf.MapField): Fields {
   };
 }
 
-/** Name of the message that an entry of a map is: `labels` → `LabelsEntry`, `node_labels` → `NodeLabelsEntry`. */
+/**
+ * Returns the name of a map field's entry message: `labels` → `LabelsEntry`, `node_labels` →
+ * `NodeLabelsEntry`.
+ */
 export function entryName(field: protobuf.FieldBase): string {
   const words = protoName(field).split("_");
   return `${words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join("")}Entry`;
@@ -177,17 +179,17 @@ function reservedOf({ reserved = [] }: protobuf.Type): Fields {
   };
 }
 
-/** Name of a field as its file has it. */
+/** Returns a field's name as written in the .proto file. */
 export function protoName(field: protobuf.FieldBase): string {
   return (field as { protoName?: string }).protoName ?? field.name;
 }
 
-/** The oneof that an `optional` field makes up. */
+/** Whether the oneof was synthesized for an `optional` field. */
 function isSynthetic({ fieldsArray }: protobuf.OneOf): boolean {
   return fieldsArray.length === 1 && fieldsArray[0]!.options?.["proto3_optional"] === true;
 }
 
-/** The parsed form has names of oneofs in camelCase only; files have them in snake_case. */
+/** Restores a oneof's snake_case name, because the parsed form keeps only camelCase. */
 function snakeCase(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }

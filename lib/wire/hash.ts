@@ -1,6 +1,6 @@
 /**
- * Content hashes. A version is never a counter: a counter that starts again at 1 strands every
- * client that holds "1" (design.md section 5), so two instances with equal content have equal versions.
+ * Content hashes for versions. Instances with equal content report equal versions. A counter would
+ * not work: if it restarted at 1, clients that already hold "1" would miss the update.
  *
  * @module
  */
@@ -8,12 +8,15 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { writeUtf8 } from "./utf8.ts";
 
-/** Characters of a version: 64 bits of SHA-256, in hex. */
+/** Length of a version: the first 64 bits of SHA-256, in hex. */
 export const VERSION_LENGTH = 16;
 
-/** 16 hex characters of SHA-256 over the parts; each is preceded by its length, so that no two lists of parts collide. */
+/**
+ * Returns 16 hex characters of SHA-256 over the parts. Each part is prefixed with its length, so
+ * different lists never produce the same input.
+ */
 export function contentHash(parts: readonly (string | Uint8Array)[]): string {
-  // Laid end to end first: each call into the runtime costs more than hashing a name does.
+  // Concatenate first, because each native call costs more than hashing a name.
   let most = 0;
   for (const part of parts) most += 4 + (typeof part === "string" ? 3 : 1) * part.length;
   const bytes = most <= scratch.length ? scratch : Buffer.allocUnsafe(most);

@@ -1,5 +1,5 @@
 /**
- * Istio's objects: the interfaces of every kind, and a codec for each.
+ * Types and codecs for the supported Istio kinds.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { codecOf, type MessageCodec } from "./message_codec.ts";
 
 export type * from "../../proto/istio_messages.ts";
 
-/** The body of each kind of the table of kinds. */
+/** The spec type of each kind in `KINDS`. */
 export interface SpecByKind {
   readonly ServiceEntry: istio.ServiceEntry;
   readonly WorkloadEntry: istio.WorkloadEntry;
@@ -28,19 +28,17 @@ export interface SpecByKind {
   readonly TrafficExtension: istio.TrafficExtension;
 }
 
-/** Name of a kind of the table of kinds. */
 export type KindName = keyof SpecByKind;
 
 const codecs: ReadonlyMap<string, MessageCodec<unknown>> = new Map(
   KINDS.map(({ kind, message }) => [kind, codecOf(message)]),
 );
 
-/** Codec of the body of a kind. */
+/** Returns the codec for a kind's spec. */
 export function specCodec<K extends KindName>(kind: K): MessageCodec<SpecByKind[K]> {
   return codecs.get(kind) as MessageCodec<SpecByKind[K]>;
 }
 
-/** Whether a text names a kind of the table of kinds. */
 export function isKindName(kind: string): kind is KindName {
   return codecs.has(kind);
 }

@@ -1,9 +1,10 @@
 /**
- * What a person writes as the spec of an Istio object → the message, as Istio reads it: by the `UnmarshalJSON` of its
- * types, which is golang/protobuf's old jsonpb. It is laxer than proto3's JSON in some ways (durations of Go, both of
- * two spellings, numbers in quotes), and we take what it takes.
+ * Parses the spec of an Istio object the way Istio's `UnmarshalJSON` does, with the legacy jsonpb
+ * of golang/protobuf. That is more lenient than proto3 JSON: it accepts Go durations, quoted
+ * numbers and both spellings of one field.
  *
- * One thing is not as there: Istio skips fields that it does not know without a word; here they are errors.
+ * There is one deliberate difference: Istio silently ignores unknown fields, but here they are
+ * errors.
  *
  * @module
  */
@@ -14,19 +15,18 @@ import { type JsonProblem, Place } from "./istio_json/problems.ts";
 
 export { type JsonPath, type JsonProblem, MAX_PROBLEMS } from "./istio_json/problems.ts";
 
-/** What became of a value. */
 export interface IstioJson {
-  /** What the codec encodes; left out where any problem is there that is no conflict. */
+  /** The message, ready to encode. Absent if there is any problem other than a conflict. */
   readonly message?: object;
-  /** In the order of the value; the first {@link MAX_PROBLEMS}. */
+  /** At most {@link MAX_PROBLEMS} problems, in document order. */
   readonly problems: readonly JsonProblem[];
 }
 
 const readers = new MessageReaders({ messageType, pack: encode, hint: () => undefined });
 
 /**
- * Reads a value out of YAML or JSON as the message of this full name. Throws WireError where no message
- * has that name.
+ * Parses a YAML or JSON value as the message with this full name. Throws `WireError` if the type is
+ * unknown.
  */
 export function readIstioJson(typeName: string, value: unknown): IstioJson {
   const place = new Place();

@@ -1,6 +1,7 @@
 /**
- * Long lists of names in xDS requests, decoded once. A state-of-the-world client repeats all its names in
- * each ACK, and the clients of a fleet all send the same: such requests get one and the same array.
+ * Caches long resource name lists from xDS requests. A state-of-the-world client repeats all its
+ * names in every ACK, and clients in a fleet send identical lists, so such requests share one
+ * array.
  *
  * @module
  */
@@ -10,10 +11,10 @@ import protobuf from "protobufjs/light.js";
 /** `resource_names` and `resource_names_subscribe` are both field 3. */
 const NAMES_TAG = (3 << 3) | 2;
 
-/** Lists that are remembered: from how many bytes on, how many, and how many bytes of them together. */
+/** Cache limits: minimum bytes per list, maximum number of lists, and maximum total bytes. */
 const KEPT = { from: 1024, lists: 32, bytes: 8 * 1024 * 1024 };
 
-/** Fields that may stand before the names: version, node and type do. */
+/** Maximum fields to scan for the start of the names. Version, node and type may precede them. */
 const MOST_BEFORE = 8;
 
 interface Known {
@@ -21,12 +22,15 @@ interface Known {
   readonly names: readonly string[];
 }
 
-/** `decode`, with the same results and errors, for requests that have their names under `key`. */
+/**
+ * Wraps `decode` with a cache for the name list in the field `key`. The wrapper returns the same
+ * results and throws the same errors.
+ */
 export function sharingNames<K extends string, T extends Readonly<Record<K, readonly string[]>>>(
   decode: (bytes: Uint8Array) => T,
   key: K,
 ): (bytes: Uint8Array) => T {
-  const known: Known[] = []; // the newest first
+  const known: Known[] = []; // newest first
   return (bytes) => {
     const from = bytes.length < KEPT.from ? undefined : startOfNames(bytes);
     if (from === undefined) return decode(bytes);
@@ -61,12 +65,15 @@ function startOfNames(bytes: Uint8Array): number | undefined {
       reader.skip(reader.uint32());
     }
   } catch {
-    // Decoding says what is wrong with it.
+    // The full decode reports the error.
   }
   return undefined;
 }
 
-/** The bytes of so many names at the start of a sound message; undefined where other fields stand between them. */
+/**
+ * Returns the bytes of `count` consecutive names at the start of a valid message, or undefined if
+ * other fields are interleaved.
+ */
 function runOf(bytes: Uint8Array, count: number): Uint8Array | undefined {
   const reader = new protobuf.Reader(bytes);
   for (let name = 0; name < count; name++) {

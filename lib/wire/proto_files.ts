@@ -1,6 +1,6 @@
 /**
- * The .proto files of this program, as reflection gives them out: made of the embedded descriptor, so
- * that what is told is what is coded with.
+ * Provides .proto file descriptors for gRPC reflection. They are derived from the embedded
+ * descriptor, so they always match the codec.
  *
  * @module
  */
@@ -9,22 +9,21 @@ import { filesJson } from "../../proto/descriptor.ts";
 import { descriptorRoot, messageType } from "./descriptor_root.ts";
 import { encodeFile, entryName, namedBy, protoName } from "./file_descriptor.ts";
 
-/** One .proto file. */
 export interface DescribedFile {
-  /** Path, as other files import it. */
+  /** The import path. */
   readonly path: string;
-  /** A `google.protobuf.FileDescriptorProto`. */
+  /** An encoded `google.protobuf.FileDescriptorProto`. */
   readonly bytes: Uint8Array;
-  /** Paths of the files that it imports, in the order of their names. */
+  /** Sorted paths of the files that it imports. */
   readonly dependencies: readonly string[];
 }
 
-/** Finds .proto files. Everything is made when it is first asked for. */
+/** Looks up .proto files, building each descriptor on first use. */
 export class ProtoFiles {
   #index: Index | undefined;
   readonly #described = new Map<string, DescribedFile>();
 
-  /** The file at this path. */
+  /** Returns the file with this import path. */
   file(path: string): DescribedFile | undefined {
     let described = this.#described.get(path);
     if (described === undefined) {
@@ -34,7 +33,10 @@ export class ProtoFiles {
     return described;
   }
 
-  /** The file that defines a message, an enum, a service, a method, a field or a value of an enum, by full name. */
+  /**
+   * Returns the file that defines a fully qualified message, enum, service, method, field or enum
+   * value.
+   */
   defining(symbol: string): DescribedFile | undefined {
     const { fileOf, root } = this.#files();
     let name = symbol;
@@ -59,11 +61,11 @@ export class ProtoFiles {
   }
 }
 
-/** The definitions, and which file each is in. */
+/** All definitions and the files that contain them. */
 interface Index {
   readonly root: protobuf.Namespace;
   readonly packages: ReadonlyMap<string, { readonly package: string; readonly names: string[] }>;
-  /** By full name of what is at the top of a file. */
+  /** File paths by the full name of each top-level definition. */
   readonly fileOf: ReadonlyMap<string, string>;
 }
 
@@ -88,14 +90,14 @@ function describe({ root, packages, fileOf }: Index, path: string): DescribedFil
   return { path, bytes, dependencies };
 }
 
-/** Full name of the definition at the top of a file that this one is in. */
+/** Returns the full name of the top-level definition that contains this one. */
 function topOf(definition: protobuf.ReflectionObject, fileOf: ReadonlyMap<string, string>): string {
   let one = definition;
   while (!fileOf.has(one.fullName.slice(1))) one = one.parent!;
   return one.fullName.slice(1);
 }
 
-/** Whether a definition has this within it, by the names that its file has. */
+/** Whether a definition contains the dotted path, using names as written in the .proto file. */
 function isWithin(definition: protobuf.ReflectionObject, path: string): boolean {
   const [first, ...rest] = path.split(".") as [string, ...string[]];
   if (rest.length === 0) return namesIn(definition).includes(first);
@@ -117,7 +119,7 @@ function namesIn(definition: protobuf.ReflectionObject): string[] {
   ];
 }
 
-/** Messages that the entries of a message's maps are. */
+/** Returns the names of the entry messages for a message's map fields. */
 function entriesOf({ fieldsArray }: protobuf.Type): string[] {
   return fieldsArray.filter((field) => field instanceof protobuf.MapField).map(entryName);
 }

@@ -1,6 +1,6 @@
 /**
- * Messages as people read them: proto3's JSON, by which Envoy is configured too. Messages within an Any
- * are decoded where their type is known, at all depths.
+ * Renders messages as proto3 JSON, the format that Envoy config also uses. An Any with a known type
+ * is decoded recursively.
  *
  * @module
  */
@@ -11,7 +11,6 @@ import { messageType } from "./descriptor_root.ts";
 import type { Any, Duration, Value } from "./messages/common.ts";
 import { WireError } from "./wire_error.ts";
 
-/** What JSON is made of. */
 export type Json =
   | string
   | number
@@ -20,27 +19,27 @@ export type Json =
   | readonly Json[]
   | { readonly [key: string]: Json };
 
-/** A JSON object. */
 export type JsonObject = { readonly [key: string]: Json };
 
-/** Anys within Anys that are decoded. What is deeper is given as what is unknown is. */
+/** Maximum nesting of Anys to decode. Deeper ones are rendered like unknown types. */
 const DEEPEST = 16;
 
 const TYPE_PREFIX = "type.googleapis.com/";
 
 /**
- * The message in an Any as JSON, its type as `@type`: fields in camelCase, without those that have their
- * default; integers of 64 bits that are no exact numbers as texts. A type that is unknown here is its
- * `@type` and number of `bytes`; of bytes that are not that message `error` says why; fields that are
- * unknown here are counted as `unknownBytes`.
+ * Renders an Any as JSON with its type in `@type`. Fields are in camelCase, defaults are omitted,
+ * and 64-bit integers outside the safe range are strings.
+ *
+ * An unknown type is rendered as `@type` and its size in `bytes`. Malformed bytes also get an
+ * `error`. The size of unknown fields is reported as `unknownBytes`.
  */
 export function anyJson(any: Any, options: DecodeOptions = {}): JsonObject {
   return within(any, { options, left: DEEPEST });
 }
 
 /**
- * The message in these bytes as JSON, likewise, and how many of the bytes are of fields that are unknown
- * here. Throws `WireError` for a type that is unknown, and for bytes that are not that message.
+ * Renders a message like {@link anyJson} and also returns the size of its unknown fields. Throws
+ * `WireError` for an unknown type or malformed bytes.
  */
 export function messageJson(
   typeName: string,
@@ -48,14 +47,14 @@ export function messageJson(
   options: DecodeOptions = {},
 ): { readonly json: JsonObject; readonly unknownBytes: number } {
   const type = messageType(typeName);
-  if (type === undefined) throw new WireError(`no message type is named ${typeName}`);
+  if (type === undefined) throw new WireError(`unknown message type ${typeName}`);
   const { json, unknownBytes } = read(type, bytes, { options, left: DEEPEST });
   return { json: json as JsonObject, unknownBytes };
 }
 
 interface Depth {
   readonly options: DecodeOptions;
-  /** Anys within that are still decoded. */
+  /** Remaining levels of Any to decode. */
   readonly left: number;
 }
 
@@ -91,7 +90,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 type Writer = (value: Fields, depth: Depth) => Json;
 
-/** Types that are other JSON than an object of their fields. */
+/** Well-known types that have a special JSON representation. */
 const WELL_KNOWN: ReadonlyMap<string, Writer> = new Map<string, Writer>([
   ["google.protobuf.Any", (value, depth) => within(value as unknown as Any, depth)],
   ["google.protobuf.Duration", (value) => durationText(value as unknown as Duration)],
@@ -129,7 +128,7 @@ function fieldJson(field: protobuf.Field, value: unknown, depth: Depth): Json {
   return field.repeated ? (value as unknown[]).map(one) : one(value);
 }
 
-/** Whether a field has the value that it has where it is left out. */
+/** Whether a field has its default value. */
 function isDefault(field: protobuf.Field, value: unknown): boolean {
   if (field.map) return Object.keys(value as Fields).length === 0;
   if (field.repeated) return (value as unknown[]).length === 0;
@@ -143,12 +142,15 @@ function isDefault(field: protobuf.Field, value: unknown): boolean {
 function scalarJson(value: unknown): Json {
   if (value instanceof Uint8Array) return value.toBase64();
   if (typeof value === "bigint") return String(value);
-  if (Object.is(value, -0)) return "-0"; // as a number it would lose its sign on the way
+  if (Object.is(value, -0)) return "-0"; // JSON.stringify would drop the sign
   if (typeof value === "number") return Number.isFinite(value) ? value : String(value);
   return value as string | boolean;
 }
 
-/** The fields of a Struct as JSON; what has no kind is null, and a number that JSON has not its name. */
+/**
+ * Converts the fields of a Struct to JSON. A Value with no kind becomes null, and a non-finite
+ * number becomes a string.
+ */
 export function structJson(fields: Fields): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).map(([key, value]) => [key, valueJson(value as Value)]),
@@ -160,7 +162,7 @@ function valueJson(value: Value): Json {
   if (structValue !== undefined) return structJson(structValue.fields as Fields);
   if (listValue !== undefined) return listJson(listValue);
   const [scalar] = Object.values(scalars);
-  if (Object.is(scalar, -0)) return -0; // a text would be another kind of value
+  if (Object.is(scalar, -0)) return -0; // a string would change the Value's kind
   return scalar === undefined ? null : scalarJson(scalar);
 }
 
@@ -168,14 +170,17 @@ function listJson({ values }: { readonly values: readonly Value[] }): Json {
   return values.map(valueJson);
 }
 
-/** `1.5s` */
+/** Formats a duration, for example `1.5s`. */
 function durationText({ seconds, nanos }: Duration): string {
   const sign = nanos < 0 || seconds < 0 ? "-" : "";
   const whole = String(seconds).replace("-", "");
   return `${sign}${whole}${fraction(Math.abs(nanos))}s`;
 }
 
-/** `2020-01-01T00:00:00Z`; what no calendar has as its seconds. */
+/**
+ * Formats a timestamp, for example `2020-01-01T00:00:00Z`. An out-of-range time is formatted as a
+ * duration in seconds.
+ */
 export function timeText({ seconds, nanos }: Duration): string {
   const date = new Date(Number(seconds) * 1000);
   if (Number.isNaN(date.getTime())) return durationText({ seconds, nanos });

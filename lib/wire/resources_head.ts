@@ -1,5 +1,5 @@
 /**
- * What an MCP push says besides its resources, read without reading those.
+ * Reads the envelope fields of an MCP push without decoding its resources.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
 import { WireError } from "./wire_error.ts";
 
-/** The head of `istio.mcp.v1alpha1.Resources`. */
+/** The envelope fields of an `istio.mcp.v1alpha1.Resources`. */
 export interface ResourcesHead {
   /** `collection`. */
   readonly type: string;
@@ -17,7 +17,7 @@ export interface ResourcesHead {
   readonly incremental: boolean;
 }
 
-/** Numbers of the fields. */
+/** Field numbers. */
 const VERSION = 1;
 const COLLECTION = 2;
 const NONCE = 5;
@@ -28,25 +28,28 @@ const VARINT = 0;
 const DELIMITED = 2;
 
 /**
- * Bytes for each field that a push may have at its top, so that megabytes of empty resources, two bytes
- * each, cost little: the smallest resource with a name has more.
+ * A push may have one top-level field per this many bytes, so that megabytes of empty two-byte
+ * resources are rejected cheaply. The smallest named resource is larger than this.
  */
 const BYTES_A_FIELD = 8;
 
-/** However short the push is. */
+/** Fields allowed regardless of the size of the push. */
 const LEAST_FIELDS = 10_000;
 
-/** Reads the head of a push. Throws {@link WireError} where the bytes are no message, or hold more fields than any push of their size. */
+/**
+ * Reads the envelope fields. Throws {@link WireError} if the bytes are not valid protobuf or have
+ * too many fields for their size.
+ */
 export function readResourcesHead(bytes: Uint8Array): ResourcesHead {
   const head = { type: "", nonce: "", version: "", incremental: false };
   try {
-    // A Buffer would be read by protobufjs in another, laxer way.
+    // protobufjs validates a Buffer less strictly than a plain Uint8Array.
     const reader = new protobuf.Reader(
       new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength),
     );
     let left = Math.max(LEAST_FIELDS, Math.ceil(bytes.length / BYTES_A_FIELD));
     while (reader.pos < reader.len) {
-      if (left-- === 0) throw new RangeError("it holds too many fields for its size");
+      if (left-- === 0) throw new RangeError("message has too many fields for its size");
       const tag = reader.uint32();
       const field = tag >>> 3;
       const type = tag & 7;
@@ -59,7 +62,7 @@ export function readResourcesHead(bytes: Uint8Array): ResourcesHead {
     }
   } catch (cause) {
     const reason = errorMessage(cause);
-    throw new WireError(`not a push of resources: ${reason}`, { cause });
+    throw new WireError(`invalid Resources message: ${reason}`, { cause });
   }
   return head;
 }

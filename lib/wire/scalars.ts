@@ -1,36 +1,34 @@
 /**
- * Scalars and enums between our objects and protobufjs: what may be written, and what reading gives.
+ * Validates and converts scalars and enums between plain objects and protobufjs.
  *
- * 64-bit integers are numbers where a number holds them exactly, else bigints; both may be written.
- * Enums are their names; a value that this release has no name for stays a number.
+ * 64-bit integers decode to numbers if they are safe integers and to bigints otherwise; encoding
+ * accepts both. Enum values decode to names, or stay numbers if unknown.
  *
  * @module
  */
 import type protobuf from "protobufjs";
 import { WireError } from "./wire_error.ts";
 
-/** Turns a value into what protobufjs writes, and what protobufjs read into a value. */
+/** Converts values to and from their protobufjs representation. */
 export interface Converter {
-  /** Throws {@link WireError} for a value that does not fit, without saying where. */
+  /** Throws {@link WireError} for an invalid value. The caller adds the field path. */
   readonly toWire: (value: unknown) => unknown;
-  /** undefined: what was read is the value already. */
+  /** Absent if the decoded value needs no conversion. */
   readonly fromWire?: (value: unknown) => unknown;
 }
 
-/** What protobufjs reads of a 64-bit integer (a Long), and takes to write one. */
+/** The protobufjs representation of a 64-bit integer (a Long). */
 interface Words {
   readonly low: number;
   readonly high: number;
 }
 
-/** The converter of a scalar type of protobuf. */
 export function scalarConverter(type: string): Converter {
   const converter = SCALARS.get(type);
-  if (converter === undefined) throw new WireError(`${type} is no scalar type of protobuf`);
+  if (converter === undefined) throw new WireError(`unknown protobuf scalar type ${type}`);
   return converter;
 }
 
-/** The converter of an enum. */
 export function enumConverter(type: protobuf.Enum): Converter {
   const values = new Map(Object.entries(type.values));
   const names = new Map([...values].map(([name, value]) => [value, name]));
@@ -45,7 +43,7 @@ export function enumConverter(type: protobuf.Enum): Converter {
   };
 }
 
-/** An error that says what would have been right. */
+/** Returns an "expected X, got Y" error. */
 export function mismatch(expected: string, value: unknown): WireError {
   return new WireError(`expected ${expected}, got ${describe(value)}`);
 }
@@ -85,7 +83,7 @@ function int64(low: bigint, high: bigint, signed: boolean): Converter {
           return { low: Number(l), high: Number(h) } satisfies Words;
         }
       }
-      throw mismatch(`an integer from ${low} to ${high}, a bigint beyond 2^53`, value);
+      throw mismatch(`an integer from ${low} to ${high} (as a bigint beyond 2^53)`, value);
     },
     fromWire: (value) => {
       if (typeof value === "number") return value;
@@ -101,7 +99,7 @@ function int64(low: bigint, high: bigint, signed: boolean): Converter {
 const signed64 = int64(-(2n ** 63n), 2n ** 63n - 1n, true);
 const unsigned64 = int64(0n, 2n ** 64n - 1n, false);
 
-/** Any number, NaN and the infinities too. */
+/** Accepts any number, including NaN and the infinities. */
 const float: Converter = {
   toWire: (value) => {
     if (typeof value !== "number") throw mismatch("a number", value);
@@ -131,7 +129,7 @@ const SCALARS: ReadonlyMap<string, Converter> = new Map<string, Converter>([
   ["string", {
     toWire: (value) => {
       if (typeof value !== "string") throw mismatch("a string", value);
-      // A lone surrogate has no UTF-8; a peer would refuse the whole message.
+      // A lone surrogate has no UTF-8 encoding, and a peer would reject the whole message.
       if (!value.isWellFormed()) throw mismatch("well-formed Unicode", value);
       return value;
     },

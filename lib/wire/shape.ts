@@ -1,6 +1,6 @@
 /**
- * What the codec must know of a message type beyond what protobufjs does: how the value of each field
- * is checked before it is written, and what it becomes once it was read.
+ * Adds per-field handling on top of protobufjs: validation before encoding, and conversion to plain
+ * values after decoding.
  *
  * @module
  */
@@ -8,25 +8,24 @@ import protobuf from "protobufjs/light.js";
 import { type Converter, enumConverter, mismatch, scalarConverter } from "./scalars.ts";
 import { WireError } from "./wire_error.ts";
 
-/** One field of a message. */
 interface FieldShape {
-  /** In camelCase, as in our TypeScript interfaces. */
+  /** In camelCase, as in the TypeScript interfaces. */
   readonly name: string;
   readonly converter: Converter;
-  /** The value where the field was not on the wire; undefined: the property is left out. */
+  /** The value to use if the field was not sent. If undefined, the property is omitted. */
   readonly absent: unknown;
-  /** Name of the oneof that it is part of. */
+  /** Name of the oneof that contains the field. */
   readonly oneof: string | undefined;
 }
 
 type Fields = Record<string, unknown>;
 
-// What is empty is shared: a hostile message may hold a million empty messages.
+// Empty values are shared because a hostile message may contain a million empty messages.
 const NO_ENTRIES: Fields = Object.freeze(newMap());
 const NO_ITEMS: readonly unknown[] = Object.freeze([]);
 const NO_BYTES = new Uint8Array(0);
 
-/** A message type, ready to convert its values. */
+/** Converts the values of one message type. */
 export class Shape implements Converter {
   readonly #byName: ReadonlyMap<string, FieldShape>;
   readonly #fields: readonly FieldShape[];
@@ -36,7 +35,9 @@ export class Shape implements Converter {
     this.#byName = new Map(fields.map((field) => [field.name, field]));
   }
 
-  /** Shapes of messages, each made when first asked for; types that refer to each other may. */
+  /**
+   * Returns a function that builds and caches shapes on demand. Types may be mutually recursive.
+   */
   static cache(): (type: protobuf.Type) => Shape {
     const shapes = new Map<protobuf.Type, Shape>();
     const shapeOf = (type: protobuf.Type): Shape => {
@@ -50,7 +51,7 @@ export class Shape implements Converter {
     return shapeOf;
   }
 
-  /** A copy that protobufjs can write: checked, the keys of maps sorted. */
+  /** Returns a validated copy for protobufjs to encode, with map keys sorted. */
   readonly toWire = (value: unknown): Fields => {
     if (value === null || typeof value !== "object" || Array.isArray(value)) {
       throw mismatch("an object", value);
@@ -61,7 +62,7 @@ export class Shape implements Converter {
       const item = (value as Fields)[name];
       if (item === undefined) continue;
       const field = this.#byName.get(name);
-      if (field === undefined) throw new WireError(`no field is named ${JSON.stringify(name)}`);
+      if (field === undefined) throw new WireError(`unknown field ${JSON.stringify(name)}`);
       if (field.oneof !== undefined) {
         oneofs ??= new Map();
         const other = oneofs.get(field.oneof);
@@ -73,7 +74,10 @@ export class Shape implements Converter {
     return out;
   };
 
-  /** A plain object of what protobufjs read: scalars, lists and maps always, messages and members of a oneof only where they were sent. */
+  /**
+   * Converts a protobufjs message to a plain object. Scalars, lists and maps are always present;
+   * nested messages and oneof members only if they were sent.
+   */
   readonly fromWire = (message: unknown): Fields => {
     const read = message as Fields;
     const out: Fields = {};
@@ -118,7 +122,7 @@ function itemConverter(
   const type = field.resolvedType;
   if (type instanceof protobuf.Enum) return enumConverter(type);
   if (type === null) return scalarConverter(field.type);
-  // Looked up at use: a type may contain itself.
+  // Resolve lazily because the type may be recursive.
   return {
     toWire: (value) => shapeOf(type).toWire(value),
     fromWire: (value) => shapeOf(type).fromWire(value),
@@ -140,7 +144,7 @@ function listConverter(item: Converter): Converter {
   };
 }
 
-/** Whether a text can be a key of the map. */
+/** Throws if a string is not a valid key for the map. */
 type KeyCheck = (key: string) => void;
 
 const TEXT_KEY: KeyCheck = (key) => {
@@ -156,7 +160,7 @@ function keyCheck(field: protobuf.Field): KeyCheck {
   const keyType = field instanceof protobuf.MapField ? field.keyType : undefined;
   if (keyType === "string") return TEXT_KEY;
   if (keyType === "uint32") return NUMBER_KEY;
-  throw new WireError(`${field.fullName}: keys of type ${keyType} are not known here`);
+  throw new WireError(`${field.fullName}: unsupported map key type ${keyType}`);
 }
 
 function mapConverter(item: Converter, checkKey: KeyCheck): Converter {
@@ -174,7 +178,7 @@ function mapConverter(item: Converter, checkKey: KeyCheck): Converter {
       return out;
     },
     fromWire: (value) => {
-      // Without a prototype no key that a peer sends ("constructor") finds what it did not send.
+      // Remove the prototype so that a key such as "constructor" is found only if the peer sent it.
       const map = Object.setPrototypeOf(value, null) as Fields;
       let empty = true;
       for (const key in map) {
@@ -191,7 +195,10 @@ function newMap(): Fields {
   return Object.create(null);
 }
 
-/** Converts one part of a value; an error says which part it was. The text for it is made only then. */
+/**
+ * Converts a nested value and prefixes any error with its path. The path is formatted only on
+ * failure.
+ */
 function at<K>(
   key: K,
   place: (key: K) => string,

@@ -1,5 +1,5 @@
 /**
- * The messages of gRPC's own services, health and reflection, with a codec each.
+ * Types and codecs for the gRPC health and reflection services.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { StringMap } from "./messages/common.ts";
 
 /** `grpc.health.v1.HealthCheckRequest`. */
 export interface HealthCheckRequest {
-  /** Full name of a service; empty: the server as a whole. */
+  /** A full service name, or empty for the whole server. */
   readonly service: string;
 }
 
@@ -26,7 +26,7 @@ export interface HealthListResponse {
   readonly statuses: StringMap<HealthCheckResponse>;
 }
 
-/** `ServerReflectionRequest` of `grpc.reflection.v1` and `v1alpha`: one of the optional fields is set. */
+/** `ServerReflectionRequest` of `grpc.reflection.v1` and `v1alpha`. One optional field is set. */
 export interface ServerReflectionRequest {
   readonly host: string;
   readonly fileByFilename?: string;
@@ -39,7 +39,10 @@ export interface ServerReflectionRequest {
   readonly listServices?: string;
 }
 
-/** `ServerReflectionResponse` of `grpc.reflection.v1` and `v1alpha`: one of the last four is set. */
+/**
+ * `ServerReflectionResponse` of `grpc.reflection.v1` and `v1alpha`. One of the last four fields is
+ * set.
+ */
 export interface ServerReflectionResponse {
   readonly validHost: string;
   readonly originalRequest?: ServerReflectionRequest;
@@ -52,10 +55,9 @@ export interface ServerReflectionResponse {
   readonly errorResponse?: { readonly errorCode: number; readonly errorMessage: string };
 }
 
-/** The versions of reflection; their messages are alike. */
+/** The supported reflection API versions. Their messages are identical. */
 export const REFLECTION_VERSIONS = ["v1", "v1alpha"] as const;
 
-/** A version of reflection. */
 export type ReflectionVersion = typeof REFLECTION_VERSIONS[number];
 
 function codecOf<T>(typeName: string): MessageCodec<T> {
@@ -69,27 +71,22 @@ function codecOf<T>(typeName: string): MessageCodec<T> {
   };
 }
 
-/** Codec of {@link HealthCheckRequest}. */
 export const healthCheckRequestCodec: MessageCodec<HealthCheckRequest> = codecOf(
   "grpc.health.v1.HealthCheckRequest",
 );
-/** Codec of {@link HealthCheckResponse}. */
 export const healthCheckResponseCodec: MessageCodec<HealthCheckResponse> = codecOf(
   "grpc.health.v1.HealthCheckResponse",
 );
-/** Codec of {@link HealthListResponse}. */
 export const healthListResponseCodec: MessageCodec<HealthListResponse> = codecOf(
   "grpc.health.v1.HealthListResponse",
 );
 
-/** Codec of {@link ServerReflectionRequest}. */
 export function reflectionRequestCodec(
   version: ReflectionVersion,
 ): MessageCodec<ServerReflectionRequest> {
   return codecOf(`grpc.reflection.${version}.ServerReflectionRequest`);
 }
 
-/** Codec of {@link ServerReflectionResponse}. */
 export function reflectionResponseCodec(
   version: ReflectionVersion,
 ): MessageCodec<ServerReflectionResponse> {

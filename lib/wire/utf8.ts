@@ -1,6 +1,6 @@
 /**
- * Texts as UTF-8, written in place. Names, versions and nonces are short and ASCII, and for those a loop
- * takes a fraction of the time of a call into the runtime.
+ * Encodes strings as UTF-8 in place. Names, versions and nonces are short and ASCII, and for those
+ * a loop is much faster than a native call.
  *
  * @module
  */
@@ -8,10 +8,10 @@ import { Buffer } from "node:buffer";
 
 const encoder = new TextEncoder();
 
-/** From this length on the runtime is quicker. */
+/** TextEncoder is faster for strings of at least this length. */
 const LONG = 128;
 
-/** Bytes of a text. */
+/** Returns the UTF-8 length of a string in bytes. */
 export function utf8Length(text: string): number {
   for (let i = 0; i < text.length; i++) {
     if (text.charCodeAt(i) > 127) return Buffer.byteLength(text);
@@ -19,7 +19,7 @@ export function utf8Length(text: string): number {
   return text.length;
 }
 
-/** Writes a text at `at`, where there has to be room for it; gives its length in bytes. */
+/** Writes a string at offset `at` and returns its length in bytes. `to` must be large enough. */
 export function writeUtf8(text: string, to: Uint8Array, at: number): number {
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);

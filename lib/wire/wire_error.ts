@@ -1,12 +1,12 @@
 /**
- * What the codec throws, and nothing else.
+ * The only error type that the codec throws.
  *
  * @module
  */
 
 /**
- * Bytes that are not the message they should be, or a value that cannot be one. `message` says which
- * message and why; `cause` is what the codec met, where that was an error of its own.
+ * Thrown for malformed bytes or a value that cannot be encoded. `message` gives the message type
+ * and the reason; `cause` is the underlying error, if any.
  */
 export class WireError extends Error {
   override readonly name = "WireError";

@@ -1,5 +1,5 @@
 /**
- * Checks of all objects together, as `istioctl analyze` makes them, as far as they need no cluster.
+ * Runs checks across all objects, like those of `istioctl analyze` that need no cluster.
  *
  * @module
  */
@@ -15,43 +15,43 @@ import { REFERENCE_RULES } from "./references.ts";
 import { RIVAL_RULES } from "./rivals.ts";
 import { worldOf } from "./world.ts";
 
-/** An object to look at. */
 export interface Analysed {
   readonly kind: KindName;
   readonly resource: Resource;
 }
 
-/** A finding about one of the objects that were looked at together. */
 export interface AnalysisFinding {
-  /** Index into the list given. */
+  /** Index into the input list. */
   readonly object: number;
-  /** Its path is relative to the spec. */
+  /** The path is relative to the spec. */
   readonly finding: Finding;
 }
 
 const RULES: readonly AnalysisRule[] = [...DESTINATION_RULES, ...RIVAL_RULES, ...REFERENCE_RULES];
 
-/** Every rule of analysis. */
 export const ANALYSIS_RULES: readonly RuleInfo[] = RULES;
 
-/** Findings of one rule over all objects; what is beyond is counted in one more. */
+/** Maximum findings per rule across all objects. One extra finding counts the rest. */
 const FINDINGS = 5 * FINDINGS_PER_RULE;
 
-/** Revisions that are looked at apart, each at the cost of a whole run; more are looked at as one. */
+/**
+ * Maximum revisions to analyse separately, since each costs a full run. With more, all objects are
+ * analysed together.
+ */
 const MAX_REVISIONS = 8;
 
-/** Looks at objects together, again and again; what it read of one it keeps as long as that is there. */
+/** Analyses a set of objects repeatedly, caching the facts of each resource for its lifetime. */
 export class Analysis {
   #facts = new WeakMap<Resource, Facts>();
   #domain = "";
 
   /**
-   * Warnings about the objects. Time grows with what they write: hosts, ports, namespaces, labels and
-   * destinations; not with how many objects have a host in common. Only different selectors of one
-   * namespace are each held against its different labels.
+   * Returns warnings about the objects. Time is proportional to the number of hosts, ports,
+   * namespaces, labels and destinations, regardless of how many objects share a host. The exception
+   * is selectors: each distinct one is compared with the distinct label sets in its namespace.
    */
   run(objects: readonly Analysed[], context: FactContext): AnalysisFinding[] {
-    // Hosts are kept whole: what was read for another domain does not hold any more.
+    // Cached facts contain fully qualified hosts, so a new domain invalidates them.
     if (context.domain !== this.#domain) this.#facts = new WeakMap();
     this.#domain = context.domain;
     const facts = objects.map(({ kind, resource }) => this.#factsOf(kind, resource, context));
@@ -73,7 +73,9 @@ export class Analysis {
   }
 }
 
-/** For each revision that is named, the indexes of the objects that its control planes get. */
+/**
+ * Returns, for each revision in use, the indexes of the objects that its control planes receive.
+ */
 function byRevision(facts: readonly Facts[]): number[][] {
   const all = [...facts.keys()];
   const named = new Set(facts.flatMap(({ revision }) => revision ?? []));

@@ -1,5 +1,5 @@
 /**
- * What a rule of analysis is: it looks at all objects together.
+ * Defines analysis rules, which check all objects together.
  *
  * @module
  */
@@ -8,38 +8,41 @@ import type { FactContext, Facts } from "./facts.ts";
 import type { SeenIndex } from "./seen_index.ts";
 import type { EntryGroup, PolicyGroup } from "./world.ts";
 
-/** An object among all that are looked at. */
+/** One of the objects under analysis. */
 export interface Member {
-  /** Index into the list given. */
+  /** Index into the input list. */
   readonly index: number;
   readonly facts: Facts;
 }
 
-/** All objects, and what was made of them for every rule. */
+/** The objects under analysis, with the indexes that all rules share. */
 export interface World extends FactContext {
   readonly members: readonly Member[];
-  /** ServiceEntries, by their hosts. */
+  /** ServiceEntries by host. */
   readonly entries: SeenIndex<Facts, EntryGroup>;
-  /** DestinationRules, by their hosts. */
+  /** DestinationRules by host. */
   readonly policies: SeenIndex<Facts, PolicyGroup>;
-  /** By kind and `namespace/name`, divided by a blank. */
+  /** Keyed by kind and `namespace/name`, separated by a space. */
   readonly byName: ReadonlyMap<string, Facts>;
 }
 
-/** Takes a problem of an object; its path starts at the spec. What is beyond the limit is not even worded. */
+/**
+ * Reports a problem with an object; the path is relative to the spec. `problem` is not called once
+ * the finding limit is reached.
+ */
 export type ReportOf = (member: Member, problem: () => Problem) => void;
 
-/** A rule of analysis: always a warning, for what is not here may be in the cluster. */
+/** Analysis rules are always warnings, because a missing object may exist in the cluster. */
 export interface AnalysisRule extends RuleInfo {
   readonly check: (world: World, report: ReportOf) => void;
 }
 
-/** `namespace/name`. */
+/** Returns `namespace/name`. */
 export function fullName({ namespace, name }: Facts): string {
   return `${namespace}/${name}`;
 }
 
-/** A host that may be a service of the cluster, of which nothing is known here. */
+/** Whether the host is in the cluster domain, and so may be a service that Pinnace cannot see. */
 export function isOfCluster(host: string, { domain }: FactContext): boolean {
   return host.endsWith(`.${domain}`);
 }

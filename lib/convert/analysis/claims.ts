@@ -1,5 +1,5 @@
 /**
- * Who claims the same thing as another object, where some namespace sees both.
+ * Finds objects that claim the same key and are visible from the same namespace.
  *
  * @module
  */
@@ -7,34 +7,35 @@ import type { Path } from "../rules/rule.ts";
 import type { Member } from "./analysis_rule.ts";
 import { audienceOf } from "../../model/audience.ts";
 
-/** What an object claims. */
 export interface Claim {
   readonly member: Member;
-  /** Where in its spec. */
+  /** Relative to the object's spec. */
   readonly path: Path;
-  /** Claims that differ in it are in each other's way; often the object itself. */
+  /** Claims on one key conflict if this value differs. It is usually the object's index. */
   readonly facet: string | number;
 }
 
-/** A claim and one that is in its way. */
+/** A claim and another claim that conflicts with it. */
 export interface Contested {
   readonly key: string;
   readonly claim: Claim;
   readonly rival: Claim;
 }
 
-/** Claims by what they are for. Finding the rivals costs the claims and the namespaces that they name. */
+/**
+ * Indexes claims by key. Finding conflicts takes time linear in the claims and the namespaces they
+ * are exported to.
+ */
 export class Claims {
   readonly #byKey = new Map<string, Shared>();
 
-  /** Adds a claim to what this key stands for. */
   add(key: string, claim: Claim): void {
     const shared = this.#byKey.get(key) ?? new Shared();
     this.#byKey.set(key, shared);
     shared.add(claim);
   }
 
-  /** Every claim that another is in the way of, and one such. */
+  /** Yields every conflicting claim, paired with one claim that it conflicts with. */
   *contested(): Iterable<Contested> {
     for (const [key, shared] of this.#byKey) {
       if (shared.claims.length < 2) continue;
@@ -46,10 +47,10 @@ export class Claims {
   }
 }
 
-/** All claims for one thing. */
+/** All claims on one key. */
 class Shared {
   readonly claims: Claim[] = [];
-  // Two of different facets each are enough: one of them differs from any claim that has a rival.
+  // Two claims with different discriminators per list suffice: any claim differs from one of them.
   readonly #everyone: Claim[] = [];
   readonly #some: Claim[] = [];
   readonly #only = new Map<string, Claim[]>();

@@ -1,5 +1,5 @@
 /**
- * Destinations that lead nowhere: hosts, ports and subsets that nothing in the configuration has.
+ * Rules for destinations that refer to an unknown host, port, subset or delegate.
  *
  * @module
  */
@@ -47,15 +47,16 @@ function checkHost(
   if (hidden !== undefined) {
     report(member, () => ({
       path,
-      message: `${quote(written)} is a host of ${fullName(hidden)}, which the namespace ` +
-        `${namespace} does not see`,
-      hint: `export it to ${namespace} (\`exportTo\`)`,
+      message: `${quote(written)} belongs to ${fullName(hidden)}, which is not exported to ` +
+        `namespace ${namespace}`,
+      hint: `add ${namespace} to its \`exportTo\``,
     }));
   } else if (!isOfCluster(host, world)) {
     report(member, () => ({
       path,
-      message: `nothing here has the host ${quote(written)}`,
-      hint: "correct it, or make a service or ServiceEntry with it, if there is none elsewhere",
+      message: `unknown host ${quote(written)}`,
+      hint:
+        "correct the host, or add a service or ServiceEntry for it unless it is defined elsewhere",
     }));
   }
 }
@@ -74,7 +75,7 @@ const unknownPort: AnalysisRule = {
           path: [...path, "port", "number"],
           message: `${quote(written)} has no port ${port}`,
           hint: known.length === 0
-            ? "it has no ports at all"
+            ? "it has no ports"
             : `its ports are ${enumerate(known.map(String))}`,
         };
       });
@@ -90,15 +91,15 @@ const unknownSubset: AnalysisRule = {
       if (subset === "") continue;
       const groups = world.policies.seen(host, member.facts.namespace);
       if (groups.some(({ subsets }) => subsets.has(subset))) continue;
-      // Without any rule here, the one of a host of the cluster may be there as well.
+      // If the host is unknown and has no DestinationRule, both may be defined in the cluster.
       if (groups.length === 0 && world.entries.any(host) === undefined) continue;
       report(member, () => {
         const known = [...new Set(groups.flatMap(({ subsets }) => [...subsets]))];
         return {
           path: [...path, "subset"],
-          message: `${quote(written)} has no subset ${quote(subset)}: such requests fail`,
+          message: `${quote(written)} has no subset ${quote(subset)}, so requests to it fail`,
           hint: known.length === 0
-            ? "make a DestinationRule that says which endpoints it is"
+            ? "define the subset in a DestinationRule"
             : `its subsets are ${enumerate(known)}`,
         };
       });
@@ -106,7 +107,7 @@ const unknownSubset: AnalysisRule = {
   },
 };
 
-/** Every destination of a route. */
+/** Yields every route destination. */
 function* targetsOf({ members }: World): Iterable<readonly [Member, Target]> {
   for (const member of members) {
     for (const target of member.facts.route?.targets ?? []) yield [member, target];
@@ -126,9 +127,9 @@ const emptySubset: AnalysisRule = {
         if (groups.some(({ endpoints }) => endpoints.has(labels))) return;
         report(member, () => ({
           path: ["subsets", index, "labels"],
-          message: `no endpoint of ${quote(policy.host.text)} has ${quote(labelsText(labels))}: ` +
-            "requests to the subset fail",
-          hint: "correct the labels, or give them to endpoints of its ServiceEntry",
+          message: `no endpoint of ${quote(policy.host.text)} has ${quote(labelsText(labels))}, ` +
+            "so requests to the subset fail",
+          hint: "correct the labels, or add them to endpoints of the ServiceEntry",
         }));
       });
     }
@@ -149,23 +150,22 @@ const unknownDelegate: AnalysisRule = {
   },
 };
 
-/** Why nothing can be delegated to it; undefined where it can. */
+/** Returns the reason why a delegate cannot be used, or undefined if it can. */
 function wrongWith(delegate: Facts | undefined, text: string, root: string) {
   if (delegate === undefined) {
-    const message = `there is no VirtualService ${text} here to delegate to`;
-    return { message, hint: "without it the route is left out" };
+    const message = `delegate VirtualService ${text} not found`;
+    return { message, hint: "the route is ignored until the delegate exists" };
   }
   if (delegate.route!.hosts.length > 0) {
-    const message =
-      `VirtualService ${text} has hosts of its own, so that nothing is delegated to it`;
-    return { message, hint: "take `hosts` and `gateways` out of it; the route is left out" };
+    const message = `VirtualService ${text} cannot be a delegate because it has hosts`;
+    return { message, hint: "remove its `hosts` and `gateways`; until then the route is ignored" };
   }
   if (isSeenBy(delegate, root)) return undefined;
-  const message = `VirtualService ${text} is not exported to the namespace ${root}`;
-  return { message, hint: `add ${root} to its \`exportTo\`; the route is left out` };
+  const message = `VirtualService ${text} is not exported to namespace ${root}`;
+  return { message, hint: `add ${root} to its \`exportTo\`; until then the route is ignored` };
 }
 
-/** Rules for what routes and policies name. */
+/** Rules for the destinations that VirtualServices and DestinationRules refer to. */
 export const DESTINATION_RULES: readonly AnalysisRule[] = [
   unknownHost,
   unknownPort,

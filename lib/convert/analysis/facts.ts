@@ -1,5 +1,5 @@
 /**
- * What analysis knows of an object: what it gives to others, and what of others it speaks of.
+ * The facts that analysis needs about an object: what it defines and what it refers to.
  *
  * @module
  */
@@ -7,110 +7,116 @@ import type { KindName } from "../../wire/istio.ts";
 import type { StringMap } from "../../wire/messages.ts";
 import type { Path } from "../rules/rule.ts";
 
-/** What hosts are made whole with. */
+/** Settings needed to expand short host names. */
 export interface FactContext {
-  /** Domain of the cluster's services, for example `svc.cluster.local`. */
+  /** The domain of cluster services, for example `svc.cluster.local`. */
   readonly domain: string;
 }
 
-/** A text of an object and where in its spec it stands. */
+/** A string and its path within the spec. */
 export interface Placed {
   readonly path: Path;
   readonly text: string;
 }
 
-/** A destination of a route. */
+/** A route destination. */
 export interface Target {
-  /** Where the destination stands. */
+  /** Relative to the spec. */
   readonly path: Path;
-  /** As written. */
+  /** The host as written. */
   readonly written: string;
-  /** Whole, in lower case. */
+  /** Fully qualified, in lower case. */
   readonly host: string;
   readonly port?: number;
   readonly subset: string;
 }
 
-/** What a ServiceEntry gives. */
+/** Facts about a ServiceEntry. */
 export interface EntryFacts {
   /** In lower case. */
   readonly hosts: readonly string[];
   readonly ports: readonly PortFacts[];
-  /** Absent: it selects nothing. */
+  /** Absent if there is no workload selector. */
   readonly selector?: StringMap;
-  /** Labels of its endpoints; absent where they are not all listed. */
+  /** The labels of each endpoint. Absent unless the spec lists all endpoints. */
   readonly endpoints?: readonly StringMap[];
 }
 
-/** A port of a ServiceEntry. */
+/** A ServiceEntry port. */
 export interface PortFacts {
   readonly number: number;
-  /** In capitals. */
+  /** In upper case. */
   readonly protocol: string;
 }
 
-/** What a VirtualService speaks of. */
+/** Facts about a VirtualService. */
 export interface RouteFacts {
-  /** Whole, in lower case. */
+  /** Fully qualified, in lower case. */
   readonly hosts: readonly Placed[];
-  /** As `namespace/name`, or `mesh`. */
+  /** Each is `namespace/name` or `mesh`. */
   readonly gateways: readonly Placed[];
   readonly targets: readonly Target[];
-  /** As `namespace/name`. */
+  /** Each is `namespace/name`. */
   readonly delegates: readonly Placed[];
 }
 
-/** What a DestinationRule gives, and of which host. */
+/** Facts about a DestinationRule. */
 export interface PolicyFacts {
   readonly host: Placed;
   readonly subsets: readonly SubsetFacts[];
 }
 
-/** A subset of a DestinationRule. */
+/** A DestinationRule subset. */
 export interface SubsetFacts {
   readonly name: string;
   readonly labels: StringMap;
 }
 
-/** One server of a Gateway. */
+/** A Gateway server. */
 export interface ServerFacts {
   readonly path: Path;
   readonly port: number;
   readonly bind: string;
   readonly hosts: readonly ServerHost[];
-  /** What tells its certificate from others; absent: it has none. */
+  /** Identifies the server's certificate. Absent if it has none. */
   readonly certificate?: string;
 }
 
-/** A host of a server. */
+/** A host of a Gateway server. */
 export interface ServerHost {
   /** In lower case. */
   readonly host: string;
-  /** The namespace whose VirtualServices may have it; `*`: any. */
+  /** The namespace whose VirtualServices may use the host, or `*` for any. */
   readonly namespace: string;
 }
 
-/** What a Gateway opens, and on which workloads. */
+/** Facts about a Gateway. */
 export interface GatewayFacts {
   readonly servers: readonly ServerFacts[];
   readonly selector: StringMap;
 }
 
-/** What is read of an object; what its kind has not is absent. */
+/** Facts about one object. Fields that do not apply to its kind are absent. */
 export interface Facts {
   readonly kind: KindName;
   readonly namespace: string;
   readonly name: string;
-  /** As written; empty: everybody. */
+  /** As written. Empty means all namespaces. */
   readonly exportTo: readonly string[];
-  /** The revision of control planes that it is for; absent: all. */
+  /** The control plane revision that the object targets. Absent means all revisions. */
   readonly revision?: string;
   readonly entry?: EntryFacts;
   readonly route?: RouteFacts;
   readonly policy?: PolicyFacts;
   readonly gateway?: GatewayFacts;
-  /** Of a WorkloadEntry, its own and those of the object; of a WorkloadGroup, those of its workloads. */
+  /**
+   * For a WorkloadEntry, its spec and metadata labels. For a WorkloadGroup, the labels of its
+   * workloads.
+   */
   readonly labels?: StringMap;
-  /** Of kinds of which one counts a workload: which workloads; empty: all of the namespace. */
+  /**
+   * The workload selector, for kinds of which only one object applies to a workload. Empty selects
+   * the whole namespace.
+   */
   readonly selects?: StringMap;
 }

@@ -1,23 +1,22 @@
 /**
- * Sets of labels, of workloads or endpoints, of which it is asked whether any has some labels.
+ * Indexes the label sets of workloads or endpoints, to test whether a selector matches any.
  *
  * @module
  */
 import type { StringMap } from "../../wire/messages.ts";
 
-/** Labels as a text, in the order of their keys. */
+/** Formats labels as `key=value` pairs, sorted by key. */
 export function labelsText(labels: StringMap): string {
   return Object.keys(labels).sort().map((key) => `${key}=${labels[key]}`).join(",");
 }
 
-/** Sets of labels. Equal ones count once, and what was asked once is known. */
+/** Holds distinct label sets and caches query results. */
 export class LabelIndex {
   readonly #known = new Set<string>();
-  /** By one of their labels, as a text. */
+  /** Label sets by each `key=value` that they contain. */
   readonly #byLabel = new Map<string, StringMap[]>();
   readonly #answers = new Map<string, boolean>();
 
-  /** Adds the labels of one more. */
   add(labels: StringMap): void {
     const text = labelsText(labels);
     if (this.#known.has(text)) return;
@@ -31,7 +30,7 @@ export class LabelIndex {
     }
   }
 
-  /** Whether one of the sets has all these labels; without any, whether there is a set. */
+  /** Whether some set contains all these labels. An empty selector matches any set. */
   has(wanted: StringMap): boolean {
     const text = labelsText(wanted);
     const known = this.#answers.get(text);

@@ -1,5 +1,5 @@
 /**
- * Reads what analysis knows of an object. Made once an object.
+ * Extracts the facts for analysis from a resource. This runs once per resource.
  *
  * @module
  */
@@ -25,7 +25,6 @@ type SpecFacts = Omit<Facts, "kind" | "namespace" | "name" | "exportTo"> & {
   readonly exportTo?: readonly string[];
 };
 
-/** Who reads the facts of a spec. */
 interface Reader {
   readonly namespace: string;
   readonly whole: (host: string) => string;
@@ -57,14 +56,14 @@ const READERS: Readers = {
   Sidecar: ({ workloadSelector }) => ({ selects: workloadSelector?.labels ?? {} }),
   PeerAuthentication: ({ selector }) => ({ selects: selector?.matchLabels ?? {} }),
   ProxyConfig: ({ selector }) => ({ selects: selector?.matchLabels ?? {} }),
-  // What is for a Gateway or a service is not for the workloads of the namespace.
+  // With a target reference it applies to a Gateway or service, not to the namespace's workloads.
   Telemetry: ({ selector, targetRef, targetRefs }) =>
     targetRef === undefined && targetRefs.length === 0
       ? { selects: selector?.matchLabels ?? {} }
       : {},
 };
 
-/** What is read of a resource (an `istio.mcp.v1alpha1.Resource`) of this kind. */
+/** Decodes an `istio.mcp.v1alpha1.Resource` of the given kind and returns its facts. */
 export function factsOf(kind: KindName, resource: Resource, { domain }: FactContext): Facts {
   const slash = resource.name.indexOf("/");
   const namespace = resource.name.slice(0, slash);
@@ -111,7 +110,7 @@ function routeFacts(spec: istio.VirtualService, reader: Reader): RouteFacts {
 
 function entryFacts(spec: istio.ServiceEntry): EntryFacts {
   const { hosts, ports, workloadSelector, endpoints, resolution } = spec;
-  // Without endpoints nothing is known of their labels: DNS looks the host up, others may add some.
+  // Without listed endpoints their labels are unknown: they come from DNS or from other objects.
   const isListed = workloadSelector === undefined &&
     endpoints.length > 0 &&
     (resolution === "STATIC" || resolution === "DNS");
@@ -126,7 +125,10 @@ function entryFacts(spec: istio.ServiceEntry): EntryFacts {
   };
 }
 
-/** As Istio's `resolveGatewayName`: a name alone is of the object's namespace, so is one after `./`. */
+/**
+ * Qualifies a gateway name like Istio's `resolveGatewayName`. A bare name or `./name` is in the
+ * object's namespace.
+ */
 function ofNamespace(gateway: string, { namespace }: Reader): string {
   if (gateway === "mesh") return gateway;
   if (gateway.startsWith("./")) return `${namespace}/${gateway.slice(2)}`;
@@ -190,7 +192,7 @@ function serverHost(text: string, { namespace }: Reader): ServerHost {
   };
 }
 
-/** As Istio's analyzer compares certificates: by credential, else by both files. */
+/** Identifies a certificate as Istio's analyzer does: by credential name, or else by both files. */
 function certificateOf(tls: istio.ServerTLSSettings): string | undefined {
   const { credentialName, serverCertificate, privateKey } = tls;
   if (credentialName !== "") return `credential ${credentialName}`;

@@ -1,5 +1,6 @@
 /**
- * Gateways that are not there or have no such host, and selectors that match nothing.
+ * Rules for unknown Gateways, hosts that a Gateway does not serve, and selectors that match
+ * nothing.
  *
  * @module
  */
@@ -16,9 +17,9 @@ const unknownGateway: AnalysisRule = {
     for (const [member, { text, path }, gateway] of gatewaysOf(world)) {
       if (gateway !== undefined) continue;
       const hint = text.startsWith(`${member.facts.namespace}/`)
-        ? "of another namespace it is written namespace/name"
-        : "correct it, if it is not in the cluster";
-      report(member, () => ({ path, message: `there is no Gateway ${text} here`, hint }));
+        ? "use namespace/name for a Gateway in another namespace"
+        : "correct the name unless the Gateway is defined in the cluster";
+      report(member, () => ({ path, message: `unknown Gateway ${text}`, hint }));
     }
   },
 };
@@ -41,7 +42,7 @@ const hostNotInGateway: AnalysisRule = {
   },
 };
 
-/** Hosts of a Gateway, by the namespaces whose VirtualServices may have them. */
+/** The hosts of a Gateway, by the namespace whose VirtualServices may use them. */
 class ServedHosts {
   readonly #byNamespace = new Map<string, HostSet>();
   readonly #all = new HostSet();
@@ -55,12 +56,12 @@ class ServedHosts {
     }
   }
 
-  /** Whether VirtualServices of this namespace may have the host. */
+  /** Whether VirtualServices in this namespace may use the host. */
   has(host: string, namespace: string): boolean {
     return [namespace, "*"].some((one) => this.#byNamespace.get(one)?.overlaps(host) === true);
   }
 
-  /** Whether those of some namespace may. */
+  /** Whether VirtualServices in at least one namespace may use the host. */
   hasForOthers(host: string): boolean {
     return this.#all.overlaps(host);
   }
@@ -68,15 +69,15 @@ class ServedHosts {
 
 function notServed(host: string, gateway: string, namespace: string, hosts: ServedHosts) {
   if (!hosts.hasForOthers(host)) {
-    const message = `Gateway ${gateway} serves no host that ${quote(host)} fits`;
-    return { message, hint: "add it to a server of that Gateway" };
+    const message = `Gateway ${gateway} serves no host that matches ${quote(host)}`;
+    return { message, hint: "add the host to one of the Gateway's servers" };
   }
-  const message = `Gateway ${gateway} serves ${quote(host)}, but not for VirtualServices of ` +
-    `the namespace ${namespace}`;
-  return { message, hint: `write ${namespace}/${host} among the hosts of a server of it` };
+  const message = `Gateway ${gateway} serves ${quote(host)}, but not for VirtualServices in ` +
+    `namespace ${namespace}`;
+  return { message, hint: `add ${namespace}/${host} to the hosts of one of its servers` };
 }
 
-/** Every Gateway that a VirtualService names, and what is known of it. */
+/** Yields every Gateway reference in a VirtualService, with the Gateway's facts if it exists. */
 function* gatewaysOf(
   { members, byName }: World,
 ): Iterable<
@@ -106,28 +107,28 @@ const emptySelector: AnalysisRule = {
       const { entry, namespace } = member.facts;
       const wanted = entry?.selector ?? {};
       const here = workloads.get(namespace);
-      // Without any WorkloadEntry here, the pods of the cluster are meant.
+      // If the namespace has no WorkloadEntry, the selector is meant for pods in the cluster.
       if (here === undefined || here.entries === 0 || Object.keys(wanted).length === 0) continue;
       if (here.labels.has(wanted)) continue;
       report(member, () => ({
         path: ["workloadSelector", "labels"],
-        message: `none of the ${here.entries} WorkloadEntries of ${namespace} has ` +
+        message: `none of the ${here.entries} WorkloadEntries in ${namespace} has ` +
           quote(labelsText(wanted)),
-        hint: "correct the labels, if no pods are meant",
+        hint: "correct the labels unless they are meant to select pods",
       }));
     }
   },
 };
 
-/** What a namespace has that selectors may be for. */
+/** The workloads of one namespace that a selector can match. */
 interface Workloads {
-  /** Its WorkloadEntries. */
+  /** Number of WorkloadEntries. */
   entries: number;
-  /** Of these, and of workloads that WorkloadGroups will have. */
+  /** Labels of the WorkloadEntries and of the workloads that WorkloadGroups will create. */
   readonly labels: LabelIndex;
 }
 
-/** Rules for what objects refer to besides hosts. */
+/** Rules for Gateway references and workload selectors. */
 export const REFERENCE_RULES: readonly AnalysisRule[] = [
   unknownGateway,
   hostNotInGateway,

@@ -1,5 +1,6 @@
 /**
- * Objects of which Istio heeds one and not the other. Each of them is told of another.
+ * Rules for conflicting objects, of which Istio applies only one. Each object gets a finding that
+ * names another.
  *
  * @module
  */
@@ -23,8 +24,8 @@ const sameHost: AnalysisRule = {
     for (const { key: host, claim, rival } of claims.contested()) {
       report(claim.member, () => ({
         path: claim.path,
-        message: `${nameOf(rival)} is for ${quote(host)} as well: sidecars heed one of the two`,
-        hint: "put their routes into one VirtualService, or export each to other namespaces",
+        message: `${nameOf(rival)} also routes ${quote(host)}; sidecars use only one of the two`,
+        hint: "merge the routes into one VirtualService, or export them to different namespaces",
       }));
     }
   },
@@ -46,14 +47,13 @@ const sameWorkloads: AnalysisRule = {
       report(member, () => {
         const labels = labelsText(selects!);
         const whom = labels === ""
-          ? `every workload of ${namespace}`
+          ? `every workload in ${namespace}`
           : `the workloads with ${labels}`;
         return {
           path,
-          message:
-            `${nameOf(rival)} is for ${whom} as well: one ${kind} counts, and which is not ` +
-            "sure",
-          hint: "keep one, or give them selectors that differ",
+          message: `${nameOf(rival)} also selects ${whom}; ` +
+            `Istio applies only one ${kind}, and the choice is unspecified`,
+          hint: "keep only one, or give them different selectors",
         };
       });
     }
@@ -79,8 +79,9 @@ const sameServer: AnalysisRule = {
         const [port, host] = key.split(" ").slice(-2);
         return {
           path,
-          message: `${nameOf(rival)} serves ${quote(host!)} on port ${port} of the same workloads`,
-          hint: "keep the host in one of the two",
+          message: `${nameOf(rival)} also serves ${quote(host!)} on port ${port} ` +
+            "of the same workloads",
+          hint: "remove the host from one of the two",
         };
       });
     }
@@ -103,9 +104,9 @@ const sameCertificate: AnalysisRule = {
     for (const { claim: { member, path }, rival } of claims.contested()) {
       report(member, () => ({
         path,
-        message: `${nameOf(rival)} of the same workloads has this certificate as well: a client ` +
-          "that uses a connection of HTTP/2 again for the other's host gets 404",
-        hint: "put the servers into one Gateway, or give each a certificate of its own",
+        message: `${nameOf(rival)} uses the same certificate on the same workloads; a client ` +
+          "that reuses an HTTP/2 connection for the other host gets a 404",
+        hint: "merge the servers into one Gateway, or give each its own certificate",
       }));
     }
   },
@@ -126,15 +127,15 @@ const sameProtocol: AnalysisRule = {
       });
     }
     for (const { key, claim, rival } of claims.contested()) {
-      if (claim.member === rival.member) continue; // a port that is there twice is told by its own rule
+      if (claim.member === rival.member) continue; // A separate rule reports duplicate ports.
       report(claim.member, () => {
         const [host, port] = key.split(" ");
         return {
           path: claim.path,
           message:
-            `${nameOf(rival)} has ${quote(host!)} on port ${port} as ${rival.facet}, and not ` +
-            `${claim.facet}: sidecars take one of the two`,
-          hint: "give both the same protocol, or export each to other namespaces",
+            `${nameOf(rival)} declares ${quote(host!)} on port ${port} as ${rival.facet}, not ` +
+            `${claim.facet}; sidecars use only one of the two`,
+          hint: "use the same protocol in both, or export them to different namespaces",
         };
       });
     }
@@ -145,7 +146,6 @@ function nameOf({ member }: { readonly member: Member }): string {
   return fullName(member.facts);
 }
 
-/** Rules for objects that are in each other's way. */
 export const RIVAL_RULES: readonly AnalysisRule[] = [
   sameHost,
   sameWorkloads,

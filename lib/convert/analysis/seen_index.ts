@@ -1,38 +1,37 @@
 /**
- * Finds things by a host and by who asks: those of the very host, and those of a wildcard that it is
- * under. What the same namespaces see of a host is kept together as one group, so that asking costs the
- * labels of the host, however many things it has.
+ * Looks up objects by host and viewing namespace, including objects for a matching wildcard.
+ * Objects with the same host and visibility are merged into one group, so a lookup takes one step
+ * per DNS label however many objects share the host.
  *
  * @module
  */
 import { audienceOf, type Exported } from "../../model/audience.ts";
 
-/** What is kept of the things of one host that the same namespaces see. */
+/** Aggregates the objects that have the same host and visibility. */
 export interface Group<T> {
-  /** Takes one more. */
   add(thing: T): void;
 }
 
-/** The things of one host. */
+/** The objects for one host. */
 interface Held<T, G> {
-  /** The first, whoever sees it. */
+  /** The first object added, regardless of visibility. */
   readonly first: T;
   everyone?: G;
-  /** By namespace: those that are not for everyone. */
+  /** Objects that are not exported to all namespaces, by viewing namespace. */
   readonly only: Map<string, G>;
 }
 
-/** Groups of things by their hosts, which may be wildcards (`*.example.com`). */
+/** Groups objects by host. Hosts may be wildcards such as `*.example.com`. */
 export class SeenIndex<T extends Exported, G extends Group<T>> {
   readonly #byHost = new Map<string, Held<T, G>>();
   readonly #make: () => G;
 
-  /** `make` makes an empty group. */
+  /** `createGroup` must return an empty group. */
   constructor(make: () => G) {
     this.#make = make;
   }
 
-  /** Adds a thing under a host in lower case. */
+  /** Adds an object. `host` must be in lower case. */
   add(host: string, thing: T): void {
     const held = this.#byHost.get(host) ?? { first: thing, only: new Map<string, G>() };
     this.#byHost.set(host, held);
@@ -48,7 +47,10 @@ export class SeenIndex<T extends Exported, G extends Group<T>> {
     }
   }
 
-  /** Groups that clients of this namespace see, of the host and of wildcards that it is under, the narrowest first. */
+  /**
+   * Returns the groups for the host and its matching wildcards that are visible from the namespace
+   * `viewer`, most specific first.
+   */
   seen(host: string, viewer: string): G[] {
     const groups: G[] = [];
     for (const { everyone, only } of this.#under(host)) {
@@ -59,7 +61,7 @@ export class SeenIndex<T extends Exported, G extends Group<T>> {
     return groups;
   }
 
-  /** A thing that has the host, whoever sees it. */
+  /** Returns an object that matches the host, regardless of visibility. */
   any(host: string): T | undefined {
     for (const { first } of this.#under(host)) return first;
     return undefined;
@@ -73,7 +75,7 @@ export class SeenIndex<T extends Exported, G extends Group<T>> {
   }
 }
 
-/** The host itself, then the wildcards that it is under, the narrowest first. */
+/** Yields the host and then every wildcard that matches it, most specific first. */
 export function* hostsOver(host: string): Iterable<string> {
   yield host;
   const first = host.startsWith("*.") ? 2 : 0;

@@ -1,5 +1,5 @@
 /**
- * All objects that are looked at together, put in the order in which rules ask for them.
+ * Indexes the objects under analysis for the lookups that rules need.
  *
  * @module
  */
@@ -8,15 +8,14 @@ import type { FactContext, Facts } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
 import { type Group, SeenIndex } from "./seen_index.ts";
 
-/** What the ServiceEntries of a host that the same namespaces see give together. */
+/** Aggregates the ServiceEntries that have the same host and visibility. */
 export class EntryGroup implements Group<Facts> {
   readonly ports = new Set<number>();
-  /** Labels of the endpoints that are listed. */
+  /** Labels of the listed endpoints. */
   readonly endpoints = new LabelIndex();
-  /** Whether all endpoints are listed. */
+  /** Whether every ServiceEntry lists all its endpoints. */
   isListed = true;
 
-  /** Takes one more. */
   add({ entry }: Facts): void {
     for (const { number } of entry!.ports) this.ports.add(number);
     if (entry!.endpoints === undefined) this.isListed = false;
@@ -24,17 +23,15 @@ export class EntryGroup implements Group<Facts> {
   }
 }
 
-/** What the DestinationRules of a host that the same namespaces see give together. */
+/** Aggregates the DestinationRules that have the same host and visibility. */
 export class PolicyGroup implements Group<Facts> {
   readonly subsets = new Set<string>();
 
-  /** Takes one more. */
   add({ policy }: Facts): void {
     for (const { name } of policy!.subsets) this.subsets.add(name);
   }
 }
 
-/** The world of these objects. */
 export function worldOf(all: readonly Facts[], context: FactContext): World {
   const entries = new SeenIndex<Facts, EntryGroup>(() => new EntryGroup());
   const policies = new SeenIndex<Facts, PolicyGroup>(() => new PolicyGroup());

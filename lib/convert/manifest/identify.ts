@@ -1,5 +1,5 @@
 /**
- * Which kind of object a manifest is.
+ * Determines the kind of a manifest.
  *
  * @module
  */
@@ -9,27 +9,27 @@ import { nearest } from "../../base/nearest.ts";
 import { quote } from "../rules/names.ts";
 import type { Problem } from "../rules/rule.ts";
 
-/** The kind, or why it is none that is served. */
+/** A supported kind, or the reason why the manifest is not supported. */
 export type Identified =
   | { readonly kind: Kind }
   | { readonly problem: Problem };
 
-/** Kinds of others that people have in the same folders, and what stands for them here. */
+/** Hints for unsupported kinds that are often kept in the same directories as Istio manifests. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
-  ["Service", "write it as an item of `services:`, with its endpoints"],
-  ["Endpoints", "write them as `endpoints` of an item of `services:`"],
-  ["EndpointSlice", "write them as `endpoints` of an item of `services:`"],
-  ["Pod", "write it as a WorkloadEntry"],
+  ["Service", "define it under `services:`, with its endpoints"],
+  ["Endpoints", "define them as the `endpoints` of an item under `services:`"],
+  ["EndpointSlice", "define them as the `endpoints` of an item under `services:`"],
+  ["Pod", "use a WorkloadEntry"],
   ["IstioOperator", "it installs Istio; apply it with istioctl"],
-  ["MeshConfig", "mesh settings are istiod's own; give them to istiod"],
-  ["HTTPRoute", "of the Gateway API; write a VirtualService"],
-  ["GRPCRoute", "of the Gateway API; write a VirtualService"],
-  ["TCPRoute", "of the Gateway API; write a VirtualService with `tcp`"],
-  ["TLSRoute", "of the Gateway API; write a VirtualService with `tls`"],
-  ["GatewayClass", "of the Gateway API; write a Gateway of networking.istio.io"],
+  ["MeshConfig", "configure mesh settings in istiod"],
+  ["HTTPRoute", "the Gateway API is not supported; use a VirtualService"],
+  ["GRPCRoute", "the Gateway API is not supported; use a VirtualService"],
+  ["TCPRoute", "the Gateway API is not supported; use a VirtualService with `tcp`"],
+  ["TLSRoute", "the Gateway API is not supported; use a VirtualService with `tls`"],
+  ["GatewayClass", "the Gateway API is not supported; use a networking.istio.io Gateway"],
 ]);
 
-/** The kind that `apiVersion` and `kind` of a manifest say. */
+/** Resolves a manifest's `apiVersion` and `kind` to a supported kind. */
 export function identify(apiVersion: unknown, kind: unknown): Identified {
   if (apiVersion === undefined && kind === undefined) {
     const hint = "for example apiVersion: networking.istio.io/v1, kind: VirtualService";
@@ -44,8 +44,8 @@ export function identify(apiVersion: unknown, kind: unknown): Identified {
   }
   if (typeof apiVersion !== "string" || apiVersion === "") {
     const known = kindByName(kind);
-    const message = `\`apiVersion\` must be text, not ${describe(apiVersion)}`;
-    return wrong("apiVersion", message, known && `write ${newest(known)}`);
+    const message = `\`apiVersion\` must be a string, not ${describe(apiVersion)}`;
+    return wrong("apiVersion", message, known && `use ${newest(known)}`);
   }
   const slash = apiVersion.indexOf("/");
   const group = slash < 0 ? "" : apiVersion.slice(0, slash);
@@ -56,13 +56,13 @@ export function identify(apiVersion: unknown, kind: unknown): Identified {
   if (known.versions.includes(version)) return { kind: known };
   const message = `${kind} has no version ${quote(version)}`;
   const versions = known.versions.map((one) => `${known.group}/${one}`);
-  return wrong("apiVersion", message, `write ${versions.join(" or ")}`);
+  return wrong("apiVersion", message, `use ${versions.join(" or ")}`);
 }
 
 function unknownKind(kind: string, group: string): Identified {
-  const name = group === "" ? kind : `${kind} of ${group}`;
-  const message = `${quote(name)} is no kind of object that is carried here`;
-  // A kind of that name in a group of somebody else's is another thing.
+  const name = group === "" ? kind : `${kind}.${group}`;
+  const message = `unsupported kind ${quote(name)}`;
+  // Skip name-based hints for third-party groups, where a similar name means something else.
   const isKubernetes = !group.includes(".") || /\.(?:k8s|istio)\.io$/.test(group);
   if (!isKubernetes) return wrong("kind", message, servedKinds());
   const meant = nearest(kind, KINDS.map((one) => one.kind));
@@ -74,15 +74,15 @@ function unknownKind(kind: string, group: string): Identified {
 function otherGroup(apiVersion: string, group: string, known: Kind): Identified {
   const { kind } = known;
   if (group === "gateway.networking.k8s.io") {
-    const message = `a ${kind} of ${group} is of the Gateway API, which is not carried here`;
-    return wrong("apiVersion", message, `write it as ${newest(known)}`);
+    const message = `this ${kind} belongs to the Gateway API (${group}), which is not supported`;
+    return wrong("apiVersion", message, `rewrite it for ${newest(known)}`);
   }
   if (apiVersion === known.group) {
-    const message = `${quote(apiVersion)} names no version`;
-    return wrong("apiVersion", message, `write ${newest(known)}`);
+    const message = `${quote(apiVersion)} has no version`;
+    return wrong("apiVersion", message, `use ${newest(known)}`);
   }
-  const message = `${kind} is of the group ${known.group}, not ${quote(apiVersion)}`;
-  return wrong("apiVersion", message, `write ${newest(known)}`);
+  const message = `${kind} belongs to the API group ${known.group}, not ${quote(apiVersion)}`;
+  return wrong("apiVersion", message, `use ${newest(known)}`);
 }
 
 function newest({ group, versions }: Kind): string {
@@ -90,7 +90,7 @@ function newest({ group, versions }: Kind): string {
 }
 
 function servedKinds(): string {
-  return `carried are ${KINDS.map(({ kind }) => kind).join(", ")}`;
+  return `supported kinds: ${KINDS.map(({ kind }) => kind).join(", ")}`;
 }
 
 function wrong(key: string, message: string, hint: string | undefined): Identified {

@@ -1,7 +1,7 @@
 /**
- * From an Istio manifest to the resource that sinks get: kind, metadata and spec are read, the rules of
- * the kind are run, and what has no error is encoded. Pure: the same manifest gives the same bytes
- * everywhere.
+ * Converts an Istio manifest to a resource: parses the kind, metadata and spec, runs the kind's
+ * validation rules and encodes the result if there are no errors. The same manifest always produces
+ * the same bytes.
  *
  * @module
  */
@@ -34,21 +34,21 @@ import { identify } from "./identify.ts";
 import { type ReadMetadata, readMetadata } from "./object_metadata.ts";
 import { zeroWeights } from "./zero_weights.ts";
 
-/** It is no manifest of a kind that is carried. */
+/** The kind is missing or unsupported. */
 const KIND_RULE: RuleInfo = { id: "pinnace/manifest-kind", severity: "error" };
-/** Its metadata are not such as a cluster would take. */
+/** Kubernetes would reject the metadata. */
 const METADATA_RULE: RuleInfo = { id: "pinnace/manifest-metadata", severity: "error" };
-/** It has a field that Istio does not know, and would skip. */
+/** The manifest has an unknown field, which Istio would ignore. */
 const UNKNOWN_RULE: RuleInfo = { id: "pinnace/unknown-field", severity: "error" };
-/** Istio would take one of several fields that exclude each other. */
+/** Mutually exclusive fields are set, and Istio would use only one. */
 const CONFLICT_RULE: RuleInfo = { id: "pinnace/fields-conflict", severity: "error" };
-/** Istio could not read a value. */
+/** Istio would fail to parse a value. */
 const VALUE_RULE: RuleInfo = { id: "istio/value", severity: "error" };
 
-/** It says a weight of 0, which Istio's messages do not have. */
+/** A weight is set to 0, which Istio cannot distinguish from an unset weight. */
 const WEIGHT_RULE: RuleInfo = { id: "pinnace/weight-zero", severity: "warning" };
 
-/** Every rule for the form of manifests. */
+/** Rules for the structure of manifests. */
 export const MANIFEST_RULES: readonly RuleInfo[] = [
   KIND_RULE,
   METADATA_RULE,
@@ -58,28 +58,27 @@ export const MANIFEST_RULES: readonly RuleInfo[] = [
   WEIGHT_RULE,
 ];
 
-/** What a manifest came to. */
 export interface ConvertedManifest {
-  /** Absent where that could not be made out. */
+  /** Absent if the kind could not be determined. */
   readonly kind?: KindName;
-  /** `namespace/name`, as far as that could be made out. */
+  /** `namespace/name`. The name part is empty if it could not be read. */
   readonly name: string;
-  /** Absent where any finding is an error. */
+  /** Absent if any finding is an error. */
   readonly resource?: Resource;
-  /** Of a ServiceEntry; empty otherwise. */
+  /** Empty unless the object is a ServiceEntry. */
   readonly hosts: readonly string[];
-  /** Of a ServiceEntry: what can stand in others' way. */
+  /** The fields that cross-service checks need. Set only for a ServiceEntry. */
   readonly neighbour?: Neighbour;
-  /** Paths start at the manifest. */
+  /** Paths are relative to the manifest. */
   readonly findings: readonly Finding[];
 }
 
 const ROOTS: Roots = { spec: ["spec"], metadata: ["metadata"] };
 
-/** Keys of a manifest; a `status` is the cluster's and not carried. */
+/** Allowed top-level keys. `status` belongs to the cluster and is ignored. */
 const KEYS = ["apiVersion", "kind", "metadata", "spec", "status"];
 
-/** Converts a manifest; `namespace` is that of objects that name none. */
+/** Converts a manifest. `namespace` is the default for objects that do not specify one. */
 export function convertManifest(
   manifest: Readonly<Record<string, unknown>>,
   { namespace }: { readonly namespace: string },
@@ -93,7 +92,7 @@ export function convertManifest(
     return { name, hosts: [], findings: misspelt.length > 0 ? misspelt : findings };
   }
   const { kind } = found;
-  if (!isKindName(kind.kind)) throw new TypeError(`no message is known of ${kind.kind}`);
+  if (!isKindName(kind.kind)) throw new TypeError(`no message type for kind ${kind.kind}`);
   const findings = [
     ...unknownKeys(manifest).map((problem) => toFinding(UNKNOWN_RULE, name, [], problem)),
     ...read.problems.map((problem) => toFinding(METADATA_RULE, name, ROOTS.metadata, problem)),
@@ -142,7 +141,9 @@ function convertBody(spec: unknown, head: Head): ConvertedManifest {
   };
 }
 
-/** Findings of a rule on the spec; what is beyond the limit is counted in one more. */
+/**
+ * Converts problems in the spec to findings, up to the limit. One extra finding counts the rest.
+ */
 function findingsOf(rule: RuleInfo, name: string, problems: readonly Problem[]): Finding[] {
   const found = problems.slice(0, FINDINGS_PER_RULE);
   const findings = found.map((problem) => toFinding(rule, name, ROOTS.spec, problem));
@@ -167,7 +168,7 @@ function neighbourOf({ name, namespace }: Metadata, spec: object): Neighbour {
   };
 }
 
-/** The bytes of a message, and the message as rules read it: with every default. */
+/** Encodes a message and decodes it again, which fills in the defaults that rules expect. */
 function recode(
   typeName: string,
   message: object,
@@ -188,7 +189,7 @@ function runKindRules(
   const rules = rulesOf(kind);
   const spec = subject.spec as SpecByKind[typeof kind];
   return withoutReplaced(rules, runRules(rules, { ...subject, spec }, { roots: ROOTS }))
-    // A name that is missing is told by its own rule.
+    // The metadata rule already reports a missing name.
     .filter(({ rule }) => rule !== "pinnace/name" || subject.metadata.name !== "");
 }
 
@@ -202,15 +203,15 @@ function unknownKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
   return Object.keys(manifest).filter((key) => !KEYS.includes(key)).map((key): Problem => {
     const meant = nearest(key, KEYS);
     const hint = key.startsWith("\u{feff}")
-      ? "a byte order mark stands before it; take it out"
+      ? "remove the byte order mark before the key"
       : meant === undefined
       ? "it may belong under `spec`"
       : `did you mean ${meant}?`;
-    return { path: [key], message: `a manifest has no key ${quote(key)}`, hint };
+    return { path: [key], message: `unknown manifest key ${quote(key)}`, hint };
   });
 }
 
-/** Keys that were meant to say the kind, where that is not said: they explain why it is not. */
+/** Returns problems for keys that look like a misspelling of a missing `apiVersion` or `kind`. */
 function misspeltKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
   return unknownKeys(manifest).filter(({ path: [key] }) => {
     const meant = nearest(String(key), KEYS);

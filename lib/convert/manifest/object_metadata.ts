@@ -1,5 +1,5 @@
 /**
- * The metadata of a manifest: what sinks get of it, and what is wrong with it.
+ * Parses and validates the metadata of a manifest.
  *
  * @module
  */
@@ -11,18 +11,18 @@ import type { StringMap, Timestamp } from "../../wire/messages.ts";
 import { isLabelValue, isQualifiedName, quote, suggestLabelValue } from "../rules/names.ts";
 import type { Metadata, Path, Problem } from "../rules/rule.ts";
 
-/** Metadata, and the time of its creation where it says one. */
+/** The parsed metadata, with the creation time if the manifest specifies one. */
 export interface ReadMetadata {
   readonly metadata: Metadata;
   readonly createTime?: Timestamp;
-  /** Paths start at the metadata. */
+  /** Paths are relative to the metadata. */
   readonly problems: readonly Problem[];
 }
 
-/** Keys that count. */
+/** Keys that are passed on to sinks. */
 const KEYS = ["name", "namespace", "labels", "annotations", "creationTimestamp"];
 
-/** Keys that a cluster adds to what it gives out; they say nothing to sinks. */
+/** Keys that Kubernetes adds to stored objects. They are accepted and ignored. */
 const OF_THE_CLUSTER = [
   "deletionGracePeriodSeconds",
   "deletionTimestamp",
@@ -35,15 +35,15 @@ const OF_THE_CLUSTER = [
   "uid",
 ];
 
-/** The whole object once more, as kubectl keeps it for itself. */
+/** The annotation in which kubectl keeps a copy of the whole object. It is dropped. */
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-/** Reads the metadata; `namespace` is that of objects that name none. */
+/** Parses the metadata. `namespace` is the default for objects that do not specify one. */
 export function readMetadata(value: unknown, namespace: string): ReadMetadata {
   const reader = new Reader();
   if (!isMapping(value)) {
     const found = value === undefined ? "is missing" : `must be a mapping, not ${describe(value)}`;
-    reader.report([], `\`metadata\` ${found}`, "write metadata: { name: …, namespace: … }");
+    reader.report([], `\`metadata\` ${found}`, "use metadata: { name: …, namespace: … }");
     const metadata = { name: "", namespace, labels: {}, annotations: {} };
     return { metadata, problems: reader.problems };
   }
@@ -64,7 +64,7 @@ export function readMetadata(value: unknown, namespace: string): ReadMetadata {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Reads the parts, and keeps what is wrong. */
+/** Parses metadata fields and collects their problems. */
 class Reader {
   readonly problems: Problem[] = [];
 
@@ -76,14 +76,16 @@ class Reader {
     for (const key of Object.keys(fields)) {
       if (KEYS.includes(key) || OF_THE_CLUSTER.includes(key)) continue;
       if (key === "generateName") {
-        // A cluster keeps it beside the name that it made of it.
+        // Kubernetes keeps `generateName` alongside the name that it generated.
         if (fields["name"]) continue;
-        this.report([key], "`generateName` makes another object each time", "write `name`");
+        this.report([key], "`generateName` does not give a stable name", "use `name`");
         continue;
       }
       const meant = nearest(key, KEYS);
-      const hint = meant === undefined ? `known are ${KEYS.join(", ")}` : `did you mean ${meant}?`;
-      this.report([key], `\`metadata\` has no key ${quote(key)}`, hint);
+      const hint = meant === undefined
+        ? `valid keys: ${KEYS.join(", ")}`
+        : `did you mean ${meant}?`;
+      this.report([key], `unknown \`metadata\` key ${quote(key)}`, hint);
     }
   }
 
@@ -107,13 +109,13 @@ class Reader {
     const labels = this.#texts("labels", value);
     for (const [key, text] of Object.entries(labels)) {
       if (!isQualifiedName(key)) {
-        this.report(["labels", key], `${quote(key)} cannot be the key of a label`, KEY_FORM);
+        this.report(["labels", key], `invalid label key ${quote(key)}`, KEY_FORM);
       } else if (!isLabelValue(text)) {
         const right = suggestLabelValue(text);
         this.report(
           ["labels", key],
-          `${quote(text)} cannot be the value of a label`,
-          right === undefined ? VALUE_FORM : `write ${right}: ${VALUE_FORM}`,
+          `invalid label value ${quote(text)}`,
+          right === undefined ? VALUE_FORM : `use ${right} (${VALUE_FORM})`,
         );
       }
     }
@@ -124,7 +126,7 @@ class Reader {
     const { [LAST_APPLIED]: _, ...annotations } = this.#texts("annotations", value);
     for (const key of Object.keys(annotations)) {
       if (isQualifiedName(key)) continue;
-      const message = `${quote(key)} cannot be the key of an annotation`;
+      const message = `invalid annotation key ${quote(key)}`;
       this.report(["annotations", key], message, KEY_FORM);
     }
     return annotations;
@@ -135,8 +137,8 @@ class Reader {
     const path = ["creationTimestamp"];
     const time = typeof value === "string" ? parseGoTime(value) : undefined;
     if (time === undefined) {
-      const message = `\`creationTimestamp\` must be a time, not ${describe(value)}`;
-      this.report(path, message, "write it as 2026-01-31T12:00:00Z, or leave it out");
+      const message = `\`creationTimestamp\` must be a timestamp, not ${describe(value)}`;
+      this.report(path, message, "use the format 2026-01-31T12:00:00Z, or omit the field");
     }
     return time;
   }
@@ -158,11 +160,11 @@ class Reader {
   #notText(path: Path, value: unknown): void {
     const quotable = typeof value === "number" || typeof value === "boolean";
     const hint = quotable
-      ? "put it in quotes, else YAML reads it as something else (1.10 as 1.1)"
+      ? "quote the value, or YAML reads it as another type (1.10 becomes 1.1)"
       : undefined;
-    this.report(path, `${nameOf(path)} must be text, not ${describe(value)}`, hint);
+    this.report(path, `${nameOf(path)} must be a string, not ${describe(value)}`, hint);
   }
 }
 
-const KEY_FORM = "letters, digits, '-', '_' and '.', 63 at most, after a domain and a slash if any";
-const VALUE_FORM = "letters, digits, '-', '_' and '.', 63 at most";
+const KEY_FORM = "at most 63 letters, digits, '-', '_' and '.', with an optional domain/ prefix";
+const VALUE_FORM = "at most 63 letters, digits, '-', '_' and '.'";

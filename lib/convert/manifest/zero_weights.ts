@@ -1,5 +1,6 @@
 /**
- * Weights of 0 in a manifest. They are looked for in what was written, since the message has no such thing.
+ * Finds weights of 0 in a manifest. It inspects the raw spec, because the protobuf message cannot
+ * distinguish 0 from unset.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import { saysWeightZero } from "../../model/weight_zero.ts";
 import type { KindName } from "../../wire/istio.ts";
 import type { Path, Problem } from "../rules/rule.ts";
 
-/** A problem for each weight of 0; paths start at the spec. */
+/** Returns a problem for each weight of 0. Paths are relative to the spec. */
 export function zeroWeights(kind: KindName, spec: unknown): Problem[] {
   if (!isMapping(spec)) return [];
   if (kind === "WorkloadEntry") {
@@ -22,12 +23,12 @@ export function zeroWeights(kind: KindName, spec: unknown): Problem[] {
       : []
   );
   if (problems.length === 0 || problems.length < endpoints.length) return problems;
-  const none = "every endpoint has weight 0, so that clients of ours get none";
+  const none = "all endpoints have weight 0, so Pinnace's xDS clients get no endpoints";
   return [...problems, { path: ["endpoints"], message: none }];
 }
 
 function problemAt(path: Path, hint: string): Problem {
-  const message = "weight 0 is no weight for Istio, and so a full share; Envoy, gRPC and Dubbo " +
-    "clients of ours do not get it";
+  const message = "Istio treats weight 0 as unset and sends a full share of traffic; Pinnace's " +
+    "Envoy, gRPC and Dubbo clients do not get this endpoint";
   return { path, message, hint };
 }

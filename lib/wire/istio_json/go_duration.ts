@@ -1,5 +1,5 @@
 /**
- * Durations as Go's `time.ParseDuration` reads them, to the nanosecond.
+ * Parses durations exactly like Go's `time.ParseDuration`.
  *
  * @module
  */
@@ -15,10 +15,13 @@ const UNITS: Readonly<Record<string, bigint>> = {
   h: 3_600_000_000_000n,
 };
 
-/** What does not fit into Go's duration; about 292 years. */
+/** The smallest number of nanoseconds that overflows a Go duration, about 292 years. */
 const BEYOND = 1n << 63n;
 
-/** Nanoseconds of a text such as `30ms`, `1h30m`, `-1.5s`, `0`; undefined where Go takes it for no duration. */
+/**
+ * Returns the nanoseconds in a string such as `30ms`, `1h30m`, `-1.5s` or `0`, or undefined if Go
+ * would reject it.
+ */
 export function parseGoDuration(text: string): bigint | undefined {
   const [, sign, rest] = /^([-+]?)([^]*)$/.exec(text)!;
   if (rest === "0") return 0n;
@@ -31,7 +34,7 @@ export function parseGoDuration(text: string): bigint | undefined {
     if (match === null) return undefined;
     const nanos = partNanos(match, /^\.?[0-9]/.test(match[0]));
     if (nanos === undefined) return undefined;
-    // Go adds in 64 bits, and looks only then whether it was too much.
+    // Go adds in 64 bits and checks for overflow only afterwards.
     total = BigInt.asUintN(64, total + nanos);
     if (total > BEYOND) return undefined;
   }
@@ -39,7 +42,7 @@ export function parseGoDuration(text: string): bigint | undefined {
   return total === BEYOND ? undefined : total;
 }
 
-/** One number and its unit. */
+/** Converts one number and its unit to nanoseconds. */
 function partNanos(match: RegExpExecArray, hasDigits: boolean): bigint | undefined {
   const [, whole, fraction = "", unitName] = match;
   const unit = Object.hasOwn(UNITS, unitName!) ? UNITS[unitName!] : undefined;
@@ -50,7 +53,7 @@ function partNanos(match: RegExpExecArray, hasDigits: boolean): bigint | undefin
   return nanos > BEYOND ? undefined : nanos;
 }
 
-/** Go reckons fractions in floating point, and takes no more digits than fit into 63 bits. */
+/** Like Go, computes the fraction in floating point and ignores digits that overflow 63 bits. */
 function fractionNanos(digits: string, unit: bigint): bigint {
   let number = 0n;
   let scale = 1;

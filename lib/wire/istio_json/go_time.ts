@@ -1,19 +1,19 @@
 /**
- * Points in time as Go's `time.Parse(time.RFC3339Nano, …)` reads them.
+ * Parses timestamps like Go's `time.Parse(time.RFC3339Nano, …)`.
  *
  * @module
  */
 
-/** A point in time, counted from 1970 in UTC; of times before that the nanoseconds count forward too. */
+/** A time since the Unix epoch. `nanos` is never negative, even before 1970. */
 export interface GoTime {
   readonly seconds: number;
   readonly nanos: number;
 }
 
-/** Go takes an hour of one digit, a comma before the fraction, and zones up to 24:60. */
+/** Go accepts a one-digit hour, a comma before the fraction, and zone offsets up to 24:60. */
 const FORM = /^(\d{4})-(\d\d)-(\d\d)T(\d\d?):(\d\d):(\d\d)(?:[.,](\d+))?(?:Z|([-+])(\d\d):(\d\d))$/;
 
-/** The time of a text such as `2020-01-31T12:00:00.5Z`; undefined where Go takes it for none. */
+/** Parses a string such as `2020-01-31T12:00:00.5Z`. Returns undefined if Go would reject it. */
 export function parseGoTime(text: string): GoTime | undefined {
   const match = FORM.exec(text);
   if (match === null) return undefined;

@@ -1,5 +1,5 @@
 /**
- * Messages as Istio reads them: mappings of their fields.
+ * Parses a mapping as a protobuf message, following Istio's rules.
  *
  * @module
  */
@@ -11,29 +11,31 @@ import type { Place, Reader } from "./problems.ts";
 import { enumReader, keyReader, scalarReader } from "./scalars.ts";
 import { wellKnownReader } from "./well_known.ts";
 
-/** Types that messages are read as. */
+/** The set of message types available to the parser. */
 export interface JsonTypes {
-  /** The message of this full name. */
+  /** Returns the message type with this full name. */
   messageType(typeName: string): protobuf.Type | undefined;
-  /** What an Any holds of a message of this type. */
+  /** Encodes a message as the value of an Any. */
   pack(typeName: string, message: object): Uint8Array;
-  /** What was meant by a name that no message has. */
+  /** Returns a hint for an unknown type name. */
   hint(typeName: string): string | undefined;
 }
 
-/** The readers of the messages that are known by name. */
+/** Creates and caches a reader for each message type. */
 export class MessageReaders {
-  /** By full name; each made when first used, never changed. */
+  /** Keyed by full name. Readers are created on first use and never change. */
   readonly #readers = new Map<string, Reader>();
 
   constructor(private readonly types: JsonTypes) {}
 
-  /** The reader of the message of this full name. Throws {@link WireError} where there is none. */
+  /**
+   * Returns the reader for a full message name. Throws {@link WireError} if the type is unknown.
+   */
   readonly of = (typeName: string): Reader => {
     let reader = this.#readers.get(typeName);
     if (reader === undefined) {
       const type = this.types.messageType(typeName);
-      if (type === undefined) throw new WireError(`no message type is named ${typeName}`);
+      if (type === undefined) throw new WireError(`unknown message type ${typeName}`);
       reader = wellKnownReader(typeName, this.types, this.of) ??
         new FieldsReader(type, this.of).read;
       this.#readers.set(typeName, reader);
@@ -42,26 +44,25 @@ export class MessageReaders {
   };
 }
 
-/** Gives the reader of a message by its full name. */
+/** Returns the reader for a full message name. */
 export type ReaderOf = (typeName: string) => Reader;
 
-/** How one field is read. */
 interface FieldReader {
-  /** As the codec calls it, in camelCase. */
+  /** The camelCase name that the codec uses. */
   readonly name: string;
-  /** As the .proto file calls it, in snake_case; Istio takes both. */
+  /** The snake_case name in the .proto file. Istio accepts both spellings. */
   readonly protoName: string;
   readonly read: Reader;
-  /** Null is a value of it, not its absence. */
+  /** Whether null is a value for this field instead of meaning unset. */
   readonly takesNull: boolean;
   readonly oneof: string | undefined;
-  /** Of the members of a oneof that are there, Istio takes that with the highest. */
+  /** If several members of a oneof are set, Istio uses the one with the highest rank. */
   readonly rank: number;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Reads one type of message. */
+/** Reads the fields of one message type. */
 class FieldsReader {
   readonly #byKey = new Map<string, FieldReader>();
 
@@ -106,13 +107,16 @@ class FieldsReader {
   }
 }
 
-/** A field of a oneof, by the name that was written. */
+/** A oneof member and the key that it was written with. */
 interface Member {
   readonly key: string;
   readonly field: FieldReader;
 }
 
-/** Whether a member of a oneof is what Istio takes of it, as far as that was read; what it overrides is taken out again. */
+/**
+ * Returns whether `member` overrides the members of its oneof read so far. Reports the conflict,
+ * and removes an overridden member from `out`.
+ */
 function wins(
   member: Member,
   oneofs: Map<string, Member>,
@@ -129,32 +133,34 @@ function wins(
   const [winner, loser] = isLast ? [member, other] : [other, member];
   place.conflict(
     loser.key,
-    () => `only one of \`${loser.key}\` and \`${winner.key}\` may be set; Istio takes the latter`,
-    () => `take out \`${loser.key}\``,
+    () => `only one of \`${loser.key}\` and \`${winner.key}\` may be set; Istio uses the latter`,
+    () => `remove \`${loser.key}\``,
   );
   if (isLast) delete out[other.field.name];
   oneofs.set(oneof, winner);
   return isLast;
 }
 
-/** Whether a field is written in both ways, and this is the one that Istio does not look at. */
+/**
+ * Whether `key` is the snake_case spelling of a field also set in camelCase, so Istio ignores it.
+ */
 function isOutspelled({ name, protoName }: FieldReader, key: string, value: Fields): boolean {
   return key === protoName && name !== protoName && value[name] !== undefined;
 }
 
 function tellOfSpellings({ name }: FieldReader, key: string, place: Place): void {
-  const message = () => `\`${key}\` and \`${name}\` are one field; Istio takes the latter`;
-  place.conflict(key, message, () => `take out \`${key}\``);
+  const message = () => `\`${key}\` and \`${name}\` are the same field; Istio uses the latter`;
+  place.conflict(key, message, () => `remove \`${key}\``);
 }
 
-/** Where a field that is none here belongs, or what it was meant to be. */
+/** Suggests the nested message that an unknown field belongs in, or a similar field name. */
 function unknownHint(key: string, type: protobuf.Type): string | undefined {
   const names = type.fieldsArray.map(({ name }) => name);
   const plain = protobuf.util.camelCase(key);
   const within = type.fieldsArray.filter(({ resolvedType }) =>
     resolvedType instanceof protobuf.Type && Object.hasOwn(resolvedType.fields, plain)
   );
-  if (within.length === 1) return `it belongs into \`${within[0]!.name}\``;
+  if (within.length === 1) return `move it under \`${within[0]!.name}\``;
   const meant = nearest(key, names);
   return meant === undefined ? undefined : `did you mean ${meant}?`;
 }
@@ -176,7 +182,7 @@ function itemReader({ resolvedType, type }: protobuf.Field, readerOf: ReaderOf):
   if (resolvedType === null) return scalarReader(type);
   if (resolvedType instanceof protobuf.Enum) return enumReader(resolvedType);
   const typeName = resolvedType.fullName.slice(1);
-  // Looked up at use: a type may contain itself.
+  // Resolve lazily because the type may be recursive.
   let reader: Reader | undefined;
   return (value, place) => place.nested(reader ??= readerOf(typeName), value);
 }
@@ -184,7 +190,7 @@ function itemReader({ resolvedType, type }: protobuf.Field, readerOf: ReaderOf):
 function listReader(item: Reader): Reader {
   return (value, place) => {
     if (Array.isArray(value)) return value.map((one, index) => place.within(index, item, one));
-    return place.mustBe("a list", value, () => "begin it with `- `");
+    return place.mustBe("a list", value, () => "start each item with `- `");
   };
 }
 
@@ -194,8 +200,8 @@ function mapReader(item: Reader, readKey: (key: string, place: Place) => unknown
     const out: Record<string, unknown> = Object.create(null);
     for (const key of Object.keys(value)) {
       const name = String(readKey(key, place));
-      // Of two texts that are one number (5 and " 5") Go takes either, by chance.
-      if (name in out) place.refuse(`has the key ${name} twice, written in two ways`);
+      // If two keys parse to the same number (5 and " 5"), Go picks one at random.
+      if (name in out) place.refuse(`has the key ${name} twice, with different spellings`);
       out[name] = place.within(key, item, value[key]);
     }
     return out;

@@ -1,5 +1,5 @@
 /**
- * Where the reader is in a value, and what it found wrong so far.
+ * Tracks the parser's current path and collects problems.
  *
  * @module
  */
@@ -8,36 +8,40 @@ import { describe, nameOf } from "../../model/describe.ts";
 /** Keys and indices from the root of the value, as they were written. */
 export type JsonPath = readonly (string | number)[];
 
-/** What is wrong with a value. */
 export interface JsonProblem {
   /**
-   * `unknown-field`: Istio would skip it without a word. `value`: Istio would refuse it. `conflict`: Istio takes one of two
-   * that exclude each other, and drops the one that the path leads to.
+   * The problem's effect in Istio:
+   *   - `unknown-field`: Istio would silently ignore the field.
+   *   - `value`: Istio would reject the value.
+   *   - `conflict`: Istio would drop the field at `path` in favour of one that excludes it.
    */
   readonly kind: "unknown-field" | "value" | "conflict";
   readonly path: JsonPath;
   readonly message: string;
-  /** What would be right. */
+  /** A suggested fix. */
   readonly hint?: string;
 }
 
-/** Problems that are told of one value; beyond, nobody reads on. */
+/** Maximum number of problems reported for one value. */
 export const MAX_PROBLEMS = 50;
 
-/** Messages within messages that the codec writes, and that Envoy reads. */
+/** Maximum message nesting that the codec encodes and Envoy accepts. */
 const MAX_DEPTH = 100;
 
-/** What Istio refuses weighs more than what it skips. */
+/** Ranks problems, so that values Istio rejects outrank fields it ignores. */
 const GRAVITY: Readonly<Record<JsonProblem["kind"], number>> = {
   conflict: 1,
   "unknown-field": 2,
   value: 3,
 };
 
-/** Turns a value into what the codec takes; undefined where it is refused, after it told `place` why. */
+/**
+ * Converts a value for the codec. If it is invalid, reports why to the context and returns
+ * undefined.
+ */
 export type Reader = (value: unknown, place: Place) => unknown;
 
-/** The way from the root to the value that is being read, and the problems met on it. */
+/** The path to the value being read, and the problems found so far. */
 export class Place {
   readonly problems: JsonProblem[] = [];
   readonly #path: (string | number)[] = [];
@@ -45,15 +49,18 @@ export class Place {
   #refused = false;
   #gravest = 0;
 
-  /** `numbers`: whether numbers come of a text, where a long one is more exact than JavaScript has it. */
+  /**
+   * `numbers` is "as written" if numbers were parsed from source text, in which case a large
+   * integer may have lost precision.
+   */
   constructor(readonly numbers: "as written" | "doubles" = "as written") {}
 
-  /** Whether the value cannot be read: any problem but conflicts, also one beyond those that are told. */
+  /** Whether any problem other than a conflict was found, including those over the limit. */
   get refused(): boolean {
     return this.#refused;
   }
 
-  /** Reads a part of the value. */
+  /** Reads a child value at `key`. */
   within(key: string | number, read: Reader, part: unknown): unknown {
     this.#path.push(key);
     const result = read(part, this);
@@ -61,10 +68,10 @@ export class Place {
     return result;
   }
 
-  /** Reads a message within the message that is being read, if that is not nested too deep. */
+  /** Reads a nested message, enforcing the depth limit. */
   nested(read: Reader, value: unknown): unknown {
     if (this.#depth === MAX_DEPTH) {
-      return this.refuse(`is nested deeper than ${MAX_DEPTH} messages, which no proxy reads`);
+      return this.refuse(`is nested more than ${MAX_DEPTH} messages deep, which proxies reject`);
     }
     this.#depth++;
     const result = read(value, this);
@@ -72,22 +79,25 @@ export class Place {
     return result;
   }
 
-  /** The value is not what is needed: `must be text, not the number 5`. The hint is made only where it is told. */
+  /**
+   * Reports a mismatch such as `must be a string, not the number 5`. `hint` is called only if the
+   * problem is recorded.
+   */
   mustBe(expected: string, value: unknown, hint?: () => string | undefined): undefined {
     return this.refuse(`must be ${expected}, not ${describe(value)}`, hint);
   }
 
-  /** The value is refused; `what` goes on after its name. */
+  /** Rejects the current value. The message is the value's name followed by `what`. */
   refuse(what: string, hint?: () => string | undefined): undefined {
     this.#add("value", this.#path, () => `${nameOf(this.#path)} ${what}`, hint);
   }
 
-  /** The mapping that is being read has a key that is no field. */
+  /** Reports an unknown key in the current mapping. */
   unknownField(key: string, message: () => string, hint: () => string | undefined): void {
     this.#add("unknown-field", [...this.#path, key], message, hint);
   }
 
-  /** The mapping that is being read has a key that Istio drops, as another excludes it. */
+  /** Reports a key in the current mapping that Istio drops because another key excludes it. */
   conflict(key: string, message: () => string, hint: () => string): void {
     this.#add("conflict", [...this.#path, key], message, hint);
   }
@@ -103,7 +113,7 @@ export class Place {
     if (isGraver) this.#gravest = GRAVITY[kind];
     if (this.problems.length === MAX_PROBLEMS) {
       if (!isGraver) return;
-      this.problems.pop(); // What is refused must not go unsaid among what is merely skipped.
+      this.problems.pop(); // Make room so that lesser problems cannot hide a more severe one.
     }
     const meant = hint?.();
     this.problems.push({

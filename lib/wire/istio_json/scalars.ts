@@ -1,6 +1,6 @@
 /**
- * Scalars and enums as Istio reads them. Null is what a list may hold: the default there; fields with null
- * are left out before it comes to this.
+ * Parses scalars and enums, following Istio's rules. A null list item becomes the default value;
+ * null fields are skipped before they reach these readers.
  *
  * @module
  */
@@ -9,18 +9,17 @@ import { nearest } from "../../base/nearest.ts";
 import { WireError } from "../wire_error.ts";
 import type { Place, Reader } from "./problems.ts";
 
-/** The reader of a scalar type of protobuf. */
 export function scalarReader(type: string): Reader {
   const reader = SCALARS.get(type);
-  if (reader === undefined) throw new WireError(`${type} is no scalar type of protobuf`);
+  if (reader === undefined) throw new WireError(`unknown protobuf scalar type ${type}`);
   return reader;
 }
 
-/** The reader of the keys of a map, which are texts to JSON whatever they are to protobuf. */
+/** Returns a reader for map keys, which are always strings in JSON whatever their protobuf type. */
 export function keyReader(type: string): (key: string, place: Place) => unknown {
   if (type === "string") return (key) => key.toWellFormed();
   const range = INTEGERS.get(type);
-  if (range === undefined) throw new WireError(`keys of type ${type} are not known here`);
+  if (range === undefined) throw new WireError(`unsupported map key type ${type}`);
   return (key, place) => {
     const plain = /^".*"$/.test(key) ? key.slice(1, -1) : key;
     return integerOf(plain.replaceAll(/^[ \t\r\n]+|[ \t\r\n]+$/g, ""), range) ??
@@ -30,7 +29,7 @@ export function keyReader(type: string): (key: string, place: Place) => unknown 
   };
 }
 
-/** The reader of an enum: its names, and any number of 32 bits. */
+/** Returns a reader that accepts the enum's names and any 32-bit integer. */
 export function enumReader(type: protobuf.Enum): Reader {
   const names = Object.keys(type.values);
   return (value, place) => {
@@ -65,7 +64,7 @@ const INTEGERS: ReadonlyMap<string, Limits> = new Map([
   ...["uint64", "fixed64"].map((type) => [type, UINT64] as const),
 ]);
 
-/** Integers are numbers, or their digits as text. */
+/** Returns a reader that accepts integers as numbers or as strings of digits. */
 function integerReader(limits: Limits): Reader {
   const expected = `a ${rangeOf("number", limits)}`;
   return (value, place) => {
@@ -73,12 +72,12 @@ function integerReader(limits: Limits): Reader {
     const isNumber = isInteger(value);
     const isExact = place.numbers === "doubles" || Number.isSafeInteger(value);
     if (isNumber && value >= limits.low && value <= limits.high) {
-      // -0 is 0; but not as Go writes a double, whose sign is too much for a type without.
+      // -0 normally becomes 0. But Go writes the double as "-0", which unsigned types reject.
       if (place.numbers === "doubles" && limits.low === 0n && Object.is(value, -0)) {
         return place.mustBe(expected, value);
       }
       if (isExact) return value + 0;
-      return place.refuse("is too large to be exact as a number", () => "put it in quotes");
+      return place.refuse("is too large to be exact as a number", () => "quote the value");
     }
     if (typeof value !== "string") return place.mustBe(expected, value);
     return integerOf(trimmed(value), limits) ?? place.mustBe(expected, value);
@@ -93,7 +92,7 @@ function isInteger(value: unknown): value is number {
   return Number.isInteger(value);
 }
 
-/** A number where that is exact, else a bigint. */
+/** Parses an integer in range. Returns a number if it is a safe integer and a bigint otherwise. */
 function integerOf(text: string, { low, high }: Limits): number | bigint | undefined {
   if (text === "null") return 0;
   if (!/^-?(?:0|[1-9][0-9]{0,19})$/.test(text)) return undefined;
@@ -104,12 +103,12 @@ function integerOf(text: string, { low, high }: Limits): number | bigint | undef
   return Number.isSafeInteger(number) ? number : big;
 }
 
-/** Of the white space that JSON allows around a number, spaces alone are the same in a JSON text. */
+/** Trims only spaces. Other whitespace is escaped in a JSON string, so Istio does not skip it. */
 function trimmed(text: string): string {
   return text.replaceAll(/^ +| +$/g, "");
 }
 
-/** Numbers, their digits as text, and three names. */
+/** Returns a reader that accepts numbers, numeric strings, "NaN", "Infinity" and "-Infinity". */
 function floatReader(round: (value: number) => number): Reader {
   return (value, place) => {
     if (value === null) return 0;
@@ -119,7 +118,7 @@ function floatReader(round: (value: number) => number): Reader {
     const rounded = round(number);
     if (Number.isFinite(rounded)) return rounded;
     if (typeof value === "string" || Number.isFinite(number)) {
-      return place.refuse("is larger than its type can hold");
+      return place.refuse("is out of range for its type");
     }
     return refuseNonFinite(place, value);
   };
@@ -130,25 +129,25 @@ function floatOf(text: string): number | undefined {
   return /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?$/.test(text) ? Number(text) : undefined;
 }
 
-/** YAML has numbers that JSON has not, and through JSON it goes to Istio. */
+/** Rejects YAML's `.nan` and `.inf`, because Istio converts YAML to JSON, which lacks them. */
 export function refuseNonFinite(place: Place, value: unknown): undefined {
   const hint = Number.isNaN(value) ? '"NaN"' : value === Infinity ? '"Infinity"' : '"-Infinity"';
-  return place.mustBe("a number that JSON knows", value, () => `write ${hint}, in quotes`);
+  return place.mustBe("a finite number", value, () => `use ${hint} with the quotes`);
 }
 
 const text: Reader = (value, place) => {
   if (value === null) return "";
-  // Go puts the replacement character where half of a pair stands alone.
+  // Go replaces lone surrogates with U+FFFD.
   if (typeof value === "string") return value.toWellFormed();
-  return place.mustBe("text", value, () => quoteHint(value));
+  return place.mustBe("a string", value, () => quoteHint(value));
 };
 
-/** For what YAML took for something else than text. */
+/** Returns a hint for a value that YAML parsed as a number or boolean instead of a string. */
 export function quoteHint(value: unknown): string | undefined {
   if (typeof value === "number") {
-    return "put it in quotes, else YAML reads it as a number (1.10 as 1.1)";
+    return "quote the value, or YAML reads it as a number (1.10 becomes 1.1)";
   }
-  return typeof value === "boolean" ? `write "${value}", in quotes` : undefined;
+  return typeof value === "boolean" ? `use "${value}" with the quotes` : undefined;
 }
 
 const flag: Reader = (value, place) => {
@@ -156,12 +155,12 @@ const flag: Reader = (value, place) => {
   if (typeof value === "boolean") return value;
   return place.mustBe("true or false", value, () => {
     const plain = typeof value === "string" ? value.trim().toLowerCase() : "";
-    if (["true", "yes", "on"].includes(plain)) return "write true, without quotes";
-    return ["false", "no", "off"].includes(plain) ? "write false, without quotes" : undefined;
+    if (["true", "yes", "on"].includes(plain)) return "use true without quotes";
+    return ["false", "no", "off"].includes(plain) ? "use false without quotes" : undefined;
   });
 };
 
-/** Base64 of the standard alphabet, padded; or, as Go's JSON takes it, a list of numbers. */
+/** Accepts padded standard base64 or, like Go's JSON decoder, a list of numbers. */
 const bytes: Reader = (value, place) => {
   if (value === null) return new Uint8Array(0);
   if (Array.isArray(value)) {
@@ -174,13 +173,15 @@ const bytes: Reader = (value, place) => {
       return Uint8Array.fromBase64(plain);
     }
   }
-  return place.mustBe("bytes in base64", value, () => base64Hint(value));
+  return place.mustBe("base64-encoded bytes", value, () => base64Hint(value));
 };
 
 function base64Hint(value: unknown): string | undefined {
   if (typeof value !== "string") return undefined;
-  if (/[-_]/.test(value)) return "use the alphabet with + and /, not that for URLs";
-  return /^[A-Za-z0-9+/\s]*$/.test(value) ? "fill it up with = to a multiple of 4" : undefined;
+  if (/[-_]/.test(value)) return "use the standard alphabet with + and /, not the URL-safe one";
+  return /^[A-Za-z0-9+/\s]*$/.test(value)
+    ? "pad it with = to a multiple of 4 characters"
+    : undefined;
 }
 
 const SCALARS: ReadonlyMap<string, Reader> = new Map<string, Reader>([

@@ -1,5 +1,5 @@
 /**
- * Google's types that are other JSON than a mapping of their fields.
+ * Parses the protobuf well-known types that have a special JSON representation.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import type { JsonTypes, ReaderOf } from "./messages.ts";
 import type { Place, Reader } from "./problems.ts";
 import { refuseNonFinite, scalarReader } from "./scalars.ts";
 
-/** The reader of a type by its full name; undefined where it is a mapping of its fields. `readerOf` reads what an Any holds. */
+/**
+ * Returns the reader for a well-known type, or undefined for an ordinary message. `readerOf` is
+ * used for the contents of an Any.
+ */
 export function wellKnownReader(
   typeName: string,
   types: JsonTypes,
@@ -21,7 +24,7 @@ export function wellKnownReader(
 }
 
 const ANY = "google.protobuf.Any";
-/** Has no fields, and no form of its own either; but in an Any, Istio wants it as `value`. */
+/** Empty has no special representation, but Istio requires it under `value` inside an Any. */
 const EMPTY = "google.protobuf.Empty";
 
 const duration: Reader = (value, place) => {
@@ -34,7 +37,7 @@ const duration: Reader = (value, place) => {
 
 const SECOND = 1_000_000_000n;
 
-/** Units that people write, and Go has not. */
+/** Conversions for common units that Go does not accept. */
 const OTHER_UNITS: Readonly<Record<string, (count: number) => string>> = {
   d: (days) => `${days * 24}h`,
   w: (weeks) => `${weeks * 168}h`,
@@ -47,15 +50,15 @@ const OTHER_UNITS: Readonly<Record<string, (count: number) => string>> = {
 function durationHint(value: unknown): string {
   const plain = typeof value === "number" ? `${value}` : typeof value === "string" ? value : "";
   const [, count, unit] = /^(\d{1,9}(?:\.\d+)?) ?([a-z]*)$/i.exec(plain.trim()) ?? [];
-  if (unit === "") return `write ${count}s, if seconds are meant`;
+  if (unit === "") return `use ${count}s if you mean seconds`;
   const short = unit?.toLowerCase().replace(/^(day|week|milli|sec|min|hour).*$/, shortUnit);
   const write = short === undefined || !Object.hasOwn(OTHER_UNITS, short)
     ? undefined
     : OTHER_UNITS[short];
-  if (write !== undefined) return `write ${write(Number(count))}`;
+  if (write !== undefined) return `use ${write(Number(count))}`;
   const closed = plain.replaceAll(/\s/g, "").toLowerCase();
-  if (closed !== plain && parseGoDuration(closed) !== undefined) return `write ${closed}`;
-  return "the units are h, m, s, ms, us and ns";
+  if (closed !== plain && parseGoDuration(closed) !== undefined) return `use ${closed}`;
+  return "valid units are h, m, s, ms, us and ns";
 }
 
 function shortUnit(_: string, word: string): string {
@@ -70,7 +73,7 @@ function shortUnit(_: string, word: string): string {
 
 const timestamp: Reader = (value, place) => {
   const time = typeof value === "string" ? parseGoTime(value) : undefined;
-  return time ?? place.mustBe("a time such as 2020-01-31T12:00:00Z", value);
+  return time ?? place.mustBe("a timestamp such as 2020-01-31T12:00:00Z", value);
 };
 
 const dynamicValue: Reader = (value, place) => {
@@ -79,7 +82,7 @@ const dynamicValue: Reader = (value, place) => {
   if (typeof value === "string") return { stringValue: value.toWellFormed() };
   if (Array.isArray(value)) return { listValue: place.nested(list, value) };
   if (isMapping(value)) return { structValue: place.nested(struct, value) };
-  if (typeof value !== "number") return place.mustBe("what JSON knows", value);
+  if (typeof value !== "number") return place.mustBe("a JSON value", value);
   return Number.isFinite(value) ? { numberValue: value } : refuseNonFinite(place, value);
 };
 
@@ -104,7 +107,7 @@ function wrapper(type: string): Reader {
   return (value, place) => ({ value: read(value, place) });
 }
 
-/** Null is a message without fields, save where null is a value. */
+/** Wraps a reader so that null becomes an empty message. */
 function orEmpty(read: Reader): Reader {
   return (value, place) => value === null ? {} : read(value, place);
 }
@@ -120,23 +123,26 @@ const WELL_KNOWN: ReadonlyMap<string, Reader> = new Map<string, Reader>([
   ),
 ].map(([name, read]) => [`google.protobuf.${name}`, read as Reader]));
 
-/** A message with its type as `@type`: its fields beside that, or what is no mapping of fields as `value`. */
+/**
+ * Returns a reader for an Any. The fields are siblings of `@type`, except that a well-known type
+ * goes under `value`.
+ */
 function anyReader(types: JsonTypes, readerOf: ReaderOf): Reader {
   return orEmpty((value, place) => {
     if (!isMapping(value)) return place.mustBe("a mapping with `@type`", value);
     const { "@type": typeUrl, ...rest } = value;
     if (typeof typeUrl !== "string") {
-      return place.refuse("must have the type of its message as `@type`", () => TYPE_HINT);
+      return place.refuse("must specify its message type in `@type`", () => TYPE_HINT);
     }
     const name = typeUrl.slice(typeUrl.lastIndexOf("/") + 1);
     if (types.messageType(name) === undefined) {
-      const unknown = `has a type that is not known here: ${typeUrl}`;
+      const unknown = `has an unknown type: ${typeUrl}`;
       return place.refuse(unknown, () => types.hint(name));
     }
     const message = WELL_KNOWN.has(name) || name === ANY || name === EMPTY
       ? valueOf(rest, readerOf(name), place)
       : place.nested(readerOf(name), rest);
-    // What was refused has holes that cannot be encoded.
+    // A rejected message is incomplete and cannot be encoded.
     return place.refused ? undefined : { typeUrl, value: types.pack(name, message as object) };
   });
 }
@@ -146,10 +152,10 @@ const TYPE_HINT = "for example type.googleapis.com/google.protobuf.Duration";
 function valueOf(rest: Readonly<Record<string, unknown>>, read: Reader, place: Place): unknown {
   for (const key of Object.keys(rest)) {
     if (key === "value") continue;
-    const message = () => `\`${key}\` is no field of an Any of this type`;
-    place.unknownField(key, message, () => "it has `@type` and `value` alone");
+    const message = () => `unknown field \`${key}\` in an Any of this type`;
+    place.unknownField(key, message, () => "only `@type` and `value` are allowed");
   }
-  if (!Object.hasOwn(rest, "value")) return place.refuse("must have `value` beside `@type`");
+  if (!Object.hasOwn(rest, "value")) return place.refuse("must have `value` as well as `@type`");
   const nested: Reader = (one) => place.nested(read, one);
   return place.within("value", nested, rest["value"]);
 }

@@ -1,5 +1,5 @@
 /**
- * What each client holds: package `envoy.service.status.v3`, without its deprecated form.
+ * Client status (CSDS) messages of `envoy.service.status.v3`, without the deprecated fields.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Node } from "./node.ts";
 
 /** `envoy.service.status.v3.ClientStatusRequest`. */
 export interface ClientStatusRequest {
-  /** Any of these must fit; empty: every client. */
+  /** A client must match at least one. Empty matches every client. */
   readonly nodeMatchers: readonly NodeMatcher[];
   readonly node?: Node;
   readonly excludeResourceContents: boolean;

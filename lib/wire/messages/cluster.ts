@@ -1,6 +1,6 @@
 /**
- * Clusters: package `envoy.config.cluster.v3` and the types of cluster that are extensions, as far
- * as we set them.
+ * Messages of `envoy.config.cluster.v3` and of cluster extensions, limited to the fields that
+ * Pinnace sets.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import type { ClusterLoadAssignment } from "./endpoint.ts";
 /** `envoy.config.cluster.v3.Cluster`. */
 export interface Cluster {
   readonly name: string;
-  /** Only one of this and {@link clusterType}. */
+  /** Mutually exclusive with {@link clusterType}. */
   readonly type?: "STATIC" | "STRICT_DNS" | "LOGICAL_DNS" | "EDS" | "ORIGINAL_DST" | number;
   readonly clusterType?: NamedExtension;
   readonly edsClusterConfig?: EdsClusterConfig;
@@ -27,14 +27,14 @@ export interface Cluster {
   readonly typedExtensionProtocolOptions: StringMap<Any>;
   readonly respectDnsTtl: boolean;
   readonly upstreamConnectionOptions?: { readonly tcpKeepalive?: TcpKeepalive };
-  /** At most one of these and {@link originalDstLbConfig}. */
+  /** These four and {@link originalDstLbConfig} are mutually exclusive. */
   readonly ringHashLbConfig?: RingHashConfig;
   readonly maglevLbConfig?: MaglevConfig;
   readonly leastRequestLbConfig?: SlowStarting;
   readonly roundRobinLbConfig?: SlowStarting;
 }
 
-/** `envoy.config.core.v3.TcpKeepalive`. Seconds. */
+/** `envoy.config.core.v3.TcpKeepalive`. Times are in seconds. */
 export interface TcpKeepalive {
   readonly keepaliveProbes?: Wrapped<number>;
   readonly keepaliveTime?: Wrapped<number>;
@@ -86,7 +86,7 @@ export type DnsLookupFamily = "AUTO" | "V4_ONLY" | "V6_ONLY" | "V4_PREFERRED" | 
 /** `envoy.config.cluster.v3.Cluster.EdsClusterConfig`. */
 export interface EdsClusterConfig {
   readonly edsConfig?: ConfigSource;
-  /** Empty: the name of the cluster. */
+  /** Defaults to the cluster name. */
   readonly serviceName: string;
 }
 
@@ -127,7 +127,7 @@ export interface ClusterOutlierDetection {
   readonly maxEjectionPercent?: Wrapped<number>;
   readonly consecutive5xx?: Wrapped<number>;
   readonly consecutiveGatewayFailure?: Wrapped<number>;
-  /** Enforcing: in percent of the times that it would apply. */
+  /** Each `enforcing` field is the percentage of detected outliers that are ejected. */
   readonly enforcingConsecutive5xx?: Wrapped<number>;
   readonly enforcingSuccessRate?: Wrapped<number>;
   readonly enforcingConsecutiveGatewayFailure?: Wrapped<number>;
@@ -148,7 +148,10 @@ export interface ForwardProxyCluster {
   readonly allowInsecureClusterOptions: boolean;
 }
 
-/** `envoy.extensions.common.dynamic_forward_proxy.v3.DnsCacheConfig`: the same wherever the name is. */
+/**
+ * `envoy.extensions.common.dynamic_forward_proxy.v3.DnsCacheConfig`. All configs with the same name
+ * must be identical.
+ */
 export interface DnsCacheConfig {
   readonly name: string;
   readonly dnsLookupFamily: DnsLookupFamily;
@@ -161,12 +164,15 @@ export interface UpstreamHttpOptions {
     readonly autoSanValidation: boolean;
   };
   readonly commonHttpProtocolOptions?: CommonHttpOptions;
-  /** One of the two. */
+  /** Mutually exclusive with {@link useDownstreamProtocolConfig}. */
   readonly explicitHttpConfig?: HttpVersions;
   readonly useDownstreamProtocolConfig?: HttpVersions;
 }
 
-/** `envoy.extensions.upstreams.http.v3.HttpProtocolOptions.ExplicitHttpConfig` (one of the two) and `UseDownstreamHttpConfig`. */
+/**
+ * `envoy.extensions.upstreams.http.v3.HttpProtocolOptions.ExplicitHttpConfig`, which takes only one
+ * of these fields, and `UseDownstreamHttpConfig`.
+ */
 export interface HttpVersions {
   readonly httpProtocolOptions?: NoSettings;
   readonly http2ProtocolOptions?: Http2Options;

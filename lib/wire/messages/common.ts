@@ -1,13 +1,13 @@
 /**
- * Messages of Google's packages that the others are made of.
+ * Messages of `google.protobuf` and `google.rpc` that the other messages use.
  *
  * @module
  */
 
-/** A 64-bit integer: a number where that is exact, else a bigint. */
+/** A 64-bit integer: a number if it is a safe integer, and a bigint otherwise. */
 export type Int64 = number | bigint;
 
-/** A map of a message. Decoded ones have no prototype. */
+/** A protobuf map field. Decoded maps have no prototype. */
 export type StringMap<V = string> = Readonly<Record<string, V>>;
 
 /** `google.protobuf.Any`. */
@@ -28,12 +28,12 @@ export interface Duration {
   readonly nanos: number;
 }
 
-/** `google.protobuf.UInt32Value`, `google.protobuf.BoolValue` and their like: a scalar that may be absent. */
+/** A wrapper type such as `google.protobuf.UInt32Value` or `google.protobuf.BoolValue`. */
 export interface Wrapped<T> {
   readonly value: T;
 }
 
-/** A message of which we set no field, or that has none. */
+/** A message that has no fields, or none that Pinnace sets. */
 export type NoSettings = Readonly<Record<never, never>>;
 
 /** `google.protobuf.Struct`. */
@@ -51,7 +51,7 @@ export interface Value {
   readonly listValue?: { readonly values: readonly Value[] };
 }
 
-/** `google.rpc.Status`. As `errorDetail` of a request it is a NACK, whatever its code. */
+/** `google.rpc.Status`. A request that has one as `errorDetail` is a NACK, whatever the code. */
 export interface Status {
   /** A gRPC status code. */
   readonly code: number;

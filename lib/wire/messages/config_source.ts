@@ -1,5 +1,5 @@
 /**
- * What several messages of Envoy's are made of: sources, extensions, shares.
+ * Shared Envoy messages: config sources, named extensions, CIDR ranges and percentages.
  *
  * @module
  */
@@ -16,7 +16,7 @@ export interface ConfigSource {
 /** `envoy.config.core.v3.ApiVersion`. */
 export type ApiVersion = "AUTO" | "V2" | "V3" | number;
 
-/** A named extension, as filters of all kinds are: `envoy.config.listener.v3.Filter` and its like. */
+/** A named extension, such as `envoy.config.listener.v3.Filter` and other filter types. */
 export interface NamedExtension {
   readonly name: string;
   readonly typedConfig?: Any;

@@ -1,5 +1,5 @@
 /**
- * Messages of xDS, package `envoy.service.discovery.v3`.
+ * xDS messages of `envoy.service.discovery.v3`.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The endpoints of a cluster: package `envoy.config.endpoint.v3`, as far as we set it.
+ * Messages of `envoy.config.endpoint.v3`, limited to the fields that Pinnace sets.
  *
  * @module
  */
@@ -33,7 +33,7 @@ export interface LocalityLbEndpoints {
   readonly locality?: Locality;
   readonly lbEndpoints: readonly LbEndpoint[];
   readonly loadBalancingWeight?: Wrapped<number>;
-  /** 0 is the preferred. */
+  /** 0 is the highest priority. */
   readonly priority: number;
 }
 

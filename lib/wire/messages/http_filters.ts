@@ -1,6 +1,5 @@
 /**
- * What HTTP filters do with requests: the packages of Envoy's filters `fault` and `cors`, as far as we
- * set them.
+ * Messages of Envoy's `fault` and `cors` HTTP filters, limited to the fields that Pinnace sets.
  *
  * @module
  */
@@ -31,14 +30,14 @@ export interface FaultAbort {
 /** `envoy.extensions.filters.http.cors.v3.CorsPolicy`. */
 export interface HttpCors {
   readonly allowOriginStringMatch: readonly StringMatcher[];
-  /** Lists, separated by commas. */
+  /** This and the next two fields are comma-separated lists. */
   readonly allowMethods: string;
   readonly allowHeaders: string;
   readonly exposeHeaders: string;
-  /** Seconds. */
+  /** In seconds. */
   readonly maxAge: string;
   readonly allowCredentials?: Wrapped<boolean>;
   readonly filterEnabled?: RuntimeFraction;
-  /** Whether what asks for an origin that is not allowed goes on to the service. */
+  /** Whether preflight requests from a disallowed origin are forwarded upstream. */
   readonly forwardNotMatchingPreflights?: Wrapped<boolean>;
 }

@@ -1,6 +1,6 @@
 /**
- * Where connections are taken, and what becomes of them: package `envoy.config.listener.v3` and the
- * filters that are extensions, as far as we set them.
+ * Messages of `envoy.config.listener.v3` and of filter extensions, limited to the fields that
+ * Pinnace sets.
  *
  * @module
  */
@@ -20,7 +20,7 @@ export interface Listener {
   readonly listenerFiltersTimeout?: Duration;
   readonly trafficDirection: "UNSPECIFIED" | "INBOUND" | "OUTBOUND" | number;
   readonly continueOnListenerFiltersTimeout: boolean;
-  /** Of programs that have no proxy: an HttpConnectionManager. */
+  /** An HttpConnectionManager, for proxyless clients. */
   readonly apiListener?: { readonly apiListener?: Any };
   readonly defaultFilterChain?: FilterChain;
   readonly bindToPort?: Wrapped<boolean>;
@@ -48,7 +48,7 @@ export interface FilterChainMatch {
 export interface HttpConnectionManager {
   readonly codecType: "AUTO" | "HTTP1" | "HTTP2" | "HTTP3" | number;
   readonly statPrefix: string;
-  /** Only one of this and {@link routeConfig}. */
+  /** Mutually exclusive with {@link routeConfig}. */
   readonly rds?: Rds;
   readonly routeConfig?: RouteConfiguration;
   readonly httpFilters: readonly HttpFilter[];
@@ -56,7 +56,7 @@ export interface HttpConnectionManager {
     readonly upgradeType: string;
     readonly enabled?: Wrapped<boolean>;
   }[];
-  /** Absent: 5 min; 0: none. */
+  /** Defaults to 5 minutes. 0 disables the timeout. */
   readonly streamIdleTimeout?: Duration;
   readonly serverHeaderTransformation: "OVERWRITE" | "APPEND_IF_ABSENT" | "PASS_THROUGH" | number;
 }
@@ -75,7 +75,7 @@ export interface HttpFilter extends NamedExtension {
 /** `envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy`. */
 export interface TcpProxy {
   readonly statPrefix: string;
-  /** Only one of this and {@link weightedClusters}. */
+  /** Mutually exclusive with {@link weightedClusters}. */
   readonly cluster?: string;
   readonly weightedClusters?: {
     readonly clusters: readonly { readonly name: string; readonly weight: number }[];

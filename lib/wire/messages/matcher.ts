@@ -1,5 +1,5 @@
 /**
- * What a text, a value, a node must be like: package `envoy.type.matcher.v3`, as far as we set or read it.
+ * Messages of `envoy.type.matcher.v3`, limited to the fields that Pinnace sets or reads.
  *
  * @module
  */
@@ -15,12 +15,12 @@ export interface StringMatcher {
   readonly ignoreCase: boolean;
 }
 
-/** `envoy.type.matcher.v3.RegexMatcher`: RE2's syntax, matching the whole text. */
+/** `envoy.type.matcher.v3.RegexMatcher`: an RE2 pattern that must match the whole string. */
 export interface RegexMatcher {
   readonly regex: string;
 }
 
-/** `envoy.type.matcher.v3.NodeMatcher`: all that is given must fit. */
+/** `envoy.type.matcher.v3.NodeMatcher`: every matcher that is set must match. */
 export interface NodeMatcher {
   readonly nodeId?: StringMatcher;
   readonly nodeMetadatas: readonly StructMatcher[];
@@ -45,7 +45,7 @@ export interface ValueMatcher {
 
 /** `envoy.type.matcher.v3.DoubleMatcher`: at most one of these is set. */
 export interface DoubleMatcher {
-  /** From `start` up to, without, `end`. */
+  /** `start` is inclusive and `end` is exclusive. */
   readonly range?: { readonly start: number; readonly end: number };
   readonly exact?: number;
 }

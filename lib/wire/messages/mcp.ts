@@ -1,5 +1,5 @@
 /**
- * Messages of MCP, package `istio.mcp.v1alpha1`.
+ * MCP messages of `istio.mcp.v1alpha1`.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Istio's objects, package `istio.networking.v1alpha3`, as generated of the .proto files.
+ * Re-exports the generated types for `istio.networking.v1alpha3`.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Who a client is and who answers it: messages of package `envoy.config.core.v3`.
+ * Messages of `envoy.config.core.v3` that identify clients and control planes.
  *
  * @module
  */
@@ -51,14 +51,14 @@ export interface Address {
   };
 }
 
-/** `envoy.config.core.v3.Node`: who a client says it is. */
+/** `envoy.config.core.v3.Node`: a client's self-reported identity. */
 export interface Node {
   readonly id: string;
   readonly cluster: string;
   readonly metadata?: Struct;
   readonly locality?: Locality;
   readonly userAgentName: string;
-  /** Only one of this and {@link userAgentBuildVersion}. */
+  /** Mutually exclusive with {@link userAgentBuildVersion}. */
   readonly userAgentVersion?: string;
   readonly userAgentBuildVersion?: BuildVersion;
   readonly extensions: readonly Extension[];

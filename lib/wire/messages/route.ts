@@ -1,5 +1,5 @@
 /**
- * Which request goes to which cluster: package `envoy.config.route.v3`, as far as we set it.
+ * Messages of `envoy.config.route.v3`, limited to the fields that Pinnace sets.
  *
  * @module
  */
@@ -13,7 +13,7 @@ export interface RouteConfiguration {
   readonly name: string;
   readonly virtualHosts: readonly VirtualHost[];
   readonly validateClusters?: Wrapped<boolean>;
-  /** Absent: 4096. Bytes. */
+  /** Defaults to 4096 bytes. */
   readonly maxDirectResponseBodySizeBytes?: Wrapped<number>;
   readonly ignorePortInHostMatching: boolean;
 }
@@ -21,10 +21,12 @@ export interface RouteConfiguration {
 /** `envoy.config.route.v3.VirtualHost`. */
 export interface VirtualHost {
   readonly name: string;
-  /** At least one; each in one virtual host of a route configuration only. */
+  /** Must not be empty. A domain may appear in only one virtual host of a route configuration. */
   readonly domains: readonly string[];
   readonly routes: readonly Route[];
-  /** Settings of HTTP filters by their names; each that of the filter itself or a {@link FilterConfig}. */
+  /**
+   * HTTP filter config by filter name. Each is the filter's own message or a {@link FilterConfig}.
+   */
   readonly typedPerFilterConfig: StringMap<Any>;
   readonly retryPolicy?: RetryPolicy;
 }
@@ -32,14 +34,14 @@ export interface VirtualHost {
 /** `envoy.config.route.v3.FilterConfig`. */
 export interface FilterConfig {
   readonly config?: Any;
-  /** Where the filter takes none, it goes without. */
+  /** Whether the client may ignore the config if the filter does not support it. */
   readonly isOptional: boolean;
 }
 
 /** `envoy.config.route.v3.Route`. */
 export interface Route {
   readonly match?: RouteMatch;
-  /** One of these four. */
+  /** These four actions are mutually exclusive. */
   readonly route?: RouteAction;
   readonly redirect?: RedirectAction;
   readonly directResponse?: { readonly status: number; readonly body?: DataSource };
@@ -49,16 +51,16 @@ export interface Route {
   readonly requestHeadersToRemove: readonly string[];
   readonly responseHeadersToAdd: readonly HeaderValueOption[];
   readonly responseHeadersToRemove: readonly string[];
-  /** As {@link VirtualHost.typedPerFilterConfig}, and before that. */
+  /** Overrides {@link VirtualHost.typedPerFilterConfig}. */
   readonly typedPerFilterConfig: StringMap<Any>;
 }
 
-/** `envoy.config.route.v3.RedirectAction`: what is not given stays as it was asked for. */
+/** `envoy.config.route.v3.RedirectAction`. Unset parts keep their values from the request. */
 export interface RedirectAction {
   readonly schemeRedirect?: string;
   readonly hostRedirect: string;
   readonly portRedirect: number;
-  /** One of these two. */
+  /** Mutually exclusive with {@link prefixRewrite}. */
   readonly pathRedirect?: string;
   readonly prefixRewrite?: string;
   readonly responseCode:
@@ -81,7 +83,7 @@ export interface HeaderValueOption {
     | number;
 }
 
-/** `envoy.config.core.v3.HeaderValue`. `%` begins a command of Envoy's format strings. */
+/** `envoy.config.core.v3.HeaderValue`. `%` starts an Envoy format string command. */
 export interface HeaderValue {
   readonly key: string;
   readonly value: string;
@@ -117,11 +119,11 @@ export interface HeaderMatcher {
 export interface RouteAction {
   readonly cluster?: string;
   readonly weightedClusters?: { readonly clusters: readonly ClusterWeight[] };
-  /** Absent: 15 s; 0: none. */
+  /** Defaults to 15 seconds. 0 disables the timeout. */
   readonly timeout?: Duration;
   readonly retryPolicy?: RetryPolicy;
   readonly maxStreamDuration?: MaxStreamDuration;
-  /** At most one of this and {@link regexRewrite}. */
+  /** Mutually exclusive with {@link regexRewrite}. */
   readonly prefixRewrite: string;
   readonly regexRewrite?: RegexSubstitute;
   readonly hostRewriteLiteral?: string;
@@ -147,7 +149,7 @@ export interface RuntimeFraction {
   readonly defaultValue?: FractionalPercent;
 }
 
-/** `envoy.config.route.v3.RouteAction.HashPolicy`: one of these. */
+/** `envoy.config.route.v3.RouteAction.HashPolicy`: exactly one of these is set. */
 export interface RouteHashPolicy {
   readonly header?: { readonly headerName: string };
   readonly cookie?: HashCookie;
@@ -158,7 +160,7 @@ export interface RouteHashPolicy {
 /** `envoy.config.route.v3.RouteAction.HashPolicy.Cookie`. */
 export interface HashCookie {
   readonly name: string;
-  /** Given: where a request has none, one is made that holds so long; 0: for a session. */
+  /** If set, a missing cookie is generated with this lifetime. 0 creates a session cookie. */
   readonly ttl?: Duration;
   readonly path: string;
   readonly attributes: readonly { readonly name: string; readonly value: string }[];
@@ -197,12 +199,15 @@ export interface RetryPolicy {
 /** `envoy.config.route.v3.RetryPolicy.RetryBackOff`. */
 export interface RetryBackOff {
   readonly baseInterval?: Duration;
-  /** Absent: ten times the other. */
+  /** Defaults to ten times `baseInterval`. */
   readonly maxInterval?: Duration;
 }
 
-/** `envoy.extensions.retry.priority.previous_priorities.v3.PreviousPrioritiesConfig`. Has retries go to a priority that was not tried. */
+/**
+ * `envoy.extensions.retry.priority.previous_priorities.v3.PreviousPrioritiesConfig`. Sends retries
+ * to a priority that has not been tried.
+ */
 export interface PreviousPriorities {
-  /** After how many tries the priorities tried so far are avoided. */
+  /** Number of attempts after which the priorities tried so far are excluded. */
   readonly updateFrequency: number;
 }

@@ -1,5 +1,6 @@
 /**
- * TLS towards endpoints: package `envoy.extensions.transport_sockets.tls.v3`, as far as we set it.
+ * Upstream TLS messages of `envoy.extensions.transport_sockets.tls.v3`, limited to the fields that
+ * Pinnace sets.
  *
  * @module
  */
@@ -46,7 +47,10 @@ export interface SubjectAltNameMatcher {
   readonly matcher?: StringMatcher;
 }
 
-/** `envoy.extensions.transport_sockets.proxy_protocol.v3.ProxyProtocolUpstreamTransport`: says to an endpoint who the client is. */
+/**
+ * `envoy.extensions.transport_sockets.proxy_protocol.v3.ProxyProtocolUpstreamTransport`. Sends the
+ * client's address to the endpoint.
+ */
 export interface ProxyProtocolTransport {
   readonly config?: { readonly version: "V1" | "V2" | number };
   readonly transportSocket?: NamedExtension;
