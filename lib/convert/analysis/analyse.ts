@@ -7,13 +7,13 @@ import type { Finding } from "../../model/finding.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { KindName } from "../../wire/istio.ts";
 import { andMore, FINDINGS_PER_RULE, type RuleInfo, toFinding } from "../rules/rule.ts";
-import { type AnalysisRule, fullName, type Member, type World } from "./analysis_rule.ts";
+import type { AnalysisRule } from "./analysis_rule.ts";
 import { DESTINATION_RULES } from "./destinations.ts";
-import type { FactContext, Facts } from "./facts.ts";
+import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { factsOf } from "./read_facts.ts";
 import { REFERENCE_RULES } from "./references.ts";
 import { RIVAL_RULES } from "./rivals.ts";
-import { worldOf } from "./world.ts";
+import { type Member, type World, worldOf } from "./world.ts";
 
 export interface Analysed {
   readonly kind: KindName;

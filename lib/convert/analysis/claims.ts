@@ -4,7 +4,7 @@
  * @module
  */
 import type { Path } from "../rules/rule.ts";
-import type { Member } from "./analysis_rule.ts";
+import type { Member } from "./world.ts";
 import { audienceOf } from "../../model/audience.ts";
 
 export interface Claim {

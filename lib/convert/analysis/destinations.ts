@@ -4,17 +4,11 @@
  * @module
  */
 import { enumerate, quote } from "../rules/names.ts";
-import {
-  type AnalysisRule,
-  fullName,
-  isOfCluster,
-  type Member,
-  type ReportOf,
-  type World,
-} from "./analysis_rule.ts";
+import { type AnalysisRule, isOfCluster, type ReportOf } from "./analysis_rule.ts";
 import { isSeenBy } from "../../model/audience.ts";
-import type { Facts, Target } from "./facts.ts";
+import { type Facts, fullName, type Target } from "./facts.ts";
 import { labelsText } from "./label_index.ts";
+import type { Member, World } from "./world.ts";
 
 const unknownHost: AnalysisRule = {
   id: "pinnace/unknown-host",

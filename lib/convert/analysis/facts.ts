@@ -120,3 +120,8 @@ export interface Facts {
    */
   readonly selects?: StringMap;
 }
+
+/** Returns `namespace/name`. */
+export function fullName({ namespace, name }: Facts): string {
+  return `${namespace}/${name}`;
+}

@@ -5,10 +5,11 @@
  * @module
  */
 import { quote } from "../rules/names.ts";
-import type { AnalysisRule, Member, World } from "./analysis_rule.ts";
+import type { AnalysisRule } from "./analysis_rule.ts";
 import type { Facts, GatewayFacts, Placed } from "./facts.ts";
 import { HostSet } from "./host_set.ts";
 import { LabelIndex, labelsText } from "./label_index.ts";
+import type { Member, World } from "./world.ts";
 
 const unknownGateway: AnalysisRule = {
   id: "pinnace/unknown-gateway",

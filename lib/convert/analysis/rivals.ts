@@ -5,9 +5,11 @@
  * @module
  */
 import { quote } from "../rules/names.ts";
-import { type AnalysisRule, fullName, type Member } from "./analysis_rule.ts";
+import type { AnalysisRule } from "./analysis_rule.ts";
 import { Claims } from "./claims.ts";
+import { fullName } from "./facts.ts";
 import { labelsText } from "./label_index.ts";
+import type { Member } from "./world.ts";
 
 const sameHost: AnalysisRule = {
   id: "pinnace/virtual-service-rivals",

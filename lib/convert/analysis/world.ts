@@ -3,10 +3,27 @@
  *
  * @module
  */
-import { fullName, type Member, type World } from "./analysis_rule.ts";
-import type { FactContext, Facts } from "./facts.ts";
+import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
 import { type Group, SeenIndex } from "./seen_index.ts";
+
+/** One of the objects under analysis. */
+export interface Member {
+  /** Index into the input list. */
+  readonly index: number;
+  readonly facts: Facts;
+}
+
+/** The objects under analysis, with the indexes that all rules share. */
+export interface World extends FactContext {
+  readonly members: readonly Member[];
+  /** ServiceEntries by host. */
+  readonly entries: SeenIndex<Facts, EntryGroup>;
+  /** DestinationRules by host. */
+  readonly policies: SeenIndex<Facts, PolicyGroup>;
+  /** Keyed by kind and `namespace/name`, separated by a space. */
+  readonly byName: ReadonlyMap<string, Facts>;
+}
 
 /** Aggregates the ServiceEntries that have the same host and visibility. */
 export class EntryGroup implements Group<Facts> {

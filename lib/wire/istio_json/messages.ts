@@ -9,17 +9,8 @@ import { WireError } from "../wire_error.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import type { Place, Reader } from "./problems.ts";
 import { enumReader, keyReader, scalarReader } from "./scalars.ts";
+import type { JsonTypes, ReaderOf } from "./type_lookup.ts";
 import { wellKnownReader } from "./well_known.ts";
-
-/** The set of message types available to the parser. */
-export interface JsonTypes {
-  /** Returns the message type with this full name. */
-  messageType(typeName: string): protobuf.Type | undefined;
-  /** Encodes a message as the value of an Any. */
-  pack(typeName: string, message: object): Uint8Array;
-  /** Returns a hint for an unknown type name. */
-  hint(typeName: string): string | undefined;
-}
 
 /** Creates and caches a reader for each message type. */
 export class MessageReaders {
@@ -43,9 +34,6 @@ export class MessageReaders {
     return reader;
   };
 }
-
-/** Returns the reader for a full message name. */
-export type ReaderOf = (typeName: string) => Reader;
 
 interface FieldReader {
   /** The camelCase name that the codec uses. */

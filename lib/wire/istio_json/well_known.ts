@@ -6,9 +6,9 @@
 import { parseGoDuration } from "./go_duration.ts";
 import { parseGoTime } from "./go_time.ts";
 import { isMapping } from "../../base/is_mapping.ts";
-import type { JsonTypes, ReaderOf } from "./messages.ts";
 import type { Place, Reader } from "./problems.ts";
 import { refuseNonFinite, scalarReader } from "./scalars.ts";
+import type { JsonTypes, ReaderOf } from "./type_lookup.ts";
 
 /**
  * Returns the reader for a well-known type, or undefined for an ordinary message. `readerOf` is
