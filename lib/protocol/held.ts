@@ -1,36 +1,42 @@
 /**
- * What a peer says that it holds (`initial_resource_versions`), as a collection that can be diffed.
+ * Turns the versions that a peer reports (`initial_resource_versions`) into a collection that can
+ * be diffed.
  *
  * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import type { Resource } from "../model/resource.ts";
 
-/** Stands for content that a peer has and we do not. Compared by identity; never sent. */
+/** Placeholder for content that only the peer has. Compared by identity and never sent. */
 const UNKNOWN_BYTES = new Uint8Array(0);
 
-/** A resource of which only name and version are known. Version `""` equals no real one. */
+/**
+ * Returns a placeholder with only a name and a version. The version `""` matches no real version.
+ */
 export function unknownResource(name: string, version: string): Resource {
   return { name, version, bytes: UNKNOWN_BYTES };
 }
 
-/** Whether the content of this resource is not known to us, so that it cannot be sent. */
+/** Whether the resource is a placeholder, which has no content and cannot be sent. */
 export function isUnknown(resource: Resource): boolean {
   return resource.bytes === UNKNOWN_BYTES;
 }
 
-/** Whether it is not even known that the peer has any form of this. */
+/** Whether the peer may not have any version of the resource. */
 export function isInDoubt({ version }: Resource): boolean {
   return version === "";
 }
 
-/** Whether any resource of the collection cannot be sent. */
+/** Whether the collection contains a placeholder. */
 export function hasUnknown(collection: Collection): boolean {
   for (const resource of collection) if (isUnknown(resource)) return true;
   return false;
 }
 
-/** What a peer holds, with these names made unlike any content, so that they differ from `target`; those of which we do not have the content stay. */
+/**
+ * Returns `held` with the versions of `names` cleared, so that a diff against `target` includes
+ * them. Skips names that are placeholders in `target`, because they cannot be sent.
+ */
 export function doubted(
   held: Collection,
   names: readonly string[],
@@ -43,15 +49,15 @@ export function doubted(
   return held.patch(sendable.map((name) => unknownResource(name, "")), []);
 }
 
-/** Which names a peer asks for. */
+/** Matches the resource names that a peer subscribes to. */
 export interface NameFilter {
   has(name: string): boolean;
 }
 
 /**
- * The collection that a peer holds by its own word; `target` itself where that is the same. It
- * shares with `target` what is equal, so that telling the difference costs what differs. Names
- * outside `wanted` are left out.
+ * Returns the collection that a peer reports in `versions`, or `target` itself if they are equal.
+ * The result shares unchanged resources with `target`, so the cost of a diff is proportional to the
+ * changes. Names outside `wanted` are omitted.
  */
 export function heldCollection(
   versions: Readonly<Record<string, string>>,
@@ -71,7 +77,7 @@ export function heldCollection(
     met++;
     if (held !== version) different.push(unknownResource(name, held));
   }
-  // Most clients hold nothing that is gone; then there is no need to look each name up.
+  // Most clients have no deleted resources, in which case the lookups can be skipped.
   for (const name of met === names.length ? [] : names) {
     if (wanted.has(name) && target.get(name) === undefined) {
       different.push(unknownResource(name, versions[name]!));

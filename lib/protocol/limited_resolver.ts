@@ -1,17 +1,17 @@
 /**
- * A resolver that knows only some collections: what a sink may have.
+ * A resolver that restricts a sink to a list of collections.
  *
  * @module
  */
 import { quote } from "./quote.ts";
 import type { Resolution, Resolver } from "./resolve.ts";
 
-/** No collection has this name: it gives how those are answered that nobody knows. */
+/** A name that no collection has. Resolving it shows how `inner` treats unknown collections. */
 const NOBODYS = "pinnace/none";
 
 /**
- * Resolves the collections listed as `inner` does, and answers every other as `inner` answers unknown
- * ones. An empty list limits nothing.
+ * Returns a resolver that delegates the listed collections to `inner` and treats all others as
+ * `inner` treats unknown ones. An empty list allows every collection.
  */
 export function limitedResolver(inner: Resolver, collections: readonly string[]): Resolver {
   if (collections.length === 0) return inner;
@@ -28,8 +28,8 @@ function withheld(inner: Resolver, collection: string, served: readonly string[]
   const unknown = inner.resolve(collection === "" ? "" : NOBODYS);
   if (unknown.kind === "served") return unknown;
   if (collection === "") return unknown;
-  const message = `collection ${quote(collection)} is not served to this sink; served are ${
-    served.join(", ")
-  }`;
+  const message = `collection ${
+    quote(collection)
+  } is not served to this sink; allowed collections: ${served.join(", ")}`;
   return { kind: "unsupported", message };
 }

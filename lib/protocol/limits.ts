@@ -1,26 +1,26 @@
 /**
- * Bounds on what one stream may ask a machine to remember.
+ * Limits on the state that one stream can make a state machine keep.
  *
  * @module
  */
 import { type Bounds, DEFAULT_BOUNDS } from "../model/bounds.ts";
 
-/** Bounds of one stream; beyond them it ends with RESOURCE_EXHAUSTED. */
+/** Per-stream limits. Exceeding one ends the stream with RESOURCE_EXHAUSTED. */
 export interface StreamLimits {
-  /** Subscriptions, that is types or collections. */
+  /** Maximum number of subscriptions (types or collections). */
   readonly types: number;
-  /** Names of one subscription. */
+  /** Maximum number of resource names in one subscription. */
   readonly names: number;
-  /** Length of all names of one subscription together. Characters. */
+  /** Maximum total length of the names in one subscription, in characters. */
   readonly characters: number;
-  /** Length of a type URL or collection. Characters. */
+  /** Maximum length of a type URL or collection name, in characters. */
   readonly typeLength: number;
 }
 
-/** What these bounds mean for a stream: more names may also be longer together. */
+/** Derives the stream limits from the settings. The character limit grows with the name limit. */
 export function streamLimitsOf({ types, names }: Bounds): StreamLimits {
   return { types, names, characters: Math.max(16 * 1024 * 1024, 160 * names), typeLength: 1000 };
 }
 
-/** Far above what any known client asks for. */
+/** The default limits, far above what any known client needs. */
 export const STREAM_LIMITS: StreamLimits = streamLimitsOf(DEFAULT_BOUNDS);

@@ -1,6 +1,6 @@
 /**
- * What the state machines of all protocols have in common: they read requests, each in its own way;
- * what is answered, and when, is the same.
+ * Base class of the server-side state machines. The protocols differ in how requests are
+ * interpreted, and share the logic that decides what to send and when.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import type {
 import type { PeerTraits } from "./subscription.ts";
 import { type MachineOptions, Subscriptions } from "./subscriptions.ts";
 
-/** One stream; a protocol adds how its requests are read. */
+/** The state of one stream. Subclasses implement `receive` for their protocol. */
 export abstract class Machine<Request> implements StreamMachine<Request> {
   protected readonly subscriptions: Subscriptions;
 

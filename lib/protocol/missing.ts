@@ -1,22 +1,21 @@
 /**
- * Which clusters a client ought to have and does not: routes must not lead to them.
+ * Finds the clusters that a client should have but lacks. Routes must not refer to them.
  *
  * @module
  */
 import { has, type IsQuiet, type XdsParts, type XdsSubscriptions } from "./xds_parts.ts";
 
-/** Clusters that a client which asks for all of them does not have, or not their endpoints. */
+/** Clusters for which a wildcard client lacks the cluster itself or its endpoints. */
 export interface Missing {
-  /** It was not asked yet, or has not answered. */
+  /** Not sent yet, or sent and not yet answered. */
   readonly unheard: readonly string[];
-  /** It refused them: they are not tried again until they change. */
+  /** Rejected by the client. They are not retried until they change. */
   readonly refused: readonly string[];
 }
 
-/** It has all. */
 export const NOTHING_MISSING: Missing = { unheard: [], refused: [] };
 
-/** What a client that asks for all of these clusters does not have of them. */
+/** Returns the clusters in `parts` that a wildcard client lacks, or whose endpoints it lacks. */
 export function missingClusters(
   subscriptions: XdsSubscriptions,
   isQuiet: IsQuiet,
@@ -36,7 +35,10 @@ export function missingClusters(
   return { unheard, refused };
 }
 
-/** Whether nothing is under way that would give the client a cluster, or the endpoints of one that it has. */
+/**
+ * Whether the client subscribes to the cluster, but no push that could deliver it is queued or in
+ * flight. If the client already has the cluster, checks its endpoints instead.
+ */
 export function isHeldBack(
   subscriptions: XdsSubscriptions,
   isQuiet: IsQuiet,
@@ -47,7 +49,10 @@ export function isHeldBack(
   return one !== undefined && one.interest.has(name) && isQuiet(one);
 }
 
-/** Whether a client that asks for all clusters has all of these and their endpoints; of most it shows without a look at each. */
+/**
+ * Whether a wildcard client has all these clusters and their endpoints. This fast path compares
+ * collection versions only. Always true for other clients.
+ */
 export function isInPlace(subscriptions: XdsSubscriptions, parts: XdsParts): boolean {
   const clusters = subscriptions.get("Cluster");
   if (!clusters?.interest.wildcard) return true;

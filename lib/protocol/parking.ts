@@ -1,10 +1,12 @@
 /**
- * What one peer accepted and refused of one type, and what it is therefore offered next.
+ * Tracks what one peer accepted and rejected for one type, and decides what to offer next.
  *
- * What differs between the last collection it accepted and the one it refused is *parked*: it is held
- * back at its last accepted form while other resources go on. As soon as any parked resource changes
- * or goes, the whole newest collection is tried again. No content that was refused is offered twice.
- * A refusal that names resources is of those alone: the others are offered without them at once.
+ * After a NACK, the resources that differ between the last accepted collection and the rejected one
+ * are *parked*: they stay at their last accepted version while other resources keep updating. When
+ * any parked resource changes or is deleted, the whole latest collection is retried. Rejected
+ * content is never offered twice.
+ *
+ * If a NACK names resources, only those are held back, and the rest is offered again immediately.
  *
  * @module
  */
@@ -12,55 +14,65 @@ import type { Resource } from "../model/resource.ts";
 import type { Collection, Diff } from "../snapshot/collection.ts";
 import { hasUnknown, isUnknown, unknownResource } from "./held.ts";
 
-/** Refused versions that are remembered; of a peer that refuses more, the oldest are forgotten. */
+/** Maximum number of rejected collection versions remembered. The oldest are evicted first. */
 const REMEMBERED = 256;
 
-/** Names remembered of one refusal; of a larger one only its version is. */
+/** Maximum number of names remembered per NACK. For a larger NACK only the version is kept. */
 const NAMES_REMEMBERED = 100;
 
-/** Resources remembered that were refused by name; if there are more, the oldest are forgotten. */
+/** Maximum number of individually rejected resources remembered. The oldest are evicted first. */
 const BAD_REMEMBERED = 1000;
 
-/** Refusals in a row from which names are taken; a peer that goes on refuses whatever there is. */
+/**
+ * Maximum number of consecutive NACKs whose resource names are used. Beyond that, the peer is
+ * assumed to reject everything.
+ */
 const NAMED_IN_A_ROW = 10;
 
-/** What a peer is to be offered. */
+/** The content to offer to a peer. */
 export interface Proposal {
-  /** The state that the peer ought to have. */
+  /** The desired state. */
   readonly target: Collection;
-  /** What it is offered: `target`, or that with the parked resources at their last accepted form. */
+  /** The content to send: `target`, with any parked resources at their last accepted version. */
   readonly collection: Collection;
-  /** What was parked until now, where the whole is tried again: the peer may have taken part of it. */
+  /**
+   * The previously parked changes, if this is a full retry. The peer may have applied some of them.
+   */
   readonly retried?: Diff;
 }
 
-/** Accepted, parked and refused content of one subscription. */
+/** The accepted, parked and rejected content of one subscription. */
 export class Parking {
   #accepted: Collection | undefined;
-  /** A target of which what differs from `#accepted` is parked. */
+  /**
+   * The target at the time of parking. Its differences from `#accepted` are the parked resources.
+   */
   #parked: Collection | undefined;
-  /** By version of a refused collection, what was new in it, if that was not too much; oldest first. */
+  /**
+   * Rejected collection versions, oldest first, each with its changed names unless there were too
+   * many.
+   */
   readonly #refused = new Map<string, readonly string[] | undefined>();
-  /** The version of each resource that was refused by name last; oldest first. */
+  /** The last rejected version of each resource that a NACK named, oldest first. */
   readonly #bad = new Map<string, string>();
   #named = 0;
   #lastRefused: string | undefined;
-  /** Whether what was accepted is what {@link believe} said. */
+  /** Whether `#accepted` was inferred by {@link assumePartialAccept}. */
   #believes = false;
-  /** What was refused last, of which the peer may have taken what it did not name. */
+  /** The last rejected diff. The peer may have applied the resources that its NACK did not name. */
   #doubtful: Diff | undefined;
 
-  /** What the peer accepted last; undefined: nothing, and what it holds is not known. */
+  /** The last collection that the peer accepted, or undefined if its state is unknown. */
   get accepted(): Collection | undefined {
     return this.#accepted;
   }
 
-  /** Whether the peer said, by accepting it, that it holds this. */
+  /** Whether the peer confirmed {@link accepted}, as opposed to it being inferred. */
   get isKnown(): boolean {
     return this.#accepted !== undefined && !this.#believes;
   }
 
-  /** Number of resources held back. */
+  /** The number of parked resources. */
   get size(): number {
     if (this.#parked === undefined) return 0;
     if (this.#accepted === undefined) return this.#parked.size;
@@ -68,14 +80,14 @@ export class Parking {
     return changed.length + removed.length;
   }
 
-  /** Notes that the peer holds this collection, by its own word. */
+  /** Records the collection that the peer reports having. */
   told(held: Collection): void {
     this.#accepted = held;
   }
 
   /**
-   * What to offer in order to come nearest to `target`; undefined where all of it was refused before.
-   * `whole`: it is to be sent in full, so the content of everything in it must be known.
+   * Returns the offer closest to `target`, or undefined if every candidate was already rejected.
+   * Set `whole` if the offer will be sent in full, in which case it must contain no placeholders.
    */
   propose(target: Collection, whole: boolean): Proposal | undefined {
     const neverRefused = this.#lastRefused === undefined && this.#parked === undefined;
@@ -85,19 +97,20 @@ export class Parking {
     this.#parked = target;
     const accepted = this.#accepted;
     if (accepted === undefined) return undefined;
-    // The same content again: what was new in it then is held back now, or else everything is.
+    // This content was rejected before. Revert the names that changed then, or else everything.
     const names = this.#refused.get(proposal.collection.version);
     const nearer = names === undefined ? accepted : proposal.collection.revert(names, accepted);
     const collection = [nearer, accepted].find((candidate) =>
       !this.#refused.has(candidate.version) && !(whole && hasUnknown(candidate))
     );
     if (collection !== undefined) return { ...proposal, collection };
-    // It takes what it does not refuse each time, and nothing can be held back that is not known here.
+    // With an inferred state there is no known version to revert to. The peer applies the valid
+    // resources of every push, so send the proposal unless it was just rejected.
     const isAgain = proposal.collection.version === this.#lastRefused;
     return this.#believes && !isAgain ? proposal : undefined;
   }
 
-  /** The peer accepted what it was offered. */
+  /** Records an ACK. */
   accept({ target, collection }: Proposal): void {
     this.#accepted = collection;
     this.#parked = collection === target ? undefined : target;
@@ -107,8 +120,8 @@ export class Parking {
   }
 
   /**
-   * The peer refused what it was offered; `sent` is that as it was sent, whatever the peer has stopped
-   * asking for since. `named`: which of what changed it refused, as far as it said so.
+   * Records a NACK. `sent` is the diff as it was sent, including names that the peer has since
+   * unsubscribed from. `named` lists the changed resources that the NACK mentions.
    */
   refuse({ target }: Proposal, sent: Diff, named: readonly Resource[] = []): void {
     const { to: { version }, changed, removed } = sent;
@@ -128,15 +141,15 @@ export class Parking {
   }
 
   /**
-   * The peer, of which it was not known what it holds, refused these of what it was sent and took the
-   * rest; of these it may have an earlier form.
+   * Assumes that a peer whose state was unknown applied all of `sent` except the rejected
+   * resources. It may still have older versions of those.
    */
   believe(sent: Collection, refused: readonly Resource[]): void {
     this.#accepted = sent.patch(refused.map(({ name }) => unknownResource(name, "")), []);
     this.#believes = true;
   }
 
-  /** Forgets what the peer no longer asks for. */
+  /** Drops the resources that the peer has unsubscribed from. */
   restrict(restrict: (collection: Collection) => Collection): void {
     if (this.#accepted !== undefined) this.#accepted = restrict(this.#accepted);
     if (this.#parked !== undefined) this.#parked = restrict(this.#parked);
@@ -153,7 +166,10 @@ export class Parking {
     }
   }
 
-  /** The proposal with what was refused by name at its last accepted form, unless only the peer has that. */
+  /**
+   * Reverts individually rejected resources to their last accepted version, unless that would put a
+   * placeholder into a full push.
+   */
   #withoutBad(proposal: Proposal, whole: boolean): Proposal {
     const { collection } = proposal;
     const retried = proposal.retried ?? this.#doubtful;
@@ -167,7 +183,7 @@ export class Parking {
   }
 
   #nearest(target: Collection, whole: boolean): Proposal {
-    // Where nothing was accepted there is no form to hold back at: any other content is tried whole.
+    // With nothing accepted there is no version to revert to, so try the whole target.
     if (this.#parked === undefined || this.#accepted === undefined) {
       return { target, collection: target };
     }
@@ -181,14 +197,17 @@ export class Parking {
   }
 }
 
-/** Whether any resource that is parked is another in `target` than when it was refused. */
+/** Whether any parked resource has changed in `target` since it was rejected. */
 function touches(parked: Diff, target: Collection): boolean {
   if (target === parked.to) return false;
   return parked.changed.some(({ name, version }) => target.get(name)?.version !== version) ||
     parked.removed.some((name) => target.get(name) !== undefined);
 }
 
-/** `target` with the parked resources as they were accepted last; undefined where only the peer has that form. */
+/**
+ * Returns `target` with the parked resources at their last accepted version, or undefined if that
+ * would put a placeholder into a full push.
+ */
 function holdBack(
   parked: Diff,
   target: Collection,
@@ -199,7 +218,10 @@ function holdBack(
   return revertKnown(target, names, accepted, whole);
 }
 
-/** As {@link Collection.revert}; undefined where `whole` is to be sent, and of a name only the peer has that form. */
+/**
+ * Like {@link Collection.revert}, but returns undefined if `whole` is set and one of the names
+ * would revert to a placeholder.
+ */
 function revertKnown(
   collection: Collection,
   names: readonly string[],

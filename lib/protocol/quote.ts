@@ -1,13 +1,13 @@
 /**
- * Names from outside, made fit for a message.
+ * Quotes untrusted names for use in messages.
  *
  * @module
  */
 
-/** Longest part of a name that is repeated in a message. Characters. */
+/** Longer names are truncated to this many characters. */
 const SHOWN = 200;
 
-/** A name from outside in quotation marks, cut where it is very long. */
+/** Returns the name as a JSON string, truncated if it is very long. */
 export function quote(name: string): string {
   return JSON.stringify(name.length <= SHOWN ? name : `${name.slice(0, SHOWN)}…`);
 }

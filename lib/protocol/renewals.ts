@@ -1,45 +1,46 @@
 /**
- * Resources that a peer must be sent again though they did not change, since what they belong to did:
- * the endpoints of a cluster (cases P18). They count as theirs again once the peer accepted that.
+ * Tracks unchanged resources that must be resent because their parent changed, such as the
+ * endpoints of a changed cluster. The peer counts as having them again only after it ACKs the
+ * resend.
  *
  * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import type { NameFilter } from "./held.ts";
 
-/** The renewals of one subscription. */
+/** The pending resends of one subscription. */
 export class Renewals {
-  /** By name, the nonce of the push that has it; undefined: none was made yet. */
+  /** Maps each name to the nonce of the push that carried it, or to undefined if not sent yet. */
   readonly #pushes = new Map<string, string | undefined>();
 
-  /** Whether there are any. */
+  /** Whether any resend is pending. */
   get any(): boolean {
     return this.#pushes.size > 0;
   }
 
-  /** Whether the peer has yet to accept this resource anew. */
+  /** Whether the peer has yet to ACK a resend of this resource. */
   has(name: string): boolean {
     return this.#pushes.has(name);
   }
 
-  /** This resource must be sent again, whatever was sent before. */
+  /** Marks a resource for resending, even if an earlier resend is in flight. */
   add(name: string): void {
     this.#pushes.set(name, undefined);
   }
 
-  /** A push of these resources was made. */
+  /** Records that `collection` was pushed with this nonce. */
   sent(nonce: string, collection: Collection): void {
     for (const name of this.#pushes.keys()) {
       if (collection.get(name) !== undefined) this.#pushes.set(name, nonce);
     }
   }
 
-  /** The peer accepted this push. */
+  /** Clears the resends that the ACKed push carried. */
   accepted(nonce: string): void {
     for (const [name, sent] of this.#pushes) if (sent === nonce) this.#pushes.delete(name);
   }
 
-  /** Forgets what the peer no longer asks for. */
+  /** Drops the names that the peer has unsubscribed from. */
   restrict(wanted: NameFilter): void {
     for (const name of this.#pushes.keys()) if (!wanted.has(name)) this.#pushes.delete(name);
   }

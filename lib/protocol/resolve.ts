@@ -1,6 +1,6 @@
 /**
- * What is served under which name. A machine asks a resolver once per subscription; the answer says
- * where the resources are in a snapshot and by which rules of the protocol they are asked for.
+ * Maps type URLs and MCP collection names to served types. A state machine calls its resolver once
+ * per subscription to learn where the resources are in a snapshot and which protocol rules apply.
  *
  * @module
  */
@@ -20,56 +20,72 @@ import { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { quote } from "./quote.ts";
 
-/** A type that can be subscribed to, and the rules that go with it. */
+/** A type that peers can subscribe to, with its protocol rules. */
 export interface ServedType {
   /**
-   * Every resource of this type in a snapshot; the same object for the same snapshot, so that streams
-   * share it. Undefined where the snapshot does not say what there is: then what was there before
-   * stays, and nothing is answered before anything was.
+   * Returns all resources of this type in a snapshot. Must return the same object for the same
+   * snapshot, so that streams share it. Returns undefined if the snapshot has no data for the type:
+   * the subscription then keeps its previous content, or sends nothing if it has none.
    */
   collection(snapshot: Snapshot): Collection | undefined;
-  /** The empty collection of this type; one object for all streams, so that they share diffs from it. */
+  /**
+   * The empty collection of this type. All streams use one object so that they share cached diffs.
+   */
   readonly nothing: Collection;
-  /** Whether all resources may be asked for, by `*` or by naming none; false for EDS and RDS. */
+  /** Whether wildcard subscriptions (`*` or no names) are allowed. False for EDS and RDS. */
   readonly wildcard: boolean;
   /**
-   * Whether a state-of-the-world response says by silence that a resource is not there (LDS, CDS,
-   * Istio's kinds). Then a name newly asked for is answered even if it does not exist.
+   * Whether omitting a resource from a state-of-the-world response means that it does not exist
+   * (LDS, CDS and Istio kinds). If so, a newly subscribed name gets a response even if it does not
+   * exist.
    */
   readonly complete: boolean;
-  /** Whether this kind of client keeps what a state-of-the-world response leaves out, so that what changed will do. */
+  /**
+   * Whether the client keeps resources that a state-of-the-world response omits, so that sending
+   * only the changes is enough.
+   */
   readonly sparse?: boolean;
-  /** Of subscriptions that wait, the lowest goes first; among equals, whichever waited longest. */
+  /** Send order among queued subscriptions: lowest first, then the longest waiting. */
   readonly priority: number;
-  /** Type URL of which resources are sent again when resources of the same name change here: EDS after CDS, else a changed cluster stays warming. */
+  /**
+   * The type URL whose resources are resent when resources of the same name change in this type.
+   * EDS must follow CDS, or a changed cluster stays warming.
+   */
   readonly renews?: string;
-  /** Which xDS type this is; absent: none, so that it has no part in transitions. */
+  /** The xDS type, if this is one. Other types take no part in transitions. */
   readonly xds?: XdsTypeName;
-  /** Whether its stream serves nothing else, so that there are no transitions on it. Absent: no. */
+  /** Whether the stream serves only this type and therefore has no transitions. Default: false. */
   readonly alone?: boolean;
-  /** The resource for a name that is asked for and does not exist: equal for equal names. Absent: none, the name is left out. */
+  /**
+   * Returns a substitute for a subscribed name that does not exist. Must be deterministic. If
+   * absent, such names are omitted.
+   */
   fallback?(name: string): Resource;
-  /** A resource as it is answered at the `opening`th time that the type is asked for anew; asked from the second on. Absent: always the same. */
+  /**
+   * Returns the resource to send when the type is opened for the `opening`th time. Called from the
+   * second opening on. If absent, the resource is sent unchanged.
+   */
   variant?(resource: Resource, opening: number): Resource;
-  /** Times that count as having been before the first on this stream. Absent: none. */
+  /** Offset added to this stream's count of openings. Default: 0. */
   readonly earlier?: number;
 }
 
-/** What a resolver says of a type URL or collection. */
+/** The result of resolving a type URL or collection. */
 export type Resolution =
   | { readonly kind: "served"; readonly type: ServedType }
-  /** The stream is to end; the message is for the person at the other end. */
+  /** The stream must end, with this message for the peer's operator. */
   | { readonly kind: "unsupported"; readonly message: string };
 
-/** Knows what is served under which type URL or collection. */
+/** Looks up the served type for a type URL or collection. */
 export interface Resolver {
   resolve(type: string): Resolution;
 }
 
 /**
- * Resolves xDS type URLs: every served version of Istio's kinds (MCP over xDS, protocols.md section
- * 2); any other type of Istio's, and MeshConfig, is an empty set, since an istiod waits for each;
- * everything else is unsupported: an empty answer would make an Envoy drop what it has.
+ * Returns a resolver for MCP over xDS. It serves every supported version of the Istio kinds. Other
+ * Istio types and MeshConfig resolve to an empty set, because istiod waits for a response to each.
+ * All remaining types are unsupported, because an empty response would make Envoy drop its
+ * resources.
  */
 export function typeUrlResolver(): Resolver {
   const served = servedKinds();
@@ -84,13 +100,12 @@ export function typeUrlResolver(): Resolver {
   };
 }
 
-/** Options of {@link collectionResolver}. */
 export interface CollectionResolverOptions {
-  /** How a collection that is not served is answered. */
+  /** How to respond to a request for a collection that is not served. */
   readonly unknownCollection: UnknownCollection;
 }
 
-/** Resolves MCP collections (protocols.md section 1). */
+/** Returns a resolver for MCP collection names. */
 export function collectionResolver({ unknownCollection }: CollectionResolverOptions): Resolver {
   const served = servedKinds();
   const empty = emptyType();
@@ -125,18 +140,20 @@ function emptyType(): ServedType {
 }
 
 function unsupportedTypeUrl(typeUrl: string): string {
-  if (typeUrl === "") return `a request must say its type_url; ${servedTypeUrls()}`;
+  if (typeUrl === "") return `type_url is required; ${servedTypeUrls()}`;
   return `type URL ${quote(typeUrl)} is not served here; ${servedTypeUrls()}`;
 }
 
 function servedTypeUrls(): string {
   const urls = KINDS.flatMap((k) => k.versions.map((v) => `${k.group}/${v}/${k.kind}`));
-  return `served are ${urls.join(", ")}; any other *.istio.io type and ${MESH_CONFIG_TYPE_URL} ` +
-    "are answered with an empty set";
+  return `supported types: ${
+    urls.join(", ")
+  }; other *.istio.io types and ${MESH_CONFIG_TYPE_URL} ` +
+    "return an empty set";
 }
 
 function unsupportedCollection(collection: string): string {
-  const served = `served are ${KINDS.map((k) => k.collection).join(", ")}`;
-  if (collection === "") return `a request must say its collection; ${served}`;
+  const served = `supported collections: ${KINDS.map((k) => k.collection).join(", ")}`;
+  if (collection === "") return `collection is required; ${served}`;
   return `collection ${quote(collection)} is not served here; ${served}`;
 }

@@ -1,6 +1,6 @@
 /**
- * A selection in the form in which a client can take it: with a resource for every name that it asks
- * for, and told from what it was answered before (protocols.md section 6).
+ * Adapts selected resources for clients such as Dubbo, which need a resource for every subscribed
+ * name and a response that differs from the previous one.
  *
  * @module
  */
@@ -9,8 +9,8 @@ import type { Collection } from "../snapshot/collection.ts";
 import type { ServedType } from "./resolve.ts";
 
 /**
- * What is selected, with the type's fallback for names that are missing and in its variant for this
- * opening of the stream's, counted from 1; `selected` itself where the type has neither.
+ * Adds the type's fallback for each missing name, then applies the type's variant for this opening
+ * (counted from 1). Returns `selected` itself if the type defines neither.
  */
 export function shaped(
   selected: Collection,

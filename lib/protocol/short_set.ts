@@ -1,37 +1,34 @@
 /**
- * A set for a few items that come and go at every push. V8 gives a `Set` a new table whenever it runs
- * empty, which with thousands of streams is much to collect.
+ * A set for a few items that are added and removed on every push. V8 reallocates the table of a
+ * `Set` whenever it becomes empty, which creates too much garbage with thousands of streams.
  *
  * @module
  */
 
-/** Items in the order in which they were added. Each call costs their number, which has to be bounded. */
+/** An insertion-ordered set. Operations take linear time, so callers must bound its size. */
 export class ShortSet<T extends object> {
-  /** Never shrinks: that would allocate as well. */
+  /** Never shrinks, because that would also allocate. */
   readonly #items: (T | undefined)[] = [undefined];
   #size = 0;
 
-  /** How many there are. */
   get size(): number {
     return this.#size;
   }
 
-  /** The item at this place, counted from 0. */
+  /** Returns the item at a zero-based index. */
   at(place: number): T | undefined {
     return this.#items[place];
   }
 
-  /** Whether it is there. */
   has(item: T): boolean {
     return this.#items.includes(item);
   }
 
-  /** Puts it last, unless it is there. */
+  /** Appends the item unless it is already present. */
   add(item: T): void {
     if (!this.has(item)) this.#items[this.#size++] = item;
   }
 
-  /** Takes it out, if it is there. */
   delete(item: T): void {
     let place = this.#items.indexOf(item);
     if (place < 0) return;

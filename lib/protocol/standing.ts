@@ -1,5 +1,6 @@
 /**
- * How a client stands to clusters, routes and listeners: what of a change concerns it, and what it took.
+ * Predicates on a client's clusters, routes and listeners: whether a change affects the client, and
+ * what it has accepted.
  *
  * @module
  */
@@ -8,7 +9,10 @@ import type { Subscription } from "./subscription.ts";
 import { nameChange } from "./union.ts";
 import type { XdsParts, XdsSubscriptions } from "./xds_parts.ts";
 
-/** Whether clusters come or go that matter to the client, or are still on their way to it. */
+/**
+ * Whether the change adds or removes clusters that matter to the client, or the client is still
+ * missing earlier ones.
+ */
 export function touches(
   subscriptions: XdsSubscriptions,
   before: XdsParts,
@@ -22,19 +26,23 @@ export function touches(
     return !isInPlace(subscriptions, before) ||
       [ofClusters, ofEndpoints].some(({ added, removed }) => added.length + removed.length > 0);
   }
-  // Who names what it wants loses only what it names; what is new it asks for when a route says so.
+  // A client that subscribes by name is affected only if one of its names is removed. It requests
+  // new clusters when a route refers to them.
   const [asked, { removed }] = clusters === undefined
     ? [endpoints, ofEndpoints]
     : [clusters, ofClusters];
   return asked !== undefined && removed.some((name) => asked.interest.has(name));
 }
 
-/** Whether the client asks for routes or listeners, so that it may hold some, be it of an earlier stream. */
+/**
+ * Whether the client subscribes to routes or listeners. If so it may have some, possibly from an
+ * earlier stream.
+ */
 export function hasRoutes(subscriptions: XdsSubscriptions): boolean {
   return routing(subscriptions).some(({ interest }) => !interest.nothing);
 }
 
-/** Whether the client accepted just these routes and listeners, and is not about to ask for more. */
+/** Whether the client has accepted exactly these routes and listeners and will not request more. */
 export function isRouted(subscriptions: XdsSubscriptions, parts: XdsParts): boolean {
   if (!routing(subscriptions).every((one) => isAt(one, parts))) return false;
   if (subscriptions.get("Listener")?.interest.wildcard !== true) return true;
@@ -43,17 +51,19 @@ export function isRouted(subscriptions: XdsSubscriptions, parts: XdsParts): bool
   return [...parts.RouteConfiguration].every(({ name }) => routes?.interest.has(name) ?? false);
 }
 
-/** Whether the client asked for routes or listeners on this stream, and accepted just these. */
+/**
+ * Like {@link isRouted}, but false until the client requests routes or listeners on this stream.
+ */
 export function isSettled(subscriptions: XdsSubscriptions, parts: XdsParts): boolean {
   return routing(subscriptions).length > 0 && isRouted(subscriptions, parts);
 }
 
-/** Whether the client accepted just this of what it asks for. */
+/** Whether the client has accepted exactly the resources in `parts` that it subscribes to. */
 export function isAt(one: Subscription, parts: XdsParts): boolean {
   return one.isAt(parts[one.served.xds!]);
 }
 
-/** The subscriptions to listeners and routes that there are. */
+/** Returns the stream's LDS and RDS subscriptions. */
 export function routing(subscriptions: XdsSubscriptions): Subscription[] {
   const types = ["Listener", "RouteConfiguration"] as const;
   return types.map((type) => subscriptions.get(type)).filter((one) => one !== undefined);

@@ -1,17 +1,18 @@
 /**
- * What a protocol state machine and the transport that carries it say to each other. Machines are
- * pure: no sockets, timers, clock or randomness. A request or a new target goes in; facts (events)
- * come out; and when the transport can write, it pulls the next push. Since a push is made only when
- * it can be written, a slow peer always gets the newest state and never a queue of old ones.
+ * The interface between a protocol state machine and its transport.
+ *
+ * State machines are pure: they use no sockets, timers, clock or randomness. They take requests and
+ * target snapshots and return events. The transport pulls the next push when it can write, so a
+ * slow peer always gets the latest state and never a backlog.
  *
  * @module
  */
 import type { Collection, Diff } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
-/** One response to write, as data; `lib/server` lays it out with `lib/wire/compose.ts`. */
+/** A response to write. `lib/server` encodes it with `lib/wire/compose.ts`. */
 export interface Push {
-  /** The type URL or collection, exactly as the peer asked for it. */
+  /** The type URL or collection, exactly as the peer requested it. */
   readonly type: string;
   readonly nonce: string;
   /** `version_info` or `system_version_info`. */
@@ -19,18 +20,17 @@ export interface Push {
   readonly content: Content;
 }
 
-/** The resources of a push: all there are, or what turned one collection into the next. */
+/** The resources of a push: a full collection or a diff. */
 export type Content =
-  /** `only`: the peer holds the rest and keeps it, so no more than what this changes is written. */
+  /** If `only` is set, the peer keeps the other resources, so only its changes are written. */
   | { readonly kind: "full"; readonly collection: Collection; readonly only?: Diff }
   /**
-   * `diff.from` is what the peer is believed to hold. A resource that must be sent although it did
-   * not change (asked for by name again) has a version there that is no real one; so has one of
-   * which only the peer has the content.
+   * `diff.from` is the peer's assumed state. It contains placeholders for unchanged resources that
+   * must be resent (after a repeated subscribe) and for content that only the peer has.
    */
   | { readonly kind: "delta"; readonly diff: Diff };
 
-/** Something a request or a push meant, for logs, metrics, status and rollout. */
+/** A protocol event, consumed by logs, metrics, status and the rollout. */
 export type Event =
   | { readonly kind: "opened"; readonly type: string }
   | {
@@ -38,7 +38,10 @@ export type Event =
     readonly type: string;
     readonly nonce: string;
     readonly version: string;
-    /** The collection the peer holds from here on, as far as it asks for it. Read names and versions only: where the peer said itself what it holds, bytes may be missing. */
+    /**
+     * The subscribed resources that the peer has after this ACK. Read only names and versions:
+     * resources that the peer reported itself may have no bytes.
+     */
     readonly collection: Collection;
   }
   | {
@@ -46,89 +49,100 @@ export type Event =
     readonly type: string;
     readonly nonce: string;
     readonly version: string;
-    /** What the peer said, from `error_detail`; the message is cut at 2000 characters. */
+    /** The code and message of `error_detail`. The message is truncated to 2,000 characters. */
     readonly code: number;
     readonly message: string;
-    /** Names of the resources that were new in the push refused; at most 20. */
+    /** The names of up to 20 resources that the rejected push added or changed. */
     readonly names: readonly string[];
   }
   | { readonly kind: "stale"; readonly type: string; readonly nonce: string };
 
-/** What came of a request: events, or an error that ends the stream. */
+/** The result of handling a request: events, or an error that ends the stream. */
 export type Received =
   | { readonly ok: true; readonly events: readonly Event[] }
   | {
     readonly ok: false;
     readonly code: StreamErrorCode;
     readonly message: string;
-    /** The key of `limits` that was reached, if that is why. */
+    /** The key of the `limits` setting that was exceeded, if any. */
     readonly limit?: "types" | "names";
   };
 
-/** gRPC status names that a machine may end its stream with. */
+/** The gRPC status codes with which a state machine can end its stream. */
 export type StreamErrorCode = "INVALID_ARGUMENT" | "UNIMPLEMENTED" | "RESOURCE_EXHAUSTED";
 
-/** What is known of one subscription, for status and metrics. */
+/** The state of one subscription, for status and metrics. */
 export interface SubscriptionStatus {
   readonly type: string;
-  /** Names subscribed to; undefined: all. */
+  /** The number of subscribed names, or undefined for a wildcard subscription. */
   readonly names?: number;
   readonly sentVersion?: string;
   readonly ackedVersion?: string;
-  /** Whether a push waits for its ACK. */
+  /** Whether a push is awaiting its ACK. */
   readonly pending: boolean;
   readonly acks: number;
   readonly nacks: number;
   readonly lastNack?: string;
-  /** Number of resources held back because the peer refused them. */
+  /** The number of resources held back because the peer rejected them. */
   readonly parked: number;
 }
 
 /**
- * How far a transition is: new clusters and endpoints go to the client beside the old; or it has those
- * and routes and listeners go; or it has those too and lets go of what is old.
+ * The phases of a transition, in order:
+ *
+ * - `clusters`: new clusters and endpoints are sent alongside the old ones.
+ * - `routes`: the client has those, and routes and listeners are sent.
+ * - `removal`: the client has those too, and is releasing the old clusters.
  */
 export type TransitionPhase = "clusters" | "routes" | "removal";
 
-/** A transition from one set of clusters to another that is under way on a stream. */
+/** A stream's transition in progress from one set of clusters to another. */
 export interface TransitionStatus {
-  /** Counts the transitions of the stream, so that one can be told from the next. */
+  /** A sequence number that distinguishes the transitions of a stream. */
   readonly number: number;
   readonly phase: TransitionPhase;
 }
 
-/** What a peer has said to the newest target. */
+/** Summarizes a peer's ACKs and NACKs for the latest target. */
 export interface Answers {
-  /** Whether all of it was sent and answered. */
+  /** Whether everything was sent and answered. */
   readonly complete: boolean;
-  /** There as long as it lacks something because it refused it. */
+  /** Present while the peer lacks a resource because it rejected it. */
   readonly refusal?: {
-    /** NACKs of types of which it had accepted something before. */
+    /** The number of NACKs for types that the peer had ACKed before. */
     readonly count: number;
-    /** Whether it has refused every push of some type. */
+    /** Whether the peer has rejected every push of some type. */
     readonly total: boolean;
     readonly message: string;
   };
 }
 
-/** The state of one stream. `Request` is the decoded message the peer sends. */
+/** The state machine of one stream. `Request` is the decoded message that the peer sends. */
 export interface StreamMachine<Request> {
-  /** Takes a request. After it, {@link next} may have something. */
+  /** Handles a request. Call {@link next} afterwards, as a push may be due. */
   receive(request: Request): Received;
-  /** Takes a new target; the newest wins. Before the first, nothing is answered. */
+  /** Replaces the target snapshot. Nothing is sent before the first call. */
   retarget(snapshot: Snapshot): void;
-  /** The next push, if one is due; it counts as sent. Call only when it will be written. */
+  /**
+   * Returns the next push, if one is due, and marks it as sent. Call only when it can be written.
+   */
   next(): Push | undefined;
-  /** Each subscription, in order of type. */
+  /** Returns the status of each subscription, sorted by type. */
   status(): readonly SubscriptionStatus[];
-  /** What the peer has said to the newest target. */
+  /** Summarizes the peer's ACKs and NACKs for the latest target. */
   answers(): Answers;
-  /** Resources of these names changed on another stream of the same client: what this type has under them is sent again. */
+  /**
+   * Resends the named resources of `type`. Called when resources of the same names changed on
+   * another stream of the same client.
+   */
   renew?(type: string, names: Iterable<string>): void;
-  /** What is asked for by name of a type; undefined: nothing is, or everything. Not to be kept: it changes with requests. */
+  /**
+   * Returns the subscribed names of a type, or undefined for a wildcard or no subscription. Do not
+   * retain the set: later requests modify it.
+   */
   names?(type: string): ReadonlySet<string> | undefined;
-  /** The transition under way; undefined: none. It may begin and end with any call of the others. */
+  /** The transition in progress, if any. Any method call can start or end one. */
   readonly transition?: TransitionStatus | undefined;
-  /** The transition of this number has taken too long and ends here; one that is over already is left alone. */
+  /** Ends the transition with this number after a timeout. Does nothing if it is already over. */
   expire?(transition: number): void;
 }

@@ -1,5 +1,5 @@
 /**
- * Which resources of a type a peer asks for: all, or those it names, or both.
+ * Tracks which resources of a type a peer subscribes to: by wildcard, by name or both.
  *
  * @module
  */
@@ -7,35 +7,35 @@ import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { NameFilter } from "./held.ts";
 
-/** The name that stands for every resource. */
+/** The resource name that subscribes to all resources. */
 export const WILDCARD = "*";
 
-/** How an interest changed. */
+/** The effect of a request on the subscribed set. */
 export interface InterestChange {
-  /** Something is asked for that was not before. */
+  /** Whether the set gained resources. */
   readonly grown: boolean;
-  /** Something is no longer asked for. */
+  /** Whether the set lost resources. */
   readonly shrunk: boolean;
 }
 
-/** By list of names and by collection: streams that were given the very same list share what it selects. */
+/** Selections cached by name list and collection. Streams given the same list object share them. */
 const selections = new WeakMap<readonly string[], WeakMap<Collection, Collection>>();
 
-/** What a peer asks for, and the selection of the newest collection that this gives. */
+/** A peer's subscribed names, with the cached selection from the latest collection. */
 export class SubscribedResources implements NameFilter {
   readonly #nothing: Collection;
   readonly #wildcardAllowed: boolean;
   readonly #names = new Set<string>();
   #wildcard = false;
   #characters = 0;
-  /** Whether names were ever given: from then on an empty list means nothing, no longer everything. */
+  /** Whether the peer has ever sent names. After that, an empty list means none instead of all. */
   #explicit = false;
-  /** The list taken last, as long as nothing else changed the interest. */
+  /** The last list received. Cleared when the set changes in any other way. */
   #listed: readonly string[] | undefined;
   #from: Collection | undefined;
   #selected: Collection | undefined;
   #unselected = new Set<string>();
-  /** What was given up since {@link restricted}. */
+  /** Names unsubscribed since the last call to {@link clearUnsubscribed}. */
   readonly #givenUp = new Set<string>();
   #gaveUpAll = false;
 
@@ -44,22 +44,22 @@ export class SubscribedResources implements NameFilter {
     this.#wildcardAllowed = options.wildcardAllowed;
   }
 
-  /** Whether everything is asked for. */
+  /** Whether the peer subscribes to all resources. */
   get wildcard(): boolean {
     return this.#wildcard;
   }
 
-  /** Names asked for, the wildcard apart. */
+  /** The subscribed names, excluding the wildcard. */
   get names(): ReadonlySet<string> {
     return this.#names;
   }
 
-  /** Length of all names together. Characters. */
+  /** The total length of the names, in characters. */
   get characters(): number {
     return this.#characters;
   }
 
-  /** Whether nothing at all is asked for. */
+  /** Whether the peer subscribes to nothing. */
   get nothing(): boolean {
     return !this.#wildcard && this.#names.size === 0;
   }
@@ -68,12 +68,15 @@ export class SubscribedResources implements NameFilter {
     return this.#wildcard || this.#names.has(name);
   }
 
-  /** Asks for everything, in the way of a first request that names nothing; without effect where the type does not allow it. */
+  /**
+   * Subscribes to all resources, as a first request without names does. Has no effect if the type
+   * does not allow wildcards.
+   */
   addLegacyWildcard(): void {
     if (this.#wildcardAllowed) this.#wildcard = true;
   }
 
-  /** Takes the whole list of a state-of-the-world request (protocols.md section 3). */
+  /** Replaces the set with the names of a state-of-the-world request. */
   replace(list: readonly string[]): InterestChange {
     if (sameList(list, this.#listed)) return { grown: false, shrunk: false };
     if (list.length > 0) this.#explicit = true;
@@ -92,12 +95,12 @@ export class SubscribedResources implements NameFilter {
     return { grown: grown && !(before && this.#wildcard), shrunk: shrunk && !this.#wildcard };
   }
 
-  /** Notes that just these names were added and no others, so that the selection can be shared. */
+  /** Records that the set consists of exactly this list, so that its selection can be shared. */
   listedAs(list: readonly string[]): void {
     this.#listed = list;
   }
 
-  /** Asks for one more name, or for all; true if that is new. */
+  /** Subscribes to a name or the wildcard. Returns true if it was not subscribed before. */
   add(name: string): boolean {
     this.#explicit = true;
     this.#listed = undefined;
@@ -110,7 +113,7 @@ export class SubscribedResources implements NameFilter {
     return true;
   }
 
-  /** Asks no longer for a name, or for all; true if it was asked for. */
+  /** Unsubscribes from a name or the wildcard. Returns true if it was subscribed. */
   remove(name: string): boolean {
     this.#listed = undefined;
     if (name === WILDCARD && this.#wildcard) return this.#setWildcard(false);
@@ -122,9 +125,8 @@ export class SubscribedResources implements NameFilter {
   }
 
   /**
-   * The resources of `all` that are asked for. Where that is everything, by the wildcard or by every
-   * name, it is `all` itself, shared by every stream; else a collection that is patched from
-   * the one before.
+   * Returns the subscribed resources of `all`. If the wildcard or the names cover everything,
+   * returns `all` itself, which all streams share. Otherwise patches the previous selection.
    */
   select(all: Collection): Collection {
     if (this.#wildcard) return all;
@@ -138,7 +140,10 @@ export class SubscribedResources implements NameFilter {
     return this.#selected = selected;
   }
 
-  /** Whether every name is asked for, where that is told sooner than by selecting: an Envoy asks for the endpoints of every cluster. */
+  /**
+   * Whether the names are known to cover `all`, checked more cheaply than by selecting. This is
+   * common because Envoy subscribes to the endpoints of every cluster.
+   */
   #isSurelyWhole(all: Collection): boolean {
     const from = this.#from;
     if (this.#names.size < all.size) return false;
@@ -168,7 +173,10 @@ export class SubscribedResources implements NameFilter {
     return selected.size === all.size ? all : selected;
   }
 
-  /** The collection, which held nothing that was not asked for by {@link restricted}, without what is not any more. */
+  /**
+   * Returns `collection` without the unsubscribed names. It must have contained only subscribed
+   * names at the last call to {@link clearUnsubscribed}.
+   */
   restrict(collection: Collection): Collection {
     if (this.#wildcard) return collection;
     if (!this.#gaveUpAll) return collection.patch([], this.#givenUp);
@@ -177,13 +185,13 @@ export class SubscribedResources implements NameFilter {
     return collection.patch([], out);
   }
 
-  /** Every collection is restricted to what is asked for now. */
+  /** Forgets the unsubscribed names. Call after applying {@link restrict} to every collection. */
   restricted(): void {
     this.#givenUp.clear();
     this.#gaveUpAll = false;
   }
 
-  /** True if it was otherwise before. The selection starts afresh, from all names. */
+  /** Sets the wildcard flag. If it changed, resets the cached selection and returns true. */
   #setWildcard(wildcard: boolean): boolean {
     if (wildcard && !this.#wildcardAllowed) return false;
     if (wildcard === this.#wildcard) return false;

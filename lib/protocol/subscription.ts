@@ -1,7 +1,7 @@
 /**
- * A subscription: one type on one stream, the same for every variant of every protocol. It knows what
- * the peer asks for, what it holds, what it refused and which push waits for its ACK, and from that
- * makes the next push. The variants differ in how their requests are read, not in what follows.
+ * One type on one stream, shared by all protocol variants. A subscription tracks what the peer
+ * subscribes to, has accepted and has rejected, and which push awaits an ACK. It builds the next
+ * push from that state.
  *
  * @module
  */
@@ -16,58 +16,67 @@ import type { ServedType } from "./resolve.ts";
 import { shaped } from "./shaped.ts";
 import type { Content, Event, Push, SubscriptionStatus } from "./stream.ts";
 
-/** Names listed in a nack event. */
+/** Maximum number of names in a `nack` event. */
 const NAMES_SHOWN = 20;
 
-/** Longest part of a peer's message that is kept. Characters. */
+/** A peer's NACK message is truncated to this many characters. */
 const MESSAGE_KEPT = 2000;
 
-/** From so many resources on a sparse type leaves out what did not change; fewer cost no more than a frame or two. */
+/**
+ * The collection size from which a sparse type omits unchanged resources. Smaller collections fit
+ * in a frame or two anyway.
+ */
 export const SPARSE_FROM = 64;
 
-/** What a protocol's peers are like. */
+/** Peer behaviour that depends on the protocol. */
 export interface PeerTraits {
-  /** Whether a peer may have applied part of what it refused, as Envoy does: then a retry leaves nothing out. */
+  /**
+   * Whether a peer may apply part of a push that it rejects, as Envoy does. If so, a retry resends
+   * all of the rejected changes.
+   */
   readonly partial: boolean;
 }
 
-/** A push that was made and not answered yet. */
+/** A push that awaits its ACK or NACK. */
 interface Pending {
   readonly nonce: string;
-  /** Without what the peer has stopped asking for since. */
+  /** The proposal, minus the names that the peer has since unsubscribed from. */
   readonly proposal: Proposal;
-  /** As sent, and what the peer had accepted by then. */
+  /** The collection as it was sent. `accepted` is the peer's state at that time. */
   readonly sent: Collection;
   readonly accepted: Collection;
 }
 
-/** One type on one stream. Pure: requests and collections go in, pushes come out. */
+/** One type on one stream. A pure state machine that turns requests and collections into pushes. */
 export class Subscription {
-  /** Exactly as the peer asked for it. */
+  /** The type URL or collection, exactly as the peer requested it. */
   readonly type: string;
   readonly served: ServedType;
   readonly interest: SubscribedResources;
-  /** Whether pushes are to hold only what changed; the latest request says so. */
+  /** Whether pushes contain only changes. Set by the latest request. */
   incremental = false;
   readonly #traits: PeerTraits;
   readonly #parking = new Parking();
-  /** Names to be sent though they may not have changed. */
+  /** Names to send even if they are unchanged. */
   readonly #again = new Set<string>();
-  /** Names to be sent, or said to be gone, though they may not have changed. */
+  /** Names to send, or to report as removed, even if they are unchanged. */
   readonly #confirm = new Set<string>();
-  /** Names given up while a push of them was on its way: if they are wanted again, the peer may have them or not. */
+  /**
+   * Names unsubscribed while a push of them was in flight. If the peer resubscribes, it may or may
+   * not have them.
+   */
   readonly #givenUp = new Set<string>();
   readonly #renewals = new Renewals();
   #all: Collection | undefined;
   #told: Readonly<Record<string, string>> | undefined;
   #cameBack = false;
-  /** Whether what the peer holds is not known, so that it gets a full push. */
+  /** Whether the peer's state is unknown, so that the next push must be full. */
   #fresh = false;
-  /** Whether an answer is due though nothing may have changed. */
+  /** Whether a response is due even if nothing changed. */
   #due = false;
-  /** Whether the peer may lack something that it accepted, since the last push that held everything. */
+  /** Whether the peer may have dropped an accepted resource since the last complete push. */
   #unsure = false;
-  /** How often the type was asked for anew. */
+  /** The number of times the peer has opened this type. */
   #openings = 0;
   #pending: Pending | undefined;
   #lastNonce: string | undefined;
@@ -88,32 +97,37 @@ export class Subscription {
     this.#traits = traits;
   }
 
-  /** The nonce of the last push; undefined before the first. */
+  /** The nonce of the last push, or undefined before the first. */
   get lastNonce(): string | undefined {
     return this.#lastNonce;
   }
 
-  /** The nonce of the push that waits for its ACK. */
+  /** The nonce of the push that awaits its ACK. */
   get pendingNonce(): string | undefined {
     return this.#pending?.nonce;
   }
 
-  /** What the peer accepted last, if anything. */
+  /** The last collection that the peer accepted, if any. */
   get accepted(): Collection | undefined {
     return this.#parking.accepted;
   }
 
-  /** Whether the peer said that it held something on an earlier stream. */
+  /** Whether the peer reported resources from an earlier stream. */
   get cameBack(): boolean {
     return this.#cameBack;
   }
 
-  /** What the peer says that it held on an earlier stream, until a push took that into account. */
+  /**
+   * The versions that the peer reported from an earlier stream. Cleared once a push has used them.
+   */
   get told(): Readonly<Record<string, string>> | undefined {
     return this.#told;
   }
 
-  /** Whether the peer asks for this resource and has it, in whichever form: it accepted it, also where it had to be sent again, and no push that waits takes it away. */
+  /**
+   * Whether the peer subscribes to the resource and has some version of it. The peer must have
+   * ACKed it and any required resend, and no pending push may remove it.
+   */
   has(name: string): boolean {
     if (!this.interest.has(name) || this.#renewals.has(name)) return false;
     const held = this.accepted?.get(name);
@@ -121,35 +135,35 @@ export class Subscription {
     return this.#pending === undefined || this.#pending.sent.get(name) !== undefined;
   }
 
-  /** Whether it is sure that the peer has all of this. */
+  /** Whether the peer is known to have every resource in `all`. */
   isWhole(all: Collection): boolean {
     if (this.#pending !== undefined || this.#fresh || this.#renewals.any) return false;
     return this.accepted?.version === all.version;
   }
 
-  /** Whether the peer accepted just what it asks for, where this is all there is. */
+  /** Whether the peer has accepted exactly the resources in `all` that it subscribes to. */
   isAt(all: Collection): boolean {
     if (this.interest.nothing) return true;
     if (this.#pending !== undefined || this.#fresh || this.#told !== undefined) return false;
     return this.accepted?.version === this.#select(all).version;
   }
 
-  /** Whether the peer, which has answered, lacks something because it refused it. */
+  /** Whether the peer has answered every push but is out of date because of a NACK. */
   get refuses(): boolean {
     return this.#nacks > 0 && this.#pending === undefined && !this.isAt(this.#all!);
   }
 
-  /** NACKs since the first ACK. */
+  /** The number of NACKs since the first ACK. */
   get changesRefused(): number {
     return this.#changesRefused;
   }
 
-  /** Number of names that {@link confirm} was asked for and that were not sent yet. */
+  /** The number of names passed to {@link confirm} and not yet sent. */
   get confirming(): number {
     return this.#confirm.size;
   }
 
-  /** The peer starts anew, and nothing is known of what it holds: it is answered in full. */
+  /** Restarts the subscription with the peer's state unknown, so that the next push is full. */
   reopen(): void {
     this.#pending = undefined;
     this.#told = undefined;
@@ -157,42 +171,46 @@ export class Subscription {
     this.#openings++;
   }
 
-  /** The peer starts with nothing: it gets what it asks for as a difference from that. */
+  /** Records that the peer has no resources, so that the first push is a diff from empty. */
   startEmpty(): void {
     this.#parking.told(this.served.nothing);
   }
 
-  /** A request was ignored, in which the peer may have given up a name that it asks for again by now. */
+  /**
+   * Records that a stale request was ignored. In it, the peer may have dropped a name that it has
+   * since resubscribed to.
+   */
   missed(): void {
     this.#unsure = true;
   }
 
-  /** An answer is due, even an empty one. */
+  /** Forces a response, even an empty one. */
   demand(): void {
     this.#due = true;
   }
 
-  /** The peer says what it holds (`initial_resource_versions`); an empty map says nothing. */
+  /** Records the peer's `initial_resource_versions`. An empty map is ignored. */
   tell(versions: Readonly<Record<string, string>>): void {
     if (Object.keys(versions).length === 0) return;
     this.#told = versions;
     this.#cameBack = true;
   }
 
-  /** Sends a name, if it is there, although the peer may have it. */
+  /** Sends the resource, if it exists, even if the peer already has it. */
   sendAgain(name: string): void {
     this.#again.add(name);
   }
 
-  /** Sends a name, or says that it is gone, although the peer may know. */
+  /** Sends the resource or reports it as removed, even if the peer is up to date. */
   confirm(name: string): void {
     this.#confirm.add(name);
   }
 
-  /** Resources of these names changed in a type that this one follows. */
+  /** Resends these names because their parent resources changed. */
   renew(names: Iterable<string>): void {
     for (const name of names) {
-      // What is not there would make an empty answer, which an Envoy that names nothing any more leaves unanswered.
+      // Skip missing resources: they would produce an empty response, which Envoy does not ACK once
+      // it has no subscribed names.
       if (!this.interest.has(name) || this.#all?.get(name) === undefined) continue;
       this.#renewals.add(name);
       if (this.incremental) this.sendAgain(name);
@@ -200,7 +218,7 @@ export class Subscription {
     }
   }
 
-  /** Forgets what the peer no longer asks for, so that it is sent when it is asked for again. */
+  /** Forgets unsubscribed resources, so that they are sent again if the peer resubscribes. */
   restrict(): void {
     const restrict = (collection: Collection) => this.interest.restrict(collection);
     this.#parking.restrict(restrict);
@@ -223,7 +241,10 @@ export class Subscription {
     this.interest.restricted();
   }
 
-  /** Takes all there is of this type now, if that is known; true if it may give a push. */
+  /**
+   * Sets the current resources of this type, unless `all` is undefined. Returns true if a push may
+   * be due.
+   */
   retarget(all: Collection | undefined): boolean {
     const before = this.#all;
     if (all === undefined || before === all) return false;
@@ -231,7 +252,7 @@ export class Subscription {
     return before?.version !== all.version;
   }
 
-  /** The peer answered the pending push: with `error` it refused it, whatever the error's code. */
+  /** Handles the reply to the pending push. Any `error` makes it a NACK, whatever its code. */
   settle(error: Status | undefined): Event {
     const pending = this.#pending!;
     this.#pending = undefined;
@@ -246,7 +267,7 @@ export class Subscription {
     return { kind: "ack", type: this.type, nonce, version, collection: proposal.collection };
   }
 
-  /** The next push under this nonce, if one is due; it counts as sent. */
+  /** Returns the next push with this nonce, if one is due, and marks it as sent. */
   push(nonce: string): Push | undefined {
     if (this.#pending !== undefined || this.#all === undefined) return undefined;
     if (this.interest.nothing) {
@@ -255,12 +276,12 @@ export class Subscription {
     }
     const target = this.#select(this.#all);
     this.#believe(target);
-    // A difference can be sent only from something that the peer is known to hold.
+    // A diff requires a base that the peer is known to have.
     const base = this.incremental && !this.#fresh ? this.#parking.accepted : undefined;
     const proposal = this.#parking.propose(target, base === undefined);
     if (proposal === undefined) return undefined;
     const content = base === undefined ? this.#full(proposal) : this.#delta(proposal, base);
-    // Clearing a set allocates, even an empty one.
+    // Clearing a set allocates, even if the set is empty.
     if (this.#hasDoubts) [this.#again, this.#confirm, this.#givenUp].forEach((one) => one.clear());
     if (content === undefined) return undefined;
     this.#due = this.#unsure = false;
@@ -273,7 +294,6 @@ export class Subscription {
     return { type: this.type, nonce, version, content };
   }
 
-  /** What is known of this subscription. */
   status(): SubscriptionStatus {
     return {
       type: this.type,
@@ -288,7 +308,7 @@ export class Subscription {
     };
   }
 
-  /** What the peer asks for of all there is, in the form in which it can take it. */
+  /** Returns the subscribed resources of `all`, adapted to the client. */
   #select(all: Collection): Collection {
     const { interest, served } = this;
     return shaped(interest.select(all), served, interest.names, this.#openings);
@@ -301,7 +321,8 @@ export class Subscription {
     const names = diff.changed.slice(0, NAMES_SHOWN).map((resource) => resource.name);
     const bad = named(error.message, diff);
     this.#parking.refuse(proposal, diff, bad);
-    // A client of xDS takes what it does not name, and of these types it is asked for all there is.
+    // An xDS client applies the resources that its NACK does not name. For wildcard types the push
+    // covered everything, so the client's state can be inferred.
     const tookRest = this.#traits.partial && this.served.xds !== undefined && this.served.wildcard;
     if (tookRest && !this.#parking.isKnown && bad.length > 0) {
       this.#parking.believe(proposal.collection, bad);
@@ -314,7 +335,7 @@ export class Subscription {
     return { kind: "nack", type, nonce, version: sent.version, code: error.code, message, names };
   }
 
-  /** Compares what the peer said that it holds with what it ought to have. */
+  /** Takes the reported initial versions, if any, as the peer's accepted state. */
   #believe(target: Collection): void {
     if (this.#told === undefined) return;
     const held = heldCollection(this.#told, target, this.interest);
@@ -337,7 +358,7 @@ export class Subscription {
     const isSparse = this.served.sparse && collection.size >= SPARSE_FROM && !this.#unsure &&
       !this.#renewals.any && this.#givenUp.size === 0;
     if (only.changed.length > 0) return isSparse ? { ...content, only } : content;
-    // Silence says nothing here, so this would not either; nor is it sure to be answered.
+    // Only removals remain. This type cannot express them, and the peer might not ACK the push.
     this.#parking.accept(proposal);
     return undefined;
   }
@@ -354,7 +375,10 @@ export class Subscription {
     return this.#again.size + this.#confirm.size + this.#givenUp.size > 0;
   }
 
-  /** The accepted collection with those resources made unlike any that must be sent although they may not have changed. */
+  /**
+   * Returns `accepted` with the versions of all resources to resend cleared, so that the diff
+   * includes them.
+   */
   #doubt(accepted: Collection, collection: Collection, retried: Proposal["retried"]): Collection {
     if (!this.#hasDoubts && retried === undefined) return accepted;
     const names = [...this.#confirm, ...this.#givenUp];

@@ -1,5 +1,5 @@
 /**
- * Every subscription of one stream: which there are, which have something to send, and whose turn it is.
+ * Manages the subscriptions of one stream and schedules their pushes.
  *
  * @module
  */
@@ -13,38 +13,40 @@ import type { Answers, Push, Received, SubscriptionStatus, TransitionStatus } fr
 import { type PeerTraits, Subscription } from "./subscription.ts";
 import { Transition } from "./transition.ts";
 
-/** What every machine is made with. */
+/** Options shared by all server-side state machines. */
 export interface MachineOptions {
-  /** Begins each nonce; no two streams of the process have the same. */
+  /** The nonce prefix. Must be unique among the streams of the process. */
   readonly prefix: string;
   readonly resolver: Resolver;
-  /** Whether each nonce ends with a slash and the type, where nothing else in a push names it. Default: false. */
+  /**
+   * Whether to append a slash and the type to each nonce, for protocols whose responses have no
+   * type field. Default: false.
+   */
   readonly typedNonces?: boolean;
   /** Default: {@link STREAM_LIMITS}. */
   readonly limits?: StreamLimits;
 }
 
-/** A request that ends its stream. */
+/** An error that ends the stream. */
 export type Failure = Extract<Received, { ok: false }>;
 
-/** A subscription found or made. */
+/** The result of {@link Subscriptions.getOrCreate}. */
 export type Found =
   | { readonly ok: true; readonly subscription: Subscription; readonly created: boolean }
   | Failure;
 
-/** The subscriptions of one stream. */
 export class Subscriptions {
   readonly limits: StreamLimits;
   readonly #options: MachineOptions;
   readonly #traits: PeerTraits;
   readonly #byType = new Map<string, Subscription>();
-  /** Those that may have something to send, whichever waited longest first. */
+  /** Subscriptions that may have something to send, longest waiting first. */
   readonly #waiting = new ShortSet<Subscription>();
-  /** Those that have a part in transitions. */
+  /** Subscriptions that take part in transitions. */
   readonly #xds = new Map<XdsTypeName, Subscription>();
   #snapshot: Snapshot | undefined;
   #transition: Transition | undefined;
-  /** Number of the transition under way, or of the last one: each of its legs counts. */
+  /** The number of the current or last transition. Each leg gets its own number. */
   #transitions = 0;
   #nonces = 0;
 
@@ -54,7 +56,7 @@ export class Subscriptions {
     this.limits = options.limits ?? STREAM_LIMITS;
   }
 
-  /** The subscription to this type, made if there is none yet. */
+  /** Returns the subscription to a type, creating it if needed. */
   obtain(type: string): Found {
     const known = this.#byType.get(type);
     if (known !== undefined) return { ok: true, subscription: known, created: false };
@@ -67,7 +69,7 @@ export class Subscriptions {
     if (type.length > this.limits.typeLength) {
       return exhausted(
         undefined,
-        `${quote(type)} is longer than the ${this.limits.typeLength} characters of any type`,
+        `type ${quote(type)} exceeds the limit of ${this.limits.typeLength} characters`,
       );
     }
     const resolution = this.#options.resolver.resolve(type);
@@ -82,33 +84,37 @@ export class Subscriptions {
     return { ok: true, subscription, created: true };
   }
 
-  /** An error if a subscription of so many names, so many characters long, asks for too much. */
+  /**
+   * Returns an error if the number or total length of a subscription's names exceeds the limits.
+   */
   checkNames(type: string, names: number, characters: number): Failure | undefined {
     const { limits } = this;
     if (names > limits.names) {
       return exhausted(
         "names",
-        `${names} names in one subscription to ${quote(type)}; at most ${limits.names} are ` +
-          'served on one stream, or all with "*"',
+        `${names} names in one subscription to ${quote(type)} exceed the limit of ` +
+          `${limits.names}; subscribe to fewer names or to "*"`,
       );
     }
     if (characters > limits.characters) {
       return exhausted(
         "names",
-        `names of ${characters} characters in one subscription to ${quote(type)}; at most ` +
+        `names in one subscription to ${
+          quote(type)
+        } total ${characters} characters; the limit is ` +
           `${limits.characters} are remembered`,
       );
     }
     return undefined;
   }
 
-  /** The transition under way. */
+  /** The transition in progress, if any. */
   get transition(): TransitionStatus | undefined {
     if (this.#transition === undefined) return undefined;
     return { number: this.#transitions, phase: this.#transition.phase };
   }
 
-  /** Notes that a request changed a subscription: it may have something to send. */
+  /** Queues a subscription that a request has changed, since it may have something to send. */
   wake(subscription: Subscription): void {
     this.#waiting.add(subscription);
     const isNews = subscription.served.xds === "Cluster" && subscription.told !== undefined;
@@ -118,7 +124,10 @@ export class Subscriptions {
     this.#advance();
   }
 
-  /** Takes a new target. Costs a comparison of references, rarely of versions, per subscription. */
+  /**
+   * Sets a new target. Costs one reference comparison per subscription, and rarely a version
+   * comparison.
+   */
   retarget(snapshot: Snapshot): void {
     const before = this.#snapshot;
     this.#snapshot = snapshot;
@@ -128,7 +137,7 @@ export class Subscriptions {
     this.#advance();
   }
 
-  /** Ends the transition of this number, if it is under way still. */
+  /** Ends the transition with this number if it is still in progress. */
   expire(transition: number): void {
     if (this.#transition === undefined || transition !== this.#transitions) return;
     this.#transition.expire();
@@ -136,10 +145,14 @@ export class Subscriptions {
     for (const subscription of this.#xds.values()) this.#aim(subscription, this.#snapshot!);
   }
 
-  /** The next push; the lowest priority first, among equals whichever waited longest. */
+  /**
+   * Returns the next push, from the subscription with the lowest priority value and then the
+   * longest wait.
+   */
   next(): Push | undefined {
     while (this.#snapshot !== undefined) {
-      // What a client says that it holds counts when the push is made, so a transition may go on here.
+      // A client's initial versions are applied when a push is built, which can unblock a
+      // transition.
       let subscription = this.#first();
       if (subscription === undefined) {
         this.#advance();
@@ -147,7 +160,7 @@ export class Subscriptions {
       }
       if (subscription === undefined) return undefined;
       this.#waiting.delete(subscription);
-      // While a push is pending its answer wakes the subscription again.
+      // If a push is pending, its ACK or NACK queues the subscription again.
       const push = subscription.push(this.#nonce(subscription));
       if (push === undefined) continue;
       this.#nonces++;
@@ -157,16 +170,16 @@ export class Subscriptions {
     return undefined;
   }
 
-  /** Each subscription, in order of type. */
+  /** Returns the status of each subscription, sorted by type. */
   status(): SubscriptionStatus[] {
     return [...this.#byType.values()].map((subscription) => subscription.status())
       .sort((a, b) => (a.type < b.type ? -1 : a.type > b.type ? 1 : 0));
   }
 
-  /** What the peer has said to the newest target. */
+  /** Summarizes the peer's ACKs and NACKs for the latest target. */
   answers(): Answers {
     const all = [...this.#byType.values()];
-    // An Envoy that names nothing any more leaves a push unanswered.
+    // Envoy does not answer a push once it has no subscribed names.
     const complete = this.#snapshot !== undefined && this.#transition === undefined &&
       all.every((one) => one.interest.nothing || this.#isQuiet(one));
     const refusing = all.filter((one) => one.refuses).map((one) => one.status());
@@ -176,13 +189,13 @@ export class Subscriptions {
     return { complete, refusal: { count, total, message: refusing[0]!.lastNack! } };
   }
 
-  /** What is asked for by name of a type; undefined: nothing is, or everything. */
+  /** Returns the subscribed names of a type, or undefined for a wildcard or no subscription. */
   names(type: string): ReadonlySet<string> | undefined {
     const interest = this.#byType.get(type)?.interest;
     return interest === undefined || interest.wildcard ? undefined : interest.names;
   }
 
-  /** Sends again what a type has under these names, as far as they are asked for. */
+  /** Resends those of the named resources that the peer subscribes to. */
   renew(type: string, names: Iterable<string>): void {
     const subscription = this.#byType.get(type);
     if (subscription === undefined) return;
@@ -193,7 +206,10 @@ export class Subscriptions {
   readonly #isQuiet = (one: Subscription) =>
     one.pendingNonce === undefined && !this.#waiting.has(one);
 
-  /** Begins the transition that this step takes, if it takes one; `before`: undefined where nothing was there before. */
+  /**
+   * Starts a transition if this change needs one. `before` is undefined if there is no previous
+   * snapshot to start from.
+   */
   #begin(before: Snapshot | undefined, after: Snapshot): void {
     if (this.#xds.size === 0) return;
     this.#transition = Transition.ofReturning(this.#xds, this.#isQuiet, before, after) ??
@@ -201,7 +217,7 @@ export class Subscriptions {
     if (this.#transition !== undefined) this.#transitions++;
   }
 
-  /** Lets the transition go on, and every type take its new target. */
+  /** Advances the transition and retargets the subscriptions that take part in it. */
   #advance(): void {
     const transition = this.#transition;
     if (transition === undefined) return;
@@ -225,7 +241,7 @@ export class Subscriptions {
     return `${prefix}${this.#nonces + 1}${typedNonces ? `/${type}` : ""}`;
   }
 
-  /** Of those that wait, whose turn it is; a transition may hold some back. */
+  /** Returns the queued subscription to serve next, skipping types that the transition blocks. */
   #first(): Subscription | undefined {
     let first: Subscription | undefined;
     for (let place = 0; place < this.#waiting.size; place++) {
@@ -239,7 +255,7 @@ export class Subscriptions {
     return first;
   }
 
-  /** Lets the type that follows this one send again what changed here. */
+  /** Makes the dependent type resend the names that this push changed. */
   #renew({ served, accepted }: Subscription, { content }: Push): void {
     if (served.renews === undefined || !this.#byType.has(served.renews)) return;
     const { changed } = content.kind === "delta"
@@ -249,9 +265,11 @@ export class Subscriptions {
   }
 }
 
-/** The error for a request that names its resources by locators; `field` is where names are taken. */
+/**
+ * Returns the error for a request that uses resource locators. `field` is the field to use instead.
+ */
 export function dynamicParameters(field: string): Failure {
-  const message = `resource locators with dynamic parameters are not served; use ${field}`;
+  const message = `resource locators with dynamic parameters are not supported; use ${field}`;
   return { ok: false, code: "UNIMPLEMENTED", message };
 }
 

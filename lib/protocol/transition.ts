@@ -1,10 +1,13 @@
 /**
- * Make before break on one stream: a client must never hold a route to a cluster that it does not
- * have, or has no endpoints of. So where clusters come or go, or are still on their way, when routes
- * change, clusters and endpoints become the union of old and new first; routes and listeners follow
- * once the client has what is new; what is old goes once it has those.
+ * Make-before-break ordering on one stream. A client must never have a route to a cluster that it
+ * lacks or has no endpoints for. If routes change while clusters are added, removed or still in
+ * flight, the update takes three steps:
  *
- * Pure: that a transition takes too long is told by whoever has a clock, with {@link Transition.expire}.
+ * 1. Send the union of the old and new clusters and endpoints.
+ * 2. Send routes and listeners once the client has the new clusters.
+ * 3. Remove the old clusters once the client has the new routes and listeners.
+ *
+ * This module has no clock. The caller signals a timeout with {@link Transition.expire}.
  *
  * @module
  */
@@ -27,38 +30,45 @@ import {
   type XdsSubscriptions,
 } from "./xds_parts.ts";
 
-/** What must be there before routes lead to it. */
+/** The resources that must exist before a route can refer to them. */
 type Ground = Pick<XdsParts, "Cluster" | "ClusterLoadAssignment">;
 
-/** Where a stream comes from. */
+/** The client's state at the start of a transition. */
 interface Origin {
   readonly parts: XdsParts;
   readonly missing: Missing;
-  /** Whether the client held this on an earlier stream: then nothing is known of its routes and listeners. */
+  /**
+   * Whether the state comes from an earlier stream, so that its routes and listeners are unknown.
+   */
   readonly returning: boolean;
 }
 
-/** One stream on its way from one set of clusters to another. */
+/** Moves one stream from one set of clusters to another. */
 export class Transition {
   readonly #subscriptions: XdsSubscriptions;
   readonly #isQuiet: IsQuiet;
-  /** What routes and listeners came from: its clusters are in place, but for those that are missing. */
+  /** The starting point of this leg. The client has its clusters, except those in `#missing`. */
   #base: XdsParts;
   #missing: Missing;
-  /** Routes that the client asked for by then. */
+  /** The route names that the client subscribed to at the start of this leg. */
   #asked: ReadonlySet<string>;
-  /** Those of listeners and routes of which the client refused something before: it is not waited for. */
+  /**
+   * LDS and RDS subscriptions that had already rejected a push. The leg does not wait for their
+   * ACKs.
+   */
   #refusing: readonly Subscription[];
-  /** What routes and listeners are at. */
+  /** The state from which routes and listeners are currently served. */
   #routed: XdsParts;
-  /** What they go to next, and what is newest: the next goal, or the goal itself. */
+  /** The goal of this leg. `#newest` is either the same or the goal of the next leg. */
   #goal: XdsParts;
   #newest: XdsParts;
-  /** Clusters and endpoints of all that the client may have routes of, the newest apart. */
+  /**
+   * The clusters and endpoints that the client's routes may still refer to, apart from `#newest`.
+   */
   #kept: Ground;
   #over = false;
   #legs = 1;
-  /** Whether the client comes back and has not got routes on this stream. */
+  /** Whether the client has reconnected and has not yet received routes on this stream. */
   #returning: boolean;
 
   private constructor(
@@ -78,7 +88,9 @@ export class Transition {
     this.#kept = parts;
   }
 
-  /** The transition that the step from one snapshot to the next takes on a stream, if it takes one. */
+  /**
+   * Returns the transition from one snapshot to the next, or undefined if the stream needs none.
+   */
   static between(
     subscriptions: XdsSubscriptions,
     isQuiet: IsQuiet,
@@ -89,7 +101,8 @@ export class Transition {
     const [old, target] = [partsOf(before), partsOf(after)];
     if (old === undefined || target === undefined) return undefined;
     if (!touches(subscriptions, old, target) || !hasRoutes(subscriptions)) return undefined;
-    // A client that names its clusters may use one as long as it does so, whatever its routes say.
+    // A client that subscribes to clusters by name may use one until it unsubscribes, whatever its
+    // routes are.
     const names = subscriptions.get("Cluster")?.interest.wildcard === false;
     if (!names && isRouted(subscriptions, target)) return undefined;
     const missing = missingClusters(subscriptions, isQuiet, old);
@@ -102,9 +115,10 @@ export class Transition {
   }
 
   /**
-   * The transition of a client that asks for all clusters and said which it held on an earlier stream
-   * (`initial_resource_versions`): its old routes lead to those, and until it has some on this stream
-   * nothing else is known of them. `before`: what was there before on this stream, if anything was.
+   * Returns the transition, if one is needed, for a wildcard client that reported clusters from an
+   * earlier stream (`initial_resource_versions`). Its old routes refer to those clusters and are
+   * otherwise unknown until it receives routes on this stream. `before` is this stream's previous
+   * snapshot, if any.
    */
   static ofReturning(
     subscriptions: XdsSubscriptions,
@@ -133,36 +147,41 @@ export class Transition {
       Listener: nothing("Listener"),
       RouteConfiguration: nothing("RouteConfiguration"),
     };
-    // Of what it held it may have had no endpoints.
+    // The client may lack endpoints for the clusters that it reported.
     const unheard = Array.from(Cluster, ({ name }) => name);
     const origin = { parts, missing: { unheard, refused: [] }, returning: true };
     return new Transition(subscriptions, isQuiet, origin, target);
   }
 
-  /** Whether it has come to its end; then every type is at the newest snapshot. */
+  /** Whether the transition has ended, so that every type is served from the latest snapshot. */
   get over(): boolean {
     return this.#over;
   }
 
-  /** Counts how often it reached a goal and went on to a newer one; each leg has its own time. */
+  /**
+   * The number of legs so far. A new leg starts when a goal is reached and a newer snapshot exists.
+   * Each leg has its own timeout.
+   */
   get legs(): number {
     return this.#legs;
   }
 
-  /** How far it is. */
   get phase(): TransitionPhase {
     if (this.#routed !== this.#goal) return "clusters";
     const asks = routing(this.#subscriptions).length > 0;
     return !asks || this.#isRouted() ? "removal" : "routes";
   }
 
-  /** Whether nothing of this type may be sent now. */
+  /** Whether pushes of this type are currently blocked. */
   holds(type: XdsTypeName): boolean {
     return this.#returning && this.#routed === this.#base &&
       (type === "Listener" || type === "RouteConfiguration");
   }
 
-  /** What a subscription of this type is at meanwhile; undefined: what the client has, which is not known. */
+  /**
+   * Returns the collection to serve for a type during the transition, or undefined if the client
+   * must keep its current, unknown resources.
+   */
   target(type: XdsTypeName): Collection | undefined {
     switch (type) {
       case "Cluster":
@@ -174,7 +193,10 @@ export class Transition {
     }
   }
 
-  /** Goes on to a newer snapshot: clusters and endpoints take it up at once, routes once they can. */
+  /**
+   * Switches to a newer snapshot. Clusters and endpoints follow immediately, and routes once the
+   * client is ready.
+   */
   retarget(snapshot: Snapshot): void {
     const newest = partsOf(snapshot);
     if (newest === undefined || sameParts(newest, this.#newest)) return;
@@ -182,18 +204,18 @@ export class Transition {
     this.#newest = newest;
   }
 
-  /** Goes as far as what the client accepted allows. */
+  /** Advances as far as the client's ACKs allow. */
   advance(): void {
     do this.#route(); while (this.#settle());
   }
 
-  /** It takes too long: everything is at the newest snapshot from here on. */
+  /** Ends the transition after a timeout, moving every type to the latest snapshot. */
   expire(): void {
     this.#base = this.#routed = this.#goal = this.#newest;
     this.#over = true;
   }
 
-  /** Lets routes and listeners follow to the newest that the client is ready for. */
+  /** Moves routes and listeners to the latest state that the client is ready for. */
   #route(): void {
     if (this.#routed !== this.#newest && this.#isReady(this.#newest)) {
       this.#routed = this.#goal = this.#newest;
@@ -202,7 +224,7 @@ export class Transition {
     }
   }
 
-  /** Ends the leg if its goal is reached; true where another begins. */
+  /** Ends the leg if its goal is reached. Returns true if another leg starts. */
   #settle(): boolean {
     if (this.#over || this.#routed !== this.#goal) return false;
     if (!this.#isRouted() || !this.#isReleased()) return false;
@@ -229,10 +251,11 @@ export class Transition {
     };
   }
 
-  /** Whether the client has what the routes of these parts may lead to. */
+  /** Whether the client has every cluster that the routes in `parts` may refer to. */
   #isReady(parts: XdsParts): boolean {
     const clusters = this.#subscriptions.get("Cluster");
-    // Who names clusters learns the names from routes, and asks for them before it uses those.
+    // A client that subscribes by name learns cluster names from routes and requests them before
+    // use.
     if (!clusters?.interest.wildcard) return true;
     const { added } = nameChange(this.#base.Cluster, parts.Cluster);
     if (!added.every((name) => this.#hasCluster(name) && this.#hasEndpoints(name))) return false;
@@ -245,20 +268,20 @@ export class Transition {
     ) && refused.every((name) => !isNeeded(name) || this.#isSettled(name));
   }
 
-  /** Whether a cluster that was refused before is there by now, or is not tried again. */
+  /** Whether a previously rejected cluster has since been accepted or is not being retried. */
   #isSettled(name: string): boolean {
     return isHeldBack(this.#subscriptions, this.#isQuiet, name, this.#hasCluster(name)) ||
       (this.#hasCluster(name) && this.#hasEndpoints(name));
   }
 
-  /** Whether the client accepted a cluster in the form that it is to have now. */
+  /** Whether the client has accepted the current version of a cluster. */
   #hasCluster(name: string): boolean {
     const clusters = this.#subscriptions.get("Cluster");
     if (!clusters?.has(name)) return false;
     return clusters.accepted?.get(name)?.version === this.target("Cluster")?.get(name)?.version;
   }
 
-  /** Whether the client has the endpoints of a cluster, if it is one of those that ask for some. */
+  /** Whether the client has the endpoints of a cluster, or the cluster does not use EDS. */
   #hasEndpoints(name: string): boolean {
     const isAssigned = has(this.#newest.Cluster, name)
       ? has(this.#newest.ClusterLoadAssignment, name)
@@ -266,10 +289,10 @@ export class Transition {
     return !isAssigned || (this.#subscriptions.get("ClusterLoadAssignment")?.has(name) ?? false);
   }
 
-  /** Whether the client, whose routes and listeners are the newest, can do without what is old. */
+  /** Whether a client that has the new routes and listeners has stopped using the old clusters. */
   #isReleased(): boolean {
     const asked = this.#subscriptions.get("Cluster");
-    // Who names no clusters, as Dubbo, goes on naming endpoints that no route leads to any more.
+    // A client without CDS, such as Dubbo, stays subscribed to endpoints that no route refers to.
     if (asked === undefined) return true;
     if (asked.interest.wildcard) return this.#hasNewRoutes();
     const { removed } = nameChange(this.#kept.Cluster, this.#goal.Cluster);
@@ -277,8 +300,9 @@ export class Transition {
   }
 
   /**
-   * Whether a client that asks for all listeners has the routes that it asks for when it has them: a
-   * new listener takes over once it has its routes, until then the old one goes on with its own.
+   * Whether a client with a wildcard LDS subscription has the routes that its listeners need. A new
+   * listener takes over only once it has its routes. Until then the old listener serves the old
+   * routes.
    */
   #hasNewRoutes(): boolean {
     if (this.#subscriptions.get("Listener")?.interest.wildcard !== true) return true;
@@ -293,10 +317,12 @@ export class Transition {
     return true;
   }
 
-  /** Whether the client accepted the routes and listeners of the goal, apart from what it had refused before. */
+  /**
+   * Whether the client has accepted the goal's routes and listeners, ignoring earlier rejections.
+   */
   #isRouted(): boolean {
     const all = routing(this.#subscriptions);
-    if (this.#returning && all.length === 0) return false; // it has not asked for them yet
+    if (this.#returning && all.length === 0) return false; // not requested yet
     return all.every((one) =>
       isAt(one, this.#goal) || (this.#refusing.includes(one) && this.#isQuiet(one))
     );

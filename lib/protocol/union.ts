@@ -1,18 +1,21 @@
 /**
- * Two collections taken together, and how their names differ. Each is made once for a pair, so that
- * all streams that go from the one to the other share it.
+ * Computes the union of two collections and the names added and removed between them. Results are
+ * memoized per pair, so all streams that make the same change share them.
  *
  * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 
-/** How the names of one collection differ from those of an older one. */
+/** The names added and removed between two collections. */
 export interface NameChange {
   readonly added: readonly string[];
   readonly removed: readonly string[];
 }
 
-/** Everything of both; where both have a name, as the newer has it. The newer itself where it lacks nothing. */
+/**
+ * Returns the resources of both collections, preferring `newer` for shared names. Returns `newer`
+ * itself if it removes nothing.
+ */
 export const unionOf: (older: Collection, newer: Collection) => Collection = perPair(
   (older, newer) => {
     const { changed, removed } = newer.diff(older);
@@ -20,7 +23,7 @@ export const unionOf: (older: Collection, newer: Collection) => Collection = per
   },
 );
 
-/** Which names came and which went. */
+/** Returns the names that `newer` adds and removes. */
 export const nameChange: (older: Collection, newer: Collection) => NameChange = perPair(
   (older, newer) => {
     const { changed, removed } = newer.diff(older);
@@ -29,7 +32,7 @@ export const nameChange: (older: Collection, newer: Collection) => NameChange = 
   },
 );
 
-/** Makes something of two collections once, and keeps it as long as there are both. */
+/** Memoizes a function of two collections for as long as both are reachable. */
 function perPair<Made>(
   make: (older: Collection, newer: Collection) => Made,
 ): (older: Collection, newer: Collection) => Made {

@@ -1,5 +1,6 @@
 /**
- * What transitions look at: the xDS types of a snapshot, and the subscriptions of a stream to them.
+ * The inputs of a transition: the xDS collections of a snapshot and a stream's subscriptions to
+ * them.
  *
  * @module
  */
@@ -8,16 +9,18 @@ import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Subscription } from "./subscription.ts";
 
-/** The subscriptions of a stream that have a part in transitions, by what they are of. */
+/** The subscriptions of a stream that take part in transitions, by xDS type. */
 export type XdsSubscriptions = ReadonlyMap<XdsTypeName, Subscription>;
 
-/** Whether a subscription has nothing to send and waits for no answer. */
+/** Tests whether a subscription has nothing queued and no push awaiting an ACK. */
 export type IsQuiet = (subscription: Subscription) => boolean;
 
-/** A snapshot as far as transitions look at it. */
+/** The CDS, EDS, LDS and RDS collections of a snapshot. */
 export type XdsParts = Readonly<Record<XdsTypeName, Collection>>;
 
-/** The xDS types of a snapshot; undefined where it is no view that has them. */
+/**
+ * Returns the xDS collections of a snapshot, or undefined if it is not a view that has all four.
+ */
 export function partsOf({ collections }: Snapshot): XdsParts | undefined {
   const Cluster = collections.get("Cluster");
   const ClusterLoadAssignment = collections.get("ClusterLoadAssignment");
@@ -28,18 +31,18 @@ export function partsOf({ collections }: Snapshot): XdsParts | undefined {
   return { Cluster, ClusterLoadAssignment, Listener, RouteConfiguration };
 }
 
-/** Whether two snapshots are the same as far as transitions look at them. */
+/** Whether two snapshots share the same xDS collection objects. */
 export function sameXds({ collections: a }: Snapshot, { collections: b }: Snapshot): boolean {
   return XDS_TYPES.every(({ name }) => a.get(name) === b.get(name));
 }
 
-/** Whether two are the same. */
+/** Whether all four collections are the same objects. */
 export function sameParts(a: XdsParts, b: XdsParts): boolean {
   return a.Cluster === b.Cluster && a.ClusterLoadAssignment === b.ClusterLoadAssignment &&
     a.Listener === b.Listener && a.RouteConfiguration === b.RouteConfiguration;
 }
 
-/** Whether there is a resource of this name. */
+/** Whether the collection contains a resource with this name. */
 export function has(collection: Collection, name: string): boolean {
   return collection.get(name) !== undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * AggregatedMeshConfigService, the older form of MCP that the sinks of Istio 1.0 and 1.1 speak
- * (protocols.md section 1): the rules of ResourceSource, type URLs in place of collections.
+ * AggregatedMeshConfigService, the older form of MCP used by Istio 1.0 and 1.1 sinks. It follows
+ * the rules of ResourceSource, with type URLs instead of collections.
  *
  * @module
  */
@@ -13,7 +13,10 @@ import type { Resolver } from "../resolve.ts";
 import type { Received } from "../stream.ts";
 import type { MachineOptions } from "../subscriptions.ts";
 
-/** One stream of `StreamAggregatedResources`: every push is everything. `version_info` of a request says nothing that its nonce does not. */
+/**
+ * The state machine of one `StreamAggregatedResources` stream. Every push is full. A request's
+ * `version_info` is ignored because its nonce identifies the push.
+ */
 export class MeshConfigMachine extends Machine<MeshConfigRequest> {
   constructor(options: MachineOptions) {
     super(options, SINK_TRAITS);
@@ -26,8 +29,8 @@ export class MeshConfigMachine extends Machine<MeshConfigRequest> {
 }
 
 /**
- * One stream of `IncrementalAggregatedResources`: a push holds what changed. No field of a response
- * names its type, so each nonce ends with a slash and the type URL as it was asked for.
+ * The state machine of one `IncrementalAggregatedResources` stream. Pushes contain only changes.
+ * Responses have no type field, so each nonce ends with a slash and the requested type URL.
  */
 export class IncrementalMeshConfigMachine extends Machine<IncrementalMeshConfigRequest> {
   constructor(options: MachineOptions) {
@@ -44,9 +47,9 @@ const collectionByTypeUrl: ReadonlyMap<string, string> = new Map(
 );
 
 /**
- * Resolves what these sinks ask for: those of Istio 1.0 by the type URL of a kind's message
- * (`type.googleapis.com/istio.networking.v1alpha3.ServiceEntry`), those of 1.1 by its collection.
- * Anything else is answered as `collections` answers what it does not know.
+ * Returns a resolver that accepts both a kind's message type URL, which Istio 1.0 sends
+ * (`type.googleapis.com/istio.networking.v1alpha3.ServiceEntry`), and its collection name, which
+ * Istio 1.1 sends. Other names are treated as `collections` treats unknown ones.
  */
 export function messageTypeResolver(collections: Resolver): Resolver {
   return {
@@ -59,7 +62,7 @@ export function messageTypeResolver(collections: Resolver): Resolver {
 }
 
 function unsupported(type: string): string {
-  const served = `served are ${[...collectionByTypeUrl.keys()].join(", ")}`;
-  if (type === "") return `a request must say its type_url; ${served}`;
+  const served = `supported types: ${[...collectionByTypeUrl.keys()].join(", ")}`;
+  if (type === "") return `type_url is required; ${served}`;
   return `type URL ${quote(type)} is not served here; ${served}`;
 }

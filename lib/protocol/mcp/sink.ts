@@ -1,7 +1,10 @@
 /**
- * MCP v1alpha1, the sink's side: ResourceSink, where the source dials us, and ResourceSource, where we
- * dial (protocols.md section 1). It speaks as Istio's own sink library does, so that no source can
- * tell them apart: requests first, an ACK or NACK for each push, UNIMPLEMENTED for what was not asked.
+ * The sink side of MCP v1alpha1, for both ResourceSink (the source dials) and ResourceSource (the
+ * sink dials). It behaves like Istio's sink library, so that sources cannot tell the two apart: it
+ * sends its requests first, ACKs or NACKs each push, and answers unrequested collections with
+ * UNIMPLEMENTED.
+ *
+ * See https://github.com/istio/api/tree/release-1.5/mcp.
  *
  * @module
  */
@@ -12,64 +15,80 @@ import { quote } from "../quote.ts";
 import { type SinkPush, type SinkWatchStatus, Watch } from "./sink_watch.ts";
 import type { StreamErrorCode } from "../stream.ts";
 
-/** How a stream is asked for resources. */
 export interface McpSinkOptions {
-  /** `sink_node.id`: tells us apart in the source's log. */
+  /** `sink_node.id`, which identifies this sink in the source's log. */
   readonly nodeId: string;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Collections asked for, in this order. */
+  /** The collections to request, in order. */
   readonly collections: readonly string[];
-  /** Whether differences are asked for. A source may send all there is nevertheless. */
+  /** Whether to request incremental pushes. A source may still send full ones. */
   readonly incremental: boolean;
-  /** What is held of a collection by name, in the source's own versions. Asked when its request is written. */
+  /**
+   * Returns the source's versions of the stored resources of a collection, by name. Called when the
+   * request is written.
+   */
   readonly initial: (collection: string) => Readonly<Record<string, string>>;
   /**
-   * Whether the source heeds `initial_resource_versions`. Istio's own library does not, and answers
-   * with a difference from nothing that leaves out what is gone; so where this is false, the first
-   * request of a collection of which something is held asks for all there is. Default: true.
+   * Whether the source honours `initial_resource_versions`. Istio's library does not: it replies
+   * with a diff from empty, which omits deletions. If false, the first request for a collection
+   * with stored resources asks for a full push. Default: true.
    */
   readonly resumes?: boolean;
-  /** Ask for one collection at a time, for a source that ends the stream at one it does not serve. Default: false. */
+  /**
+   * Whether to request one collection at a time, for sources that end the stream on an unsupported
+   * collection. Default: false.
+   */
   readonly cautious?: boolean;
-  /** Collections not to ask for. */
+  /** Collections not to request. */
   readonly skip?: ReadonlySet<string>;
 }
 
-/** What a message of the source is. */
+/** The classification of a message from the source. */
 export type SinkReceived =
-  /** It only wants us to speak, or to see whether we are there; the answer is due. */
+  /**
+   * A trigger, which prompts the sink to send requests or checks that it is alive. The reply is
+   * queued.
+   */
   | { readonly kind: "trigger" }
-  /** {@link McpSinkMachine.settle} must follow. */
+  /** A push. The caller must call {@link McpSinkMachine.settle}. */
   | { readonly kind: "push"; readonly collection: string }
-  /** A difference where all there is was asked for: not to be applied; {@link McpSinkMachine.settle} must follow with this reason. */
+  /**
+   * An incremental push where a full one was requested. The caller must not apply it, and must call
+   * {@link McpSinkMachine.settle} with this message.
+   */
   | { readonly kind: "difference"; readonly collection: string; readonly message: string }
-  /** Of a collection that is not asked for: not to be applied; its NACK is due. */
+  /** A push of an unrequested collection. The caller must not apply it. The NACK is queued. */
   | { readonly kind: "unasked"; readonly collection: string }
-  /** Ends the stream. */
+  /** The stream must end. */
   | { readonly kind: "error"; readonly code: StreamErrorCode; readonly message: string };
 
 /** `google.rpc.Code.UNIMPLEMENTED`. */
 const UNIMPLEMENTED = 12;
 
 const ALL_WAS_ASKED_FOR =
-  "all there is was asked for, and only a difference came: a first request without `incremental` is to be answered in full";
+  "expected a full push but received an incremental one: the first request did not set `incremental`";
 
-/** Answers to what was not asked for that may wait to be written. */
+/** Maximum number of queued NACKs for unrequested collections. */
 const MOST_DECLINED = 16;
 
-/** One MCP stream on which we are the sink. Pure: {@link McpSinkMachine.next} is pulled when it can be written. */
+/**
+ * The sink-side state machine of one MCP stream. It is pure: the transport calls
+ * {@link McpSinkMachine.next} when it can write.
+ */
 export class McpSinkMachine {
   readonly #options: McpSinkOptions;
   readonly #watches = new Map<string, Watch>();
-  /** Watches not asked for yet. */
+  /** Watches that have not been requested yet. */
   readonly #toAsk: Watch[];
-  /** Answers that are due, to what was asked for with the collection. */
+  /** Queued ACKs and NACKs. `watch` is absent for unrequested collections. */
   readonly #due: { readonly answer: RequestResources; readonly watch?: Watch }[] = [];
-  /** Those among them that decline what was not asked for. */
+  /** The queued NACKs for unrequested collections. */
   readonly #declined = new Set<RequestResources>();
-  /** Those among them that are asked for in spite of what was learned. */
+  /** Watches that retry a previously skipped collection. */
   readonly #doubted = new Set<Watch>();
-  /** Asked for last and not answered yet; only where we are cautious or in doubt. */
+  /**
+   * The last requested collection, until it is answered. Set only in cautious mode or on a retry.
+   */
   #awaited: string | undefined;
   #filter: "open" | "shut" = "open";
 
@@ -82,12 +101,15 @@ export class McpSinkMachine {
     this.#toAsk = [...this.#watches.values()];
   }
 
-  /** Whether there are collections that were not asked for yet. */
+  /** Whether any collection has yet to be requested. */
   get asking(): boolean {
     return this.#toAsk.length > 0;
   }
 
-  /** The next request: first those that ask, then answers in the order in which they became due. It counts as sent. */
+  /**
+   * Returns the next request and marks it as sent. Subscriptions go first, then ACKs and NACKs in
+   * queue order.
+   */
   next(): RequestResources | undefined {
     if (this.#filter === "open" && this.#toAsk.length > 0) return this.#ask(this.#toAsk.shift()!);
     const due = this.#due.shift();
@@ -97,7 +119,10 @@ export class McpSinkMachine {
     return due.answer;
   }
 
-  /** Takes the head of a message. `at`: milliseconds since the epoch. After it, {@link next} may have something. */
+  /**
+   * Handles a message header received at `at`, in milliseconds since the epoch. Call {@link next}
+   * afterwards, as a request may be due.
+   */
   receive(head: SinkPush, at: number): SinkReceived {
     const { type: collection, nonce } = head;
     if (collection.length > STREAM_LIMITS.typeLength || nonce.length > STREAM_LIMITS.typeLength) {
@@ -109,7 +134,7 @@ export class McpSinkMachine {
     if (watch === undefined) return this.#decline(collection, nonce);
     const unfit = watch.wantsAll && head.incremental;
     if (!watch.take(head, at)) {
-      const message = `${quote(collection)}: too many pushes without waiting for their answers`;
+      const message = `${quote(collection)}: too many pushes sent without waiting for an ACK`;
       return { kind: "error", code: "RESOURCE_EXHAUSTED", message };
     }
     if (this.#awaited === collection) {
@@ -121,18 +146,18 @@ export class McpSinkMachine {
   }
 
   /**
-   * Says what became of a push: without `error` it is accepted. Answers go out in the order of the
-   * pushes of the collection. Throws a `TypeError` where no such push waits for that.
+   * Queues the ACK for a push, or a NACK if `error` is given. The replies for a collection are sent
+   * in push order. Throws a `TypeError` if no such push is pending.
    */
   settle(collection: string, nonce: string, error?: Status): void {
     const watch = this.#watches.get(collection);
     if (watch === undefined || !watch.settle(nonce, error)) {
       throw new TypeError(
-        `no push of ${quote(collection)} with nonce ${quote(nonce)} is unsettled`,
+        `no pending push with nonce ${quote(nonce)} for ${quote(collection)}`,
       );
     }
     for (const { nonce: responseNonce, error: errorDetail } of watch.answers()) {
-      // As Istio's sink: a refusal asks for no difference, since what it would differ from is in doubt.
+      // Like Istio's sink, do not set `incremental` on a NACK: the base for a diff is uncertain.
       const parts = errorDetail === undefined
         ? { incremental: this.#options.incremental }
         : { errorDetail };
@@ -140,12 +165,14 @@ export class McpSinkMachine {
     }
   }
 
-  /** Where we are cautious: asks for the next collection although the one before was not answered. */
+  /**
+   * In cautious mode, allows the next collection to be requested without waiting for a response.
+   */
   goOn(): void {
     this.#filter = "open";
   }
 
-  /** Asks for a collection that was to be skipped: the source may have learned it since. */
+  /** Requests a skipped collection, in case the source has started to support it. */
   askAgain(collection: string): void {
     if (this.#watches.has(collection)) return;
     const watch = new Watch(collection);
@@ -156,14 +183,14 @@ export class McpSinkMachine {
   }
 
   /**
-   * Where we are cautious, or ask again: the collection that was asked for last and is not answered. Once the
-   * stream is over, it is the one that the source may have ended it for.
+   * Returns the last requested collection if it is unanswered, in cautious mode or on a retry.
+   * After the stream ends, this is the collection that may have made the source end it.
    */
   unanswered(): string | undefined {
     return this.#awaited;
   }
 
-  /** Each collection that is, or is to be, asked for. */
+  /** Returns the status of each collection, including those not requested yet. */
   status(): readonly SinkWatchStatus[] {
     return [...this.#watches.values()].map((watch) => watch.status());
   }
@@ -179,7 +206,8 @@ export class McpSinkMachine {
     if (!incremental) return this.#askAll(watch);
     const held = initial(collection);
     if (Object.keys(held).length === 0) return this.#request(collection, { incremental });
-    // What is held may be gone at the source, and a difference from nothing would not say so.
+    // Stored resources may have been deleted at the source, and a diff from empty would not show
+    // it.
     if (!resumes || encodedSize(held) > LARGEST_INITIAL) return this.#askAll(watch);
     return this.#request(collection, { incremental, initialResourceVersions: held });
   }
@@ -191,7 +219,7 @@ export class McpSinkMachine {
 
   #decline(collection: string, nonce: string): SinkReceived {
     if (this.#declined.size >= MOST_DECLINED) {
-      const message = "too many messages that were not asked for, and their answers are not read";
+      const message = "too many unrequested messages sent without reading the replies";
       return { kind: "error", code: "RESOURCE_EXHAUSTED", message };
     }
     const message = `unsupported collection ${collection}`;
@@ -215,15 +243,17 @@ export class McpSinkMachine {
   }
 }
 
-/** Largest `initial_resource_versions` that are sent: a source takes messages of 4 MiB by default. Bytes. */
+/**
+ * Maximum size of `initial_resource_versions`, in bytes. Sources accept 4 MiB messages by default.
+ */
 const LARGEST_INITIAL = 3 * 1024 * 1024;
 
-/** Bytes of an entry besides its texts, at most. */
+/** Upper bound on the encoding overhead of one map entry, in bytes. */
 const ENTRY = 15;
 
 const encoder = new TextEncoder();
 
-/** Bytes that the map takes on the wire, at most. */
+/** Returns an upper bound on the encoded size of the map, in bytes. */
 function encodedSize(versions: Readonly<Record<string, string>>): number {
   let size = 0;
   for (const [name, version] of Object.entries(versions)) {

@@ -1,13 +1,14 @@
 /**
- * One collection that we ask a source for: its pushes, and the answers that they get in their order.
+ * Tracks the pushes of one collection requested from a source, and keeps their ACKs and NACKs in
+ * order.
  *
  * @module
  */
 import type { Status } from "../../wire/messages.ts";
 
-/** What a push says besides its resources. */
+/** The fields of a push other than its resources. */
 export interface SinkPush {
-  /** The collection. */
+  /** The collection name. */
   readonly type: string;
   readonly nonce: string;
   /** `system_version_info`. */
@@ -15,51 +16,57 @@ export interface SinkPush {
   readonly incremental: boolean;
 }
 
-/** The answer to a push: an ACK, or with `error` a NACK. */
+/** The reply to a push: an ACK, or a NACK if `error` is set. */
 export interface SinkAnswer {
   readonly nonce: string;
   readonly error?: Status;
 }
 
-/** What is known of one collection of a stream, for status. */
+/** The state of one collection on a stream, for status. */
 export interface SinkWatchStatus {
   readonly collection: string;
-  /** Whether it was asked for yet. */
+  /** Whether the collection has been requested. */
   readonly requested: boolean;
-  /** Version of the last push that was accepted. */
+  /** The version of the last accepted push. */
   readonly version?: string;
-  /** Pushes that wait for their answer. */
+  /** The number of pushes that await an ACK or NACK. */
   readonly unanswered: number;
   readonly acks: number;
   readonly nacks: number;
   readonly lastNack?: string;
-  /** When the last push came. Milliseconds since the epoch. */
+  /** The time of the last push, in milliseconds since the epoch. */
   readonly lastPushAt?: number;
-  /** It is not asked for before this time, since earlier streams ended at it. Milliseconds since the epoch. */
+  /**
+   * The earliest time to retry a collection on which earlier streams ended, in milliseconds since
+   * the epoch.
+   */
   readonly askedAgainAt?: number;
 }
 
-/** Pushes of one collection that may wait for their answers; a source that keeps the protocol has one. */
+/** Maximum number of unanswered pushes per collection. A conforming source has at most one. */
 const MOST_UNANSWERED = 4;
 
 interface Waiting {
   readonly nonce: string;
   readonly version: string;
-  /** Whether it is what {@link Watch.wantsAll} asked for. */
+  /** Whether this is the full push that {@link Watch.needsFullPush} was waiting for. */
   readonly all: boolean;
   answer?: SinkAnswer;
 }
 
-/** A collection of one stream. */
+/** One collection on one stream. */
 export class Watch {
   readonly collection: string;
-  /** Whether the request that asks for it was written. */
+  /** Whether the request for the collection has been written. */
   asked = false;
-  /** Whether all there is was asked for and has not come yet, so that a difference is of no use. */
+  /**
+   * Whether a full push was requested and has not arrived. Incremental pushes are unusable until
+   * then.
+   */
   wantsAll = false;
-  /** In the order in which they came. */
+  /** Unanswered pushes, in arrival order. */
   readonly #waiting: Waiting[] = [];
-  /** Answers that are due and were not written yet. */
+  /** The number of queued replies not yet written. */
   #unwritten = 0;
   #version: string | undefined;
   #acks = 0;
@@ -72,8 +79,9 @@ export class Watch {
   }
 
   /**
-   * Takes a push that came at `at`, in milliseconds since the epoch; false if too many wait already. Until
-   * its answer is written a push waits: else one who sends and never reads would have answers heaped up.
+   * Records a push received at `at`, in milliseconds since the epoch. Returns false if too many are
+   * outstanding. A push counts until its reply is written, so that a source that never reads cannot
+   * make replies accumulate.
    */
   take({ nonce, version, incremental }: SinkPush, at: number): boolean {
     if (this.#waiting.length + this.#unwritten >= MOST_UNANSWERED) return false;
@@ -84,7 +92,10 @@ export class Watch {
     return true;
   }
 
-  /** Notes what became of the oldest push with this nonce; false if none is unsettled. */
+  /**
+   * Records the result of the oldest unsettled push with this nonce. Returns false if there is
+   * none.
+   */
   settle(nonce: string, error: Status | undefined): boolean {
     const push = this.#waiting.find((one) => one.nonce === nonce && one.answer === undefined);
     if (push === undefined) return false;
@@ -93,7 +104,10 @@ export class Watch {
     return true;
   }
 
-  /** Answers whose turn it is; {@link wrote} must follow for each. */
+  /**
+   * Removes and returns the replies that are ready, in push order. Call {@link markWritten} for
+   * each.
+   */
   answers(): SinkAnswer[] {
     const answers: SinkAnswer[] = [];
     while (this.#waiting[0]?.answer !== undefined) {
@@ -111,12 +125,11 @@ export class Watch {
     return answers;
   }
 
-  /** An answer was written. */
+  /** Records that a reply was written. */
   wrote(): void {
     this.#unwritten--;
   }
 
-  /** What is known of it. */
   status(): SinkWatchStatus {
     return {
       collection: this.collection,

@@ -1,6 +1,8 @@
 /**
- * MCP v1alpha1, the source's side: ResourceSource, where the sink dials us, and ResourceSink, where we
- * dial (protocols.md section 1). The messages have the same roles either way.
+ * The source side of MCP v1alpha1, for both ResourceSource (the sink dials) and ResourceSink (the
+ * source dials). The messages have the same roles in both.
+ *
+ * See https://github.com/istio/api/tree/release-1.5/mcp.
  *
  * @module
  */
@@ -11,16 +13,18 @@ import type { Event, Received } from "../stream.ts";
 import type { PeerTraits, Subscription } from "../subscription.ts";
 import type { MachineOptions, Subscriptions } from "../subscriptions.ts";
 
-/** A sink takes a push as a whole or not at all. */
+/** An MCP sink applies a push completely or not at all. */
 export const SINK_TRAITS: PeerTraits = { partial: false };
 
-/** Options of {@link McpSourceMachine}. */
 export interface McpSourceOptions extends MachineOptions {
-  /** Whether we dialled: then what a sink says of the trigger collection is ignored. Default: false. */
+  /**
+   * Whether the source dialled the sink. If so, requests for the trigger collection are ignored.
+   * Default: false.
+   */
   readonly dialOut?: boolean;
 }
 
-/** One MCP stream on which we are the source. A sink need not say its node id. */
+/** The source-side state machine of one MCP stream. The sink's node id is optional. */
 export class McpSourceMachine extends Machine<RequestResources> {
   readonly #dialOut: boolean;
 
@@ -35,7 +39,7 @@ export class McpSourceMachine extends Machine<RequestResources> {
   }
 }
 
-/** Takes a request by the rules of MCP, in whichever of its forms it came. */
+/** Handles a request of any MCP variant. */
 export function takeMcpRequest(request: RequestResources, subscriptions: Subscriptions): Received {
   const found = subscriptions.obtain(request.collection);
   if (!found.ok) return found;
@@ -50,7 +54,7 @@ export function takeMcpRequest(request: RequestResources, subscriptions: Subscri
 function take(request: RequestResources, subscription: Subscription, created: boolean): Event[] {
   const { responseNonce: nonce, collection: type } = request;
   const events: Event[] = [];
-  // Before the first push of a collection no nonce can be ours: it is of an earlier stream (cases M1).
+  // A nonce received before the first push of a collection comes from an earlier stream.
   if (nonce === "" || subscription.lastNonce === undefined) {
     subscription.reopen();
     if (created || nonce === "") events.push({ kind: "opened", type });

@@ -1,7 +1,9 @@
 /**
- * xDS v3, the client's side of an aggregated stream, state of the world and delta (protocols.md
- * sections 2 to 4). Pure: responses go in as heads, verdicts on them follow, and when the transport
- * can write, it pulls the next request.
+ * The client side of an xDS v3 aggregated stream (ADS), state of the world or delta. The state
+ * machine is pure: the caller passes in response headers and then their validation results, and
+ * pulls the next request when it can write.
+ *
+ * See https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
  *
  * @module
  */
@@ -11,35 +13,40 @@ import type { Node } from "../../wire/messages/node.ts";
 import { quote } from "../quote.ts";
 import { unfit } from "./unfit.ts";
 
-/** The two forms of ADS: each response the whole of a type, or what changed. */
+/** The ADS variant: state of the world or delta. */
 export type AdsVariant = "sotw" | "delta";
 
-/** A type to ask for. */
+/** A type to subscribe to. */
 export interface AdsType {
   readonly typeUrl: string;
-  /** Resources asked for by name; none: nothing is asked for yet; absent: all there are. */
+  /** The resource names. An empty list defers the request. Omit it for a wildcard subscription. */
   readonly names?: readonly string[];
 }
 
-/** How an {@link AdsClientMachine} is made. */
 export interface AdsClientOptions {
   readonly variant: AdsVariant;
-  /** Who we are. In the first request of a stream and, in state of the world, in every answer, as istiod does. */
+  /**
+   * The client's identity. Sent in the first request and, like istiod does, in every
+   * state-of-the-world ACK and NACK.
+   */
   readonly node: Partial<Node>;
-  /** Asked for in this order. */
+  /** The types to request, in order. */
   readonly types: readonly AdsType[];
-  /** By name, versions of what is held of a type, so that only differences are sent. Delta only; default: nothing. */
+  /** Returns the `initial_resource_versions` for a type. Delta only. Default: none. */
   readonly initial?: (typeUrl: string) => Readonly<Record<string, string>>;
-  /** Ask for a type only when the one before was answered, so that it is plain which one ends a stream. Default: false. */
+  /**
+   * Whether to wait for a response before requesting the next type, which reveals the type that
+   * makes a server end the stream. Default: false.
+   */
   readonly oneByOne?: boolean;
 }
 
-/** One request to write. */
+/** A request to write. */
 export type AdsRequest =
   | { readonly variant: "sotw"; readonly message: Partial<DiscoveryRequest> }
   | { readonly variant: "delta"; readonly message: Partial<DeltaDiscoveryRequest> };
 
-/** What a response says besides its resources. */
+/** The fields of a response other than its resources. */
 export interface AdsResponseHead {
   readonly type: string;
   readonly nonce: string;
@@ -47,69 +54,68 @@ export interface AdsResponseHead {
   readonly version: string;
 }
 
-/** What a response is to the client. */
+/** The classification of a response. */
 export type AdsReceived =
-  /** To be judged, then settled. */
+  /** The caller must validate the response and then call `settle`. */
   | { readonly kind: "response"; readonly type: string; readonly first: boolean }
-  /** Of a type that was never asked for: nothing is answered. */
+  /** The type was never requested. No reply is sent. */
   | { readonly kind: "unasked"; readonly type: string }
-  /** It cannot be answered by the rules of the protocol; the stream should end with this message. */
+  /** The response violates the protocol. The caller should end the stream with this message. */
   | { readonly kind: "unfit"; readonly message: string };
 
-/** What is known of one type, for status. */
+/** The state of one type, for status. */
 export interface AdsTypeStatus {
   readonly type: string;
-  /** Number of names asked for; absent: all. */
+  /** The number of subscribed names. Absent for a wildcard subscription. */
   readonly names?: number;
-  /** Whether the request was made. */
+  /** Whether the type has been requested. */
   readonly asked: boolean;
-  /** Whether any response came. */
+  /** Whether any response has arrived. */
   readonly answered: boolean;
-  /** Version of the last response that was accepted. */
+  /** The version of the last accepted response. */
   readonly version?: string;
-  /** Whether a response waits for its verdict. */
+  /** Whether a response is awaiting validation. */
   readonly pending: boolean;
   readonly acks: number;
   readonly nacks: number;
-  /** Why the last response refused was refused; at most 2,000 characters. */
+  /** The message of the last NACK, truncated to 2,000 characters. */
   readonly lastNack?: string;
 }
 
-/** Longest reason that is kept. Characters. */
+/** A stored NACK message is truncated to this many characters. */
 const REASON_KEPT = 2000;
 
-/** One type of one stream. */
 interface Subscription {
   readonly typeUrl: string;
-  /** Asked for by name; undefined: all there are. */
+  /** The subscribed names, or undefined for a wildcard subscription. */
   names: readonly string[] | undefined;
-  /** The names that the server was told last. */
+  /** The names last sent to the server. */
   told: readonly string[] | undefined;
   asked: boolean;
   answered: boolean;
-  /** Whether its answer is no longer waited for. */
+  /** Whether the client has stopped waiting for the first response. */
   passed: boolean;
-  /** Of the last response accepted; empty before any. */
+  /** The version of the last accepted response. Empty before the first. */
   version: string;
-  /** Of the last response that got its verdict; empty before any. */
+  /** The nonce of the last settled response. Empty before the first. */
   nonce: string;
-  /** By nonce, versions of responses without a verdict. */
+  /** The versions of unsettled responses, by nonce. */
   readonly pending: Map<string, string>;
   acks: number;
   nacks: number;
   lastNack: string | undefined;
 }
 
-/** A verdict that is due. */
+/** A queued ACK or NACK. */
 interface Answer {
   readonly subscription: Subscription;
-  /** What the answer says is held: the version accepted, or the one accepted before. */
+  /** The version to report: the new one in an ACK, the last accepted one in a NACK. */
   readonly version: string;
   readonly nonce: string;
   readonly error: Status | undefined;
 }
 
-/** One ADS stream on which we are the client. */
+/** The client-side state machine of one ADS stream. */
 export class AdsClientMachine {
   readonly #options: AdsClientOptions;
   readonly #subscriptions = new Map<string, Subscription>();
@@ -121,7 +127,7 @@ export class AdsClientMachine {
     for (const type of options.types) this.ask(type);
   }
 
-  /** Asks for a further type, after the others. One that is asked for already stays as it is. */
+  /** Subscribes to another type, requested after the existing ones. Ignores a duplicate. */
   ask(type: AdsType): void {
     if (this.#subscriptions.has(type.typeUrl)) return;
     const { typeUrl, names } = type;
@@ -142,24 +148,27 @@ export class AdsClientMachine {
   }
 
   /**
-   * Asks for these names of a type from now on, in place of those before; for nothing, where there are
-   * none. Throws a TypeError for a type that is not asked for by name.
+   * Replaces the subscribed names of a type. An empty list unsubscribes from all of them. Throws a
+   * TypeError if the type is not subscribed to by name.
    */
   rename(typeUrl: string, names: readonly string[]): void {
     const subscription = this.#subscriptions.get(typeUrl);
     if (subscription?.names === undefined) {
-      throw new TypeError(`${quote(typeUrl)} is not asked for by name`);
+      throw new TypeError(`${quote(typeUrl)} is not subscribed to by name`);
     }
     subscription.names = names;
   }
 
-  /** The next request, if one is due; it counts as sent. Answers go before types not asked for yet. */
+  /**
+   * Returns the next request, if one is due, and marks it as sent. ACKs and NACKs go before new
+   * subscriptions.
+   */
   next(): AdsRequest | undefined {
     const answer = this.#answers.shift();
     if (answer !== undefined) return this.#answer(answer);
     for (const subscription of this.#subscriptions.values()) {
       if (!subscription.asked) {
-        if (subscription.names?.length === 0) continue; // to name none would be to ask for all
+        if (subscription.names?.length === 0) continue; // an empty list would be a wildcard
         return this.#open(subscription);
       }
       const renamed = this.#renamed(subscription);
@@ -171,19 +180,24 @@ export class AdsClientMachine {
     return undefined;
   }
 
-  /** Stops waiting for an answer to what was asked, so that the next type can be; for {@link AdsClientOptions.oneByOne}. */
+  /**
+   * Stops waiting for outstanding responses, so that the next type can be requested. See
+   * {@link AdsClientOptions.oneByOne}.
+   */
   goOn(): void {
     for (const subscription of this.#subscriptions.values()) {
       if (subscription.asked) subscription.passed = true;
     }
   }
 
-  /** Whether the server has been asked for this type. */
+  /** Whether this type has been requested from the server. */
   hasAsked(type: string): boolean {
     return this.#subscriptions.get(type)?.asked === true;
   }
 
-  /** Takes the head of a response. One that is a `response` must be settled. */
+  /**
+   * Handles a response header. If the result is `response`, the caller must call {@link settle}.
+   */
   receive({ type, nonce, version }: AdsResponseHead): AdsReceived {
     const subscription = this.#subscriptions.get(type);
     if (subscription === undefined || !subscription.asked) return { kind: "unasked", type };
@@ -196,12 +210,15 @@ export class AdsClientMachine {
     return { kind: "response", type, first };
   }
 
-  /** Gives the verdict on a response: its ACK is due or, with an error, its NACK. Throws a TypeError where no such response waits. */
+  /**
+   * Queues the ACK for a response, or a NACK if `error` is given. Throws a TypeError if no such
+   * response is pending.
+   */
   settle(type: string, nonce: string, error?: Status): void {
     const subscription = this.#subscriptions.get(type);
     const version = subscription?.pending.get(nonce);
     if (subscription === undefined || version === undefined) {
-      throw new TypeError(`no response ${quote(nonce)} of ${quote(type)} waits for a verdict`);
+      throw new TypeError(`no pending response with nonce ${quote(nonce)} for ${quote(type)}`);
     }
     subscription.pending.delete(nonce);
     subscription.nonce = nonce;
@@ -215,7 +232,7 @@ export class AdsClientMachine {
     this.#answers.push({ subscription, version: subscription.version, nonce, error });
   }
 
-  /** Each type, in the order in which they are asked for. */
+  /** Returns the status of each type, in request order. */
   status(): AdsTypeStatus[] {
     return [...this.#subscriptions.values()].map((subscription) => ({
       type: subscription.typeUrl,
@@ -246,13 +263,13 @@ export class AdsClientMachine {
     };
   }
 
-  /** The request that tells other names, if one is due. */
+  /** Returns the request that updates the subscribed names, if they have changed. */
   #renamed(subscription: Subscription): AdsRequest | undefined {
     const { typeUrl, names, told = [], version, nonce, pending } = subscription;
     if (names === undefined || sameNames(names, told)) return undefined;
     const { variant } = this.#options;
     if (variant === "sotw") {
-      // With its nonce this would accept a response that waits for its verdict; the answer says the names too.
+      // Wait for the pending response to be settled. Its ACK or NACK carries the new names anyway.
       if (pending.size > 0) return undefined;
       subscription.told = names;
       const message = { versionInfo: version, resourceNames: names, typeUrl, responseNonce: nonce };

@@ -1,5 +1,7 @@
 /**
- * xDS v3, delta: `DeltaAggregatedResources` (protocols.md section 3).
+ * The server side of delta xDS v3 (`DeltaAggregatedResources`).
+ *
+ * See https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
  *
  * @module
  */
@@ -12,8 +14,8 @@ import type { Subscription } from "../subscription.ts";
 import { dynamicParameters, type Failure, type MachineOptions } from "../subscriptions.ts";
 
 /**
- * One delta ADS stream. A request changes what is subscribed to whatever its nonce; the nonce only
- * tells whether it answers the pending push as well.
+ * The state machine of one delta ADS stream. Subscription changes apply regardless of the nonce,
+ * which only decides whether the request also ACKs or NACKs the pending push.
  */
 export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
   readonly #node = new NodeCheck();
@@ -54,20 +56,22 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
   }
 }
 
-/** The first request of a type: it says what the client holds from an earlier stream. */
+/**
+ * Handles the first request for a type, which lists the client's resources from an earlier stream.
+ */
 function open(request: DeltaDiscoveryRequest, subscription: Subscription): Event[] {
   subscription.incremental = true;
   subscription.startEmpty();
   subscription.tell(request.initialResourceVersions);
   if (request.resourceNamesSubscribe.length === 0) subscription.interest.addLegacyWildcard();
-  // A client that asks for everything waits for an answer, be it empty (cases D6).
+  // A wildcard client waits for a first response, even an empty one.
   if (subscription.interest.wildcard) subscription.demand();
   return [{ kind: "opened", type: request.typeUrl }];
 }
 
 function answer(request: DeltaDiscoveryRequest, subscription: Subscription): Event[] {
   const { responseNonce: nonce, typeUrl: type } = request;
-  if (nonce === "") return []; // spontaneous: only the subscription changes (cases D7)
+  if (nonce === "") return []; // spontaneous request: only changes the subscription
   if (nonce !== subscription.pendingNonce) return [{ kind: "stale", type, nonce }];
   return [subscription.settle(request.errorDetail)];
 }
@@ -79,13 +83,13 @@ function subscribe(request: DeltaDiscoveryRequest, subscription: Subscription): 
     if (name === WILDCARD && interest.wildcard) {
       if (grown) subscription.demand();
     } else {
-      subscription.sendAgain(name); // even if the client has it (cases D2, D10)
+      subscription.sendAgain(name); // even if the client already has it
     }
   }
   let shrunk = false;
   for (const name of request.resourceNamesUnsubscribe) {
     if (!interest.remove(name)) continue;
-    // Still asked for by the wildcard, and the client cannot know whether the wildcard has it.
+    // The wildcard is still active, and the client cannot know whether it covers this name.
     if (interest.has(name)) subscription.confirm(name);
     else shrunk = true;
   }

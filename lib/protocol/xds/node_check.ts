@@ -1,20 +1,20 @@
 /**
- * Who a client says it is: asked of its first request, not of later ones.
+ * Checks that an xDS client identifies itself.
  *
  * @module
  */
 import type { Node } from "../../wire/messages.ts";
 import type { Failure } from "../subscriptions.ts";
 
-/** Holds an xDS client to saying its node id in its first request (cases P26). */
+/** Requires a node id in the first request of a stream. Later requests may omit it. */
 export class NodeCheck {
   #known = false;
 
-  /** An error if this is the first request and has no node id. */
+  /** Returns an error if this is the first request and it has no node id. */
   check(node: Node | undefined): Failure | undefined {
     if (this.#known) return undefined;
     if (node === undefined || node.id === "") {
-      const message = "the first request of a stream must say who sends it: node.id is empty";
+      const message = "node.id is required in the first request of a stream";
       return { ok: false, code: "INVALID_ARGUMENT", message };
     }
     this.#known = true;

@@ -1,5 +1,5 @@
 /**
- * A resolver that knows one type alone: what a service beside ADS serves.
+ * A resolver for the single-type discovery services, such as CDS and EDS.
  *
  * @module
  */
@@ -7,7 +7,10 @@ import { XDS_TYPES, type XdsType, xdsTypeByUrl } from "../../model/xds_type.ts";
 import { quote } from "../quote.ts";
 import type { Resolver } from "../resolve.ts";
 
-/** Resolves this type as `inner` does; any other is refused with the service that serves it. */
+/**
+ * Returns a resolver that delegates `type` to `inner`. It rejects other types with a message that
+ * names the right service.
+ */
 export function oneTypeResolver(inner: Resolver, type: XdsType): Resolver {
   return {
     resolve(typeUrl) {
@@ -15,8 +18,9 @@ export function oneTypeResolver(inner: Resolver, type: XdsType): Resolver {
         const found = inner.resolve(typeUrl);
         return found.kind === "served" ? { ...found, type: { ...found.type, alone: true } } : found;
       }
-      const message = `type URL ${quote(typeUrl)} is not that of ${type.service}, which serves ` +
-        `${type.typeUrl} alone; ${elsewhere(typeUrl)}`;
+      const message =
+        `type URL ${quote(typeUrl)} is not served by ${type.service}, which serves only ` +
+        `${type.typeUrl}; ${elsewhere(typeUrl)}`;
       return { kind: "unsupported", message };
     },
   };
@@ -24,7 +28,7 @@ export function oneTypeResolver(inner: Resolver, type: XdsType): Resolver {
 
 function elsewhere(typeUrl: string): string {
   const right = xdsTypeByUrl(typeUrl);
-  if (right !== undefined) return `ask ${right.service} for it, or AggregatedDiscoveryService`;
+  if (right !== undefined) return `use ${right.service} or AggregatedDiscoveryService`;
   const names = XDS_TYPES.map(({ shortName }) => shortName).join(", ");
-  return `AggregatedDiscoveryService serves other types than those of ${names}`;
+  return `use AggregatedDiscoveryService for types other than ${names}`;
 }

@@ -1,7 +1,6 @@
 /**
- * What each kind of client is served under which type URL: Istio's kinds to everyone, the xDS types of
- * a client view to Envoys, gRPC and Dubbo, by the rules that each of them goes by (protocols.md
- * sections 3 to 6).
+ * Resolves xDS type URLs by client kind. Every client can request Istio kinds. Envoy, gRPC and
+ * Dubbo clients also get the xDS types of a client view, each with its own protocol rules.
  *
  * @module
  */
@@ -19,24 +18,30 @@ import { Collection } from "../../snapshot/collection.ts";
 import { quote } from "../quote.ts";
 import { type Resolution, type Resolver, type ServedType, typeUrlResolver } from "../resolve.ts";
 
-/** Kinds of clients that a view is made for. */
+/** The client kinds that are served a view. */
 type ViewKind = Exclude<ClientKind, "istio">;
 
-/** How a Dubbo client gets answers that it can live with (protocols.md section 6). */
+/** Workarounds for Dubbo's xDS client. */
 export interface DubboAnswers {
-  /** The resource for a name that is asked for and does not exist, else the client starts over for ever. */
+  /**
+   * Returns an empty resource for a name that does not exist. Without one, the client retries
+   * forever.
+   */
   empty(type: XdsTypeName, name: string): Resource;
   /**
-   * A route configuration as it is answered at the `opening`th time that it is asked for anew, 2 or
-   * more, streams before counted in: it must differ from the one before or the client hangs.
+   * Returns the route configuration to send for the `opening`th subscription (2 or more, counting
+   * earlier streams). It must differ from the previous response, or the client hangs.
    */
   variant(routes: Resource, opening: number): Resource;
 }
 
-/** Makes the resolver of one stream; `kind` is asked whenever a type is asked for the first time. */
+/** Creates the resolver for one stream. `kind` is called on the first request for each type. */
 export type XdsResolvers = (kind: () => ClientKind) => Resolver;
 
-/** Makes resolvers of type URLs, one for each stream, that share everything made from nothing. */
+/**
+ * Returns a factory of per-stream resolvers. They share their empty collections, and so the diffs
+ * from them.
+ */
 export function xdsResolvers(dubbo: DubboAnswers): XdsResolvers {
   const byKind = tables(dubbo);
   const istio = typeUrlResolver();
@@ -56,12 +61,12 @@ export function xdsResolvers(dubbo: DubboAnswers): XdsResolvers {
 }
 
 /**
- * How often a type may be asked for anew on one stream before the next stream is answered as this one
- * was: a client may break off between two answers that must differ, and come back for the second.
+ * The number of openings reserved for each stream before its variants overlap the next stream's.
+ * Variants must differ across streams because a client may reconnect between two responses.
  */
 const OPENINGS = 3;
 
-/** What each kind of client is served, by type URL. */
+/** The served types of each client kind, by type URL. */
 type Tables = Readonly<Record<ViewKind, ReadonlyMap<string, ServedType>>>;
 
 function tables(dubbo: DubboAnswers): Tables {
@@ -99,10 +104,10 @@ function served(
 ): ServedType {
   return {
     xds: name,
-    // Missing in a view that is made for another kind of client: then nothing is known of it.
+    // Undefined in a view built for another client kind.
     collection: (snapshot) => snapshot.collections.get(name),
     nothing,
-    wildcard: wildcard && kind !== "grpc", // a gRPC client names what it wants (cases P8)
+    wildcard: wildcard && kind !== "grpc", // gRPC clients always subscribe by name
     complete: wildcard,
     sparse: name === "ClusterLoadAssignment" && kind !== "dubbo",
     priority: XDS_TYPES.findIndex((type) => type.typeUrl === typeUrl),
@@ -117,17 +122,17 @@ function served(
 }
 
 function notForIstio(typeUrl: string): string {
-  return `type URL ${quote(typeUrl)} is not served on this stream, which counts as an istiod's: ` +
-    "its node says GENERATOR=api, a rule of `peers` says `as: istio`, or a type of Istio's was " +
-    "asked for first. An istiod gets Istio's own types; whoever wants clusters, endpoints, " +
-    "listeners and routes needs a rule of `peers` with `as: envoy`, `as: grpc` or `as: dubbo`, " +
-    "and no GENERATOR=api in its node";
+  return `type URL ${quote(typeUrl)} is not served on this stream, which is treated as istiod ` +
+    "because its node has GENERATOR=api, a `peers` rule has `as: istio`, or it requested an " +
+    "Istio type first; istiod is served only Istio types. To get clusters, endpoints, " +
+    "listeners and routes, add a `peers` rule with `as: envoy`, `as: grpc` or `as: dubbo` " +
+    "and remove GENERATOR=api from the node";
 }
 
 function unsupported(typeUrl: string, kind: ViewKind): string {
   const xds = XDS_TYPES.map((type) => `${type.typeUrl} (${type.shortName})`).join(", ");
-  const what = `this client counts as ${kind}: served are ${xds}, and to whoever asks for them ` +
-    `Istio's types, each in a ${MCP_RESOURCE_TYPE_URL}, ${MESH_CONFIG_TYPE_URL} always empty`;
-  if (typeUrl === "") return `a request must say its type_url; ${what}`;
+  const what = `this client is treated as ${kind}; supported types: ${xds}, ` +
+    `Istio types (wrapped in ${MCP_RESOURCE_TYPE_URL}) and ${MESH_CONFIG_TYPE_URL} (always empty)`;
+  if (typeUrl === "") return `type_url is required; ${what}`;
   return `type URL ${quote(typeUrl)} is not served here; ${what}`;
 }

@@ -1,5 +1,7 @@
 /**
- * xDS v3, state of the world: `StreamAggregatedResources` (protocols.md sections 2 and 3).
+ * The server side of state-of-the-world xDS v3 (`StreamAggregatedResources`).
+ *
+ * See https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
  *
  * @module
  */
@@ -11,8 +13,8 @@ import type { Subscription } from "../subscription.ts";
 import { dynamicParameters, type MachineOptions } from "../subscriptions.ts";
 
 /**
- * One state-of-the-world ADS stream. Every request holds all names of its type, so a stale one can be
- * ignored: the client's answer to the newer push brings the names again.
+ * The state machine of one state-of-the-world ADS stream. Stale requests can be ignored because
+ * every request lists all names of its type: the client's reply to the newer push repeats them.
  */
 export class SotwMachine extends Machine<DiscoveryRequest> {
   readonly #node = new NodeCheck();
@@ -37,7 +39,7 @@ export class SotwMachine extends Machine<DiscoveryRequest> {
   #take(request: DiscoveryRequest, subscription: Subscription, created: boolean): Event[] {
     const { responseNonce: nonce, typeUrl: type } = request;
     const events: Event[] = [];
-    // Before the first push of a type no nonce can be ours: it is of an earlier stream (cases P12, M1).
+    // A nonce received before the first push of a type comes from an earlier stream.
     if (nonce === "" || subscription.lastNonce === undefined) {
       subscription.reopen();
       if (created || nonce === "") events.push({ kind: "opened", type });
@@ -49,7 +51,7 @@ export class SotwMachine extends Machine<DiscoveryRequest> {
     }
     const { grown, shrunk } = subscription.interest.replace(request.resourceNames);
     if (shrunk) subscription.restrict();
-    // What is asked for by name and is not there shows by its absence in an answer.
+    // The client needs a response to learn that a newly subscribed resource does not exist.
     if (grown && subscription.served.complete) subscription.demand();
     this.subscriptions.wake(subscription);
     return events;

@@ -1,34 +1,34 @@
 /**
- * Responses that cannot be answered by the rules of ADS.
+ * Detects ADS responses that the client cannot ACK or NACK.
  *
  * @module
  */
 import { quote } from "../quote.ts";
 
-/** Longest nonce or version that is kept and repeated. Characters. */
+/** Maximum length of a nonce or version, in characters. Both are stored and echoed back. */
 const LONGEST_TOKEN = 4096;
 
-/** Most responses of one type that may wait for their verdicts, or for their answers to be written. */
+/** Maximum number of responses per type that are unsettled or whose reply is not yet written. */
 const MOST_PENDING = 100;
 
-/** Of one type, what decides. */
+/** The outstanding responses of one type. */
 export interface Unanswered {
   readonly typeUrl: string;
-  /** By nonce, versions of responses without a verdict. */
+  /** The versions of unsettled responses, by nonce. */
   readonly pending: ReadonlyMap<string, string>;
-  /** Answers that were not written yet. */
+  /** The number of ACKs and NACKs not yet written. */
   readonly due: number;
 }
 
-/** Why a response of this nonce and version cannot be answered, if it cannot. */
+/** Returns the reason why a response cannot be acknowledged, or undefined if it can. */
 export function unfit(
   { typeUrl, pending, due }: Unanswered,
   nonce: string,
   version: string,
 ): string | undefined {
-  const what = `the response of ${quote(typeUrl)}`;
+  const what = `response for ${quote(typeUrl)}`;
   if (nonce === "") {
-    return `${what} has no nonce, so nothing can be answered that is not a new request`;
+    return `${what} has no nonce and cannot be acknowledged`;
   }
   if (nonce.length > LONGEST_TOKEN) {
     return `${what} has a nonce of more than ${LONGEST_TOKEN} characters`;
@@ -36,9 +36,9 @@ export function unfit(
   if (version.length > LONGEST_TOKEN) {
     return `${what} has a version of more than ${LONGEST_TOKEN} characters`;
   }
-  if (pending.has(nonce)) return `${what} has the nonce ${quote(nonce)} of one not answered yet`;
+  if (pending.has(nonce)) return `${what} reuses the nonce ${quote(nonce)} of a pending response`;
   if (pending.size + due >= MOST_PENDING) {
-    return `${MOST_PENDING} responses of ${quote(typeUrl)} came without waiting for an answer`;
+    return `server sent ${MOST_PENDING} responses for ${quote(typeUrl)} without waiting for an ACK`;
   }
   return undefined;
 }
