@@ -28,8 +28,7 @@ function withheld(inner: Resolver, collection: string, served: readonly string[]
   const unknown = inner.resolve(collection === "" ? "" : NOBODYS);
   if (unknown.kind === "served") return unknown;
   if (collection === "") return unknown;
-  const message = `collection ${
-    quote(collection)
-  } is not served to this sink; allowed collections: ${served.join(", ")}`;
+  const message = `collection ${quote(collection)} is not served to this sink; ` +
+    `allowed collections: ${served.join(", ")}`;
   return { kind: "unsupported", message };
 }

@@ -146,10 +146,8 @@ function unsupportedTypeUrl(typeUrl: string): string {
 
 function servedTypeUrls(): string {
   const urls = KINDS.flatMap((k) => k.versions.map((v) => `${k.group}/${v}/${k.kind}`));
-  return `supported types: ${
-    urls.join(", ")
-  }; other *.istio.io types and ${MESH_CONFIG_TYPE_URL} ` +
-    "return an empty set";
+  return `supported types: ${urls.join(", ")}; ` +
+    `other *.istio.io types and ${MESH_CONFIG_TYPE_URL} return an empty set`;
 }
 
 function unsupportedCollection(collection: string): string {

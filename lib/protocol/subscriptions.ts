@@ -99,10 +99,8 @@ export class Subscriptions {
     if (characters > limits.characters) {
       return exhausted(
         "names",
-        `names in one subscription to ${
-          quote(type)
-        } total ${characters} characters; the limit is ` +
-          `${limits.characters} are remembered`,
+        `names in one subscription to ${quote(type)} total ${characters} characters; ` +
+          `the limit is ${limits.characters}`,
       );
     }
     return undefined;

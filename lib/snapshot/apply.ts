@@ -1,5 +1,6 @@
 /**
- * From what a load changed to the next snapshot, which shares with the last one all that stayed.
+ * Applies the changes from a config load to a snapshot. The result shares all unchanged data with
+ * the previous snapshot.
  *
  * @module
  */
@@ -10,28 +11,33 @@ import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
 import { makeSnapshot, NO_MANIFESTS, type Snapshot } from "./snapshot.ts";
 
-/** Kinds under which a load lists its services and manifests, which are no Istio objects. */
+/**
+ * Pseudo-kinds under which a load lists its services and manifests, which are not Istio objects.
+ */
 const SERVICE = "Service";
 const MANIFEST = "Manifest";
 
-/** Options of {@link applyChanges}. */
 export interface ApplyOptions {
-  /** The changes hold everything there is: what they do not name is gone. */
+  /** Whether the changes are the complete state, so that unlisted resources are removed. */
   readonly full: boolean;
 }
 
-/** Resources of one step: about a millisecond's work. */
+/** Resources processed per step, about one millisecond of work. */
 const STEP = 250;
 
 /**
- * `base` with these changes and settings; `base` itself where that changes nothing.
- * Throws RangeError or TypeError on changes that do not fit together: a bug of who made them.
+ * Returns `base` with the changes and settings applied, or `base` itself if nothing changes. Throws
+ * a RangeError or TypeError if the changes are inconsistent, which indicates a bug in their
+ * producer.
  */
 export function applyChanges(...what: Parameters<typeof applyingChanges>): Snapshot {
   return runThrough(applyingChanges(...what));
 }
 
-/** {@link applyChanges} in steps; a small change is one. Quickest where names are sorted: a step then touches few leaves. */
+/**
+ * Like {@link applyChanges}, but yields between steps. A small change takes one step. Sorted names
+ * are fastest, because each step then touches few leaves.
+ */
 export function* applyingChanges(
   base: Snapshot,
   changes: readonly CollectionChange[],
@@ -39,7 +45,9 @@ export function* applyingChanges(
   { full }: ApplyOptions,
 ): Generator<void, Snapshot> {
   const byKind = new Map(changes.map((change) => [change.kind, change]));
-  if (byKind.size < changes.length) throw new TypeError("a kind was changed twice in one load");
+  if (byKind.size < changes.length) {
+    throw new TypeError("duplicate kind in the changes of one load");
+  }
   function* patch(kind: string, before: Collection): Generator<void, Collection> {
     const change = byKind.get(kind);
     byKind.delete(kind);
@@ -59,18 +67,20 @@ export function* applyingChanges(
   for (const [kind, before] of base.collections) collections.set(kind, yield* patch(kind, before));
   const services = yield* patch(SERVICE, base.services);
   const manifests = yield* patch(MANIFEST, base.manifests ?? NO_MANIFESTS);
-  if (byKind.size > 0) throw new TypeError(`unknown kinds changed: ${[...byKind.keys()]}`);
+  if (byKind.size > 0) throw new TypeError(`changes contain unknown kinds: ${[...byKind.keys()]}`);
   const some = manifests.size === 0 ? {} : { manifests };
   const next = makeSnapshot({ collections, services, ...some, settings });
   return next.id === base.id ? base : next;
 }
 
-/** The resources of a change, a step's at a time; their bytes are views of its buffer. */
+/** Yields the resources of a change, one step at a time. Their bytes are views into its buffer. */
 function* unpack(
   { kind, names, versions, lengths, bytes }: CollectionChange,
 ): Iterable<Resource[]> {
   if (Math.min(versions.length, lengths.length) < names.length) {
-    throw new RangeError(`a change of ${kind} has ${names.length} names, but less of the rest`);
+    throw new RangeError(
+      `change to ${kind} has ${names.length} names but fewer versions or lengths`,
+    );
   }
   let at = 0;
   for (let from = 0; from < names.length; from += STEP) {
@@ -79,11 +89,13 @@ function* unpack(
     ));
   }
   if (at !== bytes.length) {
-    throw new RangeError(`a change of ${kind} has ${bytes.length} bytes, its lengths sum to ${at}`);
+    throw new RangeError(
+      `change to ${kind} has ${bytes.length} bytes but its lengths sum to ${at}`,
+    );
   }
 }
 
-/** Names in the collection that are not among these. */
+/** Returns the names in the collection that are not in `names`. */
 function others(collection: Collection, names: readonly string[] = []): string[] {
   if (collection.size === 0) return [];
   const named = new Set(names);

@@ -1,26 +1,31 @@
 /**
- * The hub: holds the published snapshot and tells those who asked when another takes its place.
- * Publishing never waits for anyone.
+ * Holds the published snapshot and notifies subscribers when it is replaced. Publishing never
+ * waits.
  *
  * @module
  */
 import type { Cause } from "../model/cause.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** A published snapshot and when what it says was first seen to change. */
+/** A published snapshot with its metadata. */
 export interface Publication {
   readonly snapshot: Snapshot;
-  /** Milliseconds since the epoch at which the change was noticed; latency of ACKs counts from here. */
+  /**
+   * The time the change was detected, in milliseconds since the epoch. ACK latency is measured from
+   * it.
+   */
   readonly changedAt: number;
-  /** Why it was published, as far as that is known. */
+  /** The causes of the publication, if known. */
   readonly causes?: readonly Cause[];
-  /** As a wave is served it: counts the contents that this wave was given. */
+  /**
+   * The sequence number of this content within its wave. Set only when served through a rollout.
+   */
   readonly step?: number;
-  /** Where this holds what the wave has parked: the same without that. */
+  /** The same publication without the wave's parked changes. Set only if this one includes them. */
   readonly sound?: Publication;
 }
 
-/** Called with each publication, synchronously, in the order of subscribing. Must not throw. */
+/** Called synchronously with each publication, in subscription order. Must not throw. */
 export type Subscriber = (publication: Publication) => void;
 
 /** Holds the published snapshot. Nothing is served before the first publication. */
@@ -28,23 +33,23 @@ export class SnapshotCache {
   #current: Publication | undefined;
   readonly #subscribers = new Set<Subscriber>();
 
-  /** What is published, if anything was. */
+  /** The current publication, if any. */
   get current(): Publication | undefined {
     return this.#current;
   }
 
-  /** What is published: without a rollout in between, every wave gets that. */
+  /** Returns the publication for a wave. Without a rollout, every wave gets the current one. */
   of(_wave: number): Publication | undefined {
     return this.#current;
   }
 
-  /** Makes this the published snapshot and tells every subscriber. */
+  /** Replaces the current publication and notifies every subscriber. */
   publish(publication: Publication): void {
     this.#current = publication;
     for (const subscriber of [...this.#subscribers]) subscriber(publication);
   }
 
-  /** Calls `subscriber` at each publication from now on, until disposed. */
+  /** Calls `subscriber` on each later publication until the result is disposed. */
   subscribe(subscriber: Subscriber): Disposable {
     this.#subscribers.add(subscriber);
     return { [Symbol.dispose]: () => void this.#subscribers.delete(subscriber) };

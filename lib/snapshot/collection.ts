@@ -1,10 +1,10 @@
 /**
- * A collection: every resource of one kind at one moment, sorted by name, immutable.
+ * An immutable set of resources of one kind, sorted by name.
  *
- * It is a list of leaves. A leaf ends after a name whose own hash says so, never by count, so the cut
- * is a function of the names alone: two collections with equal content have equal leaves, whichever
- * way they came to be (another instance, a restart, a thousand patches). From that follow a content
- * hash made of leaf hashes, a diff that skips equal leaves, and a patch that touches what it changes.
+ * A collection is a list of leaves with content-defined boundaries: the hash of a name decides
+ * whether a leaf ends after it. Collections with equal content therefore have equal leaves, across
+ * instances, restarts and any sequence of patches. This lets the content hash be built from leaf
+ * hashes, a diff skip equal leaves, and a patch rebuild only the leaves it changes.
  *
  * @module
  */
@@ -12,16 +12,16 @@ import type { Resource } from "../model/resource.ts";
 import { encodeResources, type Format } from "../wire/compose.ts";
 import { contentHash } from "../wire/hash.ts";
 
-/** Resources a leaf holds on average; a power of two. */
+/** The average number of resources per leaf. Must be a power of two. */
 const LEAF = 128;
 
-/** A run of consecutive resources with its hash and, once asked for, its bytes in each format. */
+/** A run of consecutive resources, with its hash and a lazily cached encoding for each format. */
 class Leaf {
   readonly resources: readonly Resource[];
-  /** Of its last resource. */
+  /** The name of the last resource. */
   readonly name: string;
   readonly hash: string;
-  /** Bytes of the resources themselves. */
+  /** The total size of the resources, without framing. */
   readonly byteLength: number;
   readonly #encoded = new Map<Format, Uint8Array>();
 
@@ -44,21 +44,21 @@ class Leaf {
   }
 }
 
-/** What turns one collection into another. Names in `changed` are new or have another version. */
+/** The changes from one collection to another. `changed` holds added and updated resources. */
 export interface Diff {
   readonly from: Collection;
   readonly to: Collection;
   readonly changed: readonly Resource[];
   readonly removed: readonly string[];
-  /** Whether this name, one of `changed`, is new. */
+  /** Whether a name in `changed` was added rather than updated. */
   adds(name: string): boolean;
-  /** The changed resources as the repeated field of a response; laid out once, shared. */
+  /** Returns the changed resources encoded as a response's repeated field. The result is cached. */
   pieces(format: Format): readonly Uint8Array[];
 }
 
-/** Every resource of one kind at one moment. Immutable, structurally shared. */
+/** An immutable set of resources of one kind. Patched copies share unchanged leaves. */
 export class Collection {
-  /** `type_url` of the Any that holds a resource in an xDS response. */
+  /** The `type_url` of the Any that wraps each resource in an xDS response. */
   readonly anyType: string;
   readonly #leaves: readonly Leaf[];
   readonly #diffs = new WeakMap<Collection, Diff>();
@@ -71,32 +71,30 @@ export class Collection {
     this.#leaves = leaves;
   }
 
-  /** A collection without resources. */
   static empty(anyType: string): Collection {
     return new Collection(anyType, []);
   }
 
-  /** A collection of these resources, in any order; of two with one name the later stays. */
+  /** Creates a collection from resources in any order. The last of several with one name wins. */
   static of(anyType: string, resources: Iterable<Resource>): Collection {
     return Collection.empty(anyType).patch(resources, []);
   }
 
-  /** Number of resources. */
+  /** The number of resources. */
   get size(): number {
     return this.#size ??= this.#leaves.reduce((sum, leaf) => sum + leaf.resources.length, 0);
   }
 
-  /** Bytes of all resources: about the size of a full response. */
+  /** The total size of the resources, which approximates the size of a full response. */
   get byteLength(): number {
     return this.#byteLength ??= this.#leaves.reduce((sum, leaf) => sum + leaf.byteLength, 0);
   }
 
-  /** Content hash over the sorted (name, version) pairs: equal content, equal version. */
+  /** A content hash of the sorted (name, version) pairs. Equal content has an equal version. */
   get version(): string {
     return this.#version ??= contentHash(this.#leaves.map((leaf) => leaf.hash));
   }
 
-  /** The resource of this name. */
   get(name: string): Resource | undefined {
     const leaf = this.#leaves[lowerBound(this.#leaves, name)];
     if (leaf === undefined) return undefined;
@@ -104,20 +102,23 @@ export class Collection {
     return resource?.name === name ? resource : undefined;
   }
 
-  /** The resources, by name. */
+  /** Iterates over the resources in name order. */
   *[Symbol.iterator](): IterableIterator<Resource> {
     for (const leaf of this.#leaves) yield* leaf.resources;
   }
 
-  /** Every resource as the repeated field of a response, in shared pieces. */
+  /** Returns all resources encoded as a response's repeated field, in shared chunks. */
   pieces(format: Format): readonly Uint8Array[] {
     return this.#leaves.map((leaf) => leaf.encoded(format, this.anyType));
   }
 
-  /** The collection with these resources put in and these names taken out; itself where that changes nothing. */
+  /**
+   * Returns a collection with `changed` upserted and `removed` deleted, or this one if nothing
+   * changes.
+   */
   patch(changed: Iterable<Resource>, removed: Iterable<string>): Collection {
     if (this.#leaves.length === 0 && Array.isArray(changed) && isAscending(changed)) {
-      // As they come out of a store.
+      // Fast path for sorted input, such as resources read from the store.
       if (changed.length === 0) return this;
       const cutter = new Cutter();
       cutter.add(changed);
@@ -135,12 +136,18 @@ export class Collection {
     return new Collection(this.anyType, patchLeaves(this.#leaves, real));
   }
 
-  /** The collection with these names as they are in `to`: gone where that lacks them, or is absent. */
+  /**
+   * Returns a collection with `names` reset to their state in `to`. They are removed if `to` lacks
+   * them or is undefined.
+   */
   revert(names: readonly string[], to: Collection | undefined): Collection {
     return this.patch(names.flatMap((name) => to?.get(name) ?? []), names);
   }
 
-  /** What turns `from` into this; made once and kept as long as both are. */
+  /**
+   * Returns the changes from `from` to this collection. The result is cached while both are
+   * reachable.
+   */
   diff(from: Collection): Diff {
     let diff = this.#diffs.get(from);
     if (diff === undefined) {
@@ -194,7 +201,7 @@ class ResourceDiff implements Diff {
   }
 
   pieces(format: Format): readonly Uint8Array[] {
-    // From nothing, every resource changes: the collection's own pieces are those bytes already.
+    // A diff from empty contains every resource, so reuse the collection's own encoding.
     if (this.from.size === 0) return this.to.pieces(format);
     let pieces = this.#encoded.get(format);
     if (pieces === undefined) {
@@ -207,7 +214,9 @@ class ResourceDiff implements Diff {
   }
 }
 
-/** Walks leaves resource by resource; `leaf` is set only where a whole leaf is still ahead. */
+/**
+ * Iterates over the resources of a list of leaves. `leaf` is defined only at the start of a leaf.
+ */
 class Cursor {
   #leaf = 0;
   #index = 0;
@@ -234,10 +243,10 @@ class Cursor {
 
 type Edit = readonly [name: string, resource: Resource | undefined];
 
-/** Cuts resources, given in their order, into leaves. */
+/** Splits sorted resources into leaves. */
 class Cutter {
   readonly #leaves: Leaf[] = [];
-  /** Of a leaf whose end is not reached yet. */
+  /** The resources of the unfinished leaf. */
   #open: Resource[] = [];
 
   add(resources: readonly Resource[]): void {
@@ -247,13 +256,13 @@ class Cutter {
     }
   }
 
-  /** Takes a leaf over as it is, unless the one before has lost its end. */
+  /** Reuses a leaf, unless the previous leaf lost its boundary and must absorb it. */
   keep(leaf: Leaf): void {
     if (this.#open.length === 0) this.#leaves.push(leaf);
     else this.add(leaf.resources);
   }
 
-  /** Ends the open leaf; gives all so far. */
+  /** Closes the unfinished leaf and returns all leaves so far. */
   end(): Leaf[] {
     if (this.#open.length > 0) this.#leaves.push(new Leaf(this.#open));
     this.#open = [];
@@ -261,7 +270,7 @@ class Cutter {
   }
 }
 
-/** Leaves with sorted edits applied. */
+/** Returns the leaves with the sorted edits applied. */
 function patchLeaves(leaves: readonly Leaf[], edits: readonly Edit[]): Leaf[] {
   const cutter = new Cutter();
   let at = 0;
@@ -279,7 +288,7 @@ function isAscending(resources: readonly Resource[]): boolean {
   return resources.every(({ name }, at) => at === 0 || resources[at - 1]!.name < name);
 }
 
-/** Index of the first edit past `last`. */
+/** Returns the index of the first edit whose name sorts after `last`. */
 function upTo(edits: readonly Edit[], from: number, last: string): number {
   while (from < edits.length && edits[from]![0] <= last) from++;
   return from;
@@ -297,7 +306,10 @@ function merge(resources: readonly Resource[], edits: readonly Edit[]): Resource
   return out;
 }
 
-/** FNV-1a with a final mix, on UTF-16 code units: a leaf ends after one name in {@link LEAF}. */
+/**
+ * Whether a leaf ends after this name, which is true for one name in {@link LEAF_SIZE}. Uses FNV-1a
+ * over UTF-16 code units with a final mix.
+ */
 function endsLeaf(name: string): boolean {
   let hash = 0x811c9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
@@ -305,7 +317,7 @@ function endsLeaf(name: string): boolean {
   return ((hash ^ (hash >>> 13)) & (LEAF - 1)) === 0;
 }
 
-/** Index of the first item whose name is not below `name`. */
+/** Returns the index of the first item whose name is not less than `name`. */
 function lowerBound(items: readonly { readonly name: string }[], name: string): number {
   let low = 0;
   let high = items.length;

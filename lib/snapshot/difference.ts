@@ -1,6 +1,7 @@
 /**
- * How the content of two snapshots differs, and a snapshot with such a difference undone. Content is
- * what peers can get: resources, the records that views are made of, and the settings that shape views.
+ * Compares the content of two snapshots and reverts the difference. Content is everything that
+ * affects peers: resources, the records that views are built from, and the settings that shape
+ * views.
  *
  * @module
  */
@@ -12,27 +13,27 @@ import { makeSnapshot, NO_MANIFESTS, NO_ORIGINS, type Snapshot } from "./snapsho
 const SERVICES = "services";
 const MANIFESTS = "manifests";
 
-/** The settings that are content: what Envoys and proxyless clients get depends on them. */
+/** Returns the settings that affect what Envoy and proxyless clients are served. */
 export function viewSettings({ envoy, defaults }: Settings): Pick<Settings, "envoy" | "defaults"> {
   return { envoy, defaults };
 }
 
-/** Whether every peer would get the same of both. */
+/** Whether both snapshots serve the same content to every peer. */
 export function sameContent(a: Snapshot, b: Snapshot): boolean {
   if (a.id === b.id) return true;
   return sameViewSettings(a, b) &&
     partsOf(a).every((part) => partOf(a, part).version === partOf(b, part).version);
 }
 
-/** What was added, changed and removed on the way from one snapshot to another. */
+/** The additions, updates and removals between two snapshots. */
 export class Difference {
   readonly #from: Snapshot;
   readonly #to: Snapshot;
-  /** By kind, and of services and manifests. */
+  /** The changed names for each kind, and for services and manifests. */
   readonly #names: ReadonlyMap<string, readonly string[]>;
   readonly #settings: boolean;
 
-  /** Costs what differs. */
+  /** Takes time proportional to the size of the difference. */
   constructor(from: Snapshot, to: Snapshot) {
     this.#from = from;
     this.#to = to;
@@ -45,16 +46,19 @@ export class Difference {
     );
   }
 
-  /** For people: `Kind namespace/name` of each resource, and `settings` where those of views differ. */
+  /**
+   * Returns display labels: `Kind namespace/name` for each resource, plus `settings` if the view
+   * settings differ.
+   */
   labels(): string[] {
     const of = (part: string, kind = part) => this.#names.get(part)!.map((one) => `${kind} ${one}`);
     const resources = [...this.#to.collections.keys()].flatMap((kind) => of(kind));
-    // Aliases, say, are in no resource.
+    // Some service fields, such as aliases, appear in no resource.
     const shown = resources.length > 0 ? resources : of(SERVICES, "service");
     return this.#settings ? [...shown, "settings"] : shown;
   }
 
-  /** Whether a later snapshot has every one of these changes still, as it was made. */
+  /** Whether a later snapshot still contains all of these changes, unmodified. */
   standsIn(later: Snapshot): boolean {
     if (this.#settings && !sameViewSettings(this.#to, later)) return false;
     return this.#names.entries().every(([part, names]) => {
@@ -63,7 +67,7 @@ export class Difference {
     });
   }
 
-  /** A later snapshot without these changes, with all its others. */
+  /** Returns a later snapshot with these changes reverted and its other changes kept. */
   undoneIn(later: Snapshot): Snapshot {
     const from = this.#from;
     const undo = (part: string) =>

@@ -1,5 +1,5 @@
 /**
- * Counts what a change takes away from a mesh.
+ * Counts the resources that a change removes from a mesh.
  *
  * @module
  */
@@ -7,14 +7,14 @@ import type { Resource } from "../model/resource.ts";
 import { type Labels, readEndpointSource, readWorkloadLabels } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";
 
-/** Removals this close together count as one loss. Milliseconds. */
+/** Removals within this many milliseconds count as one loss. */
 export const LOSS_WINDOW = 60_000;
 
 type Collections = ReadonlyMap<string, Collection>;
 
 /**
- * The number of lost resources by kind; kinds without a loss are left out. A resource is lost when it is
- * removed, and a ServiceEntry also when it loses all its endpoints, listed or selected.
+ * Returns the number of lost resources by kind, omitting kinds with no losses. A resource is lost
+ * if it is removed. A ServiceEntry is also lost if it loses all its endpoints, inline or selected.
  */
 export function countLosses(before: Collections, after: Collections): ReadonlyMap<string, number> {
   const losses = new Map<string, number>();
@@ -45,17 +45,20 @@ function countEmptied(before: Collections, after: Collections): number {
   return count;
 }
 
-/** The WorkloadEntries of a set. They are indexed on first use, which most changes avoid. */
+/**
+ * The WorkloadEntries of a set of collections. They are indexed on first use, which most changes
+ * avoid.
+ */
 class Workloads {
   readonly #entries: Collection | undefined;
-  /** By namespace and label. */
+  /** The labels of the entries, indexed by namespace and label. */
   #index: Map<string, Labels[]> | undefined;
 
   constructor(collections: Collections) {
     this.#entries = collections.get("WorkloadEntry");
   }
 
-  /** Whether an entry of `before` is gone or lacks one of its labels. */
+  /** Whether an entry of `before` was removed or lost one of its labels. */
   dropsLabelsOf(before: Workloads): boolean {
     const old = before.#entries;
     if (old === undefined || old.size === 0) return false;
@@ -66,7 +69,10 @@ class Workloads {
     });
   }
 
-  /** Whether the selector of `service` matches an entry in its namespace. An empty one matches none. */
+  /**
+   * Whether the selector of `service` matches an entry in its namespace. An empty selector matches
+   * none.
+   */
   includes(service: Resource, selector: Labels | undefined): boolean {
     if (!selector?.size) return false;
     const index = this.#index ??= this.#buildIndex();

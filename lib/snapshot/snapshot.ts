@@ -1,5 +1,5 @@
 /**
- * A snapshot: everything at one moment, immutable. Snapshots share what did not change.
+ * Snapshots of the complete configuration. They are immutable and share unchanged data.
  *
  * @module
  */
@@ -11,44 +11,54 @@ import type { Settings } from "../model/settings.ts";
 import { contentHash } from "../wire/hash.ts";
 import { Collection } from "./collection.ts";
 
-/** Everything at one moment. */
+/** The resources, services, manifests and settings at one point in time. */
 export interface Snapshot {
-  /** Content hash over all collections, services and settings: equal wherever these are, and after a restart. */
+  /**
+   * A content hash of the collections, services, manifests and settings. Stable across instances
+   * and restarts.
+   */
   readonly id: string;
-  /** By Kubernetes kind (`ServiceEntry`); every kind of the table is there, empty or not. */
+  /**
+   * Resources by Kubernetes kind, such as `ServiceEntry`. Every known kind is present, even if
+   * empty.
+   */
   readonly collections: ReadonlyMap<string, Collection>;
-  /** ServiceRecords as JSON, named `namespace/name`: what views are made of. Never on the wire. */
+  /**
+   * ServiceRecords as JSON, named `namespace/name`. Views are built from them. Never sent to peers.
+   */
   readonly services: Collection;
-  /** ManifestRecords as JSON, named `Kind namespace/name`. Never on the wire. Absent: there are none. */
+  /**
+   * ManifestRecords as JSON, named `Kind namespace/name`. Never sent to peers. Absent if there are
+   * none.
+   */
   readonly manifests?: Collection;
   readonly settings: Settings;
   /**
-   * Which source gave each resource that is not our own, by kind: the `version` of an entry is the
-   * source's name. It decides who goes on having what after a restart. No peer gets it, and it is no
-   * part of the id. Absent: there are no other sources.
+   * The source of each non-local resource, by kind. An entry's `version` holds the source name.
+   * Used to restore ownership after a restart. Not sent to peers and not part of the id. Absent if
+   * there are no remote sources.
    */
   readonly origins?: ReadonlyMap<string, Collection>;
 }
 
-/** What a snapshot is made of. */
 export type SnapshotParts = Omit<Snapshot, "id">;
 
-/** `anyType` of the collection of services, which never reaches a wire. */
+/** The `anyType` of the services collection. Never sent to peers. */
 export const SERVICES_ANY_TYPE = "pinnace/Service";
 
-/** `anyType` of the collection of manifests, which never reaches a wire. */
+/** The `anyType` of the manifests collection. Never sent to peers. */
 export const MANIFESTS_ANY_TYPE = "pinnace/Manifest";
 
-/** `anyType` of the collections of origins, which never reach a wire either. */
+/** The `anyType` of the origins collections. Never sent to peers. */
 export const ORIGINS_ANY_TYPE = "pinnace/Origin";
 
-/** What stands for the manifests of a snapshot that has none. */
+/** The default for a snapshot without manifests. */
 export const NO_MANIFESTS: Collection = Collection.empty(MANIFESTS_ANY_TYPE);
 
-/** What stands for the origins of a kind that no other source gives. */
+/** The default for a kind without resources from remote sources. */
 export const NO_ORIGINS: Collection = Collection.empty(ORIGINS_ANY_TYPE);
 
-/** A snapshot of these parts, with its id. */
+/** Creates a snapshot and computes its id. */
 export function makeSnapshot(parts: SnapshotParts): Snapshot {
   const id = contentHash([
     ...KINDS.flatMap(({ kind }) => [kind, parts.collections.get(kind)!.version]),
@@ -56,11 +66,11 @@ export function makeSnapshot(parts: SnapshotParts): Snapshot {
     ...(parts.manifests === undefined ? [] : [parts.manifests.version]),
     canonicalJson(parts.settings),
   ]);
-  // Last, so that the id of a snapshot spread into `parts` cannot take its place.
+  // `id` comes last so that it overrides the id of a snapshot spread into `parts`.
   return { ...parts, id };
 }
 
-/** A snapshot without resources or services. */
+/** Creates a snapshot without resources or services. */
 export function emptySnapshot(settings: Settings): Snapshot {
   return makeSnapshot({
     collections: new Map(
@@ -71,7 +81,7 @@ export function emptySnapshot(settings: Settings): Snapshot {
   });
 }
 
-/** Content hash of a named set of collections by kind; kinds without resources do not count. */
+/** Returns the content hash of a named set of collections. Empty kinds are ignored. */
 export function collectionsId(name: string, collections: ReadonlyMap<string, Collection>): string {
   const kinds = [...collections].filter(([, { size }]) => size > 0)
     .sort(([a], [b]) => (a < b ? -1 : 1));
@@ -79,8 +89,8 @@ export function collectionsId(name: string, collections: ReadonlyMap<string, Col
 }
 
 /**
- * What a snapshot has of our own configuration, by kind: what no other source gave, or, where that is
- * not known, the resources that its services and manifests are the record of.
+ * Returns the resources that come from the local configuration, by kind. Uses `origins` if present,
+ * and otherwise keeps the resources that the snapshot's services and manifests account for.
  */
 export function ownCollections(
   { collections, services, manifests, origins }: Snapshot,
@@ -101,7 +111,7 @@ export function ownCollections(
   }));
 }
 
-/** Names of the objects of a kind that our own services become. */
+/** Returns the names of the resources of one kind that the local services generate. */
 function namesOfServices(kind: string, services: Collection): ReadonlySet<string> {
   const own = OWN_KINDS.find((one) => one === kind);
   if (own === undefined) return new Set();
@@ -109,14 +119,14 @@ function namesOfServices(kind: string, services: Collection): ReadonlySet<string
   const decoder = new TextDecoder();
   return new Set(
     Array.from(services).flatMap(({ bytes }) => {
-      // Our own store's, which checks what it reads.
+      // The cast is safe because the store verifies what it reads.
       const { service } = JSON.parse(decoder.decode(bytes)) as ServiceRecord;
       return ownNames(service)[own].map((name) => `${service.namespace}/${name}`);
     }),
   );
 }
 
-/** Number of resources over all collections. */
+/** Returns the total number of resources in all collections. */
 export function resourceCount(snapshot: Snapshot): number {
   let count = 0;
   for (const collection of snapshot.collections.values()) count += collection.size;

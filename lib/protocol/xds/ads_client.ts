@@ -269,7 +269,8 @@ export class AdsClientMachine {
     if (names === undefined || sameNames(names, told)) return undefined;
     const { variant } = this.#options;
     if (variant === "sotw") {
-      // Wait for the pending response to be settled. Its ACK or NACK carries the new names anyway.
+      // A request sent now could be taken as an ACK of the pending response. The real ACK or NACK
+      // carries the new names anyway.
       if (pending.size > 0) return undefined;
       subscription.told = names;
       const message = { versionInfo: version, resourceNames: names, typeUrl, responseNonce: nonce };

@@ -1,25 +1,24 @@
 /**
- * The hosts of a ServiceEntry as it is served: read from its bytes, once for each resource.
+ * Extracts the hosts of an encoded ServiceEntry, decoding each resource once.
  *
  * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 
-/** Hosts, made to be compared. */
+/** The hosts of an entry, normalized for comparison. */
 export interface EntryHosts {
-  /** In small letters, sorted, each once. A wildcard is a text like any other. */
+  /** Lower-cased, sorted and deduplicated. Wildcards are compared as plain strings. */
   readonly hosts: readonly string[];
-  /** Equal where the hosts are. */
+  /** Equal for entries with equal hosts. */
   readonly key: string;
 }
 
 const NO_HOSTS: EntryHosts = { hosts: [], key: "" };
 
-/** Weak: what is known of a resource goes with it. */
 const known = new WeakMap<Resource, EntryHosts>();
 
-/** The hosts of a resource that is a ServiceEntry; none where its bytes cannot be decoded. */
+/** Returns the hosts of a ServiceEntry resource, or none if it cannot be decoded. */
 export function hostsOf(resource: Resource): EntryHosts {
   let found = known.get(resource);
   if (found === undefined) {

@@ -1,5 +1,5 @@
 /**
- * An entry that contends for its hosts.
+ * A ServiceEntry's claim to its hosts.
  *
  * @module
  */
@@ -7,12 +7,11 @@ import { type EntryHosts, hostsOf } from "./entry_hosts.ts";
 import { namespaceOf } from "./limits.ts";
 import type { Offer } from "./offer.ts";
 
-/** An entry that contends for its hosts; one for each name. */
+/** A ServiceEntry that competes for its hosts. There is one claim per resource name. */
 export interface HostClaim extends Offer, EntryHosts {
   readonly namespace: string;
 }
 
-/** An offer, with what it contends for. */
 export function hostClaimOf(offer: Offer): HostClaim {
   return { ...offer, ...hostsOf(offer.resource), namespace: namespaceOf(offer.resource.name) };
 }

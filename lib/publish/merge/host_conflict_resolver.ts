@@ -1,10 +1,15 @@
 /**
- * Who has a host that entries of several parts name. An entry that has all its hosts leads; one that
- * wants a host of another part's leader is out, or gives that leader its endpoints.
+ * Picks the owner of each host that ServiceEntries from several sources claim. An entry that wins
+ * all its hosts is a leader. An entry that shares a host with another source's leader is a
+ * follower: it is either not served, or its endpoints are merged into the leader.
  *
- * Our own entries lead always. Of others, those that want a host of an entry where their source has no
- * say go last; then those that have their hosts already keep them; then the order of the parts and of
- * the names counts. Within one part equal hosts are that part's own affair.
+ * Local entries always lead. Other entries are ranked by these criteria, in order:
+ *
+ * 1. Overreaching entries rank last (see {@link HostIndex.overreaches}).
+ * 2. Entries that already own their hosts keep them.
+ * 3. Source order, then resource name.
+ *
+ * Entries from the same source never conflict with each other.
  *
  * @module
  */
@@ -25,37 +30,42 @@ import {
 import type { Offer, Part } from "./offer.ts";
 import type { Refusal } from "./refusal.ts";
 
-/** How hosts are kept apart. */
 export interface HostContestOptions {
   readonly merge: MergeMode;
-  /** Who may fill what. Of a change there {@link HostConflictResolver.relimit} is to be told. */
+  /**
+   * The namespaces that each source may write to. Call {@link HostConflictResolver.updateLimits}
+   * after changing them.
+   */
   readonly limits: Limits;
   readonly bounds?: MergeBounds;
 }
 
-/** What was under a name before a change. */
+/** The state of a resource name before a change. */
 interface Before {
   readonly contender: HostClaim | undefined;
   readonly led: boolean;
   readonly overreached: boolean;
 }
 
-/** Keeps hosts apart. Work for a change is in proportion to the entries that it puts in, or out, of their hosts. */
+/**
+ * Resolves host conflicts incrementally. The cost of a change is proportional to the number of
+ * entries that gain or lose hosts.
+ */
 export class HostConflictResolver {
   readonly #index: HostIndex;
   readonly #limits: Limits;
   readonly #bounds: MergeBounds;
   readonly #contenders = new Map<string, HostClaim>();
   readonly #byKey = new Map<string, Set<HostClaim>>();
-  /** Those that want a host of an entry where their source has no say. */
+  /** The claims for which {@link HostIndex.overreaches} is true. */
   readonly #overreaching = new Set<HostClaim>();
-  /** Names of entries that are not served, in the order in which they came to be that. */
+  /** The names of the entries that are not served, oldest rejection first. */
   readonly #refused = new Set<string>();
-  /** By key; where merging is wanted and someone might be merged. */
+  /** Merge groups by host key. A group exists only if merging is enabled and it has a follower. */
   readonly #groups = new Map<string, MergeGroup>();
-  /** What changed since the last {@link resolve}. */
+  /** The previous state of each name changed since the last {@link resolve}. */
   readonly #before = new Map<string, Before>();
-  /** Keys of groups that are to be looked at anew. */
+  /** The keys of the groups to recompute. */
   readonly #stale = new Set<string>();
   #mode: MergeMode;
 
@@ -66,24 +76,24 @@ export class HostConflictResolver {
     this.#index = new HostIndex(limits);
   }
 
-  /** How many entries are not served. */
+  /** The number of entries that are not served. */
   get refused(): number {
     return this.#refused.size;
   }
 
-  /** Entries that are not served, in the order in which they came to be that; at most `limit`. */
+  /** Returns up to `limit` entries that are not served, oldest rejection first. */
   refusals(limit: number): readonly Refusal[] {
     return Array.from(this.#refused.values().take(limit), (name) => this.#refusal(name));
   }
 
-  /** Forgets everything; these, all of one part, lead. */
+  /** Clears all state and makes the offers leaders. They must all come from one source. */
   reset(offers: Iterable<Offer>): void {
     const all = [this.#contenders, this.#byKey, this.#overreaching, this.#refused, this.#groups];
     for (const each of [...all, this.#before, this.#stale, this.#index]) each.clear();
     for (const offer of offers) this.#add(hostClaimOf(offer), true);
   }
 
-  /** This, or nothing, is what the parts offer under a name from now on; {@link resolve} tells what follows. */
+  /** Sets or removes the offer for a name. Takes effect on the next {@link resolve}. */
   put(name: string, offer: Offer | undefined): void {
     const was = this.#contenders.get(name);
     if (was !== undefined && was.part === offer?.part && was.resource === offer.resource) return;
@@ -96,7 +106,7 @@ export class HostConflictResolver {
     if (offer !== undefined) this.#add(hostClaimOf(offer), false);
   }
 
-  /** What becomes of hosts that are contested; {@link resolve} tells what follows. */
+  /** Sets the merge mode. Takes effect on the next {@link resolve}. */
   setMode(mode: MergeMode): void {
     if (mode === this.#mode) return;
     this.#mode = mode;
@@ -105,7 +115,9 @@ export class HostConflictResolver {
     }
   }
 
-  /** A part may fill other namespaces from now on; {@link resolve} tells what follows. */
+  /**
+   * Records that a source's allowed namespaces changed. Takes effect on the next {@link resolve}.
+   */
   relimit(part: Part): void {
     for (const contender of this.#contenders.values()) {
       if (contender.part !== part) continue;
@@ -115,8 +127,9 @@ export class HostConflictResolver {
   }
 
   /**
-   * What is served under each name where that may have changed; undefined: nothing. `served` is what was
-   * served before a restart: where it is given, it decides who has a host, not who has it now.
+   * Returns the resource to serve, or undefined for none, for each name that may have changed.
+   * `served` is the collection served before a restart. If given, it decides host ownership instead
+   * of the current leaders.
    */
   resolve(served?: Collection): ReadonlyMap<string, Resource | undefined> {
     const ranking = new HostRanking(
@@ -155,7 +168,7 @@ export class HostConflictResolver {
     if (equal?.size === 0) this.#byKey.delete(contender.key);
   }
 
-  /** Sees who wants, since the last time or no longer, a host of an entry where it has no say. */
+  /** Requeues the claims whose rank is affected because they started or stopped overreaching. */
   #watchReach(ranking: HostRanking): void {
     for (const name of this.#before.keys()) {
       const contender = this.#contenders.get(name);
@@ -171,7 +184,7 @@ export class HostConflictResolver {
     }
   }
 
-  /** Whether what is known of it changes. */
+  /** Updates the overreaching flag of a claim. Returns true if it changed. */
   #reach(contender: HostClaim): boolean {
     const overreaches = this.#index.overreaches(contender);
     if (overreaches === this.#overreaching.has(contender)) return false;
@@ -189,7 +202,10 @@ export class HostConflictResolver {
     if (!isAsStrong) ranking.release(was);
   }
 
-  /** Everyone who shares contested hosts with what changed, and so on, is to be decided; gives those who led. */
+  /**
+   * Demotes and requeues every claim that is transitively connected to a change by contested hosts.
+   * Returns the former leaders.
+   */
   #unseat(ranking: HostRanking): ReadonlySet<HostClaim> {
     const now = [...this.#before.keys()].flatMap((name) => this.#contenders.get(name) ?? []);
     const left = [...this.#before.values()].flatMap(({ contender }) => contender?.hosts ?? []);
@@ -202,7 +218,11 @@ export class HostConflictResolver {
     return had;
   }
 
-  /** The least goes first: our own; then who has all contested hosts already, has some of them, has none. */
+  /**
+   * Returns the rank of a claim, where lower wins. Local entries come first, then entries that
+   * already own all, some or none of their contested hosts. Overreaching entries follow in the same
+   * order.
+   */
   #strength(contender: HostClaim, served: Collection | undefined): number {
     const { part, resource: { name, version } } = contender;
     if (part.order === 0) return 0;
@@ -225,7 +245,7 @@ export class HostConflictResolver {
     return kept.length === contested.length ? 1 : kept.length > 0 ? 2 : 3;
   }
 
-  /** What follows from who leads now. */
+  /** Updates the rejections and merge groups after ranking, and returns the changes to serve. */
   #settle(decided: ReadonlySet<HostClaim>): ReadonlyMap<string, Resource | undefined> {
     const results = new Map<string, Resource | undefined>();
     const subjects = new Set(decided);
@@ -249,7 +269,7 @@ export class HostConflictResolver {
     return results;
   }
 
-  /** Merges who can be merged, among those of equal hosts. The rest is refused. */
+  /** Merges the compatible entries with this host key and rejects the other followers. */
   #regroup(key: string, results: Map<string, Resource | undefined>): void {
     const before = this.#groups.get(key);
     const isWanted = this.#mode === "endpoints";
@@ -269,7 +289,7 @@ export class HostConflictResolver {
       if (group?.merged.has(follower)) this.#refused.delete(follower.resource.name);
       else this.#refused.add(follower.resource.name);
     }
-    // Who had the others' endpoints until now is by itself again.
+    // Reset the previous leader to its own endpoints.
     if (before !== undefined && this.#isThere(before.leader)) {
       results.set(before.leader.resource.name, before.leader.resource);
     }

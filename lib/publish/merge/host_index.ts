@@ -1,5 +1,6 @@
 /**
- * Who names which host, who of them leads, and who reaches beyond its namespaces by that.
+ * Indexes claims by host, and tracks which claims lead and which overreach their source's
+ * namespaces.
  *
  * @module
  */
@@ -7,27 +8,30 @@ import type { HostClaim } from "./host_claim.ts";
 import type { Limits } from "./limits.ts";
 import type { Part } from "./offer.ts";
 
-/** The entries of one part that name one host. */
+/** The claims of one source to one host. */
 export class Share {
   readonly leaders: Set<HostClaim> = new Set();
   readonly followers: Set<HostClaim> = new Set();
-  /** How many of these are in namespaces that another part may not fill; for each limited one of this host, unless 0. */
+  /**
+   * For each other restricted source that claims the host, the number of these claims in namespaces
+   * that it may not write to. Zero counts are omitted.
+   */
   readonly outside: Map<Part, number> = new Map();
 
-  /** All of them. */
+  /** Yields the leaders, then the followers. */
   *members(): Iterable<HostClaim> {
     yield* this.leaders;
     yield* this.followers;
   }
 }
 
-/** Everyone who names a host. */
+/** All claims to one host, by source. */
 export type Sharers = ReadonlyMap<Part, Share>;
 
-/** Contenders by their hosts. Who is put in leads nothing until told to. */
+/** An index of claims by host. A claim is a follower until it is marked as a leader. */
 export class HostIndex {
   readonly #limits: Limits;
-  /** Most hosts are named once. */
+  /** Most hosts have a single claim, which is stored without a map. */
   readonly #byHost = new Map<string, HostClaim | Map<Part, Share>>();
   readonly #leaders = new Set<HostClaim>();
   readonly #touched = new Set<Share>();
@@ -36,12 +40,10 @@ export class HostIndex {
     this.#limits = limits;
   }
 
-  /** Forgets everyone. */
   clear(): void {
     for (const each of [this.#byHost, this.#leaders, this.#touched]) each.clear();
   }
 
-  /** Puts a contender in. */
   add(contender: HostClaim, leads = false): void {
     if (leads) this.#leaders.add(contender);
     for (const host of contender.hosts) {
@@ -57,7 +59,6 @@ export class HostIndex {
     }
   }
 
-  /** Takes a contender out. */
   delete(contender: HostClaim): void {
     this.#leaders.delete(contender);
     for (const host of contender.hosts) {
@@ -67,12 +68,12 @@ export class HostIndex {
     }
   }
 
-  /** Whether it has its hosts. */
+  /** Whether the claim owns its hosts. */
   leads(contender: HostClaim): boolean {
     return this.#leaders.has(contender);
   }
 
-  /** Says whether it has its hosts. */
+  /** Marks the claim as a leader or a follower. */
   lead(contender: HostClaim, leads: boolean): void {
     if (leads === this.leads(contender)) return;
     if (leads) this.#leaders.add(contender);
@@ -88,18 +89,18 @@ export class HostIndex {
     }
   }
 
-  /** Who names a host, where that is more than one. */
+  /** Returns the claims to a host by source, or undefined if the host has had at most one claim. */
   sharers(host: string): Sharers | undefined {
     const at = this.#byHost.get(host);
     return at instanceof Map ? at : undefined;
   }
 
-  /** Whether several parts name it. */
+  /** Whether several sources claim the host. */
   isContested(host: string): boolean {
     return (this.sharers(host)?.size ?? 0) > 1;
   }
 
-  /** Someone of another part who has one of the contender's hosts. */
+  /** Returns a leader from another source that owns one of the claim's hosts, and that host. */
   holder({ hosts, part }: HostClaim): { host: string; leader: HostClaim } | undefined {
     for (const host of hosts) {
       for (const [other, { leaders }] of this.sharers(host) ?? []) {
@@ -111,8 +112,8 @@ export class HostIndex {
   }
 
   /**
-   * Whether it wants a host of an entry in a namespace that its own part may not fill, while that entry's
-   * part may fill the namespace of this one.
+   * Whether the claim shares a host with an entry in a namespace that the claim's source may not
+   * write to, while that entry's source may write to the claim's namespace.
    */
   overreaches({ hosts, part, namespace }: HostClaim): boolean {
     if (!this.#limits.isLimited(part.name)) return false;
@@ -124,7 +125,10 @@ export class HostIndex {
     });
   }
 
-  /** These, who names these hosts, and who shares a contested host with one of them, and so on. */
+  /**
+   * Returns the given claims, the claims that share the given hosts, and every claim transitively
+   * connected to those by a contested host.
+   */
   field(contenders: Iterable<HostClaim>, hosts: Iterable<string>): ReadonlySet<HostClaim> {
     const field = new Set(contenders);
     const done = new Set<string>();
@@ -136,21 +140,23 @@ export class HostIndex {
       }
     };
     for (const host of hosts) addSharers(host);
-    // What is added to a set while it is gone through is gone through as well.
+    // Iterating over a Set also visits the items added during the iteration.
     for (const { hosts } of field) {
       for (const host of hosts) if (this.isContested(host)) addSharers(host);
     }
     return field;
   }
 
-  /** Shares of which some may overreach, or no longer, since this was asked last. */
+  /**
+   * Returns the groups whose claims may have started or stopped overreaching since the last call.
+   */
   takeTouched(): readonly Share[] {
     const touched = [...this.#touched];
     this.#touched.clear();
     return touched;
   }
 
-  /** Counts anew what is outside of the namespaces of the contender's part, which have changed. */
+  /** Recounts `outside` for the claim's hosts after its source's allowed namespaces changed. */
   relimit({ hosts, part }: HostClaim): void {
     for (const host of hosts) {
       const sharers = this.sharers(host);

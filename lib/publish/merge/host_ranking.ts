@@ -1,6 +1,5 @@
 /**
- * Decides who has which hosts after a change: the strongest claim first, and only where the change
- * reaches.
+ * Reassigns hosts after a change, strongest claim first, visiting only the affected claims.
  *
  * @module
  */
@@ -10,8 +9,9 @@ import { compareOffers, type Part } from "./offer.ts";
 import { SortedQueue } from "./sorted_queue.ts";
 
 /**
- * One decision. Who meets no stronger leader of another part leads. That is worked out for those added
- * and for whom that frees or takes a host, each once: whoever is stronger has been decided before.
+ * One ranking pass. A claim leads unless it shares a host with a stronger leader from another
+ * source. The pass covers the added claims and those that gain or lose a host as a result. Each is
+ * decided once, because all stronger claims are decided before it.
  */
 export class HostRanking {
   readonly #index: HostIndex;
@@ -19,27 +19,33 @@ export class HostRanking {
   readonly #strengths = new Map<HostClaim, number>();
   readonly #added = new Set<HostClaim>();
   readonly #queue: SortedQueue<HostClaim>;
-  /** Whose followers have all been added. */
+  /** The groups whose followers have all been queued. */
   readonly #spread = new Set<Share>();
-  /** Of whom it was said anew whether they lead. */
+  /** The claims whose leader status this pass changed. */
   readonly changed = new Set<HostClaim>();
   #batch: HostClaim[] = [];
 
-  /** `strengthOf`: the least goes first; asked once for each contender, before it is decided. */
+  /**
+   * `rankOf` returns a claim's rank, where lower wins. It is called once per claim, before the
+   * claim is decided.
+   */
   constructor(index: HostIndex, strengthOf: (contender: HostClaim) => number) {
     this.#index = index;
     this.#strengthOf = strengthOf;
     this.#queue = new SortedQueue((a, b) => this.#compare(a, b));
   }
 
-  /** Someone is to be decided. */
+  /** Queues a claim to be decided. */
   add(contender: HostClaim): void {
     if (this.#added.has(contender)) return;
     this.#added.add(contender);
     this.#batch.push(contender);
   }
 
-  /** One of this part has these hosts no longer, or no longer as safely: those who want them are to be decided. */
+  /**
+   * Queues other sources' followers for these hosts, because the owner lost them or dropped in
+   * rank.
+   */
   release({ part, hosts }: { readonly part: Part; readonly hosts: readonly string[] }): void {
     for (const host of hosts) {
       for (const [other, share] of this.#index.sharers(host) ?? []) {
@@ -50,7 +56,7 @@ export class HostRanking {
     }
   }
 
-  /** Decides. */
+  /** Decides all queued claims. */
   run(): void {
     while (true) {
       for (const contender of this.#batch) this.#strength(contender);
@@ -76,7 +82,10 @@ export class HostRanking {
     if (!leads) this.release(contender);
   }
 
-  /** Those of other parts who lead with one of its hosts; undefined where one of them is stronger. */
+  /**
+   * Returns the leaders from other sources that share a host with the claim, or undefined if one of
+   * them outranks it.
+   */
   #weakerHolders(contender: HostClaim): Iterable<HostClaim> | undefined {
     const weaker = new Set<HostClaim>();
     for (const host of contender.hosts) {

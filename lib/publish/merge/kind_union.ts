@@ -1,5 +1,5 @@
 /**
- * The union of what several parts have of one kind.
+ * Merges the resources of one kind from several sources.
  *
  * @module
  */
@@ -11,17 +11,16 @@ import { HostConflictResolver, type HostContestOptions } from "./host_conflict_r
 import type { Offer, Part } from "./offer.ts";
 import type { Refusal } from "./refusal.ts";
 
-/** How a kind is united. */
 export interface KindUnionOptions {
-  /** What becomes of contested hosts; absent: the kind has none. */
+  /** Options for resolving host conflicts. Absent if the kind has no hosts. */
   readonly hosts?: HostContestOptions;
 }
 
-/** A name that several parts offer. */
+/** A resource name that several sources offer. */
 export interface NameContest {
   readonly name: string;
   readonly holder: Offer;
-  /** Whose resource of this name is left out. */
+  /** The offers that are ignored. */
   readonly others: readonly Offer[];
 }
 
@@ -32,12 +31,15 @@ interface Share {
 
 const NOTHING = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
-/** Unites one kind. Where only one part has any of it, that part's collection is the union and nothing is looked at. */
+/**
+ * The union of one kind. If only one source has resources of the kind, its collection is used as
+ * is, without being inspected.
+ */
 export class KindUnion {
-  /** In the order of the parts; none is empty. */
+  /** The non-empty collections, in source order. */
   #shares: readonly Share[] = [];
   #collection = NOTHING;
-  /** Who has a name that several offer. */
+  /** The winning source of each contested name. */
   readonly #holders = new Map<string, Part>();
   readonly #hosts: HostConflictResolver | undefined;
 
@@ -45,27 +47,27 @@ export class KindUnion {
     this.#hosts = hosts && new HostConflictResolver(hosts);
   }
 
-  /** What is served. */
+  /** The merged collection. */
   get collection(): Collection {
     return this.#collection;
   }
 
-  /** How many names several parts offer. */
+  /** The number of names that several sources offer. */
   get contestedNames(): number {
     return this.#holders.size;
   }
 
-  /** Names that several parts offer. */
+  /** Returns the names that several sources offer. */
   contested(): IterableIterator<string> {
     return this.#holders.keys();
   }
 
-  /** How many entries are not served since another's has one of their hosts. */
+  /** The number of entries that are not served because another source owns one of their hosts. */
   get contestedHosts(): number {
     return this.#hosts?.refused ?? 0;
   }
 
-  /** Names that several parts offer; at most `limit`. */
+  /** Returns up to `limit` name conflicts. */
   nameContests(limit: number): readonly NameContest[] {
     return Array.from(this.#holders.entries().take(limit), ([name, part]) => {
       const offers = this.#offers(name);
@@ -74,18 +76,21 @@ export class KindUnion {
     });
   }
 
-  /** Entries that are not served for their hosts; at most `limit`. */
+  /** Returns up to `limit` entries that are not served because of a host conflict. */
   refusals(limit: number): readonly Refusal[] {
     return this.#hosts?.refusals(limit) ?? [];
   }
 
-  /** Whose resource is served under a name. */
+  /** Returns the source whose resource is served under a name. */
   owner(name: string): Part | undefined {
     if (this.#collection.get(name) === undefined) return undefined;
     return this.#holders.get(name) ?? this.#offers(name)[0]?.part;
   }
 
-  /** What a part has from now on. `served` is what was served before a restart, as long as that decides. */
+  /**
+   * Replaces a source's collection. `served` is the collection served before a restart, passed for
+   * as long as it decides ownership.
+   */
   set(part: Part, next: Collection, served?: Collection): void {
     const before = this.#shares.find((share) => share.part === part)?.collection ?? NOTHING;
     if (next === before || (next.size === 0 && before.size === 0)) return;
@@ -100,21 +105,21 @@ export class KindUnion {
     this.#change(names, part, served);
   }
 
-  /** What becomes of contested hosts from now on. */
+  /** Sets the merge mode and applies it. */
   setMerge(merge: MergeMode): void {
     if (this.#hosts === undefined) return;
     this.#hosts.setMode(merge);
     if (this.#shares.length > 1) this.#patch(this.#hosts.resolve());
   }
 
-  /** A part may fill other namespaces from now on. */
+  /** Resolves host conflicts again after a source's allowed namespaces changed. */
   relimit(part: Part): void {
     if (this.#hosts === undefined || this.#shares.length < 2) return;
     this.#hosts.relimit(part);
     this.#patch(this.#hosts.resolve());
   }
 
-  /** One part at most has any of the kind: nothing is contested. */
+  /** Handles the case of at most one source, which has no conflicts. */
   #takeWhole(): void {
     this.#holders.clear();
     this.#hosts?.reset([]);
@@ -142,21 +147,23 @@ export class KindUnion {
     this.#collection = this.#collection.patch(changed, removed);
   }
 
-  /** Whose resource counts under a name of which `changed` has something new, or nothing any more. */
+  /**
+   * Returns the winning offer for a name that the source `changed` has added, updated or removed.
+   */
   #winner(name: string, changed: Part, served: Collection | undefined): Offer | undefined {
     const offers = this.#offers(name);
     if (offers.length < 2) {
       this.#holders.delete(name);
       return offers[0];
     }
-    // Not contested until now: then who does not come with this change had it alone.
+    // If the name was not contested before, the other source was its sole owner.
     const had = this.#holders.get(name) ?? offers.find(({ part }) => part !== changed)!.part;
     const winner = chooseHolder(offers, had, served?.get(name)?.version);
     this.#holders.set(name, winner.part);
     return winner;
   }
 
-  /** Who offers a name, in the order of the parts. */
+  /** Returns the offers for a name, in source order. */
   #offers(name: string): Offer[] {
     return this.#shares.flatMap(({ part, collection }) => {
       const resource = collection.get(name);
@@ -165,7 +172,10 @@ export class KindUnion {
   }
 }
 
-/** A person's own file goes first; then what was served before a restart; then who has the name; then the order. */
+/**
+ * Picks the winner of a name: the local configuration, then the version served before a restart,
+ * then the current owner, then source order.
+ */
 function chooseHolder(
   offers: readonly Offer[],
   had: Part,

@@ -1,12 +1,12 @@
 /**
- * Which namespaces each part may fill.
+ * Tracks the namespaces that each source may write to.
  *
  * @module
  */
 import { matchesAny } from "../../base/pattern.ts";
 import { OWN_PART } from "./offer.ts";
 
-/** Answers remembered of one part; then they are worked out anew. */
+/** Maximum number of cached results per source. The cache is cleared when it is full. */
 const MAX_REMEMBERED = 50_000;
 
 interface Limit {
@@ -14,17 +14,19 @@ interface Limit {
   readonly answers: Map<string, boolean>;
 }
 
-/** Who may fill what. Of whom nothing was said may fill everything. */
+/** The allowed namespaces of each source. A source without limits may write to any namespace. */
 export class Limits {
   readonly #limits = new Map<string, Limit>();
 
   /**
-   * Patterns of the namespaces that a part may fill; empty: all. Returns whether that is new. Throws
-   * TypeError where our own configuration would be limited.
+   * Sets the namespace patterns that a source may write to. An empty list allows all. Returns true
+   * if the patterns changed. Throws a TypeError on an attempt to restrict the local configuration.
    */
   set(part: string, patterns: readonly string[]): boolean {
     if (patterns.length === 0) return this.#limits.delete(part);
-    if (part === OWN_PART) throw new TypeError("our own configuration may fill every namespace");
+    if (part === OWN_PART) {
+      throw new TypeError("cannot restrict the namespaces of the local configuration");
+    }
     const known = this.#limits.get(part)?.patterns;
     const isSame = known?.length === patterns.length &&
       patterns.every((pattern, index) => pattern === known[index]);
@@ -32,12 +34,11 @@ export class Limits {
     return !isSame;
   }
 
-  /** Whether there are namespaces that the part may not fill. */
+  /** Whether the source is restricted to certain namespaces. */
   isLimited(part: string): boolean {
     return this.#limits.has(part);
   }
 
-  /** Whether the part may fill a namespace. */
   mayFill(part: string, namespace: string): boolean {
     const limit = this.#limits.get(part);
     if (limit === undefined) return true;
@@ -50,7 +51,7 @@ export class Limits {
   }
 }
 
-/** The namespace in a resource's name. */
+/** Returns the namespace of a `namespace/name` resource name. */
 export function namespaceOf(name: string): string {
   return name.slice(0, Math.max(0, name.indexOf("/")));
 }

@@ -1,6 +1,5 @@
 /**
- * How our own resources and those of other sources are put together in this process, and what there is
- * to say about it.
+ * Connects the union of local and remote resources to the publisher, the settings and the log.
  *
  * @module
  */
@@ -13,10 +12,12 @@ import type { Merger } from "../source_states.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 
-/** Puts resources together, once the publisher asks for it. Disposing it ends what waits to be said. */
+/**
+ * Owns the union, which is created when the publisher requests it.
+ */
 export class MergeController implements Disposable {
   readonly #said: FindingLog;
-  /** What was said before there was a union. */
+  /** Namespace limits, buffered until the merger is created. */
   readonly #allowed = new Map<string, readonly string[]>();
   #union: Union | undefined;
 
@@ -24,7 +25,10 @@ export class MergeController implements Disposable {
     this.#said = new FindingLog(log, { category: "source" });
   }
 
-  /** For the publisher, which asks once. What a stored snapshot served is served on in the same way. */
+  /**
+   * Creates the merger. The publisher calls this once. Resources in the stored snapshot keep their
+   * owners.
+   */
   readonly unite = (stored: Snapshot | undefined): Merger => {
     const served = stored === undefined ? {} : { served: stored.collections };
     const union = new Union({ merge: mergeOf(stored?.settings.receive), ...served });
@@ -44,8 +48,8 @@ export class MergeController implements Disposable {
   };
 
   /**
-   * Patterns of the namespaces that a part may fill from now on, be it there yet or not; empty: all. Returns
-   * whether that changes what is served.
+   * Sets the namespace patterns that a source may write to, even before the source is added. An
+   * empty list allows all. Returns true if the served resources changed.
    */
   allow(part: string, namespaces: readonly string[]): boolean {
     const before = this.#union?.collections;
@@ -54,29 +58,29 @@ export class MergeController implements Disposable {
     return this.#union?.collections !== before;
   }
 
-  /** Every part that was stored is there. */
+  /** Signals that every stored source has been restored. */
   settle(): void {
     this.#union?.settle();
   }
 
-  /** Puts sources together as these settings say; whether that changes anything. */
+  /** Applies the `receive.merge` setting. Returns true if the served resources changed. */
   configure(receive: ReceiveSettings | undefined): boolean {
     const before = this.#union?.collections;
     this.#union?.setMerge(mergeOf(receive));
     return this.#union?.collections !== before;
   }
 
-  /** Names and hosts that several sources claim. */
+  /** Returns the findings for names and hosts that several sources claim. */
   findings(): readonly Finding[] {
     return this.#union?.findings() ?? [];
   }
 
-  /** Counts those conflicts by pair of sources. */
+  /** Counts the conflicts by pair of sources. */
   overlaps(): readonly Overlap[] {
     return this.#union?.overlaps() ?? [];
   }
 
-  /** Says what is claimed twice, unless that was said before and still holds. */
+  /** Logs the conflicts, skipping those that were already logged and still exist. */
   say(): void {
     this.#said.say(this.findings());
   }

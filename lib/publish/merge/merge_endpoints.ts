@@ -1,5 +1,6 @@
 /**
- * One ServiceEntry out of several of the same hosts: the first, with the endpoints of the others.
+ * Merges ServiceEntries that have the same hosts by adding the endpoints of the others to the
+ * first.
  *
  * @module
  */
@@ -15,15 +16,15 @@ import {
 import { decodeEntry } from "../../wire/decode_entry.ts";
 import { type Offer, OWN_PART } from "./offer.ts";
 
-/** Label of a merged entry's endpoints: where each came from. */
+/** The label that records the source of each endpoint in a merged entry. */
 export const SOURCE_LABEL = "pinnace-source";
 
-/** Value of {@link SOURCE_LABEL} for endpoints of our own configuration. */
+/** The value of {@link SOURCE_LABEL} for endpoints from the local configuration. */
 const OWN_LABEL = "local";
 
 const LABEL_LENGTH = 63;
 
-/** What two entries must have in common. */
+/** The properties that decide whether two entries can be merged. */
 interface Traits {
   readonly resolution: string;
   readonly location: string;
@@ -32,20 +33,22 @@ interface Traits {
   readonly hasEndpoints: boolean;
 }
 
-/** Weak: what is known of a resource goes with it. */
 const known = new WeakMap<Resource, Traits>();
 
-/** Why the endpoints of two entries with equal hosts cannot stand in one; undefined where they can. Decodes an entry once. */
+/**
+ * Returns the reason why two entries with the same hosts cannot be merged, or undefined if they
+ * can. Each entry is decoded only once.
+ */
 export function whyNotMerged(first: Resource, other: Resource): string | undefined {
   const [a, b] = [traitsOf(first), traitsOf(other)];
-  if (a === undefined || b === undefined) return "one of the two cannot be read";
+  if (a === undefined || b === undefined) return "one of them cannot be decoded";
   if (a.resolution !== b.resolution) {
     return `their resolutions differ (${a.resolution} and ${b.resolution})`;
   }
   if (a.location !== b.location) return `their locations differ (${a.location} and ${b.location})`;
   if (a.ports !== b.ports) return `their ports differ (${a.ports} and ${b.ports})`;
   if (a.hasSelector || b.hasSelector) {
-    return "a workloadSelector finds the endpoints of one of them";
+    return "one of them uses a workloadSelector";
   }
   return whyNotByResolution(a, b);
 }
@@ -53,10 +56,10 @@ export function whyNotMerged(first: Resource, other: Resource): string | undefin
 function whyNotByResolution(a: Traits, b: Traits): string | undefined {
   const { resolution } = a;
   if (resolution === "STATIC" || resolution === "NONE") return undefined;
-  // Istio takes at most one endpoint there.
-  if (resolution === "DNS_ROUND_ROBIN") return "DNS_ROUND_ROBIN allows one endpoint only";
+  // Istio accepts at most one endpoint with this resolution.
+  if (resolution === "DNS_ROUND_ROBIN") return "DNS_ROUND_ROBIN allows only one endpoint";
   if (a.hasEndpoints && b.hasEndpoints) return undefined;
-  return "one of them has no endpoints: its hosts are looked up";
+  return "one of them has no endpoints and resolves its hosts through DNS";
 }
 
 function traitsOf(resource: Resource): Traits | undefined {
@@ -84,18 +87,18 @@ function portsText(ports: readonly ServiceEntryPort[]): string {
 }
 
 /**
- * The first entry with the endpoints of the others, in their order; of two endpoints with equal address
- * and ports the earlier stays. Each says by {@link SOURCE_LABEL} where it came from, unless it has such
- * a label. For entries of which {@link whyNotMerged} says nothing.
+ * Returns the first entry with the endpoints of the others appended in order. If endpoints have the
+ * same address and ports, the first is kept. Each endpoint gets a {@link SOURCE_LABEL} unless it
+ * already has one. The entries must have passed {@link findIncompatibility}.
  */
 export function mergeEndpoints(first: Offer, others: readonly Offer[]): Resource {
   const { name } = first.resource;
   const base = decodeEntry(first.resource);
-  if (base === undefined) throw new TypeError(`${name} cannot be read, so not merged`);
+  if (base === undefined) throw new TypeError(`cannot merge ${name}: decoding failed`);
   const endpoints = new Map<string, WorkloadEntry>();
   for (const { part, resource } of [first, ...others]) {
     const entry = decodeEntry(resource)?.entry;
-    if (entry === undefined) throw new TypeError(`${resource.name} cannot be read, so not merged`);
+    if (entry === undefined) throw new TypeError(`cannot merge ${resource.name}: decoding failed`);
     for (const endpoint of entry.endpoints) {
       const moved = withTargets(endpoint, entry.ports, base.entry.ports);
       const key = JSON.stringify([moved.address, Object.entries(moved.ports).sort()]);
@@ -109,13 +112,17 @@ export function mergeEndpoints(first: Offer, others: readonly Offer[]): Resource
   return encodeResource(metadata, serviceEntryCodec.pack(entry), createTime);
 }
 
-/** Where the ports of the endpoint's own entry lead elsewhere than those of the first, it says so itself. */
+/**
+ * Adds port overrides to an endpoint if the target ports of its original entry differ from those of
+ * the first entry.
+ */
 function withTargets(
   endpoint: WorkloadEntry,
   own: readonly ServiceEntryPort[],
   first: readonly ServiceEntryPort[],
 ): WorkloadEntry {
-  if (own === first || endpoint.address.startsWith("unix://")) return endpoint; // has no ports
+  // A Unix domain socket has no ports.
+  if (own === first || endpoint.address.startsWith("unix://")) return endpoint;
   const target = ({ number, targetPort }: ServiceEntryPort) => targetPort || number;
   const others = new Map(first.map((port) => [port.name, target(port)]));
   const moved = own.filter((port) =>
@@ -131,7 +138,10 @@ function withSource(endpoint: WorkloadEntry, source: string): WorkloadEntry {
   return { ...endpoint, labels: { ...endpoint.labels, [SOURCE_LABEL]: sourceLabel(source) } };
 }
 
-/** A source's name as the value of a label; a name that does not fit ends in its hash. */
+/**
+ * Converts a source name to a label value. A name that is too long or cannot be converted gets a
+ * hash suffix.
+ */
 export function sourceLabel(source: string): string {
   if (source === OWN_PART) return OWN_LABEL;
   const value = suggestLabelValue(source);

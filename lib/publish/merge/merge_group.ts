@@ -1,5 +1,5 @@
 /**
- * Entries of equal hosts of which one may have the endpoints of the others.
+ * Chooses which ServiceEntries with the same hosts are merged into their leader.
  *
  * @module
  */
@@ -11,26 +11,29 @@ import { mergeEndpoints, whyNotMerged } from "./merge_endpoints.ts";
 import { compareOffers } from "./offer.ts";
 import type { Difference } from "./refusal.ts";
 
-/** How much may be merged into one entry. */
+/** Limits on what can be merged into one entry. */
 export interface MergeBounds {
-  /** Other entries. */
+  /** Maximum number of entries, excluding the leader. */
   readonly entries: number;
-  /** Bytes of these. */
+  /** Maximum total size of those entries, in bytes. */
   readonly bytes: number;
 }
 
-/** As much as a change can work through at once: an entry is made anew out of all that is in it. */
+/**
+ * The default limits. They bound the cost of a change, which rebuilds the entry from all its
+ * members.
+ */
 export const MERGE_BOUNDS: MergeBounds = { entries: 1000, bytes: 1_048_576 };
 
-/** An entry that leads, with those whose endpoints it has. */
+/** A leader and the entries whose endpoints are merged into it. */
 export class MergeGroup {
   readonly leader: HostClaim;
-  /** In the order of parts and names. */
+  /** Sorted by source order, then by name. */
   readonly merged: ReadonlySet<HostClaim>;
-  /** What is served: the leader's own where none is merged. */
+  /** The resource to serve. This is the leader's own resource if nothing is merged. */
   readonly resource: Resource;
 
-  /** `before` is what the group was until now: where nothing changed in it, nothing is made anew. */
+  /** `before` is the previous group. Its resource is reused if the members are unchanged. */
   constructor(
     leader: HostClaim,
     others: Iterable<HostClaim>,
@@ -68,7 +71,10 @@ function choose(
   return chosen;
 }
 
-/** Why an entry's endpoints are not in the one that leads with equal hosts, though it is wanted. */
+/**
+ * Returns the reason why an entry was not merged into a leader with the same hosts, with merging
+ * enabled.
+ */
 export function whyLeftOut(
   leader: HostClaim,
   other: HostClaim,
@@ -77,12 +83,15 @@ export function whyLeftOut(
 ): Difference {
   return whyApart(leader, other, limits) ?? {
     kind: "full",
-    text: `it has the endpoints of as many others as it may (${bounds.entries} entries, ` +
+    text: `that entry has reached the merge limit (${bounds.entries} entries, ` +
       `${Math.round(bounds.bytes / 1024)} KiB)`,
   };
 }
 
-/** Why an entry is not merged into one that has a host of it, but not the same hosts; undefined where merging is not wanted. */
+/**
+ * Returns the reason why an entry is not merged into a leader outside a merge group. Returns
+ * undefined if merging is disabled and no namespace limit applies.
+ */
 export function whyNoGroup(
   leader: HostClaim,
   other: HostClaim,
@@ -90,10 +99,10 @@ export function whyNoGroup(
   mode: MergeMode,
 ): Difference | undefined {
   return whyLimited(leader, other, limits) ??
-    (mode === "refuse" ? undefined : { kind: "differs", text: "their hosts are not all the same" });
+    (mode === "refuse" ? undefined : { kind: "differs", text: "their hosts are not identical" });
 }
 
-/** Why the two can never be one; undefined where they can. */
+/** Returns the reason why two entries can never be merged, or undefined if they can. */
 function whyApart(leader: HostClaim, other: HostClaim, limits: Limits): Difference | undefined {
   const limited = whyLimited(leader, other, limits);
   if (limited !== undefined) return limited;
@@ -103,7 +112,7 @@ function whyApart(leader: HostClaim, other: HostClaim, limits: Limits): Differen
 
 function whyLimited(leader: HostClaim, other: HostClaim, limits: Limits): Difference | undefined {
   if (limits.mayFill(other.part.name, leader.namespace)) return undefined;
-  return { kind: "limited", text: `may not fill the namespace ${leader.namespace}` };
+  return { kind: "limited", text: `may not write to namespace ${leader.namespace}` };
 }
 
 function haveSame(a: ReadonlySet<HostClaim>, b: ReadonlySet<HostClaim>): boolean {

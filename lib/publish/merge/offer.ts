@@ -1,5 +1,5 @@
 /**
- * What one part offers to the union under one name.
+ * The inputs of a merge: sources and the resources that they offer.
  *
  * @module
  */
@@ -7,21 +7,21 @@ import type { Resource } from "../../model/resource.ts";
 
 export { OWN_PART } from "../source_states.ts";
 
-/** Someone who contributes to the union: our own configuration, or another source. */
+/** A contributor to the union: the local configuration or a remote source. */
 export interface Part {
-  /** {@link OWN_PART}, or the source's name. */
+  /** The source's name, or {@link OWN_PART} for the local configuration. */
   readonly name: string;
-  /** Who comes first among the parts: 0 is our own. */
+  /** The precedence, lowest first. The local configuration has 0. */
   readonly order: number;
 }
 
-/** A resource of a part. */
+/** A resource and the source that offers it. */
 export interface Offer {
   readonly part: Part;
   readonly resource: Resource;
 }
 
-/** Sorts by parts, then by names; independent of any locale. */
+/** Compares by source order, then by name, independently of the locale. */
 export function compareOffers(a: Offer, b: Offer): number {
   if (a.part.order !== b.part.order) return a.part.order - b.part.order;
   return a.resource.name < b.resource.name ? -1 : a.resource.name > b.resource.name ? 1 : 0;

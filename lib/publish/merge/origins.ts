@@ -1,6 +1,6 @@
 /**
- * Which source gives each resource that is served, kept in step with what is served: what a snapshot
- * remembers of it, so that after a restart everyone has what they had.
+ * Tracks the source of each served resource. Snapshots store this so that sources keep their
+ * resources across a restart.
  *
  * @module
  */
@@ -13,18 +13,23 @@ import { ORIGINS_ANY_TYPE } from "../../snapshot/snapshot.ts";
 const NOTHING = Collection.empty(ORIGINS_ANY_TYPE);
 const NO_BYTES = new Uint8Array(0);
 
-/** What is followed; a `Union` is one. */
+/** The subset of `Union` that {@link Origins} reads. */
 export interface Ownership {
   readonly collections: Collections;
-  /** Whether there is no part but our own. */
+  /** Whether the local configuration is the only source. */
   readonly isOwn?: boolean;
-  /** The part that a served resource comes from. */
+  /** Returns the source of a served resource. */
   owner(kind: string, name: string): string | undefined;
-  /** Names that several parts offer: these can change hands though nothing else changes. */
+  /**
+   * Returns the names that several sources offer. Their owner can change while their content does
+   * not.
+   */
   contested(kind: string): Iterable<string>;
 }
 
-/** Follows what is served. A change costs what changed, and what is contested. */
+/**
+ * Maintains origins incrementally. An update is proportional to the changed and contested names.
+ */
 export class Origins {
   readonly #union: Ownership;
   #served: Collections = new Map();
@@ -35,7 +40,10 @@ export class Origins {
     this.#union = union;
   }
 
-  /** The origins of what is served now, by kind: the `version` of an entry is the source's name. Our own have none. */
+  /**
+   * Returns the origins of the served resources, by kind. An entry's `version` holds the source
+   * name. Local resources have no entry.
+   */
   now(): ReadonlyMap<string, Collection> {
     const { collections } = this.#union;
     const origins = new Map(this.#origins);
@@ -68,7 +76,7 @@ export class Origins {
   }
 }
 
-/** What a snapshot served of other sources, by source and kind. */
+/** Groups the resources that a snapshot served from remote sources, by source and kind. */
 export function servedBySource(
   collections: Collections,
   origins: Collections,

@@ -1,23 +1,30 @@
 /**
- * Why an entry is not served.
+ * Describes ServiceEntries that lose a host conflict.
  *
  * @module
  */
 import type { Offer } from "./offer.ts";
 
-/** An entry that is not served, since another part's has one of its hosts. */
+/** An entry that is not served because an entry from another source owns one of its hosts. */
 export interface Refusal {
   readonly offer: Offer;
   readonly host: string;
-  /** Who has the host. */
+  /** The entry that owns the host. */
   readonly leader: Offer;
-  /** Why the two were not merged; absent where merging is not wanted and the source's limits are no reason. */
+  /**
+   * The reason why the two were not merged. Absent if merging is disabled and no namespace limit
+   * applies.
+   */
   readonly difference?: Difference;
 }
 
-/** Why an entry is not merged into the one that has its host. */
+/** The reason why an entry is not merged into the owner of its host. */
 export interface Difference {
-  /** They differ; its source may not fill the other's namespace; the other has all that it may have. */
+  /**
+   * - `differs`: the entries are incompatible.
+   * - `limited`: the entry's source may not write to the owner's namespace.
+   * - `full`: the owner has reached the merge limit.
+   */
   readonly kind: "differs" | "limited" | "full";
   readonly text: string;
 }

@@ -1,5 +1,5 @@
 /**
- * A queue that gives the least first, made for items that come in batches.
+ * A priority queue for items that arrive in batches.
  *
  * @module
  */
@@ -9,17 +9,17 @@ interface Batch<T> {
   at: number;
 }
 
-/** Gives the least of what is in it. A batch that is nearly in order already costs little more than its length. */
+/** A min-priority queue. Adding a nearly sorted batch takes close to linear time. */
 export class SortedQueue<T> {
   readonly #compare: (a: T, b: T) => number;
-  /** A heap, by the first item that is left of each; none is empty. */
+  /** A min-heap of non-empty batches, ordered by their first remaining item. */
   readonly #batches: Batch<T>[] = [];
 
   constructor(compare: (a: T, b: T) => number) {
     this.#compare = compare;
   }
 
-  /** Adds a batch, in any order. */
+  /** Adds a batch of items, which need not be sorted. */
   push(items: Iterable<T>): void {
     const sorted = [...items].sort(this.#compare);
     if (sorted.length === 0) return;
@@ -32,7 +32,7 @@ export class SortedQueue<T> {
     }
   }
 
-  /** Takes out the least; undefined where there is nothing. */
+  /** Removes and returns the smallest item, or undefined if the queue is empty. */
   shift(): T | undefined {
     const first = this.#batches[0];
     if (first === undefined) return undefined;

@@ -1,16 +1,18 @@
 /**
- * Unites what our own configuration and other sources give into one set of collections. Pure, and
- * incremental: a change costs what changed, not what there is.
+ * Merges the local configuration and remote sources into one set of collections. The merge is pure
+ * and incremental: the cost of an update is proportional to the change.
  *
- * Who has a name (kind and namespace/name) that several parts offer: our own configuration, always,
- * since a person wrote it there; else who had it first, as long as it has it; then the next part in
- * order. A resource that is left out contends for no host.
+ * If several sources offer the same kind, namespace and name, the local configuration always wins,
+ * because an operator wrote it. Otherwise the first source to claim the name keeps it until it
+ * withdraws it, and then the next source in order takes over. A losing resource claims no hosts.
  *
- * Who has a host that ServiceEntries of different names and parts claim: our own entries; else who had
- * it first. The other is not served, or, with `merge: endpoints`, its endpoints are, in the first one.
+ * If ServiceEntries with different names and sources claim the same host, local entries win, and
+ * otherwise the first to claim it. The loser is not served. With `merge: endpoints`, its endpoints
+ * are added to the winner.
  *
- * A part that may fill some namespaces only has no say over hosts of entries elsewhere: it gives a host
- * to one of a part that may fill its namespaces too, and its endpoints to none.
+ * A source restricted to certain namespaces cannot affect the hosts of entries elsewhere. It loses
+ * such a host to a source that may also write to its namespaces, and its endpoints are not merged
+ * into such entries.
  *
  * @module
  */
@@ -30,36 +32,38 @@ import { Limits } from "./limits.ts";
 import { MERGE_BOUNDS, type MergeBounds } from "./merge_group.ts";
 import { type Offer, OWN_PART, type Part } from "./offer.ts";
 
-/** How parts are united. */
 export interface UnionOptions {
   readonly merge: MergeMode;
   /**
-   * What was served before, by kind, for example by a snapshot that was stored. It decides who has what
-   * until {@link Union.settle}, or until a part that is there changes.
+   * The previously served collections by kind, for example from a stored snapshot. They decide
+   * ownership until {@link Union.finishRestore} is called or an existing source changes.
    */
   readonly served?: ReadonlyMap<string, Collection>;
-  /** How much may be merged into one entry; absent: {@link MERGE_BOUNDS}. */
+  /** Limits on what can be merged into one entry. Default: {@link MERGE_BOUNDS}. */
   readonly bounds?: MergeBounds;
 }
 
-/** Counts the resources of one part that are not served because another has their name or host. */
+/**
+ * Counts the resources of one source that are not served because another source owns their name or
+ * host.
+ */
 export interface Overlap {
   readonly winner: string;
   readonly loser: string;
-  /** Resources that the winner has with the same content. */
+  /** The number of those resources that are identical to the winner's. */
   readonly equal: number;
   readonly different: number;
 }
 
-/** Findings shown of one rule; the rest is counted. */
+/** Maximum number of findings listed per rule. The rest are only counted. */
 const SHOWN = 50;
 
-/** The only kind that has hosts to contend for. */
+/** The only kind that can have host conflicts. */
 const WITH_HOSTS = "ServiceEntry";
 
 const NOTHING = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
-/** What several parts give, as one. */
+/** The merged resources of all sources. */
 export class Union {
   readonly #parts = new Map<string, Part>();
   readonly #limits = new Limits();
@@ -83,26 +87,27 @@ export class Union {
   }
 
   /**
-   * By Kubernetes kind, every one of them. A collection stays the same object while nothing in it changes,
-   * and the map while no collection does; a kind of which one part alone has any is that part's own object.
+   * The merged collections, for every Kubernetes kind. Each collection and the map itself keep
+   * their identity while unchanged. If only one source has a kind, the collection is that source's
+   * own object.
    */
   get collections(): ReadonlyMap<string, Collection> {
     return this.#collections;
   }
 
-  /** Whether there is no part but our own. */
+  /** Whether the local configuration is the only source. */
   get isOwn(): boolean {
     return this.#parts.keys().every((part) => part === OWN_PART);
   }
 
   /**
-   * Makes these a part's collections; a kind that is missing has nothing. The part named "" is our own
-   * configuration; others go in the order in which they came. Undefined: the part is gone, and with it
-   * its place. Throws TypeError for a kind that is unknown.
+   * Replaces a source's collections. Missing kinds are empty. The source named "" is the local
+   * configuration, and the others rank in order of arrival. Passing undefined removes the source
+   * and its rank. Throws a TypeError for an unknown kind.
    */
   set(part: string, collections: ReadonlyMap<string, Collection> | undefined): void {
     for (const kind of collections?.keys() ?? []) {
-      if (!this.#kinds.has(kind)) throw new TypeError(`there is no kind ${kind}`);
+      if (!this.#kinds.has(kind)) throw new TypeError(`unknown kind ${kind}`);
     }
     const known = this.#parts.get(part);
     if (known !== undefined) this.settle();
@@ -116,15 +121,18 @@ export class Union {
     this.#renew();
   }
 
-  /** Every part that there was before the restart has been set: what was served then decides no more. */
+  /**
+   * Signals that every source from before the restart has been set. The previously served
+   * collections then stop deciding ownership.
+   */
   settle(): void {
     this.#served = undefined;
   }
 
   /**
-   * Patterns of the namespaces that a part may fill, from now on; empty: all, as for a part of which nothing
-   * was said. It may be said before the part is there, and holds until something else is said, even when
-   * the part goes. Throws TypeError where our own configuration (the part "") would be limited.
+   * Sets the namespace patterns that a source may write to. An empty list allows all, which is the
+   * default. The patterns can be set before the source is added, and outlive its removal. Throws a
+   * TypeError on an attempt to restrict the local configuration (the source "").
    */
   allow(part: string, namespaces: readonly string[]): void {
     if (!this.#limits.set(part, namespaces)) return;
@@ -134,13 +142,15 @@ export class Union {
     this.#renew();
   }
 
-  /** What becomes of equal hosts in entries of different names and parts, from now on. */
+  /** Sets how entries with the same hosts but different names and sources are handled. */
   setMerge(merge: MergeMode): void {
     for (const union of this.#kinds.values()) union.setMerge(merge);
     this.#renew();
   }
 
-  /** Names and hosts that several parts claim, the longest known first; 50 of each, then how many more there are. */
+  /**
+   * Returns the name and host conflicts, oldest first: up to 50 of each, then a count of the rest.
+   */
   findings(): readonly Finding[] {
     const names = [...this.#kinds].flatMap(([kind, union]) =>
       union.nameContests(SHOWN).map((contest) => nameFinding(kind, contest))
@@ -156,7 +166,7 @@ export class Union {
     ];
   }
 
-  /** Counts all conflicts by pair of parts. The result is cached until the union changes. */
+  /** Counts all conflicts by pair of sources. The result is cached until the union changes. */
   overlaps(): readonly Overlap[] {
     if (this.#overlaps !== undefined) return this.#overlaps;
     const pairs = new Map<string, Overlap & { equal: number; different: number }>();
@@ -176,12 +186,15 @@ export class Union {
     return this.#overlaps = [...pairs.values()];
   }
 
-  /** The part whose resource is served under this name; undefined where none is. Of a merged entry it is the first. */
+  /**
+   * Returns the source whose resource is served under this name, if any. For a merged entry, this
+   * is the leader's source.
+   */
   owner(kind: string, name: string): string | undefined {
     return this.#kinds.get(kind)?.owner(name)?.name;
   }
 
-  /** Names of a kind that several parts offer. */
+  /** Returns the names of a kind that several sources offer. */
   contested(kind: string): Iterable<string> {
     return this.#kinds.get(kind)?.contested() ?? [];
   }
