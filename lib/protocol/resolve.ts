@@ -122,7 +122,7 @@ export function collectionResolver({ unknownCollection }: CollectionResolverOpti
 }
 
 function servedKinds(): ReadonlyMap<Kind, ServedType> {
-  return new Map(KINDS.map((kind) => {
+  return new Map(KINDS.map((kind): [Kind, ServedType] => {
     const nothing = Collection.empty(MCP_RESOURCE_TYPE_URL);
     return [kind, {
       collection: (snapshot) => snapshot.collections.get(kind.kind) ?? nothing,

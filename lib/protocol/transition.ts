@@ -149,7 +149,7 @@ export class Transition {
     };
     // The client may lack endpoints for the clusters that it reported.
     const unheard = Array.from(Cluster, ({ name }) => name);
-    const origin = { parts, missing: { unheard, refused: [] }, returning: true };
+    const origin: Origin = { parts, missing: { unheard, refused: [] }, returning: true };
     return new Transition(subscriptions, isQuiet, origin, target);
   }
 

@@ -69,7 +69,7 @@ export class KindUnion {
 
   /** Returns up to `limit` name conflicts. */
   nameContests(limit: number): readonly NameContest[] {
-    return Array.from(this.#holders.entries().take(limit), ([name, part]) => {
+    return Array.from(this.#holders.entries().take(limit), ([name, part]): NameContest => {
       const offers = this.#offers(name);
       const holder = offers.find((offer) => offer.part === part)!;
       return { name, holder, others: offers.filter((offer) => offer !== holder) };
@@ -95,9 +95,10 @@ export class KindUnion {
     const before = this.#shares.find((share) => share.part === part)?.collection ?? NOTHING;
     if (next === before || (next.size === 0 && before.size === 0)) return;
     const others = this.#shares.filter((share) => share.part !== part);
+    const updated: Share = { part, collection: next };
     this.#shares = next.size === 0
       ? others
-      : [...others, { part, collection: next }].sort((a, b) => a.part.order - b.part.order);
+      : [...others, updated].sort((a, b) => a.part.order - b.part.order);
     if (this.#shares.length < 2) return this.#takeWhole();
     if (before === NOTHING && others.length === 1) this.#hosts?.reset(offersOf(others[0]!));
     const { changed, removed } = next.diff(before);
@@ -165,7 +166,7 @@ export class KindUnion {
 
   /** Returns the offers for a name, in source order. */
   #offers(name: string): Offer[] {
-    return this.#shares.flatMap(({ part, collection }) => {
+    return this.#shares.flatMap(({ part, collection }): Offer[] => {
       const resource = collection.get(name);
       return resource === undefined ? [] : [{ part, resource }];
     });
