@@ -1,5 +1,5 @@
 /**
- * Services that cannot be made resources of.
+ * Isolates failures to translate a service into xDS resources.
  *
  * @module
  */
@@ -7,8 +7,8 @@ import { errorMessage } from "../base/error_message.ts";
 import type { ViewFinding } from "./translator.ts";
 
 /**
- * What other sources give may be what nobody thought of: one service that cannot be made a resource of
- * is left out, and takes neither the others nor the process with it.
+ * Returns the result of `make`, or of `otherwise` if it throws. Remote sources can send unexpected
+ * input, and one service that fails to translate must not affect the others or crash the process.
  */
 export function attempt<Result>(make: () => Result, otherwise: (why: string) => Result): Result {
   try {
@@ -18,8 +18,8 @@ export function attempt<Result>(make: () => Result, otherwise: (why: string) => 
   }
 }
 
-/** That something of a service could not be made. */
+/** Returns the finding for a service that could not be translated. */
 export function failed(key: string, why: string): ViewFinding {
-  const message = `cannot be served: ${why}; change what is named there`;
+  const message = `cannot be served: ${why}; fix the value named in the error`;
   return { key, rule: "view/failed", message };
 }

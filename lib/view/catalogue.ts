@@ -1,10 +1,10 @@
 /**
- * The services of a snapshot as clients are to see them, made from the catalogue before: what did not
- * change stays the same object.
+ * Builds the catalogue, which lists the services of a snapshot as xDS clients see them. Each
+ * catalogue is derived from the previous one, and unchanged services keep their object identity.
  *
- * A service of our own is as our record has it, its hosts in lower case, with the endpoints that merging gave its ServiceEntry;
- * one of another source is what its ServiceEntry says. Of equal hosts, the first service by key keeps
- * them.
+ * A local service comes from its service record, with lowercase hosts and any endpoints that
+ * merging added to its ServiceEntry. A remote service comes from its ServiceEntry alone. If several
+ * services declare a host, the first by key owns it.
  *
  * @module
  */
@@ -34,13 +34,13 @@ import { writtenOf } from "./zero_weighted.ts";
 
 const ENTRIES = "ServiceEntry";
 
-/** Services between two yields. */
+/** Number of services processed between yields. */
 const STRIDE = 20;
 
-/** Stands for all that is served without a service; no key of any. */
+/** Placeholder key for all routes that have no service. No service has this key. */
 const STRAY = "";
 
-/** A service and what it was read from. */
+/** A service and the resources it was read from. */
 interface Known {
   readonly entry: Resource;
   readonly record: Resource | undefined;
@@ -48,35 +48,35 @@ interface Known {
   readonly service: Service;
 }
 
-/** Makes one catalogue after another, of snapshots that follow each other. */
+/** Builds catalogues incrementally from successive snapshots. */
 export class Catalogues {
   readonly #known = new Map<string, Known>();
-  /** Whose a host is: all that have it, sorted; the first keeps it. */
+  /** Sorted keys of the services that declare each host. The first one owns the host. */
   readonly #owners = new Map<string, string[]>();
   readonly #traffic: TrafficRules;
   readonly #workloads = new Workloads();
   readonly #aims = new DestinationIndex();
-  /** Keys of services that select their endpoints by label. */
+  /** Keys of services with a workload selector. */
   readonly #selecting = new Set<string>();
   /** Keys of services with HTTP on port 80. */
   readonly #usual = new Set<string>();
-  /** Keys of what is served without a service. */
+  /** Keys of the unmatched VirtualServices in the catalogue. */
   #strayKeys: ReadonlySet<string> = new Set();
-  /** Keys of which something changed since the last catalogue. */
+  /** Keys that changed since the last catalogue. */
   readonly #stale = new Set<string>();
   readonly #reach: SidecarScope | undefined;
   #snapshot: Snapshot | undefined;
   #catalogue: Catalogue | undefined;
 
-  /** `reach`: what clients see; absent: everything. */
+  /** Without a scope, clients see every service. */
   constructor(reach?: SidecarScope) {
     this.#reach = reach;
     this.#traffic = new TrafficRules(reach?.client);
   }
 
   /**
-   * The catalogue of this snapshot; the same object for the same snapshot, or one that says the same.
-   * Yields every few services; whoever stops in between loses nothing.
+   * Builds the catalogue of a snapshot. Returns the previous object if nothing relevant changed.
+   * Yields every few services, and may be abandoned at any yield without losing progress.
    */
   *making(snapshot: Snapshot): Generator<void, Catalogue> {
     if (this.#snapshot === snapshot) return this.#catalogue!;
@@ -89,10 +89,11 @@ export class Catalogues {
     for (const key of namespaces.size === 0 ? [] : this.#selecting) {
       if (namespaces.has(this.#known.get(key)!.service.namespace)) this.#stale.add(key);
     }
-    // Wildcard hosts and wildcard rules meet in ways that an index by host does not see.
+    // The host index cannot track overlaps between wildcard hosts and wildcard rules.
     if (hosts.some((host) => host.includes("*"))) this.#staleAll();
     let read = 0;
-    // What was stopped may have read something that is as it was before by now.
+    // Re-read stale keys too: an abandoned build may have read a change that has since been
+    // reverted.
     for (const key of touchedBy(snapshot, this.#snapshot).union(this.#stale)) {
       this.#update(key, snapshot);
       if (++read % STRIDE === 0) yield;
@@ -104,7 +105,7 @@ export class Catalogues {
     return this.#catalogue = catalogue;
   }
 
-  /** The catalogue of this snapshot, made without a pause. */
+  /** Builds the catalogue of a snapshot without yielding. */
   of(snapshot: Snapshot): Catalogue {
     return runThrough(this.making(snapshot));
   }
@@ -127,7 +128,7 @@ export class Catalogues {
     return { services: new Map(made), context };
   }
 
-  /** What is seen, and what the rules of that lead to. */
+  /** Serves the services in scope and every service that their routes lead to. */
   #serveReached(
     { sees }: SidecarScope,
     strays: readonly ServedService[],
@@ -144,14 +145,14 @@ export class Catalogues {
       }
     };
     for (const { key } of strays) addAims(key);
-    // A set that grows is gone through to its end.
+    // Set iteration also visits the keys added during the loop.
     for (const key of keys) {
       serve(key);
       addAims(key);
     }
   }
 
-  /** Routes for hosts that no service has; what says the same as before is the same object. */
+  /** Returns route-only entries for hosts that have no service. Reuses unchanged entries. */
   #strays(context: ViewContext, before: Catalogue | undefined): readonly ServedService[] {
     const { sees, client } = this.#reach ?? {};
     const all = straysOf({
@@ -182,7 +183,7 @@ export class Catalogues {
     return owner === undefined ? undefined : this.#known.get(owner)!.service;
   }
 
-  /** Undefined where all its hosts are others'. */
+  /** Returns undefined if other services own all of its hosts. */
   #serve(key: string): ServedService | undefined {
     const granted = this.#granted(key);
     if (granted.hosts.length === 0) return undefined;
@@ -194,7 +195,7 @@ export class Catalogues {
     return { key, service, traffic: this.#aim(key, service.hosts, this.#traffic.of(service)) };
   }
 
-  /** The service with those of its hosts that it keeps. */
+  /** Returns the service with only the hosts that it owns. */
   #granted(key: string): Service {
     const { service } = this.#known.get(key)!;
     const hosts = service.hosts.filter((host) => this.#owners.get(host)?.[0] === key);
@@ -215,7 +216,7 @@ export class Catalogues {
     return { ...traffic, elsewhere: new Map(elsewhere) };
   }
 
-  /** Who sends traffic to what changed has changed as well. */
+  /** Marks every service that routes to a stale service as stale too. */
   #spread(): void {
     for (const key of [...this.#stale]) {
       for (const host of this.#known.get(key)?.service.hosts ?? []) this.#staleAt(host);
@@ -251,7 +252,7 @@ export class Catalogues {
     }
   }
 
-  /** What is not exported to the clients does not stand in the way of what is. */
+  /** Services that are not exported to the clients must not take hosts from those that are. */
   #isExported(service: Service): boolean {
     const namespace = this.#reach?.client?.namespace;
     return namespace === undefined || isSeenBy(service, namespace);
@@ -275,7 +276,7 @@ export class Catalogues {
   }
 }
 
-/** Names of services of which something may differ between two snapshots. */
+/** Returns the keys of services that may differ between two snapshots. */
 function touchedBy(snapshot: Snapshot, before: Snapshot | undefined): Set<string> {
   return new Set([
     ...touchedIn(snapshot.collections.get(ENTRIES), before?.collections.get(ENTRIES)),
@@ -285,7 +286,7 @@ function touchedBy(snapshot: Snapshot, before: Snapshot | undefined): Set<string
   ]);
 }
 
-/** The context of these settings; `before` where that says the same. */
+/** Returns the view context for the settings, reusing `before` if it is equal. */
 function contextOf({ defaults, envoy }: Settings, before: ViewContext | undefined): ViewContext {
   const { namespace, domain } = defaults;
   const context = { namespace, domain, envoy };

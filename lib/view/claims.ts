@@ -1,6 +1,6 @@
 /**
- * Which service's resource is served under a name that several made one for: that of the first by key,
- * so that it is the same whoever came first.
+ * Resolves name conflicts between xDS resources of different services. The first service by key
+ * wins, so the result does not depend on arrival order.
  *
  * @module
  */
@@ -9,24 +9,24 @@ import { xdsType, type XdsTypeName } from "../model/xds_type.ts";
 import type { ViewFinding } from "./translator.ts";
 import type { Outcome } from "./view_maker.ts";
 
-/** Everyone's resource of one name, by key. Mostly one. */
+/** The resources that share a name, by service key. Usually there is only one. */
 type Claimants = Map<string, Resource>;
 
-/** The resources that services have for themselves. */
+/** Tracks the resources that belong to a single service. */
 export class Claims {
   readonly #byType = new Map<XdsTypeName, Map<string, Claimants>>();
   readonly #touched = new Map<XdsTypeName, Set<string>>();
-  /** Names that more than one service wants. */
+  /** Names claimed by more than one service. */
   readonly #contested = new Map<XdsTypeName, Set<string>>();
 
-  /** A service made this resource; what it made twice under one name counts as made last. */
+  /** Adds a service's resource. If the service adds the same name twice, the last one wins. */
   add(type: XdsTypeName, key: string, resource: Resource): void {
     const names = within(this.#byType, type, () => new Map<string, Claimants>());
     within(names, resource.name, () => new Map<string, Resource>()).set(key, resource);
     this.#touch(type, resource.name);
   }
 
-  /** A service makes no resource of this name any more. */
+  /** Removes a service's claim to a name. */
   remove(type: XdsTypeName, key: string, name: string): void {
     const claimants = this.#byType.get(type)?.get(name);
     if (claimants === undefined) return;
@@ -35,7 +35,7 @@ export class Claims {
     this.#touch(type, name);
   }
 
-  /** What became of the names that were touched since the last call. */
+  /** Returns the winning resource, if any, for each name touched since the last call. */
   settle(): ReadonlyMap<XdsTypeName, readonly Outcome[]> {
     const outcomes = new Map<XdsTypeName, Outcome[]>();
     for (const [type, names] of this.#touched) {
@@ -50,7 +50,7 @@ export class Claims {
     return outcomes;
   }
 
-  /** A finding for each service whose resource is not served, since another has its name. */
+  /** Returns a finding for each resource that lost a name conflict. */
   findings(): ViewFinding[] {
     const findings: ViewFinding[] = [];
     for (const [type, names] of this.#contested) {
@@ -81,8 +81,8 @@ function lost(type: XdsTypeName, name: string, key: string, winner: string): Vie
   return {
     key,
     rule: "view/name-taken",
-    message: `${xdsType(type).shortName} resource ${name} is that of ${winner}; ` +
-      "give one of the two services another host, port or alias",
+    message: `${xdsType(type).shortName} resource name ${name} is already used by ${winner}; ` +
+      "give one of the two services a different host, port or alias",
   };
 }
 

@@ -1,25 +1,25 @@
 /**
- * Where a client says that it is: its namespace and labels, as Istio's proxies say them.
+ * Reads a client's namespace and labels from its node, in the format that Istio proxies use.
  *
  * @module
  */
 import type { PeerFacts } from "./peer_rules.ts";
 
-/** Where a client says that it is. */
+/** The namespace and labels that a client reports. */
 export interface ClientPlace {
-  /** Absent: it says none. */
+  /** Absent if the client reports no namespace. */
   readonly namespace?: string;
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Undefined where it says neither a namespace nor labels. */
+/** Returns undefined if the peer reports neither a namespace nor labels. */
 export function placeOf({ id, metadata, labels = {} }: PeerFacts): ClientPlace | undefined {
   const said = Object.hasOwn(metadata, "NAMESPACE") ? metadata["NAMESPACE"]! : namespaceIn(id);
   if (said !== "") return { namespace: said, labels };
   return Object.keys(labels).length === 0 ? undefined : { labels };
 }
 
-/** Whether a client at this place has all these labels. */
+/** Whether the client has all the wanted labels. */
 export function hasLabels(
   { labels }: ClientPlace,
   wanted: Readonly<Record<string, string>>,
@@ -29,7 +29,10 @@ export function hasLabels(
   );
 }
 
-/** As in `sidecar~192.0.2.1~web-1.shop~shop.svc.cluster.local`; empty where the id is no such text. */
+/**
+ * Extracts the namespace from a node id such as
+ * `sidecar~192.0.2.1~web-1.shop~shop.svc.cluster.local`. Returns "" for any other format.
+ */
 function namespaceIn(id: string): string {
   const parts = id.split("~");
   const workload = parts.length === 4 ? parts[2]! : "";

@@ -1,7 +1,7 @@
 /**
- * Client views: what an Envoy, a proxyless gRPC program or a Dubbo application gets of a snapshot. A
- * view is a snapshot that holds, besides Istio's kinds, the xDS types. Each is made when the first such
- * client asks, once for all that are limited alike, and from the view before it.
+ * Caches the views served to Envoy, proxyless gRPC and Dubbo clients. A view is a snapshot that
+ * holds xDS resources in addition to the Istio kinds. It is built on first request, shared by all
+ * clients with the same selection and scope, and derived from the previous view.
  *
  * @module
  */
@@ -16,33 +16,32 @@ import type { SidecarScope } from "./rules/sidecars.ts";
 import type { Sliced, Slices } from "../base/slices.ts";
 import type { Maker, XdsView } from "./view_maker.ts";
 
-/** Kinds of clients that have views of their own; Istio's get the snapshot as it is. */
+/** Client kinds that need a translated view. Istio clients get the snapshot unchanged. */
 export type ViewKind = Exclude<ClientKind, "istio">;
 
-/** Options of {@link ClientViews}. */
 export interface ClientViewsOptions {
-  /** Makes a maker of each kind's views. */
+  /** Creates a view builder for each client kind. */
   readonly makers: Readonly<Record<ViewKind, () => Maker>>;
   readonly addresses: Addresses;
-  /** Called after a view was made that differs from the one before, with what there is to say of it. */
+  /** Called after building a view that differs from the previous one. */
   readonly onMade?: (kind: ViewKind, view: XdsView) => void;
-  /** Called when a view needs names that the one before did not, before it is asked whether they are pending. */
+  /** Called when a view needs new DNS names, before checking whether their lookups are pending. */
   readonly onWanted?: () => void;
-  /** Called when a view is ready that could not be had at once: it is to be asked for again. */
+  /** Called when a deferred view is ready. The caller should request it again. */
   readonly onReady: () => void;
-  /** How work is done that takes long. */
+  /** Runs long builds in time slices. */
   readonly slices: Slices;
 }
 
-/** What a client is to get. */
+/** The result of requesting a view. */
 export interface ClientView {
-  /** The newest view that is made; absent: there is none yet. */
+  /** The newest completed view. Absent until the first build completes. */
   readonly view?: Snapshot;
-  /** Whether it is of the snapshot asked for; else that one is being made. */
+  /** Whether the view matches the requested snapshot. If false, that view is still being built. */
   readonly current: boolean;
 }
 
-/** Makes client views. */
+/** Builds and caches client views. */
 export class ClientViews {
   readonly #options: ClientViewsOptions;
   readonly #bySelect = new Map<string, SelectClientViews>();
@@ -53,10 +52,12 @@ export class ClientViews {
   }
 
   /**
-   * The view for clients of this kind. `snapshot` is what is selected already, and those of one select
-   * must come in the order in which they were published. The same object for the same snapshot, as
-   * long as no address changed that it is made of. A view that takes long is made little by little;
-   * until it is ready the one before it is given. `reach`: which services they see; absent: all.
+   * Returns the view for a kind of client. `snapshot` must already be filtered by `select`, and the
+   * snapshots of one selection must be passed in publication order. Without a scope, clients see
+   * every service.
+   *
+   * The same snapshot gives the same object unless a resolved address changed. Large views are
+   * built in time slices, and the previous view is returned in the meantime.
    */
   of(kind: ViewKind, select: Select, snapshot: Snapshot, reach?: SidecarScope): ClientView {
     const key = limitOf(select, reach);
@@ -68,13 +69,16 @@ export class ClientViews {
     return views.of(kind, snapshot);
   }
 
-  /** Views of another row of snapshots, a later wave's; their look-ups and findings count among these. */
+  /**
+   * Creates a cache for a separate sequence of snapshots, such as a later wave's. Its DNS lookups
+   * and findings are included in those of this cache.
+   */
   another(): ClientViews {
     this.#others.push(new ClientViews(this.#options));
     return this.#others.at(-1)!;
   }
 
-  /** Forgets the views of every other kind and select, since no peer has them any more. */
+  /** Drops all views except those that peers still use. */
   retain(used: Iterable<readonly [ViewKind, Select, SidecarScope?]>): void {
     const kinds = new Map<string, Set<ViewKind>>();
     for (const [kind, select, reach] of used) {
@@ -88,7 +92,7 @@ export class ClientViews {
     }
   }
 
-  /** DNS names whose addresses the views need. */
+  /** Returns the DNS names that the views need resolved. */
   lookUps(): ReadonlySet<string> {
     const names = new Set<string>();
     for (const views of this.#all()) {
@@ -97,7 +101,7 @@ export class ClientViews {
     return names;
   }
 
-  /** What there is to say of the views that are kept, by kind. */
+  /** Returns the findings of the cached views, by client kind. */
   findings(): ReadonlyMap<ViewKind, readonly ViewFinding[]> {
     const findings = new Map<ViewKind, ViewFinding[]>();
     for (const views of this.#all()) {
@@ -108,7 +112,7 @@ export class ClientViews {
     return findings;
   }
 
-  /** Number of views kept. */
+  /** Number of cached views. */
   get size(): number {
     let count = 0;
     for (const views of this.#all()) count += views.size;
@@ -120,33 +124,36 @@ export class ClientViews {
   }
 }
 
-/** Equal where the same is seen. */
+/** Returns a cache key that is equal for clients that see the same services. */
 function limitOf(select: Select, reach: SidecarScope | undefined): string {
   return reach === undefined ? keyOf(select) : `${keyOf(select)} ${reach.key}`;
 }
 
-/** The views of one kind. */
+/** The state of one client kind's view. */
 interface Made {
   readonly maker: Maker;
-  /** The newest view, and what it is of. */
+  /** The snapshot that the newest view was built from. */
   of?: Snapshot;
   xds?: XdsView;
   view?: Snapshot;
-  /** The view that is being made. */
+  /** The build in progress. */
   work?: Sliced;
   working?: Snapshot;
-  /** Set as long as a view is put off. */
+  /** Set while the view waits for DNS lookups. */
   putOff?: PutOff;
 }
 
-/** A view that is not to go out before its names were looked up: clients would lose what they have. */
+/**
+ * A view that is withheld until its DNS names have been looked up. Sending it earlier would remove
+ * endpoints that clients already have.
+ */
 interface PutOff {
   readonly lookUps: ReadonlySet<string>;
-  /** One of them that is waited for. */
+  /** One of the names whose lookup is pending. */
   readonly name: string;
 }
 
-/** The views of one select and reach. */
+/** The views for one selection and scope. */
 class SelectClientViews {
   readonly #options: ClientViewsOptions;
   readonly #catalogues: Catalogues;
@@ -168,7 +175,7 @@ class SelectClientViews {
       this.#made.set(kind, made);
     }
     if (made.working !== snapshot || this.#isTried(made)) {
-      // Works of one snapshot share their catalogue; none may go on with one that is outdated.
+      // All kinds share one catalogue builder, so cancel builds of outdated snapshots.
       for (const other of this.#made.values()) if (other.working !== snapshot) giveUp(other);
       this.#begin(kind, made, snapshot);
     }
@@ -184,7 +191,7 @@ class SelectClientViews {
     }
   }
 
-  /** Names that each view needs, those put off too. */
+  /** Yields the DNS names that each view needs, including deferred views. */
   *lookUps(): Iterable<ReadonlySet<string>> {
     for (const { xds, putOff } of this.#made.values()) {
       if (xds !== undefined) yield xds.lookUps;
@@ -196,7 +203,7 @@ class SelectClientViews {
     for (const [kind, { xds }] of this.#made) if (xds !== undefined) yield [kind, xds];
   }
 
-  /** Makes the view, at once or little by little. */
+  /** Starts building the view. A small view completes synchronously. */
   #begin(kind: ViewKind, made: Made, snapshot: Snapshot): void {
     const { slices, addresses, onReady } = this.#options;
     made.working = snapshot;
@@ -213,7 +220,7 @@ class SelectClientViews {
     if (!work.over) made.work = work;
   }
 
-  /** Whether the view waits for names that were never looked up; if so, sees to it that they are. */
+  /** Requests lookups for new DNS names. Returns true if the view must wait for a first lookup. */
   #putOff(made: Made, xds: XdsView): boolean {
     const { addresses, onWanted } = this.#options;
     const wanted = [made.xds, made.putOff].some((had) =>
@@ -229,7 +236,7 @@ class SelectClientViews {
     return name !== undefined;
   }
 
-  /** Whether what a view was put off for is over. */
+  /** Whether the lookup that a deferred view waits for has finished. */
   #isTried({ putOff, work }: Made): boolean {
     return putOff !== undefined && work === undefined &&
       this.#options.addresses.pending?.(putOff.name) !== true;

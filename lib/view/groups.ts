@@ -1,6 +1,6 @@
 /**
- * The resources that services share, such as the RouteConfiguration of a port: of each, whose parts it
- * is made of, and what it came to.
+ * Tracks xDS resources that several services contribute to, such as the RouteConfiguration of a
+ * port, and reassembles them when a part changes.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import type { Outcome } from "./view_maker.ts";
 export interface Group<Data> {
   readonly type: XdsTypeName;
   readonly name: string;
-  /** Each service's parts, by its key. */
+  /** The parts that each service contributes, by service key. */
   readonly parts: Map<string, Data[]>;
   findings: readonly ViewFinding[];
 }
@@ -30,19 +30,19 @@ export class Groups<Data> {
     this.#recipe = recipe;
   }
 
-  /** A service has these parts in place of those; equal ones touch nothing. */
+  /** Replaces a service's parts. Does nothing if they are equal. */
   replace(key: string, had: readonly Part<Data>[], has: readonly Part<Data>[]): void {
     if (isDeepStrictEqual(had, has)) return;
     for (const part of had) this.#remove(key, part);
     for (const part of has) this.#add(key, part);
   }
 
-  /** Whatever is there is to be put together anew. */
+  /** Marks every resource for reassembly. */
   touchAll(): void {
     for (const group of this.#byId.values()) this.#touched.add(group);
   }
 
-  /** Puts together what was touched since the last call, and says what became of it. */
+  /** Reassembles the resources touched since the last call and returns the results. */
   settle(context: ViewContext): ReadonlyMap<XdsTypeName, readonly Outcome[]> {
     const outcomes = new Map<XdsTypeName, Outcome[]>();
     for (const group of this.#touched) {
@@ -55,7 +55,7 @@ export class Groups<Data> {
     return outcomes;
   }
 
-  /** The shared resources there are, those that came to nothing included. */
+  /** Returns all groups, including those that produced no resource. */
   values(): Iterable<Group<Data>> {
     return this.#byId.values();
   }
@@ -91,7 +91,7 @@ export class Groups<Data> {
     return [name, resource];
   }
 
-  /** Where the parts cannot be put together, those are left out that cannot be even alone. */
+  /** Assembles the parts. If that throws, retries without the parts that fail on their own. */
   #assembled(
     { type, name }: Group<Data>,
     parts: readonly OwnedPart<Data>[],
@@ -110,7 +110,10 @@ export class Groups<Data> {
   }
 }
 
-/** Those of the parts that can be put together; halves are tried, so that a few bad ones among thousands are found soon. */
+/**
+ * Returns the parts that can be assembled. Bisects, to find a few bad parts among thousands
+ * quickly.
+ */
 function withoutBad<Data>(
   parts: readonly OwnedPart<Data>[],
   assemble: (parts: readonly OwnedPart<Data>[]) => unknown,

@@ -1,5 +1,5 @@
 /**
- * The service of a ServiceEntry: as our own record has it, or as the entry of another source says.
+ * Reads the service behind a ServiceEntry, from the local service record or from a remote entry.
  *
  * @module
  */
@@ -12,8 +12,9 @@ import { serviceOfEntry, toEndpoint } from "./service_of_entry.ts";
 const decoder = new TextDecoder();
 
 /**
- * The service; undefined where the bytes are no ServiceEntry that is understood here. `record`: ours of
- * it; absent: it is another source's. `written`: the entry as a person wrote it, where that says more.
+ * Returns the service, or undefined if the entry is not a supported ServiceEntry. `record` is the
+ * local service record, and is undefined for a remote service. `manifest` is the entry as the user
+ * wrote it, which keeps details that the encoded entry loses.
  */
 export function knownService(
   entry: Resource,
@@ -26,7 +27,7 @@ export function knownService(
     const service = serviceOfEntry(entry.name, decoded);
     return service && withoutZeroWeighted(service, written);
   }
-  // Our own store's and loader's, which check what they give.
+  // Records come from the store or the loader, which have already validated them.
   const service = inLowerCase(
     (JSON.parse(decoder.decode(record.bytes)) as ServiceRecord).service,
   );
@@ -38,9 +39,9 @@ export function knownService(
 }
 
 /**
- * The service with its hosts in lower case, as rules name them. As it was written a host stays a name of
- * the service, for gRPC programs ask for the very text that they dial; not where further hosts are
- * looked up themselves, since aliases lead where the first one does.
+ * Lowercases the hosts, because rules match on lowercase hosts. The original spelling becomes an
+ * alias, because gRPC clients request exactly the name they dial. If each host is resolved
+ * separately, only the first host gets an alias, since aliases route to the first host.
  */
 function inLowerCase(service: Service): Service {
   const { hosts, aliases, endpoints, workloadSelector } = service;

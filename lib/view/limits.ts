@@ -1,6 +1,6 @@
 /**
- * For whom it matters where a client is: which namespaces see something else than others do, and which
- * labels any rule asks of clients. Who sees the same is at one place, so that they share a view.
+ * Works out which client namespaces and labels affect what a client sees. Clients that see the same
+ * configuration map to the same identity, so that they share a view.
  *
  * @module
  */
@@ -21,17 +21,17 @@ import { namespaceOf, wildcardsOf } from "./rules/host_rule_index.ts";
 
 type Labels = ClientPlace["labels"];
 
-/** What an object says of whom it is for. */
+/** The clients that an object applies to. */
 interface Limit {
-  /** Namespaces that see it; `*`: all. */
+  /** Namespaces that the object is exported to, or `*` for all. */
   readonly audience: "*" | readonly string[];
-  /** Namespaces that it names as those of clients. */
+  /** The `sourceNamespace` values in its matches. */
   readonly sources: readonly string[];
-  /** Labels that it asks of clients. */
+  /** Label selectors that it applies to clients. */
   readonly labels: readonly Labels[];
-  /** Of a DestinationRule, for whose connections it is: it goes first with clients of its own namespace. */
+  /** The host of a DestinationRule. The rule takes precedence for clients in its own namespace. */
   readonly host?: string;
-  /** Of a ServiceEntry. */
+  /** The hosts of a ServiceEntry. */
   readonly hosts?: readonly string[];
 }
 
@@ -43,29 +43,35 @@ const KINDS: Readonly<Record<string, Read>> = {
   DestinationRule: destinationLimit,
 };
 
-/** Knows the limits of the objects taken last. Reads them when it is asked first: most clients say nothing of where they are. */
+/**
+ * Indexes which clients each object applies to. Objects are parsed lazily, because most clients
+ * report no namespace or labels.
+ */
 export class Limits {
   readonly #objects = new Map<string, Map<string, Limit>>();
   #domain = "";
   #collections: ReadonlyMap<string, Collection> = new Map();
   #read: ReadonlyMap<string, Collection> = new Map();
-  /** By namespace, the one that stands for all that see the same. */
+  /** Maps each namespace to the representative of all namespaces that see the same objects. */
   #places: ReadonlyMap<string, string> = new Map();
   #labels: readonly Labels[] = [];
 
-  /** Takes the objects there are; `domain`: of the cluster's services. */
+  /** Sets the current objects. `domain` is the cluster's service domain. */
   take(collections: ReadonlyMap<string, Collection>, domain: string): void {
     this.#collections = collections;
     if (domain !== this.#domain) this.#read = new Map();
     this.#domain = domain;
   }
 
-  /** Where the client is, as far as it matters: the same for all who get the same. Undefined: it does not. */
+  /**
+   * Reduces a client's namespace and labels to those that affect its view. Clients with the same
+   * view get equal results. Returns undefined if neither has any effect.
+   */
   placeOf({ namespace, labels }: ClientPlace): ClientPlace | undefined {
     this.#update();
     const asked = this.#labels.filter((wanted) => hasLabels({ labels }, wanted));
     const told = Object.assign({}, ...asked) as Labels;
-    // Beside what is limited, to be of a namespace that nothing names is something as well.
+    // Once any object is restricted, the namespaces that no object names form a class of their own.
     const place = namespace === undefined || this.#places.size === 0
       ? undefined
       : this.#places.get(namespace) ?? NAMELESS;
@@ -127,10 +133,10 @@ export class Limits {
   }
 }
 
-/** A namespace that is none: what is for all is what it sees. */
+/** Represents namespaces that no object names. They see only objects exported to all. */
 const NAMELESS = "";
 
-/** Namespaces that hosts are of. */
+/** Maps each host to the namespaces that declare it. */
 class Homes {
   readonly #byHost = new Map<string, Set<string>>();
 
@@ -140,7 +146,7 @@ class Homes {
     else homes.add(namespace);
   }
 
-  /** Whether the host, or one that it covers, may be of another namespace than this. */
+  /** Whether the host, or a host that it overlaps, may belong to a different namespace. */
   elsewhere(host: string, own: string): boolean {
     if (host.includes("*")) return true;
     return [host, ...wildcardsOf(host)].some((one) =>
@@ -149,7 +155,7 @@ class Homes {
   }
 }
 
-/** For each namespace that sees anything of its own the first of those that see the same. */
+/** Maps each namespace to the first namespace, by name, that sees the same objects. */
 function standIns(seen: ReadonlyMap<string, readonly string[]>): ReadonlyMap<string, string> {
   const first = new Map<string, string>();
   const texts = [...seen].map(([namespace, list]) =>
@@ -162,7 +168,7 @@ function standIns(seen: ReadonlyMap<string, readonly string[]>): ReadonlyMap<str
   return new Map(texts.map(([namespace, text]) => [namespace, first.get(text)!]));
 }
 
-/** Equal for equal labels. */
+/** Returns a canonical key for a label set. */
 function textOf(labels: Labels): string {
   return JSON.stringify(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
@@ -216,7 +222,7 @@ function bodyOf<T>(codec: MessageCodec<T>, bytes: Uint8Array): T {
   return codec.decode(body?.value ?? new Uint8Array());
 }
 
-/** What cannot be read limits nothing. */
+/** Treats an object that cannot be decoded as unrestricted. */
 function reading(read: () => Limit): Limit {
   try {
     return read();

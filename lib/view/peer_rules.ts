@@ -1,5 +1,5 @@
 /**
- * Which rule of `peers` is for a peer, and what kind of client it is.
+ * Matches a peer against the `peers` rules and determines its client kind.
  *
  * @module
  */
@@ -9,45 +9,46 @@ import { matchesPattern } from "../base/pattern.ts";
 import type { ClientKind, PeerMatch, PeerRule } from "../model/settings.ts";
 import { xdsTypeByUrl } from "../model/xds_type.ts";
 
-/** What is known of a peer. */
+/** The attributes of a peer that rules can match. */
 export interface PeerFacts {
   readonly protocol: "mcp" | "xds";
-  /** Node id, as the peer says; empty where it says none. */
+  /** The node id that the peer reports, or "" if it reports none. */
   readonly id: string;
-  /** For example `envoy` or `gRPC Go`, as the peer says. */
+  /** The user agent that the peer reports, such as `envoy` or `gRPC Go`. */
   readonly userAgent?: string;
-  /** Type URL that an xDS client asked for first. */
+  /** The first type URL that an xDS client requested. */
   readonly firstType?: string;
-  /** Of an MCP sink's node. */
+  /** Annotations of an MCP sink's node. */
   readonly annotations: Readonly<Record<string, string>>;
-  /** Top-level texts of an xDS node's metadata. */
+  /** Top-level string values in an xDS node's metadata. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** `LABELS` of an xDS node's metadata; absent: none. */
+  /** `LABELS` in an xDS node's metadata. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** URIs and DNS names of its certificate, and `token:NAME` or `jwt:SUBJECT`. */
+  /** URI and DNS names from the peer's certificate, and `token:NAME` or `jwt:SUBJECT`. */
   readonly identities: readonly string[];
-  /** What it may read at most, whichever rule is for it; absent: everything. */
+  /** Upper bound on what the peer may read, whichever rule matches. Absent means unrestricted. */
   readonly rights?: Rights;
-  /** `listen` address that it dialled, as configured. */
+  /** The `listen` address that the peer connected to, as configured. */
   readonly listener?: string;
-  /** Name of the sink, where we dialled. */
+  /** The sink's name, for an outbound connection. */
   readonly sink?: string;
 }
 
-/** The first rule of which all that is given matches. */
+/** Returns the first rule whose conditions all match the peer. */
 export function ruleFor(rules: readonly PeerRule[], peer: PeerFacts): PeerRule | undefined {
   return rules.find(({ match }) => matches(match, peer));
 }
 
 /**
- * What kind of client a peer is: as its rule says, else as it says of itself, else as what it asks for
- * first tells: clusters, endpoints, listeners and routes are for an Envoy, or for a Dubbo application,
- * whose node is that of a sidecar without a user agent; everything else is for Istio.
+ * Returns a peer's client kind, from its rule, its node or its first requested type, in that order.
+ * A request for clusters, endpoints, listeners or routes indicates Envoy, or Dubbo if the node is a
+ * sidecar without a user agent. Any other request indicates Istio.
  */
 export function clientKind(rule: PeerRule | undefined, peer: PeerFacts): ClientKind {
   if (rule?.as !== undefined) return rule.as;
   const { protocol, id, metadata, userAgent = "", firstType } = peer;
-  // Only an istiod asks for Istio's own objects; its node is that of any sidecar otherwise.
+  // Only istiod requests Istio objects (`GENERATOR=api`). Its node otherwise looks like a
+  // sidecar's.
   if (protocol === "mcp" || textOf(metadata, "GENERATOR") === "api") return "istio";
   if (userAgent.startsWith("gRPC")) return "grpc";
   if (userAgent === "envoy") return "envoy";
@@ -64,7 +65,7 @@ function matches(match: PeerMatch, peer: PeerFacts): boolean {
     matchesText(match.sink, peer.sink);
 }
 
-/** Whether the text fits; what a peer does not have fits no pattern. */
+/** Whether the value matches the pattern. A missing value matches no pattern. */
 function matchesText(pattern: string | undefined, text: string | undefined): boolean {
   if (pattern === undefined) return true;
   return text !== undefined && matchesPattern(pattern, text);

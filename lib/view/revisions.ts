@@ -1,6 +1,6 @@
 /**
- * Revisions of control planes: an object with the label `istio.io/rev` is for those of that revision
- * alone, as Istio has it; one without is for all.
+ * Control plane revisions. As in Istio, an object with the `istio.io/rev` label applies only to
+ * that revision, and an object without it applies to all.
  *
  * @module
  */
@@ -11,12 +11,13 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec } from "../wire/messages.ts";
 import type { PeerFacts } from "./peer_rules.ts";
 
-/** What stands for every revision that no object names: its peers get what is for all. */
+/** Represents every revision that no object names. Such peers get only unlabelled objects. */
 export const NO_REVISION = "";
 
 /**
- * The revision of a peer: as its rule says, else as an istiod says of itself. A sink that says none may be a
- * relay, and filters itself: undefined, it gets everything. A client that is served directly has none.
+ * Returns a peer's revision, from its rule or else from the metadata that istiod reports. A sink
+ * without a revision may be a relay that does its own filtering, so it gets undefined, meaning all
+ * objects. An xDS client without one gets {@link NO_REVISION}.
  */
 export function revisionOf(
   rule: PeerRule | undefined,
@@ -28,19 +29,22 @@ export function revisionOf(
   return told ?? (kind === "istio" ? undefined : NO_REVISION);
 }
 
-/** Knows which revisions the objects of the newest snapshot name. */
+/** Tracks the revisions named by objects in the newest snapshot. */
 export class Revisions {
-  /** By kind, then by name: the revision of each object that names one. */
+  /** The revision of each labelled object, by kind and then by name. */
   readonly #named = new Map<string, Map<string, string>>();
   #collections: ReadonlyMap<string, Collection> = new Map();
   #inUse: ReadonlySet<string> = new Set();
 
-  /** Every revision that some object names. */
+  /** Every revision that at least one object names. */
   get inUse(): ReadonlySet<string> {
     return this.#inUse;
   }
 
-  /** Takes a snapshot; costs what changed. Gives whether other revisions are in use than before. */
+  /**
+   * Applies a snapshot, in time proportional to the change. Returns whether the set of revisions in
+   * use changed.
+   */
   take({ collections }: Snapshot): boolean {
     let touched = false;
     for (const [kind, collection] of collections) {
@@ -75,15 +79,15 @@ export class Revisions {
   }
 }
 
-/** The revision that an object names; undefined for none. */
+/** Returns an object's revision label, if any. */
 function revisionNamed({ bytes }: Resource): string | undefined {
-  // Nearly none does: their labels need not be read.
+  // Few objects have the label, so avoid decoding the rest.
   if (!mentions(bytes, REVISION_LABEL)) return undefined;
   const labels = mcpResourceCodec.decode(bytes).metadata?.labels ?? {};
   return Object.hasOwn(labels, REVISION_LABEL) ? labels[REVISION_LABEL] : undefined;
 }
 
-/** Whether bytes hold a short ASCII text as protobuf writes it, behind its length. */
+/** Whether the bytes contain a short ASCII string with its protobuf length prefix. */
 function mentions(bytes: Uint8Array, text: string): boolean {
   for (let at = bytes.indexOf(text.length); at >= 0; at = bytes.indexOf(text.length, at + 1)) {
     let same = 0;

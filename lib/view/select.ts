@@ -1,7 +1,7 @@
 /**
- * Select views: what of a snapshot a peer gets that is limited to some namespaces or labels. A view is
- * made once for all peers that are limited alike, and from the view before it, so that a change costs
- * what it changes.
+ * Filters snapshots for peers that are restricted to certain namespaces or labels. Peers with equal
+ * selections share a view. Each view is derived from the previous one, so an update takes time
+ * proportional to the change.
  *
  * @module
  */
@@ -14,23 +14,23 @@ import type { Collection } from "../snapshot/collection.ts";
 import { makeSnapshot, type Snapshot, type SnapshotParts } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
 
-/** Which resources a peer may have. A {@link PeerRule} says it of those it matches. */
+/** The resources that a peer receives, as set by the {@link PeerRule} that matches it. */
 export interface Select {
-  /** Patterns of namespaces; empty: all. */
+  /** Namespace patterns. Empty selects all namespaces. */
   readonly namespaces: readonly string[];
-  /** Labels that a resource must have, with exactly these values; empty: none. */
+  /** Labels that a resource must have, with exactly these values. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Of objects that name a revision only those of this one; absent: all. */
+  /** Excludes objects labelled with any other revision. Absent selects all revisions. */
   readonly revision?: string;
-  /** Nothing beyond these, whatever else is selected; absent: no such limit. */
+  /** Upper bound on the selection. Absent means unrestricted. */
   readonly rights?: Rights;
 }
 
-/** Gives one object for all peers with the same select and the same rights. */
+/** Interns selections, so that peers with the same selection and rights share one object. */
 export class LimitedSelects {
   readonly #known = new WeakMap<Select, WeakMap<Rights, Select>>();
 
-  /** The select within the rights. */
+  /** Returns the selection restricted to the rights. */
   of(select: Select, rights: Rights | undefined): Select {
     if (rights === undefined) return select;
     const byRights = this.#known.get(select) ?? new WeakMap<Rights, Select>();
@@ -40,24 +40,24 @@ export class LimitedSelects {
   }
 }
 
-/** Views kept for one select: of the newest snapshot, and of those that some peers may still be at. */
+/** Views cached per selection: the newest, and older ones that some peers may still be on. */
 const KEPT = 4;
 
-/** Gives the labels of a resource. */
 type LabelsOf = (resource: Resource) => StringMap;
 
-/** Whether a resource is in the view. */
+/** Whether a resource belongs in the view. */
 type Inside = (resource: Resource) => boolean;
 
-/** Makes views and keeps the newest few of each select. */
+/** Builds filtered snapshots and caches the newest few for each selection. */
 export class Views {
   readonly #bySelect = new Map<string, SelectViews>();
   readonly #needed = new Map<object, Set<string>>();
   readonly #labels = new Labels();
 
   /**
-   * The snapshot limited to what is selected; the same object for an equal select and the same
-   * snapshot, and the snapshot itself where all of it is selected. Its id is of its own content.
+   * Returns the snapshot filtered by the selection, with an id derived from the filtered content.
+   * An equal selection and the same snapshot give the same object. Returns the snapshot itself if
+   * everything is selected.
    */
   of(select: Select, snapshot: Snapshot, user: object = this): Snapshot {
     if (selectsAll(select)) return snapshot;
@@ -71,14 +71,14 @@ export class Views {
     return views.of(snapshot);
   }
 
-  /** Says which selects a user of these views (a wave) needs; those that none needs any more are forgotten. */
+  /** Sets the selections that a user, such as a wave, needs. Drops those that no user needs. */
   retain(selects: Iterable<Select>, user: object = this): void {
     this.#needed.set(user, new Set(Array.from(selects, keyOf)));
     const wanted = new Set(this.#needed.values().flatMap((keys) => keys));
     for (const key of this.#bySelect.keys()) if (!wanted.has(key)) this.#bySelect.delete(key);
   }
 
-  /** Number of views kept. */
+  /** Number of cached views. */
   get size(): number {
     let count = 0;
     for (const views of this.#bySelect.values()) count += views.size;
@@ -86,12 +86,12 @@ export class Views {
   }
 }
 
-/** The views of one select. */
+/** The views for one selection. */
 class SelectViews {
   readonly #insideResources: Inside;
   readonly #insideServices: Inside;
   readonly #kinds: readonly string[] | undefined;
-  /** By the snapshot they are of; the one used last comes last. */
+  /** Keyed by source snapshot, with the most recently used last. */
   readonly #views = new Map<Snapshot, Snapshot>();
 
   constructor(select: Select, labels: Labels) {
@@ -139,7 +139,7 @@ class SelectViews {
   }
 }
 
-/** Its id is made once asked for: it costs a text of all settings, and there may be a view a rule. */
+/** Adds a lazy id. Computing it serializes all settings, and there may be one view per rule. */
 function withId(parts: SnapshotParts): Snapshot {
   let id: string | undefined;
   return {
@@ -150,7 +150,7 @@ function withId(parts: SnapshotParts): Snapshot {
   };
 }
 
-/** A collection and what of it is in the view. */
+/** A collection and its selected subset. */
 interface Base {
   readonly all: Collection;
   readonly selected: Collection;
@@ -160,13 +160,16 @@ function baseOf(all: Collection | undefined, selected: Collection | undefined): 
   return all === undefined || selected === undefined ? undefined : { all, selected };
 }
 
-/** What of `all` is inside; `all` itself where everything is. Costs what differs from `before`. */
+/**
+ * Filters a collection, in time proportional to its difference from `before`. Returns `all` itself
+ * if everything is selected.
+ */
 function limit(all: Collection, inside: Inside, before: Base | undefined): Collection {
   if (before?.all === all) return before.selected;
   const selected = before === undefined
     ? all.patch([], namesOf(all, (resource) => !inside(resource)))
     : patchView(all, inside, before);
-  // What is inside is a part of all; a part of the same size is the whole.
+  // A subset of the same size is the whole collection.
   return selected.size === all.size ? all : selected;
 }
 
@@ -198,7 +201,7 @@ function selectsAll({ namespaces, labels, revision, rights }: Select): boolean {
   return namespaces.length === 0 && Object.keys(labels).length === 0 && revision === undefined;
 }
 
-/** Equal for selects that give the same views. */
+/** Returns a key that is equal for selections that give the same views. */
 export function keyOf({ namespaces, labels, revision, rights }: Select): string {
   return canonicalJson([
     [...new Set(namespaces)].sort(),
@@ -223,7 +226,7 @@ function insideOf({ namespaces, labels, revision, rights }: Select, labelsOf: La
 
 function namespaceTest(patterns: readonly string[]): (name: string) => boolean {
   if (patterns.length === 0) return () => true;
-  // Names come sorted, so mostly the namespace is that of the name before.
+  // Names are sorted, so the namespace is usually the same as the previous one.
   let last = "";
   let fits = matchesAny(patterns, last);
   return (name) => {
@@ -234,7 +237,7 @@ function namespaceTest(patterns: readonly string[]): (name: string) => boolean {
   };
 }
 
-/** Reads the labels of resources, of each once. */
+/** Decodes and caches the labels of resources. */
 class Labels {
   readonly #known = new WeakMap<Resource, StringMap>();
 

@@ -1,6 +1,5 @@
 /**
- * What client views are made of: a service, whether it is our own or was taken from a ServiceEntry of
- * another source, and how the traffic to it is directed.
+ * The input to client views: local and remote services, each with its traffic rules.
  *
  * @module
  */
@@ -10,120 +9,131 @@ import type { Headers } from "../wire/messages.ts";
 import type { RouteAsks } from "./rules/route_asks.ts";
 import type { HostPolicies } from "./rules/traffic_policies.ts";
 
-/** A service as clients are to see it. Immutable; the same object as long as nothing of it changes. */
+/** A service as clients see it. Immutable, and keeps its object identity until it changes. */
 export interface ServedService {
-  /** `namespace/name`; where no service has the hosts, `VirtualService namespace/name`. */
+  /** `namespace/name`, or `VirtualService namespace/name` if no service has the hosts. */
   readonly key: string;
-  /** `hosts` are those that no service before it in the catalogue has. */
+  /** `hosts` excludes those owned by an earlier service in the catalogue. */
   readonly service: Service;
   readonly traffic: Traffic;
-  /** Whether there are but routes for its hosts, since no service has them; absent: not. */
+  /** Set if no service has the hosts, so that only routes are served. */
   readonly routesOnly?: true;
 }
 
-/** How traffic to a service is directed: of VirtualServices and DestinationRules, its own or others'. */
+/** The traffic rules for a service, from all VirtualServices and DestinationRules that apply. */
 export interface Traffic {
-  /** Labels of the endpoints of each subset, by its name; in the order of names. */
+  /** Endpoint labels of each subset, sorted by subset name. */
   readonly subsets: ReadonlyMap<string, Readonly<Record<string, string>>>;
-  /** Routes of HTTP, HTTP2 and GRPC ports; the first that matches counts. Empty: all goes to the service. */
+  /**
+   * Routes for HTTP, HTTP2 and GRPC ports. The first match wins. If empty, all requests go to the
+   * service.
+   */
   readonly http: readonly HttpRoute[];
-  /** Routes of TCP and TLS ports; the first that is for the port counts. None: all goes to the service. */
+  /**
+   * Routes for TCP and TLS ports. The first route for the port wins. If there is none, all
+   * connections go to the service.
+   */
   readonly streams: readonly StreamRoute[];
-  /** Name of the VirtualService, `namespace/name`, that the routes are of. Absent: there is none. */
+  /** `namespace/name` of the VirtualService that defines the routes, if any. */
   readonly virtualService?: string;
-  /** The hosts that the routes are for, perhaps wildcards. Absent: there are no routes. */
+  /** The hosts that the routes apply to, possibly wildcards. Absent if there are no routes. */
   readonly ruled?: readonly string[];
-  /** What is said of connections to its hosts, by host. Absent: nothing of any. */
+  /** Traffic policies by host. */
   readonly policies?: ReadonlyMap<string, HostPolicies>;
-  /** What the rules ask for and no client here gets, each as a text for a person. */
+  /** Descriptions of the rule features that no xDS client gets. */
   readonly unserved: readonly string[];
-  /** Rules for its hosts that others go before, each as a text for a person. Absent: none. */
+  /** Descriptions of the rules for these hosts that lose to other rules. */
   readonly overruled?: readonly string[];
-  /** The other services that traffic is sent to, by the host that it is sent to; a host that is not there is none's. */
+  /**
+   * Other services that the routes lead to, by destination host. Hosts without a service are
+   * omitted.
+   */
   readonly elsewhere?: ReadonlyMap<string, Elsewhere>;
 }
 
-/** Another service that traffic is sent to. */
+/** Another service that a route leads to. */
 export interface Elsewhere {
-  /** `hosts` are those that no service before it in the catalogue has; its selector's endpoints are left out. */
+  /**
+   * `hosts` excludes those owned by an earlier service in the catalogue. `endpoints` excludes those
+   * matched by the workload selector.
+   */
   readonly service: Service;
-  /** Its subsets, as {@link Traffic} has them. */
   readonly subsets: Traffic["subsets"];
   readonly policies?: ReadonlyMap<string, HostPolicies>;
 }
 
-/** Where traffic goes. */
+/** A route destination. */
 export interface Target {
-  /** A host, perhaps of another service. */
+  /** May belong to another service. */
   readonly host: string;
-  /** Absent: all its endpoints. */
+  /** Absent means all endpoints. */
   readonly subset?: string;
-  /** Port of the target service; absent: the port that was called. */
+  /** Port of the target service. Defaults to the port that was called. */
   readonly port?: number;
 }
 
-/** Where some share of the traffic goes. */
+/** A destination for a share of the traffic. */
 export interface WeightedTarget extends Target {
-  /** Share relative to the other targets; more than 0. */
+  /** Weight relative to the other targets. Greater than 0. */
   readonly weight: number;
-  /** What is changed of the headers of requests that go there, and of their answers. */
+  /** Header changes for requests to this target and for their responses. */
   readonly headers?: Headers;
 }
 
-/** Where connections go. */
+/** A TCP or TLS route. */
 export interface StreamRoute {
-  /** For which ports it is: those that pass TLS on, or all that are neither that nor HTTP. */
+  /** `tls` applies to TLS passthrough ports, and `tcp` to all other non-HTTP ports. */
   readonly kind: "tcp" | "tls";
-  /** Port that was called; absent: any. */
+  /** The port that was called. Absent matches any port. */
   readonly port?: number;
-  /** Of TLS, server names that are asked for, perhaps wildcards; absent: any that the rules are for. */
+  /**
+   * SNI names of a TLS route, possibly wildcards. Absent matches all the VirtualService's hosts.
+   */
   readonly names?: readonly string[];
-  /** Empty: such connections are not to reach the service. */
+  /** If empty, matching connections must not reach the service. */
   readonly to: readonly WeightedTarget[];
 }
 
-/** One route. */
 export interface HttpRoute {
-  /** Any of these; empty: every request. */
+  /** The route applies if any of these matches. Empty matches every request. */
   readonly matches: readonly HttpMatch[];
-  /** Empty: what matches is not to reach the service, and clients have nothing else for it. */
+  /** If empty, matching requests must not reach the service and have no other destination. */
   readonly to: readonly WeightedTarget[];
-  /** Milliseconds; absent: none. */
+  /** Milliseconds. Absent means no timeout. */
   readonly timeout?: number;
-  /** What else is to be done with requests; absent: nothing. */
+  /** Further request handling, such as retries and rewrites. */
   readonly asks?: RouteAsks;
 }
 
-/** What a request must be like; all that is given must fit. */
+/** Conditions on a request. All of them must hold. */
 export interface HttpMatch {
   readonly path?: TextMatch;
   readonly method?: TextMatch;
-  /** Whether letters of the path may be of either case; absent: not. */
+  /** Set if the path is matched case-insensitively. */
   readonly anyCase?: true;
   readonly headers: Readonly<Record<string, TextMatch>>;
-  /** Headers that it must not have like this; absent: none. */
+  /** Headers that must not match. */
   readonly without?: Readonly<Record<string, TextMatch>>;
-  /** Parameters of the query; absent: any. */
   readonly queryParams?: Readonly<Record<string, TextMatch>>;
-  /** Port that was called; absent: any. */
+  /** The port that was called. Absent matches any port. */
   readonly port?: number;
 }
 
-/** How a text must be. `present`: it must be there at all. */
+/** A condition on a string. `present` matches any value. */
 export type TextMatch =
   | { readonly kind: "exact" | "prefix" | "regex"; readonly value: string }
   | { readonly kind: "present" };
 
-/** Every service of a snapshot as clients are to see it. */
+/** All services of a snapshot, as clients see them. */
 export interface Catalogue {
-  /** By key; in the order of keys. */
+  /** Sorted by key. */
   readonly services: ReadonlyMap<string, ServedService>;
   readonly context: ViewContext;
 }
 
-/** What views are made with besides services. The same object as long as it says the same. */
+/** The settings that views depend on. Keeps its object identity until it changes. */
 export interface ViewContext {
-  /** `defaults.namespace`: where short names conflict, those of this namespace win. */
+  /** `defaults.namespace`. Services in this namespace win conflicts between short names. */
   readonly namespace: string;
   /** `defaults.domain`. */
   readonly domain: string;

@@ -1,5 +1,5 @@
 /**
- * A service out of a ServiceEntry: how views see what other sources gave.
+ * Converts a ServiceEntry, such as one from a remote source, to a service.
  *
  * @module
  */
@@ -15,7 +15,10 @@ const RESOLUTIONS: readonly (Resolution | number)[] = [
   "DYNAMIC_DNS",
 ];
 
-/** The service that a ServiceEntry of this name (`namespace/name`) describes; undefined where it has a resolution that is not known here. */
+/**
+ * Converts the ServiceEntry called `name` (`namespace/name`). Returns undefined if its resolution
+ * is unknown.
+ */
 export function serviceOfEntry(
   name: string,
   { labels, annotations, entry }: DecodedEntry,
@@ -41,7 +44,7 @@ export function serviceOfEntry(
   };
 }
 
-/** An endpoint of a ServiceEntry. */
+/** Converts a ServiceEntry endpoint or a WorkloadEntry. */
 export function toEndpoint(entry: WorkloadEntry): Endpoint {
   const { address, ports, labels, network, locality, weight, serviceAccount } = entry;
   return {
@@ -50,7 +53,7 @@ export function toEndpoint(entry: WorkloadEntry): Endpoint {
     labels,
     network,
     locality,
-    ...(weight === 0 ? {} : { weight }), // Istio reads 0 as "none given"
+    ...(weight === 0 ? {} : { weight }), // Istio treats 0 as unset
     serviceAccount,
   };
 }

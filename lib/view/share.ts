@@ -1,6 +1,6 @@
 /**
- * Which part of a client's view is there because of one service. It is found by leaving the service out:
- * what differs then is its share, whichever recipe made the view.
+ * Finds the part of a client view that one service causes. It compares views built with and without
+ * the service, so it works for any translator.
  *
  * @module
  */
@@ -11,27 +11,27 @@ import type { ViewFinding } from "./translator.ts";
 import type { Catalogue, ServedService } from "./served_service.ts";
 import type { Maker } from "./view_maker.ts";
 
-/** A resource that a service has a part in. */
+/** A resource that a service contributes to. */
 export interface SharedResource {
   readonly type: XdsType;
-  /** As clients get it. */
+  /** The resource as clients receive it. */
   readonly resource: Resource;
-  /** As it would be for this service alone: what of it is the service's. */
+  /** The resource as it would be if this were the only service. */
   readonly own: Resource;
-  /** Whether it would be there without the service too. */
+  /** Whether the resource would also exist without the service. */
   readonly shared: boolean;
 }
 
 /** A service's share of a view. */
 export interface Share {
-  /** Type by type, of each by name. */
+  /** Ordered by type, then by name. */
   readonly resources: readonly SharedResource[];
   readonly findings: readonly ViewFinding[];
-  /** DNS names whose addresses are needed for it, sorted. */
+  /** Sorted DNS names that the service needs resolved. */
   readonly lookUps: readonly string[];
 }
 
-/** The share of a service that is in the catalogue. `makers` makes a maker of such views. */
+/** Returns a service's share of a view. The service must be in the catalogue. */
 export function shareOf(
   { key }: Pick<ServedService, "key">,
   catalogue: Catalogue,

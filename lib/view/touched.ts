@@ -1,12 +1,12 @@
 /**
- * What differs between one snapshot and the next, by name.
+ * Lists the names of objects that changed between two snapshots.
  *
  * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
-/** Names of what differs between two collections, either of which may not be there. */
+/** Returns the names that differ between two collections. Either collection may be missing. */
 export function touchedIn(now: Collection | undefined, then: Collection | undefined): string[] {
   if (now === then) return [];
   if (now === undefined || then === undefined) {
@@ -16,7 +16,7 @@ export function touchedIn(now: Collection | undefined, then: Collection | undefi
   return [...Array.from(changed, ({ name }) => name), ...removed];
 }
 
-/** Names (`namespace/name`) of objects of this kind whose manifest differs. */
+/** Returns the `namespace/name` of each object of this kind whose manifest changed. */
 export function writtenIn(
   kind: string,
   { manifests }: Snapshot,

@@ -1,7 +1,7 @@
 /**
- * How the view of one kind of client is made: what each service adds to it, and how resources that
- * services share are put together. Pure, so that a change costs what it changes: what a service adds
- * is kept until the service changes, a shared resource until one of its parts does.
+ * The interface that generates xDS resources for one kind of client. Translators are pure, which
+ * allows incremental updates: a contribution is cached until its service changes, and a shared
+ * resource until one of its parts changes.
  *
  * @module
  */
@@ -10,23 +10,25 @@ import type { Resource } from "../model/resource.ts";
 import type { XdsTypeName } from "../model/xds_type.ts";
 import type { ServedService, ViewContext } from "./served_service.ts";
 
-/** Something a person should know of a view. */
+/** A warning about a view. */
 export interface ViewFinding {
   /** `namespace/name` of the service. */
   readonly key: string;
-  /** For example `view/dubbo-split`; docs/rules.md has a paragraph on each. */
+  /** A rule id such as `view/dubbo-split`. Each is documented in docs/rules.md. */
   readonly rule: string;
-  /** What these clients do not get, why, and what would be right. */
+  /** States what the clients do not get, the cause and the remedy. */
   readonly message: string;
 }
 
-/** What a service adds to a view. `Data` is what the recipe needs of it in shared resources. */
+/** A service's contribution to a view. `Data` is the translator's input for shared resources. */
 export interface Contribution<Data> {
-  /** Resources of the service alone. Of two services that make a resource of one name, the first by key is served. */
+  /**
+   * Resources that belong to this service alone. In a name conflict, the first service by key wins.
+   */
   readonly resources: { readonly [Type in XdsTypeName]?: readonly Resource[] };
-  /** Its parts of resources that it shares with others. */
+  /** The service's parts of shared resources. */
   readonly parts: readonly Part<Data>[];
-  /** DNS names of whose addresses it is made: it is made again when those change. */
+  /** DNS names that the contribution depends on. It is rebuilt when their addresses change. */
   readonly lookUps: readonly string[];
   readonly findings: readonly ViewFinding[];
 }
@@ -39,26 +41,26 @@ export interface Part<Data> {
   readonly data: Data;
 }
 
-/** A part and whose it is. */
+/** A part and the service that contributed it. */
 export interface OwnedPart<Data> {
   /** `namespace/name` of the service. */
   readonly key: string;
   readonly data: Data;
 }
 
-/** A shared resource, put together; without a resource where the parts come to none. */
+/** An assembled shared resource. `resource` is absent if the parts produce none. */
 export interface Assembled {
   readonly resource?: Resource;
   readonly findings: readonly ViewFinding[];
 }
 
-/** How one kind of client is served. */
+/** Generates xDS resources for one kind of client. */
 export interface Translator<Data> {
-  /** What is there whatever the services, even without any; its parts have the key "". Absent: nothing. */
+  /** Returns the resources and parts that exist even without services. The parts get the key "". */
   standing?(context: ViewContext): Pick<Contribution<Data>, "resources" | "parts">;
-  /** What the service adds. `addresses` is asked only for names that are among the contribution's `lookUps`. */
+  /** Translates one service. Every name read from `addresses` must be listed in `lookUps`. */
   contribute(served: ServedService, context: ViewContext, addresses: Addresses): Contribution<Data>;
-  /** A shared resource; its parts come in the order of keys, at least one. */
+  /** Assembles a shared resource. `parts` is non-empty and sorted by key. */
   assemble(
     type: XdsTypeName,
     name: string,
@@ -67,5 +69,5 @@ export interface Translator<Data> {
   ): Assembled;
 }
 
-/** Nothing. */
+/** Resolves no names. */
 export const NO_ADDRESSES: Addresses = { get: () => undefined };

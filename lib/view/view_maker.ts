@@ -1,7 +1,7 @@
 /**
- * Makes the view of one kind of client out of a catalogue by a recipe, each time from the view before:
- * only services that changed contribute anew, only shared resources with a changed part are put
- * together again, and everything else stays the very same bytes.
+ * Builds the view for one kind of client by running a translator over a catalogue. Builds are
+ * incremental: only changed services are translated, only shared resources with a changed part are
+ * reassembled, and all other resources keep their bytes.
  *
  * @module
  */
@@ -16,48 +16,52 @@ import type { Contribution, Translator, ViewFinding } from "./translator.ts";
 import { Groups } from "./groups.ts";
 import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
 
-/** What one kind of client gets of a catalogue. Immutable; shares with earlier views what did not change. */
+/**
+ * The xDS resources for one kind of client. Immutable. Shares unchanged data with earlier views.
+ */
 export interface XdsView {
-  /** Every type of {@link XDS_TYPES} is there, empty or not. */
+  /** Has an entry, possibly empty, for every type in {@link XDS_TYPES}. */
   readonly collections: ReadonlyMap<XdsTypeName, Collection>;
-  /** DNS names whose addresses it is made of, or would be if they were known. */
+  /** DNS names that the view depends on, whether or not they have been resolved. */
   readonly lookUps: ReadonlySet<string>;
-  /** In the order of services' keys, of each as its recipe gives them; then those of shared resources. */
+  /**
+   * Findings of services in key order, followed by those of name conflicts and shared resources.
+   */
   readonly findings: readonly ViewFinding[];
 }
 
-/** Makes one view after another. */
+/** Builds successive views incrementally. */
 export interface Maker {
   /**
-   * The view of this catalogue; the same object where nothing changed. Yields every few services, so
-   * that a large view need not hold up everything else; whoever stops in between loses nothing: the
-   * next one, of whichever catalogue, goes on from there.
+   * Builds the view of a catalogue. Returns the previous object if nothing changed. Yields every
+   * few services, so that a large view does not block the event loop. If a build is abandoned, the
+   * next one continues from its progress, even for a different catalogue.
    */
   making(catalogue: Catalogue, addresses: Addresses): Generator<void, XdsView>;
-  /** The same without a pause. */
+  /** Builds the view without yielding. */
   make(catalogue: Catalogue, addresses: Addresses): XdsView;
 }
 
-/** Services between two yields. */
+/** Number of services processed between yields. */
 const STRIDE = 20;
 
-/** A maker that goes by this recipe. */
+/** Creates a view builder that uses the translator. */
 export function makerOf<Data>(recipe: Translator<Data>): Maker {
   return new ViewMaker(recipe);
 }
 
-/** What a service contributed, and out of what. */
+/** A service's contribution and the inputs it was built from. */
 interface Contributed<Data> {
   readonly served: ServedService;
   readonly contribution: Contribution<Data>;
-  /** Addresses of its look-ups, in their order. */
+  /** The addresses of the contribution's `lookUps`, in the same order. */
   readonly addresses: readonly (readonly string[] | undefined)[];
 }
 
-/** What goes into resources. */
+/** The fields of a contribution that produce resources. */
 type Given<Data> = Pick<Contribution<Data>, "resources" | "parts">;
 
-/** The key of what is there whatever the services. */
+/** The key for resources and parts that do not depend on any service. */
 const STANDING = "";
 
 class ViewMaker<Data> implements Maker {
@@ -65,13 +69,13 @@ class ViewMaker<Data> implements Maker {
   readonly #contributed = new Map<string, Contributed<Data>>();
   readonly #claims = new Claims();
   readonly #groups: Groups<Data>;
-  /** Keys of services whose contribution has look-ups. */
+  /** Keys of services that need DNS lookups. */
   readonly #looking = new Set<string>();
-  /** Keys of services of which there is something to say. */
+  /** Keys of services that have findings. */
   readonly #remarkable = new Set<string>();
   #standing: Given<Data> | undefined;
   #context: ViewContext | undefined;
-  /** Whether anything may differ from the view. */
+  /** Whether the cached view may be out of date. */
   #changed = false;
   #view: XdsView = emptyView();
 
@@ -145,11 +149,11 @@ class ViewMaker<Data> implements Maker {
     this.#groups.replace(key, had?.parts ?? [], has?.parts ?? []);
   }
 
-  /** Forgets all that was made in another context. */
+  /** Switches to a new context and discards all contributions built with the old one. */
   #begin(context: ViewContext): void {
     for (const key of [...this.#contributed.keys()]) this.#replace(key, undefined);
     const standing = this.#recipe.standing?.(context);
-    this.#groups.touchAll(); // they are made with the context as well
+    this.#groups.touchAll(); // shared resources also depend on the context
     this.#exchange(STANDING, this.#standing, standing);
     this.#standing = standing;
     this.#context = context;
@@ -188,7 +192,7 @@ class ViewMaker<Data> implements Maker {
   }
 }
 
-/** A name of a type and what is served under it from now on; undefined: nothing any more. */
+/** A resource name and its new content, or undefined if the resource was removed. */
 export type Outcome = readonly [name: string, resource: Resource | undefined];
 
 function resourcesOf<Data>(
@@ -202,7 +206,7 @@ function resourcesOf<Data>(
   });
 }
 
-/** Has the key in the set, or not. */
+/** Adds the key to the set or removes it. */
 function note(keys: Set<string>, key: string, has: boolean): void {
   if (has) keys.add(key);
   else keys.delete(key);

@@ -1,5 +1,5 @@
 /**
- * By which recipe each kind of client is served, and what they are called.
+ * The view builder and display name for each kind of client.
  *
  * @module
  */
@@ -9,14 +9,14 @@ import { envoyRecipe } from "./envoy/envoy_recipe.ts";
 import { grpcRecipe } from "./grpc/recipe.ts";
 import { type Maker, makerOf } from "./view_maker.ts";
 
-/** What the clients of each kind are called. */
+/** Plural display names for use in messages. */
 export const CLIENT_NAMES: Readonly<Record<ViewKind, string>> = {
   envoy: "Envoys",
-  grpc: "gRPC programs",
+  grpc: "gRPC clients",
   dubbo: "Dubbo applications",
 };
 
-/** Makes makers of views. */
+/** Creates a view builder for each kind of client. */
 export const VIEW_MAKERS: Readonly<Record<ViewKind, () => Maker>> = {
   envoy: () => makerOf(envoyRecipe),
   grpc: () => makerOf(grpcRecipe),

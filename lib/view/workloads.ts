@@ -1,5 +1,5 @@
 /**
- * WorkloadEntries of a snapshot, for services that select their endpoints by label.
+ * Indexes WorkloadEntries for services that have a workload selector.
  *
  * @module
  */
@@ -14,13 +14,13 @@ import { isZeroWeighted, writtenOf } from "./zero_weighted.ts";
 
 const KIND = "WorkloadEntry";
 
-/** The WorkloadEntries of the snapshot taken last. */
+/** The WorkloadEntries of the latest snapshot. */
 export class Workloads {
   /** By namespace, then by name. */
   readonly #byNamespace = new Map<string, Map<string, Endpoint>>();
   #taken: Snapshot | undefined;
 
-  /** Takes the WorkloadEntries there are; gives the namespaces in which any changed. */
+  /** Applies a snapshot. Returns the namespaces in which a WorkloadEntry changed. */
   take(snapshot: Snapshot): ReadonlySet<string> {
     const touched = new Set<string>();
     for (const name of touchedNames(snapshot, this.#taken)) {
@@ -32,7 +32,10 @@ export class Workloads {
     return touched;
   }
 
-  /** The endpoints of this namespace that have all these labels, by name. None without labels, as in Istio. */
+  /**
+   * Returns the endpoints in the namespace that have all the labels, sorted by name. As in Istio,
+   * an empty selector matches nothing.
+   */
   select(namespace: string, labels: Readonly<Record<string, string>>): Endpoint[] {
     const wanted = Object.entries(labels);
     if (wanted.length === 0) return [];
@@ -55,19 +58,19 @@ export class Workloads {
   }
 }
 
-/** Names of entries that changed, or of which something else was written. */
+/** Returns the names of entries whose resource or manifest changed. */
 function touchedNames(snapshot: Snapshot, before: Snapshot | undefined): ReadonlySet<string> {
   const entries = touchedIn(snapshot.collections.get(KIND), before?.collections.get(KIND));
   return new Set([...entries, ...writtenIn(KIND, snapshot, before)]);
 }
 
-/** Undefined where the bytes are no WorkloadEntry. */
+/** Returns undefined if the bytes are not a WorkloadEntry. */
 function endpointOf({ bytes }: Resource): Endpoint | undefined {
   try {
     const { metadata, body } = mcpResourceCodec.decode(bytes);
     if (body === undefined) return undefined;
     const endpoint = toEndpoint(workloadEntryCodec.decode(body.value));
-    // Labels of the object itself go before those of its spec, as in Istio's ConvertWorkloadEntry.
+    // Metadata labels override spec labels, as in Istio's ConvertWorkloadEntry.
     return { ...endpoint, labels: { ...endpoint.labels, ...metadata?.labels } };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;

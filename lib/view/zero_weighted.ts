@@ -1,5 +1,6 @@
 /**
- * Endpoints of manifests that say weight 0: no client of ours is sent to them, as with our own services.
+ * Excludes endpoints that a local manifest gives weight 0. As with services in Pinnace's own
+ * format, xDS clients send them no traffic.
  *
  * @module
  */
@@ -11,7 +12,7 @@ import type { Endpoint, Service } from "../model/service.ts";
 import { saysWeightZero } from "../model/weight_zero.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
-/** What a person wrote of an object that is our own; undefined where it is another source's, or no manifest. */
+/** Returns the manifest of a local object, or undefined if the object is remote or has none. */
 export function writtenOf(
   kind: string,
   name: string,
@@ -21,12 +22,14 @@ export function writtenOf(
   return manifests?.get(`${kind} ${name}`);
 }
 
-/** Whether this WorkloadEntry is not to be used. */
+/** Whether a WorkloadEntry's manifest sets weight 0. */
 export function isZeroWeighted(written: Resource | undefined): boolean {
   return saysWeightZero(specOf(written));
 }
 
-/** The service of a ServiceEntry without the endpoints that it gives weight 0; STATIC where none is left. */
+/**
+ * Removes the endpoints that the manifest gives weight 0. Uses STATIC resolution if none remain.
+ */
 export function withoutZeroWeighted(service: Service, written: Resource | undefined): Service {
   const listed = specOf(written)?.["endpoints"];
   const zero = new Set(Array.isArray(listed) ? listed.filter(saysWeightZero).map(keyOf) : []);
@@ -34,11 +37,13 @@ export function withoutZeroWeighted(service: Service, written: Resource | undefi
   const endpoints = service.endpoints.filter((endpoint) =>
     endpoint.weight !== undefined || !zero.has(keyOf(endpoint))
   );
-  // Of the resolutions only STATIC can say "no endpoint"; DNS would send traffic to the host itself.
+  // Only STATIC can express "no endpoints". DNS would send traffic to the host itself.
   return { ...service, endpoints, ...(endpoints.length === 0 && { resolution: "STATIC" }) };
 }
 
-/** Endpoints that merging added stand beside the written ones: what tells them apart is address and ports. */
+/**
+ * Identifies an endpoint by address and ports, to tell the manifest's endpoints from merged ones.
+ */
 function keyOf({ address = "", ports = {} }: Partial<Endpoint>): string {
   const numbers = Object.entries(ports ?? {}).map(([name, number]) => [name, Number(number)]);
   return JSON.stringify([address, numbers.sort()]);
@@ -47,12 +52,12 @@ function keyOf({ address = "", ports = {} }: Partial<Endpoint>): string {
 function specOf(written: Resource | undefined): Readonly<Record<string, unknown>> | undefined {
   if (written === undefined) return undefined;
   const { bytes } = written;
-  // Nearly none has such a weight: they need not be parsed.
+  // Few manifests have a zero weight, so avoid parsing the rest.
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (!["0", '"0', '"-', '"+'].some((weight) => text.includes(`"weight":${weight}`))) {
     return undefined;
   }
-  // Our own store's and loader's, which check what they give.
+  // Manifests come from the store or the loader, which have already validated them.
   const { spec } = (JSON.parse(text.toString()) as ManifestRecord).object;
   return isMapping(spec) ? spec : undefined;
 }

@@ -1,6 +1,5 @@
 /**
- * What one service is to Dubbo applications: an application that provides something at each of its
- * endpoints.
+ * Translates a service into a Dubbo application that has a provider at each endpoint.
  *
  * @module
  */
@@ -23,7 +22,7 @@ import { DUBBO_ROUTES } from "./listener.ts";
 import { isMetadataPort, metadataFindings } from "./metadata.ts";
 import type { DubboHost } from "./routes.ts";
 
-/** One service, on the way to what it contributes. */
+/** Builds the contribution of one service. */
 export class DubboApplication {
   readonly #served: ServedService;
   readonly #addresses: Addresses;
@@ -39,10 +38,9 @@ export class DubboApplication {
     this.#findings = new Findings(served.key);
   }
 
-  /** What the service adds to the view. */
   contribution(): Contribution<DubboHost> {
     const { service } = this.#served;
-    // An application is called by its name: what is no service is none.
+    // Dubbo calls applications by name, so route-only entries are not served.
     const hidden = isHidden(service) || this.#served.routesOnly !== undefined;
     if (!hidden && service.hosts.length > 0) this.#serve(reachable(service));
     return {
@@ -61,7 +59,7 @@ export class DubboApplication {
     ];
   }
 
-  /** What of the rules these clients do not do, which is all but where calls go. */
+  /** Describes the unsupported rule features. Dubbo supports only route destinations. */
   #unserved(): string[] {
     const { traffic } = this.#served;
     return [...unservedAsks(traffic), ...unservedPolicies(traffic, () => false)];
@@ -81,7 +79,7 @@ export class DubboApplication {
     }
   }
 
-  /** The virtual host of the service and the endpoints behind it. */
+  /** Adds the service's virtual host and its endpoints. */
   #provide(directed: Directed, port: ServicePort): void {
     const { service } = directed;
     const host = service.hosts[0]!;
@@ -98,7 +96,7 @@ export class DubboApplication {
     }
   }
 
-  /** Endpoints that only routes of other services lead to. */
+  /** Adds the endpoints of other ports and of subsets, which only other services' routes use. */
   #reachedByName(service: Service, port: ServicePort, provided: ServicePort): void {
     if (port !== provided) this.#cluster(service, port, "", service.endpoints);
     for (const [subset, labels] of this.#served.traffic.subsets) {
@@ -106,7 +104,7 @@ export class DubboApplication {
     }
   }
 
-  /** Adds the endpoints of a cluster; gives them. */
+  /** Adds the endpoints of a cluster and returns them. */
   #cluster(
     service: Service,
     port: ServicePort,
@@ -129,8 +127,8 @@ export class DubboApplication {
 }
 
 /**
- * The service with the hosts that there are. What a proxy would pass on to wherever the caller meant
- * to go is, for want of a proxy, looked up by its name.
+ * With no proxy to forward to the original destination, a passthrough service without endpoints
+ * uses DNS resolution instead. Its wildcard hosts cannot be resolved and are dropped.
  */
 function reachable(service: Service): Service {
   const { resolution, endpoints, workloadSelector } = service;
@@ -147,7 +145,7 @@ function servedPorts({ ports }: Service): readonly ServicePort[] {
   return ports.filter((port) => protocolClass(port) !== "udp");
 }
 
-/** What another service is served as; nothing, where it has no port that could be provided. */
+/** Returns another service as Dubbo clients see it, or nothing if it has no usable port. */
 function servedAs(other: Service): readonly Service[] {
   const service = reachable(other);
   const ports = servedPorts(service);
@@ -155,8 +153,9 @@ function servedAs(other: Service): readonly Service[] {
 }
 
 /**
- * The port that is provided, since each would count as an instance of its own: the first that is made
- * for RPC, else the first with HTTP, else, as Dubbo's older protocol is, the first of TCP.
+ * Picks the one port to serve, because Dubbo would count each port as a separate instance. Prefers
+ * the first GRPC or HTTP2 port, then the first HTTP port, then the first TCP port, which the older
+ * `dubbo` protocol uses.
  */
 function providedPort(ports: readonly ServicePort[]): ServicePort | undefined {
   const provided = ports.filter((port) => !isMetadataPort(port));

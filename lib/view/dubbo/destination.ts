@@ -1,9 +1,9 @@
 /**
- * Where the calls of Dubbo applications to a service go.
+ * Chooses the cluster and endpoints for Dubbo calls to a service.
  *
- * They take from a route nothing but its cluster, and once they took endpoints of one they take news of
- * it for ever, even after the route has come to name another. So a service always has the same cluster,
- * and what changes with its traffic is which endpoints are in it.
+ * Dubbo reads only the cluster name from a route. Once it has subscribed to a cluster's endpoints,
+ * it keeps applying their updates even after the route names another cluster. A service therefore
+ * keeps one cluster, and its traffic rules change which endpoints that cluster holds.
  *
  * @module
  */
@@ -19,18 +19,17 @@ import {
   wholeCluster,
 } from "../shared/targets.ts";
 
-/** Where calls go. */
 export interface DubboDestination {
   readonly cluster: string;
-  /** What is in the service's own cluster of the port. */
+  /** The endpoints of the service's own cluster for the port. */
   readonly endpoints: readonly Endpoint[];
-  /** Subsets, ports and hosts that traffic should go to and that are not there. */
+  /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
-  /** What these clients do not follow: rule and message. */
+  /** Findings for the routing features that Dubbo ignores. */
   readonly unfollowed: readonly (readonly [rule: string, message: string])[];
 }
 
-/** The destination of calls to this port. */
+/** Returns the destination of calls to a port. */
 export function dubboDestination(directed: Directed, port: ServicePort): DubboDestination {
   const { service } = directed;
   const route = plainRoute(directed, port);
@@ -49,16 +48,16 @@ export function dubboDestination(directed: Directed, port: ServicePort): DubboDe
   return { cluster: wholeCluster(service, port), endpoints, missing, unfollowed };
 }
 
-/** A route, as far as these clients follow it. */
+/** The parts of a route that matter to Dubbo. */
 interface PlainRoute {
-  /** Absent: no route is of every call. */
+  /** Absent if there is no catch-all route. */
   readonly to?: readonly WeightedTarget[];
-  /** Routes before it that are of some calls only. */
+  /** The number of conditional routes that precede it. */
   readonly conditional: number;
   readonly timed: boolean;
 }
 
-/** The first route of this port that every call takes. */
+/** Returns the first catch-all route for the port. */
 function plainRoute({ service, traffic }: Directed, port: ServicePort): PlainRoute {
   if (protocolClass(port) !== "http") {
     const to = streamTargets(service, traffic, port);
@@ -81,13 +80,13 @@ function takesEvery({ path, method, headers, without, queryParams }: HttpMatch):
     without === undefined && queryParams === undefined;
 }
 
-/** A share of the service itself, with the subset that it is of. */
+/** A share that goes to the service itself. */
 interface OwnShare extends ClusterShare {
-  /** Absent: all endpoints. */
+  /** Absent means all endpoints. */
   readonly subset?: string;
 }
 
-/** Shares of the service itself at this port, and the largest of others. */
+/** Separates the shares for this service and port from the largest share for any other cluster. */
 function divided(
   { service, traffic }: Directed,
   port: ServicePort,
@@ -111,7 +110,7 @@ function divided(
   return { own, other };
 }
 
-/** The endpoints that get any share, in their order. */
+/** Returns the endpoints that belong to any of the shares, in their original order. */
 function endpointsOf(
   { service, traffic }: Directed,
   own: readonly OwnShare[],
@@ -127,18 +126,18 @@ function endpointsOf(
 function* ofRoute({ to, conditional, timed }: PlainRoute): Iterable<[string, string]> {
   if (conditional > 0) {
     const rest = to === undefined
-      ? "as there is no route for every call, all go to all endpoints"
-      : "all calls go where the route for every call leads";
+      ? "there is no catch-all route, so calls go to all endpoints"
+      : "all calls use the catch-all route";
     yield [
       "view/dubbo-match",
-      `routes that are for some calls only (${conditional}) are left out, for the application ` +
-      `would have to tell its calls apart by path, method or header: ${rest}`,
+      `conditional routes (${conditional}) are omitted because Dubbo cannot match calls on ` +
+      `path, method or header: ${rest}`,
     ];
   }
   if (timed) {
     yield [
       "view/dubbo-timeout",
-      "the timeout of the route is not followed; set `timeout` at the application's references",
+      "the route timeout is ignored; set `timeout` on the application's references",
     ];
   }
 }
@@ -147,12 +146,12 @@ function splitBetweenSubsets(own: readonly OwnShare[]): [string, string] {
   const names = own.map(({ subset }) =>
     subset === undefined ? "all endpoints" : `subset ${subset}`
   );
-  const weights = own.map(({ weight }) => weight).join(" to ");
+  const weights = own.map(({ weight }) => weight).join(":");
   return [
     "view/dubbo-split",
-    `traffic is not split ${weights} between ${names.join(" and ")}: each endpoint of these gets ` +
-    "as many calls as any other; let the number of endpoints be the share, or let the " +
-    "application call through an Envoy beside it",
+    `traffic is not split ${weights} between ${names.join(" and ")}: their endpoints all get ` +
+    "an equal share of calls; control the split with the number of endpoints, or " +
+    "call through an Envoy sidecar",
   ];
 }
 
@@ -166,7 +165,7 @@ function splitBetweenServices(
   const weights = shares.map(({ cluster, weight }) => `${weight} to ${cluster}`).join(", ");
   return [
     "view/dubbo-split",
-    `traffic is not split (${weights}): all calls go to ${where} the largest share; let the ` +
-    "application call through an Envoy beside it",
+    `traffic is not split (${weights}): all calls go to ${where} the largest share; ` +
+    "call through an Envoy sidecar to split traffic",
   ];
 }

@@ -1,6 +1,6 @@
 /**
- * Resources for names that do not exist. A Dubbo application that is not answered every name it asked
- * for starts over every 3 s and for ever; an empty resource heals it.
+ * Builds empty resources for names that do not exist. A Dubbo application retries every 3 s until
+ * it receives every name that it requested, and an empty resource ends the loop.
  *
  * @module
  */
@@ -10,8 +10,9 @@ import { clusterLoadAssignmentCodec, routeConfigurationCodec } from "../../wire/
 import { viewResource } from "../shared/view_resource.ts";
 
 /**
- * A ClusterLoadAssignment without endpoints, or a RouteConfiguration without virtual hosts; equal for
- * equal names. Throws for clusters and listeners: of those a missing one says that it is gone.
+ * Returns a ClusterLoadAssignment without endpoints or a RouteConfiguration without virtual hosts.
+ * Equal names give equal resources. Throws for clusters and listeners, whose absence from a
+ * response signals deletion.
  */
 export function emptyResource(type: XdsTypeName, name: string): Resource {
   switch (type) {
@@ -20,6 +21,6 @@ export function emptyResource(type: XdsTypeName, name: string): Resource {
     case "RouteConfiguration":
       return viewResource(routeConfigurationCodec, name, { name });
     default:
-      throw new Error(`a ${type} that does not exist is not answered with an empty one`);
+      throw new Error(`cannot substitute an empty ${type} for a missing one`);
   }
 }

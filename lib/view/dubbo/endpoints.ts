@@ -1,6 +1,6 @@
 /**
- * The endpoints of a cluster, as Dubbo applications take them: every address there is counts alike,
- * whatever its health, weight, priority or locality.
+ * Builds ClusterLoadAssignment resources for Dubbo. Dubbo treats all addresses equally, whatever
+ * their health, weight, priority or locality.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import {
 import type { EndpointGroup, PlacedEndpoint } from "../shared/place_endpoints.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
-/** The groups without what drains. */
+/** Removes draining endpoints, and groups that become empty. */
 export function inService(groups: readonly EndpointGroup[]): readonly EndpointGroup[] {
   return groups.flatMap((group) => {
     const endpoints = group.endpoints.filter(({ draining }) => !draining);
@@ -23,7 +23,9 @@ export function inService(groups: readonly EndpointGroup[]): readonly EndpointGr
   });
 }
 
-/** The ClusterLoadAssignment of this name. Every endpoint in it must have an IP address and be in service. */
+/**
+ * Builds a ClusterLoadAssignment. Every endpoint must have an IP address and must not be draining.
+ */
 export function dubboEndpoints(name: string, groups: readonly EndpointGroup[]): Resource {
   return viewResource(clusterLoadAssignmentCodec, name, {
     clusterName: name,

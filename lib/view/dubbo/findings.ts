@@ -1,5 +1,5 @@
 /**
- * What a person should know of a service that Dubbo applications do not get whole.
+ * Reports the parts of a service that Dubbo applications do not support.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { protocolClass } from "../shared/names.ts";
 import type { EndpointGroup, Placement } from "../shared/place_endpoints.ts";
 import { isMetadataPort } from "./metadata.ts";
 
-/** Gathers what there is to say of one service; each thing is said once. */
+/** Collects the findings for one service, without duplicates. */
 export class Findings {
   readonly #key: string;
   readonly #said = new Map<string, Set<string>>();
@@ -20,34 +20,33 @@ export class Findings {
     this.#key = key;
   }
 
-  /** Says something. */
   add(rule: string, message: string): void {
     const messages = this.#said.get(rule);
     if (messages === undefined) this.#said.set(rule, new Set([message]));
     else messages.add(message);
   }
 
-  /** Says what there is to say of the service, of which this port is provided. */
+  /** Checks the service. `provided` is the port served to Dubbo, if any. */
   ofService({ ports, hosts, subjectAltNames }: Service, provided: ServicePort | undefined): void {
     if (provided === undefined && ports.length > 0) {
       this.add(
         "view/dubbo-port",
-        "it has no port that an application could call: TLS and UDP are left out; give its port " +
-          "the protocol GRPC (for tri) or TCP (for dubbo)",
+        "no port is usable by Dubbo: TLS and UDP ports are omitted; set the port's " +
+          "protocol to GRPC (for tri) or TCP (for dubbo)",
       );
     }
     if (provided !== undefined) this.#ofOthers(ports, provided);
     if (hosts.length === 0) {
       this.add(
         "view/dubbo-wildcard-host",
-        "a host with a wildcard cannot be looked up; give endpoints",
+        "a wildcard host cannot be resolved; add endpoints",
       );
     }
     if (subjectAltNames.length > 0) {
       this.add(
         "view/dubbo-subject-alt-names",
-        "applications are not told of subjectAltNames: whether they speak TLS and whom they trust " +
-          "is said by their own configuration",
+        "subjectAltNames does not apply to Dubbo applications: their own configuration " +
+          "controls TLS and which servers they trust",
       );
     }
   }
@@ -60,46 +59,46 @@ export class Findings {
     if (rivals.length === 0) return;
     this.add(
       "view/dubbo-ports",
-      `port ${provided.number} alone is called, not ${
+      `only port ${provided.number} is called, not ${
         rivals.map(({ number }) => number).join(", ")
-      }: an application takes each port for an instance of its own; let the port of its ` +
-        "protocol come first",
+      }: Dubbo would treat each port as a separate instance; list the port for its ` +
+        "protocol first",
     );
   }
 
-  /** An endpoint is a Unix domain socket. */
+  /** Records that an endpoint is a Unix domain socket. */
   unix(): void {
     this.add(
       "view/dubbo-unix-endpoint",
-      "applications take IP addresses only: endpoints with unix:// are left out",
+      "Dubbo accepts only IP addresses: unix:// endpoints are omitted",
     );
   }
 
-  /** Says what there is to say of how endpoints were placed. */
+  /** Records duplicate endpoints and ignored draining. */
   ofPlacement({ repeated, drainIgnored }: Placement): void {
     for (const address of repeated) this.#repeated.add(address);
     if (!drainIgnored) return;
     this.add(
       "view/drain-ignored",
-      "so many endpoints drain that none, or fewer than minHealthy, would be left: all are used",
+      "drain is ignored: it would leave no endpoints, or fewer than minHealthy",
     );
   }
 
-  /** Says what there is to say of the endpoints that are called. */
+  /** Checks the endpoints that receive calls. */
   ofEndpoints(groups: readonly EndpointGroup[]): void {
     if (new Set(groups.map(({ priority }) => priority)).size > 1) {
       this.add(
         "view/dubbo-failover",
-        "failover is not followed: endpoints of all localities get calls at all times; make a " +
-          "service of each locality where that must not be",
+        "failover is ignored: endpoints in all localities always receive calls; to keep them " +
+          "apart, define one service per locality",
       );
     }
     const endpoints = groups.flatMap((group) => group.endpoints);
     if (new Set(endpoints.map(({ weight }) => weight)).size > 1) {
       this.add(
         "view/dubbo-weight",
-        "weights of endpoints are not followed: each endpoint gets as many calls as any other, " +
-          "unless the provider itself says its weight",
+        "endpoint weights are ignored: all endpoints get an equal share of calls, " +
+          "unless a provider reports its own weight",
       );
     }
     const loopback = endpoints.flatMap(({ place }) =>
@@ -110,18 +109,18 @@ export class Findings {
     if (loopback.length > 0) {
       this.add(
         "view/dubbo-loopback",
-        `for an address that begins with 127. an application dials its own machine's first other ` +
-          `address (${loopback.join(", ")}); give the endpoint an address that is no loopback`,
+        "Dubbo replaces an address that starts with 127. with its own machine's first other " +
+          `address (${loopback.join(", ")}); give the endpoint a non-loopback address`,
       );
     }
   }
 
-  /** Everything, rule by rule. */
+  /** Returns the collected findings, grouped by rule. */
   all(): ViewFinding[] {
     if (this.#repeated.size > 0) {
       this.add(
         "view/repeated-endpoint",
-        `given more than once: ${[...this.#repeated].join(", ")}; of each the first counts`,
+        `duplicate endpoints: ${[...this.#repeated].join(", ")}; the first of each is used`,
       );
     }
     return [...this.#said].flatMap(([rule, messages]) =>
@@ -130,7 +129,7 @@ export class Findings {
   }
 }
 
-/** Whether the port's protocol is one that Dubbo's tri speaks. */
+/** Whether the port can carry Dubbo's Triple (`tri`) protocol. */
 export function isMadeForRpc({ protocol }: ServicePort): boolean {
   return protocol === "GRPC" || protocol === "HTTP2";
 }

@@ -1,10 +1,10 @@
 /**
- * The one Listener of Dubbo applications, and the RouteConfiguration that it names.
+ * Builds the single Listener for Dubbo applications.
  *
- * They take nothing from listeners but the names of route configurations, and a listener that comes,
- * goes or changes while they run stops them from taking anything more (their reading thread waits for
- * an answer that only it could read). One listener that never changes rules that out; it is there
- * without any service, too, since without one they do not start.
+ * Dubbo reads only route configuration names from listeners. Adding, removing or changing a
+ * listener at run time stops all further updates, because Dubbo's reader thread then waits for a
+ * response that only it could read. One constant listener avoids the deadlock. It is served even
+ * without services, because Dubbo does not start without a listener.
  *
  * @module
  */
@@ -12,10 +12,10 @@ import type { Resource } from "../../model/resource.ts";
 import { httpConnectionManagerCodec, listenerCodec, routerCodec } from "../../wire/messages.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
-/** Name of the listener and of the route configuration with every service. */
+/** The name of both the listener and the route configuration that holds every service. */
 export const DUBBO_ROUTES = "dubbo";
 
-/** The listener. Nobody binds to it. */
+/** Builds the listener, which is never bound to a port. */
 export function dubboListener(): Resource {
   const manager = httpConnectionManagerCodec.pack({
     statPrefix: DUBBO_ROUTES,

@@ -1,10 +1,10 @@
 /**
- * Whether providers can be asked for their metadata, as far as the configuration tells.
+ * Checks the configuration for problems that keep Dubbo from fetching provider metadata.
  *
- * Before it calls an endpoint, an application asks it what it provides: by the protocol `dubbo`, at the
- * endpoint's address and the one port that the *consumer* is told (`metadataServicePort`), else at the
- * endpoint's own port. An endpoint that does not answer there is left out, whatever it provides; what it
- * answers is kept by its address and port.
+ * Before it calls an endpoint, a consumer fetches its metadata over the `dubbo` protocol. It uses
+ * the endpoint's address and the single port configured on the *consumer* (`metadataServicePort`),
+ * or else the endpoint's own port. Endpoints that do not respond there are dropped. Responses are
+ * cached by address and port.
  *
  * @module
  */
@@ -12,15 +12,17 @@ import { formatHostPort } from "../../base/host_port.ts";
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { EndpointGroup } from "../shared/place_endpoints.ts";
 
-/** The number that Dubbo's own examples give the port. */
+/** The metadata port in Dubbo's own examples. */
 const USUAL_PORT = 20885;
 
-/** Whether a port of a service is said to be that of the metadata service. */
+/** Whether a port's name or number marks it as the metadata service. */
 export function isMetadataPort({ name, number }: ServicePort): boolean {
   return name === "metadata" || name === "dubbo-metadata" || number === USUAL_PORT;
 }
 
-/** What keeps providers from being asked: rule and message. `groups`: the endpoints that are called. */
+/**
+ * Yields findings for unreachable provider metadata. `groups` holds the endpoints that get calls.
+ */
 export function* metadataFindings(
   service: Service,
   groups: readonly EndpointGroup[],
@@ -29,11 +31,9 @@ export function* metadataFindings(
   if (shared.length > 0) {
     yield [
       "view/dubbo-metadata",
-      `more than one provider at one address (${
-        shared.join(", ")
-      }): applications ask each for its ` +
-      "metadata at one and the same port of that address, so only the provider that has the port " +
-      "is called; give each provider an address of its own",
+      `several providers share an address (${shared.join(", ")}): Dubbo fetches their ` +
+      "metadata from a single port on that address, so only the provider that owns the port " +
+      "is called; give each provider its own address",
     ];
   }
   const port = service.ports.find(isMetadataPort);
@@ -49,13 +49,13 @@ export function* metadataFindings(
   );
   yield [
     "view/dubbo-metadata",
-    `the metadata service is not at the same port everywhere (${list.join(", ")}): applications ` +
-    "have one number for all, their `metadataServicePort`, and leave out whoever does not answer " +
-    "there; give every provider the same",
+    `providers use different metadata ports (${list.join(", ")}): Dubbo uses ` +
+    "one `metadataServicePort` for all and drops providers that do not respond " +
+    "on it; give every provider the same port",
   ];
 }
 
-/** Addresses with more than one endpoint, each with its ports. */
+/** Describes each address that has more than one endpoint, with its ports. */
 function sharedAddresses(groups: readonly EndpointGroup[]): string[] {
   const ports = new Map<string, number[]>();
   for (const { place } of groups.flatMap(({ endpoints }) => endpoints)) {
@@ -68,7 +68,7 @@ function sharedAddresses(groups: readonly EndpointGroup[]): string[] {
     );
 }
 
-/** Undefined: the endpoint names its ports, and this is none of them. */
+/** Returns undefined if the endpoint lists its ports and this one is not among them. */
 function portOf({ ports }: Endpoint, port: ServicePort): number | undefined {
   if (Object.hasOwn(ports, port.name)) return ports[port.name];
   return Object.keys(ports).length > 0 ? undefined : port.targetPort ?? port.number;

@@ -1,7 +1,7 @@
 /**
- * What Dubbo applications without a proxy are served (`xds://HOST:PORT` as their registry): one listener
- * that never changes, one RouteConfiguration with a virtual host for each service, and the endpoints of
- * each. No clusters: they do not ask for any.
+ * Translates services for proxyless Dubbo applications, which use `xds://HOST:PORT` as their
+ * registry. They get one constant Listener, one RouteConfiguration with a virtual host per service,
+ * and each service's endpoints. Dubbo does not request clusters.
  *
  * @module
  */
@@ -10,12 +10,11 @@ import { DubboApplication } from "./application.ts";
 import { DUBBO_ROUTES, dubboListener } from "./listener.ts";
 import { type DubboHost, dubboRoutes } from "./routes.ts";
 
-/** How Dubbo applications are served. */
 export const dubboRecipe: Translator<DubboHost | undefined> = {
   standing() {
     return {
       resources: { Listener: [dubboListener()] },
-      // The routes are there without any service, too.
+      // The RouteConfiguration must exist even without services.
       parts: [{ type: "RouteConfiguration", name: DUBBO_ROUTES, data: undefined }],
     };
   },

@@ -1,6 +1,6 @@
 /**
- * The RouteConfiguration of Dubbo applications: a virtual host for each service, found by the name of
- * the application that provides it (`providedBy` of a reference), with one route.
+ * Builds the RouteConfiguration for Dubbo. Each service has a virtual host with one route, which
+ * Dubbo finds by the provider's application name (a reference's `providedBy`).
  *
  * @module
  */
@@ -16,10 +16,10 @@ export interface DubboHost {
   readonly cluster: string;
 }
 
-/** Largest message that gRPC for Java takes unless it is told otherwise, and Dubbo does not tell it. Bytes. */
+/** grpc-java's default maximum message size in bytes, which Dubbo does not override. */
 const MAX_MESSAGE = 4 * 1024 * 1024;
 
-/** The RouteConfiguration of this name with the virtual hosts of all parts. */
+/** Assembles the RouteConfiguration from the virtual hosts of all services. */
 export function dubboRoutes(
   name: string,
   parts: readonly OwnedPart<DubboHost>[],
@@ -39,7 +39,7 @@ export function dubboRoutes(
   return { resource, findings };
 }
 
-/** A finding for each service that another has a name of. */
+/** Returns a finding for each service that lost a name to another service. */
 function taken(
   parts: readonly OwnedPart<DubboHost>[],
   granted: readonly (readonly string[])[],
@@ -53,9 +53,9 @@ function taken(
     if (lost.length === 0) return [];
     const names = lost.map(({ text }) => `${text} (${owners.get(text.toLowerCase())})`);
     const message =
-      `a reference with one of these as its \`providedBy\` reaches another service: ` +
-      `${names.join(", ")}; an application's name must be that of one service among those that a ` +
-      "client gets, so let `namespaces` of a rule of `peers` tell the clients apart";
+      "a reference whose `providedBy` is one of these names reaches another service: " +
+      `${names.join(", ")}; application names must be unique among the services that a ` +
+      "client receives, so separate the clients with `namespaces` in a `peers` rule";
     return [{ key, rule: "view/domain-taken", message }];
   });
 }
@@ -65,8 +65,9 @@ function tooLarge(parts: readonly OwnedPart<DubboHost>[], bytes: number): ViewFi
   return {
     key: parts[0]!.key,
     rule: "view/dubbo-size",
-    message: `with ${parts.length - 1} others it makes routes of ${size} MiB, and an application ` +
-      "takes no message of more than 4 MiB; let `namespaces` or `labels` of a rule of `peers` " +
-      "leave out what the clients do not call",
+    message:
+      `the routes of this service and ${parts.length - 1} others total ${size} MiB, but Dubbo ` +
+      "rejects messages over 4 MiB; use `namespaces` or `labels` in a `peers` rule to " +
+      "exclude services that the clients do not call",
   };
 }

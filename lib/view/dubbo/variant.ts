@@ -1,10 +1,9 @@
 /**
- * Route configurations that say the same in other bytes.
+ * Builds route configurations that are equivalent but differ in their bytes.
  *
- * While it starts, a Dubbo application may ask for its routes a second time before it has noted the
- * first answer, and then waits for an answer that differs: one that is as before leaves it hanging for
- * ever. It compares virtual hosts whole, so another name of each is difference enough, and what
- * virtual hosts are called means nothing to it.
+ * During startup, Dubbo may request its routes again before it has recorded the first response. It
+ * then waits for a different response, and hangs if it gets an identical one. Dubbo compares whole
+ * virtual hosts but does not use their names, so renaming them is enough.
  *
  * @module
  */
@@ -12,15 +11,15 @@ import type { Resource } from "../../model/resource.ts";
 import { routeConfigurationCodec } from "../../wire/messages.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
-/** Forms that there are, the plain one included; bounds what is kept however often streams ask. */
+/** The number of variants, including the original. Bounds the cache however often streams ask. */
 const FORMS = 8;
 
 const made = new WeakMap<Resource, Map<number, Resource>>();
 
 /**
- * The RouteConfiguration as it is answered at the `opening`th time (from 1) that it is asked for anew:
- * as it is at the first, and never as at the time before. The same object for the same
- * resource and opening, so that streams share it.
+ * Returns the RouteConfiguration for the `opening`th new request for it, counting from 1. The first
+ * is unchanged, and each one differs from the one before. The same resource and `opening` give the
+ * same object, so that streams share it.
  */
 export function variantOf(routes: Resource, opening: number): Resource {
   const form = (opening - 1) % FORMS;
@@ -32,7 +31,7 @@ export function variantOf(routes: Resource, opening: number): Resource {
   return variant;
 }
 
-/** Where there is no virtual host, so that there is one to tell forms apart by. No application is called so. */
+/** A virtual host to rename if there is no other. Its domain matches no application. */
 const NOBODY = { name: "nobody", domains: ["nobody.invalid"], routes: [] };
 
 function makeVariant({ name, bytes }: Resource, form: number): Resource {

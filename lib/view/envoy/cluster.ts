@@ -1,5 +1,5 @@
 /**
- * Clusters as Envoy has them: one for each port of a service, and one for each subset of it.
+ * Builds Envoy clusters: one for each service port, and one for each subset on that port.
  *
  * @module
  */
@@ -29,12 +29,12 @@ import { httpOptions, transportSocket, type Upstream } from "./upstream.ts";
 /** The clusters of one port. */
 export interface Clusters {
   readonly clusters: readonly Resource[];
-  /** Endpoints of those that Envoy asks for apart. */
+  /** The load assignments of the EDS clusters. */
   readonly assignments: readonly Resource[];
   readonly oddities: readonly Oddity[];
 }
 
-/** The cluster of all endpoints of a port and those of its subsets. */
+/** Builds the default cluster and the subset clusters of a port. */
 export function clustersOf(
   { service, traffic }: Directed,
   port: ServicePort,
@@ -71,10 +71,10 @@ export function clustersOf(
 
 const ONE_ONLY: Oddity = {
   rule: "view/round-robin-endpoints",
-  message: "with resolution DNS_ROUND_ROBIN only the first endpoint is used; use DNS for several",
+  message: "resolution DNS_ROUND_ROBIN uses only the first endpoint; use DNS for several",
 };
 
-/** The cluster of what goes on to where it was meant to go, as a DestinationRule says. */
+/** Builds an original destination cluster for a DestinationRule that sets `PASSTHROUGH`. */
 function passedOn(name: string, upstream: Upstream, context: ViewContext): Resource {
   return viewResource(clusterCodec, name, {
     name,
@@ -95,7 +95,7 @@ function common(upstream: Upstream, { envoy }: ViewContext): Partially<Cluster> 
   };
 }
 
-/** How endpoints are found, and one of them chosen. */
+/** Returns the cluster's service discovery and load balancing settings. */
 function discovery(upstream: Upstream, assigned: Assigned): Partially<Cluster> {
   const { service, port, policy } = upstream;
   const chosen = {
@@ -126,8 +126,8 @@ function discovery(upstream: Upstream, assigned: Assigned): Partially<Cluster> {
           name: "envoy.clusters.dynamic_forward_proxy",
           typedConfig: forwardProxyClusterCodec.pack({
             dnsCacheConfig: DNS_CACHE,
-            // Else Envoy takes no options of HTTP, and none of TLS but those by which it checks the name
-            // that was asked for; the service's own names are checked instead.
+            // Without this, Envoy rejects HTTP options, and TLS options other than those that
+            // validate the requested name. The service's own names are validated instead.
             allowInsecureClusterOptions: true,
           }),
         },
@@ -137,7 +137,7 @@ function discovery(upstream: Upstream, assigned: Assigned): Partially<Cluster> {
 }
 
 function lookUp(service: Service, { assignment, size }: Assigned): Partially<Cluster> {
-  // A cluster to look up has to have a name.
+  // A DNS cluster needs at least one name to resolve.
   if (size === 0) return { type: "STATIC", loadAssignment: assignment };
   const dns = { dnsLookupFamily: "V4_PREFERRED", respectDnsTtl: true } as const;
   return service.resolution === "DNS"

@@ -1,6 +1,5 @@
 /**
- * Limits of connections and requests, and what else a DestinationRule's `connectionPool` says, as Envoy
- * has it.
+ * Translates a DestinationRule's `connectionPool` to Envoy circuit breakers and connection options.
  *
  * @module
  */
@@ -19,7 +18,7 @@ import { clampedDuration, millisecondsOf } from "../shared/durations.ts";
 
 const UNBOUNDED = { value: 2 ** 32 - 1 };
 
-/** What Envoy lets through at once is not for us to say; its own defaults, 1024, would refuse requests under load. */
+/** Disables Envoy's default limits of 1024, which would reject requests under load. */
 const THRESHOLDS: Partially<CircuitThresholds> = {
   maxConnections: UNBOUNDED,
   maxPendingRequests: UNBOUNDED,
@@ -27,7 +26,7 @@ const THRESHOLDS: Partially<CircuitThresholds> = {
   maxRetries: UNBOUNDED,
 };
 
-/** How much is let through at once: what is not said, or 0, has no bound. */
+/** Returns the circuit breaker thresholds. A limit that is unset or 0 is unbounded. */
 export function thresholdsOf(policy: ClusterPolicy | undefined): Partially<CircuitThresholds> {
   if (policy === undefined) return THRESHOLDS;
   const { tcp, http } = policy.connectionPool ?? {};
@@ -44,7 +43,7 @@ function bound(limit: number | undefined): { readonly value: number } {
   return limit !== undefined && limit > 0 ? { value: limit } : UNBOUNDED;
 }
 
-/** With Istio's own values for what is not said. */
+/** Converts a retry budget, using Istio's defaults for unset fields. */
 function retryBudget({ percent, budgetInterval, minRetryConcurrency }: NonNullable<
   ClusterPolicy["retryBudget"]
 >): Partially<CircuitThresholds>["retryBudget"] {
@@ -55,7 +54,7 @@ function retryBudget({ percent, budgetInterval, minRetryConcurrency }: NonNullab
   };
 }
 
-/** How connections of a cluster are made. */
+/** Returns the cluster's connect timeout and TCP keepalive settings. */
 export function connecting(pool: ConnectionPoolSettings | undefined): Partially<Cluster> {
   const { connectTimeout, tcpKeepalive } = pool?.tcp ?? {};
   const time = clampedDuration(connectTimeout);
@@ -74,13 +73,13 @@ export function connecting(pool: ConnectionPoolSettings | undefined): Partially<
   };
 }
 
-/** Whole seconds, 1 at least; undefined: not said. */
+/** Converts a duration to whole seconds, at least 1. Returns undefined if it is unset. */
 function seconds(time: Duration | undefined): { readonly value: number } | undefined {
   const clamped = clampedDuration(time);
   return clamped && { value: Math.max(1, Math.floor(millisecondsOf(clamped) / 1000)) };
 }
 
-/** How long connections of HTTP stay, and for how much; undefined: nothing is said. */
+/** Returns the lifetime and request limits of HTTP connections, or undefined if none is set. */
 export function httpConnectionsOf(
   { tcp, http }: ConnectionPoolSettings,
 ): Partially<CommonHttpOptions> | undefined {
@@ -95,19 +94,19 @@ export function httpConnectionsOf(
   return Object.keys(given).length === 0 ? undefined : given;
 }
 
-/** What is said of HTTP/2 to endpoints. */
+/** Returns the HTTP/2 options for upstream connections. */
 export function http2OptionsOf({ http }: ConnectionPoolSettings): Partially<Http2Options> {
   const { maxConcurrentStreams = 0, http2KeepAlive } = http ?? {};
   const interval = clampedDuration(http2KeepAlive?.interval);
   const timeout = clampedDuration(http2KeepAlive?.timeout);
   return {
     ...(maxConcurrentStreams > 0 ? { maxConcurrentStreams: { value: maxConcurrentStreams } } : {}),
-    // Envoy wants to know how long to wait for an answer.
+    // Envoy requires a timeout in keepalive settings.
     ...(timeout === undefined ? {} : { connectionKeepalive: { interval, timeout } }),
   };
 }
 
-/** How long connections that are passed on stay. */
+/** Returns the TCP proxy's idle timeout and maximum connection duration. */
 export function streamsOf(pool: ConnectionPoolSettings | undefined): Partially<TcpProxy> {
   const { idleTimeout, maxConnectionDuration } = pool?.tcp ?? {};
   const idle = idleOf(idleTimeout);
@@ -118,7 +117,7 @@ export function streamsOf(pool: ConnectionPoolSettings | undefined): Partially<T
   };
 }
 
-/** 0 is for ever. */
+/** Converts an idle timeout. 0 disables it. */
 function idleOf(time: Duration | undefined): Duration | undefined {
   return time && (clampedDuration(time) ?? { seconds: 0, nanos: 0 });
 }

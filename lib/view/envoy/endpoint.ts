@@ -1,5 +1,5 @@
 /**
- * Endpoints as Envoy has them.
+ * Builds Envoy load assignments.
  *
  * @module
  */
@@ -14,32 +14,32 @@ import {
   placeEndpoints,
 } from "../shared/place_endpoints.ts";
 
-/** The endpoints of a cluster, and what is odd about them. */
+/** A cluster's load assignment and the problems found while building it. */
 export interface Assigned {
   readonly assignment: Partially<ClusterLoadAssignment>;
   /** Number of endpoints. */
   readonly size: number;
-  /** What people should know, each as the end of a sentence that begins with the service. */
   readonly oddities: readonly Oddity[];
 }
 
-/** Something odd about endpoints. */
+/** A finding without its service key. */
 export interface Oddity {
   readonly rule: string;
   readonly message: string;
 }
 
 /**
- * Envoy takes a share of endpoints in service, times this many percent, for what a locality can bear.
- * Envoy 1.40 leaves those that drain out of that reckoning. One that does not would, with its default
- * of 140, give the next locality some of the traffic as soon as a third of the preferred one drained.
+ * The overprovisioning factor, in percent. Envoy multiplies a priority's healthy fraction by it to
+ * decide how much traffic that priority can take. Envoy 1.40 excludes draining endpoints from the
+ * fraction. A version that counts them would, at the default of 140, start to fail over once a
+ * third of the preferred locality drained.
  */
 const STEADFAST = 100_000;
 
-/** The longest path of a socket that Linux takes. Bytes. */
+/** The longest Unix socket path that Linux accepts, in bytes. */
 const MAX_PATH = 107;
 
-/** The endpoints of a cluster that is this part of a service. */
+/** Builds the load assignment for some or all endpoints of a service port. */
 export function assignmentOf(
   service: Service,
   port: ServicePort,
@@ -57,14 +57,14 @@ export function assignmentOf(
   if (repeated.length > 0) {
     oddities.push({
       rule: "view/repeated-endpoint",
-      message: `${repeated.join(", ")} is listed more than once: what is said first counts`,
+      message: `${repeated.join(", ")} is listed more than once; the first entry is used`,
     });
   }
   if (drainIgnored) {
     oddities.push({
       rule: "view/drain-ignored",
-      message: `of the endpoints of port ${port.number} so many drain that all are used: ` +
-        "none, or fewer than minHealthy, would be left",
+      message: `drain is ignored on port ${port.number}: it would leave no endpoints, ` +
+        "or fewer than minHealthy",
     });
   }
   const endpointGroups = withoutGaps(kept);
@@ -86,13 +86,13 @@ function without(group: EndpointGroup, unusable: (place: Place) => boolean): End
   return { ...group, endpoints, weight: endpoints.reduce((sum, { weight }) => sum + weight, 0) };
 }
 
-/** Priorities of what is left. */
+/** Renumbers the priorities so that they are contiguous. */
 function withoutGaps(groups: readonly EndpointGroup[]): EndpointGroup[] {
   const priorities = [...new Set(groups.map(({ priority }) => priority))];
   return groups.map((group) => ({ ...group, priority: priorities.indexOf(group.priority) }));
 }
 
-/** One that Envoy does not take would have it refuse the whole cluster. */
+/** Whether Envoy accepts the address. One invalid endpoint makes it reject the whole cluster. */
 function isUsable(place: Place, lookedUp: boolean): boolean {
   if (place.kind === "pipe") {
     return !lookedUp && place.path !== "" && encoder.encode(place.path).length <= MAX_PATH;
@@ -108,7 +108,7 @@ function unusableEndpoints(lost: readonly PlacedEndpoint[], lookedUp: boolean): 
     : `an IP address, or a Unix socket with a path of up to ${MAX_PATH} bytes`;
   return {
     rule: "view/endpoint-address",
-    message: `${texts.join(", ")} is left out: an endpoint of this resolution has ${right}`,
+    message: `${texts.join(", ")} is omitted: with this resolution an endpoint must be ${right}`,
   };
 }
 

@@ -1,6 +1,6 @@
 /**
- * How Envoys are served: an outbound listener for each port, routes for its HTTP, clusters with their
- * endpoints for each service and subset.
+ * Translates services for Envoy: an outbound listener per port, a route configuration per HTTP
+ * port, and clusters with endpoints for each service and subset.
  *
  * @module
  */
@@ -25,7 +25,7 @@ import { boundPort, listenerName, type ListenerPart, listenerParts } from "./lis
 import { servableTraffic } from "./servable_traffic.ts";
 import { RouteAssembler, type RoutePart, routePart, routesName } from "./route.ts";
 
-/** What a service adds to resources that it shares with others. */
+/** A service's part of a shared listener or route configuration. */
 export type EnvoyPart = ListenerPart | RoutePart;
 
 class EnvoyRecipe implements Translator<EnvoyPart> {
@@ -56,10 +56,9 @@ class EnvoyRecipe implements Translator<EnvoyPart> {
   }
 }
 
-/** The recipe of Envoys' views. */
 export const envoyRecipe: Translator<EnvoyPart> = new EnvoyRecipe();
 
-/** What one service adds, port by port. */
+/** Builds the contribution of one service, port by port. */
 class Gathered {
   readonly #served: ServedService;
   readonly #context: ViewContext;
@@ -69,7 +68,7 @@ class Gathered {
   readonly #parts: Part<EnvoyPart>[] = [];
   readonly #missing: string[] = [];
   readonly #missingMirrors: string[] = [];
-  /** By rule and message: what holds for several ports is said once. */
+  /** Keyed by rule and message, so that a problem on several ports is reported once. */
   readonly #findings = new Map<string, ViewFinding>();
 
   constructor(served: ServedService, context: ViewContext) {
@@ -80,12 +79,12 @@ class Gathered {
     for (const what of refused) {
       this.#find(
         "view/match",
-        `Envoy refuses ${what} in a route's match: what fits the rest of the match gets an error`,
+        `Envoy rejects ${what} in a route match: requests that satisfy the rest of the match fail`,
       );
     }
   }
 
-  /** Adds each destination of the service with the ports of it that can be served. */
+  /** Adds the supported ports of each of the service's destinations. */
   add(): void {
     const all = destinations(this.#served.service)
       .map((service) => ({ ...service, ports: this.#servablePorts(service) }));
@@ -140,17 +139,20 @@ class Gathered {
     this.#find(
       "view/server-name",
       `TLS connections for ${host} on port ${number} are not served: no tls route of ` +
-        `VirtualService ${by} is for that name; add one with it in sniHosts`,
+        `VirtualService ${by} matches that name; add a route that lists it in sniHosts`,
     );
   }
 
-  /** Clients of HTTP name the port in `Host` unless it is 80, and what is named is where Envoy goes. */
+  /**
+   * HTTP clients put any port other than 80 in `Host`, and Envoy connects to the port it finds
+   * there.
+   */
   #findNamedPort({ number, targetPort = number }: ServicePort): void {
     if (number === 80 || targetPort === number) return;
     this.#find(
       "view/dynamic-dns-port",
-      `requests that name its port ${number} in Host go to that port and not to targetPort ` +
-        `${targetPort}, for with resolution DYNAMIC_DNS what a request names wins`,
+      `requests with port ${number} in Host go to that port instead of targetPort ` +
+        `${targetPort}, because resolution DYNAMIC_DNS uses the port in the request`,
     );
   }
 
@@ -171,7 +173,7 @@ class Gathered {
     this.#parts.push({ type, name, data });
   }
 
-  /** Says what of a rule Envoy does not take. */
+  /** Reports a rule feature that Envoy does not accept. */
   #refuse(what: string): void {
     this.#find("view/unserved-traffic", `Envoys do not get ${what}`);
   }
@@ -181,7 +183,7 @@ class Gathered {
   }
 }
 
-/** Why a port cannot be served; undefined: it can. */
+/** Returns the reason that a port cannot be served, or undefined if it can be. */
 function unservable(
   service: Service,
   port: ServicePort,
@@ -191,29 +193,29 @@ function unservable(
   if (kind === "udp") {
     return {
       rule: "view/udp",
-      message: `its UDP port ${port.number} is not served: clients of xDS are served TCP`,
+      message: `UDP port ${port.number} is not served: xDS clients get only TCP ports`,
     };
   }
   const bound = boundPort(port.number, context);
   if (bound > 65535) {
     return {
       rule: "view/port-offset",
-      message: `its port ${port.number} is not served: with envoy.portOffset ` +
+      message: `port ${port.number} is not served: with envoy.portOffset ` +
         `${context.envoy.portOffset} the listener would be on port ${bound}`,
     };
   }
   if (kind === "tcp" && service.resolution === "DYNAMIC_DNS") {
     return {
       rule: "view/dynamic-dns-tcp",
-      message: `its TCP port ${port.number} is not served: with resolution DYNAMIC_DNS a ` +
-        "connection must say the name that it is for, as HTTP and TLS do",
+      message: `TCP port ${port.number} is not served: resolution DYNAMIC_DNS needs a ` +
+        "protocol that carries the host name, such as HTTP or TLS",
     };
   }
   if (isLookedUp(service) && service.endpoints.some(({ address }) => address.includes("*"))) {
     return {
       rule: "view/wildcard-dns",
-      message: `${service.hosts[0]} cannot be looked up: give the service endpoints, ` +
-        "or resolution NONE or DYNAMIC_DNS",
+      message: `${service.hosts[0]} cannot be resolved: add endpoints to the service, ` +
+        "or use resolution NONE or DYNAMIC_DNS",
     };
   }
   return undefined;

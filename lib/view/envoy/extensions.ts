@@ -1,5 +1,5 @@
 /**
- * The extensions of Envoy that we use, by their names.
+ * The Envoy extensions that generated resources use.
  *
  * @module
  */
@@ -29,38 +29,43 @@ import {
 import { FAULT_FILTER } from "../shared/faults.ts";
 import { CORS_FILTER } from "./http_asks.ts";
 
-/** Names that are looked up as they are asked for; the same wherever it is used, as Envoy demands. */
+/**
+ * The dynamic forward proxy's DNS cache. Envoy requires an identical config wherever it is used.
+ */
 export const DNS_CACHE: Partially<DnsCacheConfig> = {
   name: "dynamic_dns",
   dnsLookupFamily: "V4_PREFERRED",
 };
 
-/** The stream that a resource came by. Envoy waits for what it names as long as it takes, with what it had. */
+/**
+ * Fetches resources over the same ADS stream. There is no initial fetch timeout, so Envoy keeps its
+ * previous config until they arrive.
+ */
 export const ADS: Partially<ConfigSource> = {
   ads: {},
   resourceApiVersion: "V3",
   initialFetchTimeout: { seconds: 0 },
 };
 
-/** The last HTTP filter: sends a request where its route says. */
+/** The terminal HTTP filter, which forwards requests according to their routes. */
 export const ROUTER: NamedExtension = {
   name: "envoy.filters.http.router",
   typedConfig: routerCodec.pack({}),
 };
 
-/** HTTP filter that turns gRPC-Web into gRPC. */
+/** HTTP filter that translates gRPC-Web to gRPC. */
 export const GRPC_WEB: NamedExtension = {
   name: "envoy.filters.http.grpc_web",
   typedConfig: grpcWebCodec.pack({}),
 };
 
-/** HTTP filter that answers what pages of other origins ask first, as routes say. */
+/** HTTP filter that applies the CORS policies of routes. */
 export const CORS: NamedExtension = { name: CORS_FILTER, typedConfig: corsCodec.pack({}) };
 
-/** HTTP filter that delays and refuses requests, as routes say. */
+/** HTTP filter that injects the faults configured on routes. */
 export const FAULT: NamedExtension = { name: FAULT_FILTER, typedConfig: httpFaultCodec.pack({}) };
 
-/** HTTP filter that looks up the hosts of requests to clusters of {@link DNS_CACHE}. */
+/** Returns the HTTP filter that resolves request hosts for clusters that use {@link DNS_CACHE}. */
 export function httpForwardProxy(): NamedExtension {
   return {
     name: "envoy.filters.http.dynamic_forward_proxy",
@@ -70,7 +75,9 @@ export function httpForwardProxy(): NamedExtension {
 
 const SET_FILTER_STATE = "envoy.filters.http.set_filter_state";
 
-/** HTTP filter by which virtual hosts set a {@link forwardPort}. An Envoy without it goes without. */
+/**
+ * HTTP filter that lets virtual hosts set a {@link forwardPort}. An Envoy that lacks it skips it.
+ */
 export const FORWARD_PORT: Partially<HttpFilter> = {
   name: SET_FILTER_STATE,
   typedConfig: filterStateSetterCodec.pack({}),
@@ -78,8 +85,9 @@ export const FORWARD_PORT: Partially<HttpFilter> = {
 };
 
 /**
- * What a virtual host says to {@link FORWARD_PORT}: the port of {@link httpForwardProxy} for requests
- * that name none. An Envoy whose filter takes no settings of a virtual host goes without.
+ * Returns a virtual host's config for {@link FORWARD_PORT}, which sets the port that
+ * {@link httpForwardProxy} uses for requests without one. An Envoy that does not support this
+ * filter config on virtual hosts ignores it.
  */
 export function forwardPort(
   port: number,
@@ -93,28 +101,28 @@ export function forwardPort(
   return { [SET_FILTER_STATE]: filterConfigCodec.pack({ config, isOptional: true }) };
 }
 
-/** Listener filter that tells where a redirected connection was meant to go. */
+/** Listener filter that recovers the original destination of a redirected connection. */
 export const ORIGINAL_DST: NamedExtension = {
   name: "envoy.filters.listener.original_dst",
   typedConfig: originalDstCodec.pack({}),
 };
 
-/** Listener filter that tells TLS, and for which name. */
+/** Listener filter that detects TLS and reads the SNI name. */
 export const TLS_INSPECTOR: NamedExtension = {
   name: "envoy.filters.listener.tls_inspector",
   typedConfig: tlsInspectorCodec.pack({}),
 };
 
-/** Listener filter that tells HTTP. */
+/** Listener filter that detects plaintext HTTP. */
 export const HTTP_INSPECTOR: NamedExtension = {
   name: "envoy.filters.listener.http_inspector",
   typedConfig: httpInspectorCodec.pack({}),
 };
 
-/** What {@link HTTP_INSPECTOR} finds, and nothing else does. */
+/** The application protocols that only {@link HTTP_INSPECTOR} reports. */
 export const PLAIN_HTTP: readonly string[] = ["http/1.0", "http/1.1", "h2c"];
 
-/** Network filter that speaks HTTP. */
+/** Returns the HTTP connection manager network filter. */
 export function httpConnections(message: Partially<HttpConnectionManager>): NamedExtension {
   return {
     name: "envoy.filters.network.http_connection_manager",
@@ -122,12 +130,12 @@ export function httpConnections(message: Partially<HttpConnectionManager>): Name
   };
 }
 
-/** Network filter that passes bytes on. */
+/** Returns the TCP proxy network filter. */
 export function tcpProxy(message: Partially<TcpProxy>): NamedExtension {
   return { name: "envoy.filters.network.tcp_proxy", typedConfig: tcpProxyCodec.pack(message) };
 }
 
-/** Network filter that looks up the name that a TLS client asks for. */
+/** Returns the network filter that resolves a TLS client's SNI name. */
 export function sniForwardProxy(port: number): NamedExtension {
   return {
     name: "envoy.filters.network.sni_dynamic_forward_proxy",

@@ -1,10 +1,9 @@
 /**
- * What becomes of connections to a listener: which of them are HTTP, which go by name, which by
- * address, and to which cluster.
+ * Builds the filter chains of a listener, which match connections by protocol, SNI name or address.
  *
- * Envoy narrows its choice step by step and never goes back: first by address, the longest prefix
- * alone, then by name, then by protocol. So where TCP services have addresses, whatever else is at such
- * an address needs a chain of that address.
+ * Envoy narrows its choice in steps and never backtracks: first by longest address prefix, then by
+ * SNI name, then by protocol. If a TCP service has an address, any other service at that address
+ * therefore needs its own chain for it.
  *
  * @module
  */
@@ -42,13 +41,12 @@ export interface Owned<Part> {
   readonly data: Part;
 }
 
-/** The filter chains of a listener. */
 export interface Chains {
   readonly chains: readonly Partially<FilterChain>[];
   readonly findings: readonly ViewFinding[];
 }
 
-/** The filter chains of these parts, which come in the order of keys; at least one. */
+/** Builds the filter chains for a port. `parts` must be non-empty and sorted by key. */
 export function filterChains(
   port: number,
   parts: readonly Owned<ListenerPart>[],
@@ -83,13 +81,13 @@ function ofKind<Part extends ListenerPart>(
   return parts.filter((part): part is Owned<Part> => part.data.kind === kind);
 }
 
-/** Which TCP service has which addresses of a port. */
+/** The assignment of a port's addresses to TCP services. */
 interface Granted {
   readonly byAddress: readonly {
     readonly part: Owned<TcpPart>;
     readonly prefixes: readonly Prefix[];
   }[];
-  /** Has whatever goes to no such address. */
+  /** Receives connections that match none of the addresses. */
   readonly catchAll?: Owned<TcpPart>;
   readonly findings: readonly ViewFinding[];
 }
@@ -102,7 +100,7 @@ function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): Granted
       key,
       rule: "view/port-taken",
       message: `TCP connections to ${what} go to ${owner}; give one of the two services ` +
-        "another port, or addresses of its own",
+        "a different port or its own addresses",
     });
   };
   const [catchAll, ...others] = parts.filter(({ data }) => data.prefixes.length === 0);
@@ -123,7 +121,7 @@ function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): Granted
   };
 }
 
-/** Which TLS service has which names of a port. Hosts win over aliases. */
+/** Assigns a port's SNI names to TLS services. Hosts win over aliases. */
 function grantNames(port: number, parts: readonly Owned<TlsPart>[], namespace: string) {
   const claims = parts.map(({ key, data: { hosts, aliases } }) => ({
     key,
@@ -138,13 +136,13 @@ function grantNames(port: number, parts: readonly Owned<TlsPart>[], namespace: s
       key,
       rule: "view/server-name",
       message: `TLS connections for ${host} on port ${port} are not served: ` +
-        "a wildcard stands for whole labels, as in *.example.com",
+        "a wildcard must replace whole labels, as in *.example.com",
     }))
   );
   return { granted, findings: [...findings, ...odd] };
 }
 
-/** Envoy refuses other wildcards than this in names of TLS. */
+/** Whether Envoy accepts the host as an SNI name. The only wildcard allowed is a leading `*.`. */
 function isServerName(host: string): boolean {
   return !host.includes("*") || /^\*\.[^*]+$/.test(host);
 }
@@ -163,7 +161,10 @@ function tlsChain(
   return chain(`tls ${label}`, prefixes, match, [...forward, proxyTo(name, shares, proxy)]);
 }
 
-/** HTTP wherever it goes, and by address where a TCP service has that, or a range that it is in. */
+/**
+ * Returns the default HTTP chain, plus chains for HTTP addresses that equal or fall within a TCP
+ * service's range.
+ */
 function httpChains(
   parts: readonly Owned<HttpPart>[],
   filters: readonly NamedExtension[],
@@ -218,7 +219,7 @@ function httpFilter(port: number, parts: readonly HttpPart[]): NamedExtension {
       ROUTER,
     ],
     upgradeConfigs: [{ upgradeType: "websocket" }],
-    // A stream may be silent for as long as its two ends like; Envoy's default is five minutes.
+    // Disables Envoy's default five-minute idle timeout, so that streams may stay idle.
     streamIdleTimeout: { seconds: 0 },
     serverHeaderTransformation: "PASS_THROUGH",
   };

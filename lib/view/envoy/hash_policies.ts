@@ -1,5 +1,5 @@
 /**
- * By what of a request an endpoint is chosen, where its DestinationRule says so.
+ * Translates a DestinationRule's `consistentHash` to Envoy hash policies.
  *
  * @module
  */
@@ -7,10 +7,9 @@ import type { LoadBalancerSettings, Partially, RouteHashPolicy } from "../../wir
 import { clampedDuration } from "../shared/durations.ts";
 import type { ClusterShare } from "../shared/targets.ts";
 
-/** A way to choose endpoints by what requests have. */
 type ConsistentHash = NonNullable<LoadBalancerSettings["consistentHash"]>;
 
-/** What the clusters of a route choose their endpoints by, each once. */
+/** Returns the distinct hash policies of a route's clusters. */
 export function hashPolicies(shares: readonly ClusterShare[]): Partially<RouteHashPolicy>[] {
   if (shares.every(({ policy }) => policy === undefined)) return [];
   const found = new Map<string, Partially<RouteHashPolicy>>();
@@ -22,12 +21,12 @@ export function hashPolicies(shares: readonly ClusterShare[]): Partially<RouteHa
   return [...found.values()];
 }
 
-/** Whether connections of TCP are told apart by where they come from. */
+/** Whether any of the clusters hashes on the source IP address. */
 export function hashesSource(shares: readonly ClusterShare[]): boolean {
   return shares.some(({ policy }) => policy?.loadBalancer?.consistentHash?.useSourceIp === true);
 }
 
-/** Undefined where it names nothing that Envoy could go by. */
+/** Returns undefined if the settings name no hash key that Envoy accepts. */
 function hashPolicy(hash: ConsistentHash): Partially<RouteHashPolicy> | undefined {
   const { httpHeaderName, httpCookie, useSourceIp, httpQueryParameterName } = hash;
   if (httpHeaderName !== undefined) {
@@ -45,7 +44,7 @@ function hashPolicy(hash: ConsistentHash): Partially<RouteHashPolicy> | undefine
   return undefined;
 }
 
-/** A cookie without an age. */
+/** A zero TTL creates a session cookie. */
 const SESSION = { seconds: 0, nanos: 0 };
 
 function isToken(name: string): boolean {

@@ -1,11 +1,12 @@
 /**
- * Changes of headers as Envoy takes them: one that it refuses would cost a port all its routes.
+ * Translates and validates header operations. One invalid operation would make Envoy reject all
+ * routes of the port.
  *
  * @module
  */
 import type { Headers, HeaderValueOption, Partially } from "../../wire/messages.ts";
 
-/** Changes of the headers of requests and answers. */
+/** Envoy's request and response header operations. */
 export interface HeaderChanges {
   readonly requestHeadersToAdd?: readonly Partially<HeaderValueOption>[];
   readonly requestHeadersToRemove?: readonly string[];
@@ -13,20 +14,23 @@ export interface HeaderChanges {
   readonly responseHeadersToRemove?: readonly string[];
 }
 
-/** The changes, and the host that requests are to name, where one of them says it. */
+/** Header operations, and the authority rewrite if one of them sets the host. */
 export interface MadeChanges {
   readonly changes: HeaderChanges;
   readonly authority?: string;
 }
 
-/** The changes without what Envoy does not take, of which `refuse` is told. What `set` says goes before what `add` does, as in Istio. */
+/**
+ * Converts header operations, omitting invalid ones and reporting them to the callback. As in
+ * Istio, `set` is applied before `add`.
+ */
 export function headerChanges(
   { request, response }: Headers,
   refuse: (what: string) => void,
 ): MadeChanges {
   const authority = hostOf(request?.set) ?? hostOf(request?.add);
   const good = authority !== undefined && isPlainText(authority);
-  if (authority !== undefined && !good) refuse("a host with line breaks in its headers");
+  if (authority !== undefined && !good) refuse("a host header that contains line breaks");
   const changes = {
     requestHeadersToAdd: additions(request, refuse),
     requestHeadersToRemove: removals(request, refuse),
@@ -37,19 +41,19 @@ export function headerChanges(
   return { changes: Object.fromEntries(made), ...(good ? { authority } : {}) };
 }
 
-/** Whether Envoy takes the text as the value of a header as it stands. */
+/** Whether Envoy accepts the string as a literal header value. */
 export function isPlainText(text: string): boolean {
   return !/[\0\n\r]/.test(text);
 }
 
 type Operations = Headers["request"];
 
-/** Longest name and value of a header. Bytes. */
+/** The maximum length of a header name or value, in bytes. */
 const MAX_LENGTH = 16_384;
 
 /**
- * What Envoy puts in for `%…%`; anything else between percent signs, or one alone, is refused here, for
- * Envoy would refuse the whole port's routes for some of it.
+ * The allowed `%…%` substitutions. Any other substitution, or a lone `%`, is rejected here, because
+ * some would make Envoy reject all routes of the port.
  */
 const COMMANDS = [
   ...["DOWNSTREAM_REMOTE_ADDRESS", "DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT", "PROTOCOL"],
@@ -91,7 +95,7 @@ function hostOf(texts: Readonly<Record<string, string>> | undefined): string | u
   return Object.entries(texts ?? {}).find(([name]) => /^(?::authority|host)$/i.test(name))?.[1];
 }
 
-/** What says where a request goes is no header to change. */
+/** Whether the name is `host` or a pseudo-header, which header operations cannot modify. */
 function isHost(name: string): boolean {
   return name.startsWith(":") || name.toLowerCase() === "host";
 }

@@ -1,5 +1,5 @@
 /**
- * Faults and what pages of other origins may ask, as Envoy's filters take them.
+ * Builds the per-route config of Envoy's fault injection and CORS filters.
  *
  * @module
  */
@@ -17,10 +17,9 @@ import type { RouteAsks } from "../rules/route_asks.ts";
 import { FAULT_FILTER, faultOf } from "../shared/faults.ts";
 import { envoyPattern } from "../shared/pattern.ts";
 
-/** Name of the filter that answers what pages of other origins ask. */
 export const CORS_FILTER = "envoy.filters.http.cors";
 
-/** What the route says to HTTP filters, by their names; undefined: nothing. */
+/** Returns a route's HTTP filter configs by filter name, or undefined if it needs none. */
 export function filterSettings(
   { fault, corsPolicy }: RouteAsks,
   refuse: (what: string) => void,
@@ -54,7 +53,7 @@ function corsOf(cors: CorsPolicy, refuse: (what: string) => void): Partially<Htt
 
 const ANY_ORIGIN: Partially<StringMatcher> = { safeRegex: { regex: ".*" } };
 
-/** An origin with an expression that Envoy refuses is not allowed. */
+/** Converts an allowed origin. One whose regex Envoy would reject is dropped. */
 function originOf(
   { exact, prefix, regex }: CorsPolicy["allowOrigins"][number],
   refuse: (what: string) => void,
@@ -63,6 +62,6 @@ function originOf(
   if (prefix !== undefined) return [prefix === "" ? ANY_ORIGIN : { prefix }];
   const pattern = regex === undefined || regex === "" ? undefined : envoyPattern(regex);
   if (pattern !== undefined) return [{ safeRegex: { regex: pattern } }];
-  refuse(`the origin ${JSON.stringify(regex ?? "")} of its corsPolicy`);
+  refuse(`the corsPolicy origin ${JSON.stringify(regex ?? "")}`);
   return [];
 }

@@ -1,5 +1,5 @@
 /**
- * Listeners as Envoy has them: one for each port that any service has.
+ * Builds Envoy listeners, one for each port that any service uses.
  *
  * @module
  */
@@ -16,10 +16,10 @@ import { HTTP_INSPECTOR, ORIGINAL_DST, TLS_INSPECTOR } from "./extensions.ts";
 import { type Chains, filterChains } from "./filter_chains.ts";
 import { boundPort, type ListenerPart } from "./listener_part.ts";
 
-/** How long a client may be silent before its connection counts as one of a protocol in which the server speaks first. */
+/** How long to wait for client data before assuming a server-first protocol. */
 const SILENCE = { seconds: 1 };
 
-/** The listener of a port. */
+/** Assembles the listener of a port. */
 export function assembleListener(
   name: string,
   parts: readonly OwnedPart<ListenerPart>[],
@@ -44,10 +44,10 @@ export function assembleListener(
   return { resource, findings: waits ? [...findings, ...sharedPort(port, parts)] : findings };
 }
 
-/** Neighbours that a finding names; of more, how many there are. */
+/** The maximum number of other services listed in a finding. */
 const NAMED = 3;
 
-/** What there is to say of TCP whose clients wait for the sake of others. */
+/** Returns findings for TCP services whose connections are delayed by protocol detection. */
 function sharedPort(port: number, parts: readonly OwnedPart<ListenerPart>[]): ViewFinding[] {
   const others = parts.filter(({ data }) => data.kind !== "tcp").map(({ key }) => key);
   const more = others.length > NAMED ? ` and ${others.length - NAMED} more` : "";
@@ -55,12 +55,13 @@ function sharedPort(port: number, parts: readonly OwnedPart<ListenerPart>[]): Vi
   return parts.filter(({ data }) => data.kind === "tcp").map(({ key }) => ({
     key,
     rule: "view/shared-port",
-    message: `TCP connections to port ${port}, which has HTTP or TLS of ${neighbours} too, wait ` +
-      "1 s for the client's first bytes where the server is to speak first; give it a port of its own",
+    message:
+      `TCP port ${port} is shared with HTTP or TLS of ${neighbours}, so server-first protocols ` +
+      "wait 1 s for protocol detection; give this service its own port",
   }));
 }
 
-/** What has to be found out of a connection before a chain is chosen. */
+/** Returns the listener filters that the filter chain matches depend on. */
 function listenerFilters(
   parts: readonly ListenerPart[],
   chains: Chains["chains"],

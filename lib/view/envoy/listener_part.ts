@@ -1,5 +1,5 @@
 /**
- * What a service adds to the listener of a port.
+ * Builds a service's part of the listener for a port.
  *
  * @module
  */
@@ -22,75 +22,72 @@ import { anyAsks } from "../rules/route_asks.ts";
 import { passesThrough } from "./passthrough.ts";
 import { type Prefix, prefixesOf } from "./prefixes.ts";
 
-/** A service's part of the listener of a port. */
 export type ListenerPart = HttpPart | TlsPart | TcpPart;
 
 interface AnyPart {
   readonly port: number;
-  /** Addresses of the service. */
+  /** The service's addresses. */
   readonly prefixes: readonly Prefix[];
-  /** Connections go on to where they were meant to go. */
+  /** Whether connections are forwarded to their original destination. */
   readonly originalDst: boolean;
 }
 
-/** Its virtual host is in the route configuration of the port. */
+/** An HTTP service. Its virtual host is in the port's route configuration. */
 export interface HttpPart extends AnyPart {
   readonly kind: "http";
-  /** Requests go to whatever host they name. */
+  /** Whether requests are forwarded to the host that they name. */
   readonly forwardProxy: boolean;
   readonly grpcWeb: boolean;
-  /** Whether requests are to be delayed or refused on purpose. */
+  /** Whether any route injects faults. */
   readonly fault: boolean;
-  /** Whether it is said what pages of other origins may ask. */
+  /** Whether any route has a CORS policy. */
   readonly cors: boolean;
 }
 
-/** TLS, passed through by the name that is asked for. */
+/** TLS passthrough, matched by SNI name. */
 export interface TlsPart extends AnyPart {
   readonly kind: "tls";
-  /** Of filter chains; differs for parts of one service. */
+  /** Used in filter chain names. Unique among the parts of one service. */
   readonly label: string;
-  /** That of the cluster of all its endpoints. */
+  /** The name of the service's default cluster. */
   readonly name: string;
   readonly hosts: readonly string[];
   readonly aliases: readonly string[];
   readonly shares: readonly ClusterShare[];
   readonly proxy: Partially<TcpProxy>;
-  /** Connections go to whatever name is asked for, on this port. */
+  /** If set, connections are forwarded to their SNI name on this port. */
   readonly forwardPort?: number;
 }
 
-/** Anything else, passed through by address or by the port alone. */
+/** Any other protocol, matched by address or by port alone. */
 export interface TcpPart extends AnyPart {
   readonly kind: "tcp";
-  /** That of the cluster of all its endpoints. */
+  /** The name of the service's default cluster. */
   readonly name: string;
   readonly shares: readonly ClusterShare[];
-  /** What is said of how long connections stay, and of how an endpoint is chosen. */
+  /** The TCP proxy's timeouts and hash policy. */
   readonly proxy: Partially<TcpProxy>;
 }
 
-/** Name of the listener of a port. */
 export function listenerName(port: number): string {
   return `outbound|${port}`;
 }
 
-/** Port that the listener of a service's port is bound to; more than 65535 cannot be. */
+/** Returns the port that the listener for a service port binds to. It is unusable above 65535. */
 export function boundPort(port: number, { envoy }: ViewContext): number {
   return port + envoy.portOffset;
 }
 
-/** What a service adds to a listener. */
 export interface ListenerParts {
-  /** None: nothing that could be reached. Several: names whose TLS goes to different targets. */
+  /** Empty if no destination is reachable. Has several entries if SNI names route differently. */
   readonly parts: readonly ListenerPart[];
-  /** What of its targets is missing. */
+  /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
-  /** Hosts that no route of TLS is for; absent: none. */
+  /** Hosts that no TLS route matches. */
   readonly unrouted?: readonly string[];
 }
 
-/** What the service adds to the listener of this port. */
+/** Returns the service's parts of the listener for a port. */
 export function listenerParts(directed: Directed, port: ServicePort): ListenerParts {
   const { service, traffic } = directed;
   const common = {
@@ -110,7 +107,7 @@ export function listenerParts(directed: Directed, port: ServicePort): ListenerPa
   }
   if (kind === "tls") return tlsParts(directed, port, common);
   const { streams, missing } = streamsTo(directed, port, streamTargets(service, traffic, port));
-  // Only a name can be looked up, and only TLS says one.
+  // DYNAMIC_DNS needs a host name, which plain TCP does not carry.
   const reached = streams !== undefined && !dynamic;
   return { parts: reached ? [{ kind: "tcp", ...common, ...streams }] : [], missing };
 }
@@ -141,7 +138,7 @@ function tlsParts(directed: Directed, port: ServicePort, common: AnyPart): Liste
   };
 }
 
-/** What of connections is the same for every protocol; no streams: none of the targets exists. */
+/** Returns the fields common to TCP and TLS parts. `streams` is undefined if no target exists. */
 function streamsTo(
   directed: Directed,
   port: ServicePort,
@@ -155,7 +152,9 @@ function streamsTo(
   return { streams: { name, shares, proxy: proxyOf(directed, port, shares) }, missing };
 }
 
-/** What the service's DestinationRule says, and those of where connections go. */
+/**
+ * Takes timeouts from the service's DestinationRule, and the hash policy from its destinations'.
+ */
 function proxyOf(
   { service, traffic }: Directed,
   port: ServicePort,

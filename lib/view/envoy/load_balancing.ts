@@ -1,5 +1,5 @@
 /**
- * How Envoy chooses an endpoint, and which it leaves out for a while, as DestinationRules say.
+ * Translates DestinationRule load balancing and outlier detection for Envoy.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { clampedDuration } from "../shared/durations.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
 
-/** Which endpoint is chosen. */
+/** Returns the cluster's load balancing policy. */
 export function choiceOf(settings: LoadBalancerSettings | undefined): Partially<Cluster> {
   if (settings === undefined) return {};
   const { consistentHash, simple } = settings;
@@ -34,10 +34,10 @@ export function choiceOf(settings: LoadBalancerSettings | undefined): Partially<
   }
 }
 
-/** Envoy's largest ring. */
+/** Envoy's maximum hash ring size. */
 const LARGEST_RING = 8 * 1024 * 1024;
 
-/** Envoy's largest table, and the primes that tables are as large as. */
+/** Envoy's maximum Maglev table size. */
 const LARGEST_TABLE = 5_000_011;
 
 function hashing(hash: NonNullable<LoadBalancerSettings["consistentHash"]>): Partially<Cluster> {
@@ -58,7 +58,7 @@ function ring(size: Int64): Partially<Cluster> {
   return value === 0 ? {} : { ringHashLbConfig: { minimumRingSize: { value } } };
 }
 
-/** Envoy refuses tables of any other size, and larger ones. */
+/** Whether the size is a prime within the limit. Envoy rejects any other Maglev table size. */
 function isPrime(size: number): boolean {
   if (size < 2 || size > LARGEST_TABLE) return false;
   for (let divisor = 2; divisor * divisor <= size; divisor++) {
@@ -84,9 +84,9 @@ function slowStart(
 }
 
 /**
- * Beside priorities, or they would hold of endpoints that cannot be reached too: such ones are left out
- * for a while, whatever they answer when they can be. Found out with three connections in a row, and
- * tried again soon, for the last ones that are left may be among them.
+ * Default outlier detection for services with `failover`. Without it, unreachable endpoints would
+ * keep their priority. Only connection failures count, and responses do not. An endpoint is ejected
+ * after three consecutive failures, and only briefly, because it may be among the last ones left.
  */
 const UNREACHABLE_OUT: Partially<ClusterOutlierDetection> = {
   interval: { seconds: 1 },
@@ -102,7 +102,9 @@ const UNREACHABLE_OUT: Partially<ClusterOutlierDetection> = {
   enforcingLocalOriginSuccessRate: { value: 0 },
 };
 
-/** What is said of endpoints that fail; a `failover` of ours says it itself. */
+/**
+ * Returns the policy's outlier detection, unless it was generated from the service's `failover`.
+ */
 export function outlierOf(
   { failover }: Service,
   policy: ClusterPolicy | undefined,
@@ -110,7 +112,7 @@ export function outlierOf(
   return failover !== undefined && isFailover(policy ?? {}) ? undefined : policy?.outlierDetection;
 }
 
-/** Which endpoints are left out for a while; undefined: none ever. */
+/** Returns the cluster's outlier detection, or undefined if endpoints are never ejected. */
 export function leavingOut(
   { failover }: Service,
   outlier: OutlierDetection | undefined,
@@ -156,8 +158,9 @@ function percent(value: number): { readonly value: number } | undefined {
 }
 
 /**
- * With Envoy's own threshold, half, those that count endpoints that drain send requests to all as soon
- * as that many do; its own window would let such an endpoint have new requests for up to a second more.
+ * Overrides two Envoy defaults. With the 50% panic threshold, versions that count draining
+ * endpoints would send requests to all endpoints once half were draining. The update merge window
+ * would let a draining endpoint receive new requests for up to a second longer.
  */
 export function balance(
   { minHealthy = 0 }: Service,

@@ -1,5 +1,5 @@
 /**
- * Services whose connections go on to where they were meant to go.
+ * Detects clusters that forward connections to their original destination.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { ServicePort } from "../../model/service.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import type { Directed } from "../shared/targets.ts";
 
-/** Whether some cluster of the port leads to wherever a connection was meant to go, for its DestinationRule says so. */
+/** Whether a DestinationRule sets `PASSTHROUGH` for any cluster of the port. */
 export function passesThrough({ service, traffic }: Directed, port: ServicePort): boolean {
   const policies = traffic.policies?.get(service.hosts[0]!);
   if (policies === undefined) return false;
@@ -16,7 +16,6 @@ export function passesThrough({ service, traffic }: Directed, port: ServicePort)
   );
 }
 
-/** Whether it is `PASSTHROUGH`. */
 export function isPassthrough(policy: ClusterPolicy | undefined): boolean {
   return policy?.loadBalancer?.simple === "PASSTHROUGH";
 }

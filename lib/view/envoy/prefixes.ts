@@ -1,20 +1,20 @@
 /**
- * Ranges of IP addresses, in one form whichever way they were written.
+ * Parses IP address ranges into a canonical form.
  *
  * @module
  */
 import ipaddr from "ipaddr.js";
 import type { CidrRange } from "../../wire/messages.ts";
 
-/** A range. */
+/** A CIDR range. */
 export interface Prefix {
-  /** `10.0.0.0/8`: the same for the same range. */
+  /** The canonical form, such as `10.0.0.0/8`. */
   readonly text: string;
   readonly address: string;
   readonly bits: number;
 }
 
-/** The ranges of these addresses, each once; what is no address is left out. */
+/** Returns the distinct ranges of the addresses, skipping invalid ones. */
 export function prefixesOf(addresses: readonly string[]): readonly Prefix[] {
   const prefixes = new Map<string, Prefix>();
   for (const address of addresses) {
@@ -39,14 +39,13 @@ function prefixOf(text: string): Prefix | undefined {
   return { text: `${address}/${bits}`, address, bits };
 }
 
-/** Whether all of `inner` is in `outer`. */
+/** Whether `outer` contains all of `inner`. */
 export function contains(outer: Prefix, inner: Prefix): boolean {
   const [network, address] = [ipaddr.parse(outer.address), ipaddr.parse(inner.address)];
   return network.kind() === address.kind() && inner.bits >= outer.bits &&
     address.match(network, outer.bits);
 }
 
-/** The range as Envoy has it. */
 export function cidrRange({ address, bits }: Prefix): CidrRange {
   return { addressPrefix: address, prefixLen: { value: bits } };
 }

@@ -1,5 +1,5 @@
 /**
- * When Envoy tries a request again.
+ * Builds Envoy retry policies.
  *
  * @module
  */
@@ -18,7 +18,7 @@ const PREVIOUS_HOSTS: NamedExtension = {
   typedConfig: previousHostsCodec.pack({}),
 };
 
-/** Has retries go to a priority that was not tried, after so many tries. */
+/** Moves retries to an untried priority every `updateFrequency` attempts. */
 function otherPriorities(updateFrequency: number): NamedExtension {
   return {
     name: "envoy.retry_priorities.previous_priorities",
@@ -27,9 +27,9 @@ function otherPriorities(updateFrequency: number): NamedExtension {
 }
 
 /**
- * A request that reached no endpoint, or that an endpoint said it did not take, is tried at another: of
- * another locality of failover, where there is one. Endpoints of one that is gone are let in again now and
- * then, to see whether it is back, and all tries would go there.
+ * The default policy. It retries requests that no endpoint received or accepted, on another
+ * endpoint and if possible in another failover locality. Ejected endpoints of a failed locality are
+ * readmitted periodically, and would otherwise receive every attempt.
  */
 export const RETRIES: Partially<RetryPolicy> = {
   retryOn: "connect-failure,refused-stream,reset-before-request",
@@ -39,18 +39,21 @@ export const RETRIES: Partially<RetryPolicy> = {
   hostSelectionRetryMaxAttempts: 5,
 };
 
-/** For routes whose requests an endpoint is chosen for by what they have: another would be the wrong one. */
+/** The default policy for consistent hashing, where retrying on another endpoint would be wrong. */
 const RETRIES_IN_PLACE: Partially<RetryPolicy> = { ...RETRIES, retryHostPredicate: [] };
 
-/** None at all; what the virtual host says does not hold then. */
+/** Disables retries, overriding the virtual host's policy. */
 const NO_RETRIES: Partially<RetryPolicy> = { numRetries: { value: 0 } };
 
-/** What Istio tries again where a route says how often, but not on what. */
+/** Istio's default conditions, for routes that set `attempts` but not `retryOn`. */
 const USUAL_REASONS = "connect-failure,refused-stream,unavailable,cancelled,retriable-status-codes";
 
 const STATUS_CODES = "retriable-status-codes";
 
-/** What a route says of retries, as Istio has it; undefined: what its virtual host says. `hashed`: an endpoint is chosen by what requests have. */
+/**
+ * Converts a route's retry policy as Istio does. Returns undefined to inherit the virtual host's
+ * policy. Set `hashed` if the route uses consistent hashing.
+ */
 export function retryPolicy(
   written: HTTPRetry | undefined,
   hashed: boolean,
@@ -73,7 +76,7 @@ export function retryPolicy(
   };
 }
 
-/** Numbers among the reasons are status codes. */
+/** Splits `retryOn` into conditions and numeric status codes. */
 function reasonsOf(text: string): { readonly reasons: string; readonly codes: readonly number[] } {
   if (text === "") return { reasons: USUAL_REASONS, codes: [] };
   const parts = text.split(",").map((part) => part.trim()).filter((part) => part !== "");

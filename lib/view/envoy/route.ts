@@ -1,5 +1,5 @@
 /**
- * Routes as Envoy has them: a route configuration for each port, with a virtual host for each service.
+ * Builds Envoy route configurations: one for each port, with a virtual host for each service.
  *
  * @module
  */
@@ -20,27 +20,26 @@ export interface RoutePart {
   readonly kind: "routes";
   readonly port: number;
   readonly domains: readonly Domain[];
-  /** Without the domains. */
+  /** The virtual host without its domains. */
   readonly virtualHost: Partially<VirtualHost>;
 }
 
-/** Name of the route configuration of a port. */
 export function routesName(port: number): string {
   return String(port);
 }
 
-/** What comes of the routes of a service's port. */
+/** A route part and the problems found while building it. */
 export interface MadeRoutes {
   readonly part: RoutePart;
-  /** What of its targets is missing. */
+  /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
-  /** The same of what should get copies. */
+  /** Mirror hosts, ports and subsets that do not exist. */
   readonly missingMirrors: readonly string[];
-  /** What of its routes Envoy does not take, each as a text for a person. */
+  /** Descriptions of the route features that Envoy does not accept. */
   readonly refused: readonly string[];
 }
 
-/** What the service adds to the route configuration of this port. */
+/** Builds the service's part of the route configuration for a port. */
 export function routePart(
   directed: Directed,
   port: ServicePort,
@@ -63,7 +62,7 @@ export function routePart(
   };
   const { number } = port;
   const all = domainsOf(service, portOffset === 0 ? [number] : [number, number + portOffset]);
-  // Who has no service has no names that are made of one's.
+  // A route-only entry has no service name to derive short names from.
   const domains = directed.routesOnly === undefined ? all : all.filter(({ rank }) => rank === 0);
   const part = { kind: "routes", port: number, domains, virtualHost } as const;
   return { part, missing, missingMirrors, refused };
@@ -73,11 +72,12 @@ function virtualHostName({ hosts }: Service, { number }: ServicePort): string {
   return `${hosts[0]}:${number}`;
 }
 
-/** Puts route configurations together. Each virtual host is encoded once, however often its neighbours change. */
+/**
+ * Assembles route configurations. Each virtual host is encoded once, however often others change.
+ */
 export class RouteAssembler {
   readonly #encoded = new WeakMap<RoutePart, Encoded>();
 
-  /** The route configuration of a port. */
   assemble(
     name: string,
     parts: readonly OwnedPart<RoutePart>[],
@@ -90,19 +90,19 @@ export class RouteAssembler {
       return domains.length === 0 ? [] : [this.#encode(data, domains)];
     });
     if (hosts.length === 0) return { findings };
-    // Messages that follow each other are one: their fields come together.
+    // Concatenating protobuf messages merges their fields.
     const bytes = concat([routeConfigurationCodec.encode({ name }), ...hosts]);
     return { resource: bytesResource(name, bytes), findings };
   }
 
-  /** A route configuration of this virtual host alone. */
+  /** Encodes a route configuration that contains only this virtual host. */
   #encode(part: RoutePart, domains: readonly string[]): Uint8Array {
     const had = this.#encoded.get(part);
     if (had !== undefined && sameTexts(had.domains, domains)) return had.bytes;
     const longest = longestAnswer(part.virtualHost.routes ?? []);
     const bytes = routeConfigurationCodec.encode({
       virtualHosts: [{ ...part.virtualHost, domains }],
-      // Of several the last counts, so it is one that is enough for all.
+      // The last value wins when messages are merged, so use one that suits every virtual host.
       ...(longest > USUAL_ANSWER
         ? { maxDirectResponseBodySizeBytes: { value: LONGEST_ANSWER } }
         : {}),
@@ -112,7 +112,7 @@ export class RouteAssembler {
   }
 }
 
-/** Bytes of the longest answer that Envoy gives itself where nothing else is said. */
+/** Envoy's default size limit for a direct response body, in bytes. */
 const USUAL_ANSWER = 4096;
 
 interface Encoded {

@@ -1,5 +1,5 @@
 /**
- * What becomes of the requests of a route, as Envoy takes it.
+ * Builds Envoy route actions: forwarding, redirects and direct responses.
  *
  * @module
  */
@@ -24,18 +24,21 @@ import { fractionOf, isStatus } from "../shared/faults.ts";
 import { filterSettings } from "./http_asks.ts";
 import { retryPolicy } from "./retries.ts";
 
-/** Where requests came in. */
+/** The port that a route is served on. */
 export interface CalledPort {
-  /** The port that clients name. */
+  /** The port number that clients connect to. */
   readonly number: number;
-  /** Told of what Envoy does not take, each as a text for a person. */
+  /** Called with a description of each feature that Envoy does not accept. */
   readonly refuse: (what: string) => void;
 }
 
-/** What a request gets that must not go anywhere. */
+/** The action for requests that must not be forwarded. */
 const UNAVAILABLE = { directResponse: { status: 503 } };
 
-/** The route; what it asks and Envoy does not take is left out, or costs its requests an error where they would go elsewhere than they should. */
+/**
+ * Builds an Envoy route. A feature that Envoy does not accept is omitted. If that would misroute
+ * requests, they fail instead.
+ */
 export function routeOf(route: PortRoute, called: CalledPort): Partially<Route> {
   const { match, asks } = route;
   if (asks === undefined) return { match, ...actionOf(route, called, undefined) };
@@ -51,7 +54,7 @@ export function routeOf(route: PortRoute, called: CalledPort): Partially<Route> 
   };
 }
 
-/** Changes of the route's only destination come behind those of the route. */
+/** Appends the header changes of a route's only destination to those of the route. */
 function changesOf(changes: HeaderChanges, more: HeaderChanges): HeaderChanges {
   const both = (name: keyof HeaderChanges) => [...changes[name] ?? [], ...more[name] ?? []];
   const merged = {
@@ -93,7 +96,7 @@ function forwardOf(route: PortRoute, called: CalledPort): Partially<RouteAction>
   };
   return {
     ...to,
-    // Envoy's default would end every call after 15 s, streams as well.
+    // Envoy's default timeout would end every call after 15 s, including streams.
     timeout: durationOf(timeout),
     retryPolicy: retryPolicy(asks?.retries, hashes.length > 0),
     hashPolicy: hashes,
@@ -118,7 +121,7 @@ function weighted(
   };
 }
 
-/** The new path and host; undefined where Envoy takes neither. */
+/** Returns the path and host rewrite, or undefined if Envoy would reject it. */
 function rewriteOf(
   rewrite: HTTPRewrite | undefined,
   { refuse }: CalledPort,
@@ -127,7 +130,7 @@ function rewriteOf(
   const { uri, authority, uriRegexRewrite } = rewrite;
   const host = authority === "" ? {} : { host: authority };
   if (!isPlainText(uri) || !isPlainText(authority)) {
-    refuse("a rewrite with line breaks: what it matches gets an error");
+    refuse("a rewrite that contains line breaks: matching requests fail");
     return undefined;
   }
   if (uriRegexRewrite === undefined) {
@@ -136,13 +139,13 @@ function rewriteOf(
   const { match, rewrite: substitution } = uriRegexRewrite;
   const regex = envoyPattern(match);
   if (regex === undefined || match === "" || !isSubstitution(substitution, regex)) {
-    refuse(`the uriRegexRewrite of ${JSON.stringify(match)}: what it matches gets an error`);
+    refuse(`the uriRegexRewrite of ${JSON.stringify(match)}: matching requests fail`);
     return undefined;
   }
   return { ...host, path: { regexRewrite: { pattern: { regex }, substitution } } };
 }
 
-/** Whether a backslash stands before another, or before the number of a group that there is. */
+/** Whether every backslash escapes another backslash or refers to an existing capture group. */
 function isSubstitution(text: string, regex: string): boolean {
   if (!isPlainText(text)) return false;
   const groups = RE2JS.compile(regex).groupCount();
@@ -169,7 +172,7 @@ function redirectOf(redirect: HTTPRedirect, called: CalledPort): Action {
   const texts = [authority, uri, prefixRewrite, scheme];
   if (responseCode === undefined || portRedirect > 65535 || !texts.every(isPlainText)) {
     called.refuse(
-      `a redirect with the code ${redirectCode} to port ${portRedirect}: what it matches gets an error`,
+      `a redirect with code ${redirectCode} to port ${portRedirect}: matching requests fail`,
     );
     return UNAVAILABLE;
   }
@@ -184,7 +187,7 @@ function redirectOf(redirect: HTTPRedirect, called: CalledPort): Action {
   };
 }
 
-/** 0: the usual one of the scheme, which is not named. */
+/** Returns the redirect's port, or 0 to omit the scheme's default port. */
 function redirectPort({ port, derivePort, scheme }: HTTPRedirect, called: number): number {
   const number = derivePort === "FROM_REQUEST_PORT" ? called : port ?? 0;
   const usual = scheme === "https" ? 443 : 80;
@@ -195,12 +198,12 @@ function redirectPort({ port, derivePort, scheme }: HTTPRedirect, called: number
 
 function answerOf({ status, body }: HTTPDirectResponse, { refuse }: CalledPort): Action {
   if (!isStatus(status)) {
-    refuse(`a directResponse with the status ${status}: what it matches gets an error`);
+    refuse(`a directResponse with status ${status}: matching requests fail`);
     return UNAVAILABLE;
   }
   const inlineBytes = body?.bytes ?? encoder.encode(body?.string ?? "");
   if (inlineBytes.length > LONGEST_ANSWER) {
-    refuse(`a directResponse of more than ${LONGEST_ANSWER} bytes: what it matches gets an error`);
+    refuse(`a directResponse larger than ${LONGEST_ANSWER} bytes: matching requests fail`);
     return UNAVAILABLE;
   }
   return {
@@ -210,10 +213,10 @@ function answerOf({ status, body }: HTTPDirectResponse, { refuse }: CalledPort):
 
 const encoder = new TextEncoder();
 
-/** Bytes of the longest answer that is served, as in Istio. */
+/** The maximum size of a direct response body in bytes, as in Istio. */
 export const LONGEST_ANSWER = 1024 * 1024;
 
-/** Bytes of the longest answer that these routes give themselves. */
+/** Returns the size in bytes of the largest direct response body among the routes. */
 export function longestAnswer(routes: readonly Partially<Route>[]): number {
   return routes.reduce(
     (longest, { directResponse }) =>

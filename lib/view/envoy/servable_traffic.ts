@@ -1,21 +1,22 @@
 /**
- * Traffic rules without what Envoy refuses: one bad match would cost a port all its routes.
+ * Removes match conditions that Envoy rejects. One invalid match would make it reject all routes of
+ * the port.
  *
  * @module
  */
 import { envoyPattern } from "../shared/pattern.ts";
 import type { HttpMatch, HttpRoute, TextMatch, Traffic } from "../served_service.ts";
 
-/** Traffic rules that Envoy takes. */
+/** Traffic rules that Envoy accepts. */
 export interface ServableTraffic {
   readonly traffic: Traffic;
-  /** What Envoy refuses of matches, each as a text for a person. */
+  /** Descriptions of the removed match conditions. */
   readonly refused: readonly string[];
 }
 
 /**
- * The rules without what Envoy refuses of matches, with expressions as every Envoy reads them. What fits
- * the rest of such a match gets an error, so that no later route takes it.
+ * Removes invalid match conditions and normalizes regexes for Envoy. Requests that satisfy the rest
+ * of such a match fail, so that they do not fall through to a later route.
  */
 export function servableTraffic(traffic: Traffic): ServableTraffic {
   const refused: string[] = [];
@@ -45,17 +46,17 @@ function problemOf(match: HttpMatch): string | undefined {
     ...[headers, without, queryParams].flatMap(Object.values<TextMatch>),
   ];
   const pattern = texts.find((text) => text?.kind === "regex" && servableText(text) === undefined);
-  if (pattern !== undefined) return `the expression ${JSON.stringify(textOf(pattern))}`;
+  if (pattern !== undefined) return `the regex ${JSON.stringify(textOf(pattern))}`;
   const names = [...Object.keys(headers), ...Object.keys(without)];
   const name = names.find((header) => !isHeaderName(header));
   if (name !== undefined) return `the header name ${JSON.stringify(name)}`;
   const parameter = Object.keys(queryParams).find((one) => !isParameterName(one));
-  return parameter === undefined ? undefined : `the parameter ${JSON.stringify(parameter)}`;
+  return parameter === undefined ? undefined : `the query parameter ${JSON.stringify(parameter)}`;
 }
 
 /**
- * The match as Envoy takes it. Whatever fits it fits this as well: for a bad expression any text will do,
- * a bad name is left out.
+ * Widens a match until Envoy accepts it. An invalid regex matches any value, and a condition with
+ * an invalid name is dropped.
  */
 function servable(match: HttpMatch): HttpMatch {
   const { path, method, headers, without = {}, queryParams = {}, ...rest } = match;
@@ -79,7 +80,7 @@ function servable(match: HttpMatch): HttpMatch {
   };
 }
 
-/** Longest name of a parameter. */
+/** The maximum length of a query parameter name. */
 const LONGEST_NAME = 1024;
 
 function isParameterName(name: string): boolean {
@@ -98,7 +99,7 @@ function textOf(text: TextMatch): string {
   return text.kind === "present" ? "" : text.value;
 }
 
-/** A token of HTTP, or one of the pseudo headers. */
+/** Whether the name is an HTTP token or a pseudo-header. */
 function isHeaderName(name: string): boolean {
   return /^:?[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name);
 }

@@ -1,5 +1,5 @@
 /**
- * What a DestinationRule says of connections and Envoy is not told.
+ * Reports DestinationRule settings that are not passed on to Envoy.
  *
  * @module
  */
@@ -9,20 +9,20 @@ import type { Oddity } from "./endpoint.ts";
 import { outlierOf } from "./load_balancing.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
 
-/** What of the policy is not told, and why; `of` is the DestinationRule. */
+/** Returns a finding for each unsupported setting in the policy. `of` names the DestinationRule. */
 export function unservedOddities(
   policy: ClusterPolicy,
   service: Service,
   of: string,
   subset: string,
 ): Oddity[] {
-  const where = subset === "" ? "" : ` of subset ${subset}`;
+  const where = subset === "" ? "" : ` for subset ${subset}`;
   const rule = of === "" ? "" : ` (DestinationRule ${of})`;
   const all = [
     ...unservedTls(policy),
     ...unservedBalancing(policy, service),
     ...unservedOutliers(policy, service),
-    ...(policy.tunnel === undefined ? [] : ["the tunnel: connections are made straight"]),
+    ...(policy.tunnel === undefined ? [] : ["the tunnel setting: they connect directly"]),
   ];
   return all.map((what) => ({
     rule: "view/unserved-traffic",
@@ -34,17 +34,17 @@ function* unservedTls({ tls }: ClusterPolicy): Iterable<string> {
   if (tls === undefined) return;
   const { mode, credentialName, caCertCredentialName, clientCertificate, privateKey } = tls;
   if (mode === "ISTIO_MUTUAL") {
-    yield "tls ISTIO_MUTUAL, whose certificates are the mesh's own: they speak plaintext";
+    yield "tls mode ISTIO_MUTUAL, which needs mesh certificates: they use plaintext";
     return;
   }
   if (credentialName !== "" || caCertCredentialName !== "") {
-    yield "the credentials of tls, which are secrets of a cluster: they trust the authorities " +
-      "in caCertificates or envoy.trustedCa, and show no certificate but that in files";
+    yield "tls credentials stored in Kubernetes secrets: they trust the CAs " +
+      "in caCertificates or envoy.trustedCa, and present only certificates from files";
   }
   if (
     mode === "MUTUAL" && credentialName === "" && (clientCertificate === "" || privateKey === "")
   ) {
-    yield "tls MUTUAL without clientCertificate and privateKey: they show no certificate";
+    yield "tls mode MUTUAL without clientCertificate and privateKey: they present no certificate";
   }
 }
 
@@ -57,14 +57,16 @@ function* unservedBalancing(
   const { localityLbSetting, zoneAwareLbSetting, backendUtilization, simple, warmup } =
     loadBalancer;
   if (localityLbSetting !== undefined && localityLbSetting.enabled?.value !== false) {
-    yield "localityLbSetting, which goes by where a client is: all of them are served alike; " +
-      "let `failover` say an order that is the same for all";
+    yield "localityLbSetting, which depends on the client's locality: all clients get the same " +
+      "endpoints; use `failover` to set one order for all";
   }
-  if (zoneAwareLbSetting !== undefined) yield "zoneAwareLbSetting, which goes by where a client is";
-  if (backendUtilization !== undefined) yield "backendUtilization: endpoints are taken in turn";
-  if (simple === "RANDOM" && warmup !== undefined) yield "warmup beside RANDOM";
+  if (zoneAwareLbSetting !== undefined) {
+    yield "zoneAwareLbSetting, which depends on the client's locality";
+  }
+  if (backendUtilization !== undefined) yield "backendUtilization: they use round robin";
+  if (simple === "RANDOM" && warmup !== undefined) yield "warmup combined with RANDOM";
   if (resolution === "NONE" || resolution === "DYNAMIC_DNS") {
-    yield `loadBalancer, for with resolution ${resolution} there is one endpoint to each connection`;
+    yield `loadBalancer, because resolution ${resolution} gives each connection a single endpoint`;
   }
 }
 
@@ -73,7 +75,7 @@ function* unservedOutliers(policy: ClusterPolicy, service: Service): Iterable<st
   if (outlier === undefined) return;
   const { consecutiveErrors, outlierDetectionHttpErrorCodes, failurePercentageThreshold } = outlier;
   if (consecutiveErrors > 0) {
-    yield "consecutiveErrors, which Istio reads no more: say consecutive5xxErrors or " +
+    yield "consecutiveErrors, which Istio also ignores: use consecutive5xxErrors or " +
       "consecutiveGatewayErrors";
   }
   if (outlierDetectionHttpErrorCodes.length > 0) yield "outlierDetectionHttpErrorCodes";

@@ -1,5 +1,5 @@
 /**
- * How Envoy speaks with endpoints: HTTP/2 or not, TLS or not.
+ * Builds the HTTP protocol options and transport sockets of Envoy's upstream connections.
  *
  * @module
  */
@@ -23,14 +23,17 @@ import { http2OptionsOf, httpConnectionsOf } from "./connection_pool.ts";
 
 const HTTP_OPTIONS = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
 
-/** A port of a service, and what is said of connections to it. */
+/** A service port and its traffic policy. */
 export interface Upstream {
   readonly service: Service;
   readonly port: ServicePort;
   readonly policy: ClusterPolicy | undefined;
 }
 
-/** Whether endpoints of this port are spoken to in TLS of Envoy's own, and how; a TLS port's clients speak it themselves, unless a DestinationRule wants it twice. */
+/**
+ * Returns the settings for TLS origination, or undefined if there is none. Clients of a TLS port
+ * already encrypt, so Envoy adds a second layer only if a DestinationRule asks for it.
+ */
 function tlsOf({ service, port, policy }: Upstream): Partially<ClientTLSSettings> | undefined {
   const tls = policy?.tls;
   if (tls === undefined) {
@@ -40,7 +43,7 @@ function tlsOf({ service, port, policy }: Upstream): Partially<ClientTLSSettings
   return tls.mode === "SIMPLE" || tls.mode === "MUTUAL" ? tls : undefined;
 }
 
-/** Options of HTTP by the extension's name. */
+/** Returns the cluster's HTTP protocol options, keyed by extension name. */
 export function httpOptions(upstream: Upstream): StringMap<Any> {
   const { port, policy } = upstream;
   const isHttp = protocolClass(port) === "http";
@@ -70,7 +73,10 @@ function toHttp2({ port, policy }: Upstream): boolean {
     policy?.connectionPool?.http?.h2UpgradePolicy === "UPGRADE");
 }
 
-/** Without a name of its own, the name that a request is for is asked for, and where no others are named an endpoint must prove it. */
+/**
+ * If no SNI is set, takes it from the request's host. Also validates the certificate against that
+ * host, unless subject alternative names are configured or verification is disabled.
+ */
 function namesOf(upstream: Upstream) {
   const tls = tlsOf(upstream);
   if (tls === undefined || (tls.sni ?? "") !== "") return undefined;
@@ -79,7 +85,7 @@ function namesOf(upstream: Upstream) {
   return { autoSni: true, ...(autoSanValidation ? { autoSanValidation } : {}) };
 }
 
-/** How bytes go to endpoints; undefined: in plaintext. */
+/** Returns the upstream transport socket, or undefined for plain TCP. */
 export function transportSocket(
   upstream: Upstream,
   trustedCa: string,
@@ -102,7 +108,7 @@ const RAW_BUFFER: NamedExtension = {
   typedConfig: rawBufferCodec.pack({}),
 };
 
-/** TLS with endpoints that prove one of the names. */
+/** Builds a TLS socket that validates the endpoint's certificate and subject alternative names. */
 function tlsSocket(
   upstream: Upstream,
   tls: Partially<ClientTLSSettings>,
@@ -136,12 +142,12 @@ function tlsSocket(
   return { name: "envoy.transport_sockets.tls", typedConfig: context };
 }
 
-/** `system` are the machine's own, as our setting has them. */
+/** Returns the CA file, or "" to use `envoy.trustedCa`, which is also what `system` means. */
 function authoritiesOf({ caCertificates = "" }: Partially<ClientTLSSettings>): string {
   return caCertificates === "system" ? "" : caCertificates;
 }
 
-/** Those of the service count where the DestinationRule names none. */
+/** Returns the DestinationRule's subject alternative names, or the service's if it has none. */
 function subjectsOf(
   { service }: Upstream,
   { subjectAltNames = [] }: Partially<ClientTLSSettings>,
@@ -149,7 +155,7 @@ function subjectsOf(
   return subjectAltNames.length > 0 ? subjectAltNames : service.subjectAltNames;
 }
 
-/** The host that endpoints are asked for; undefined where that is a pattern. */
+/** Returns the default SNI name, which is the first host unless that is a wildcard. */
 function serverName({ hosts }: Service): string | undefined {
   return hosts[0]!.includes("*") ? undefined : hosts[0]!;
 }

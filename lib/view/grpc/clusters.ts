@@ -1,5 +1,5 @@
 /**
- * Clusters, as gRPC clients take them.
+ * Builds Cluster resources for gRPC clients.
  *
  * @module
  */
@@ -9,13 +9,13 @@ import type { Place } from "../shared/place_endpoints.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
-/** Endpoints are in a ring, as large as this at least, unless a DestinationRule says how large. */
+/** The minimum hash ring size, unless a DestinationRule sets one. */
 const USUAL_RING = 1024;
 
-/** The largest ring that every library takes. */
+/** The largest ring size that every gRPC library accepts. */
 const LARGEST_RING = 8 * 1024 * 1024;
 
-/** The header by which endpoints of a cluster are chosen; undefined: by none that these clients can go by. */
+/** Returns the consistent hash header, or undefined if there is none that gRPC clients can use. */
 export function hashHeader(policy: ClusterPolicy | undefined): string | undefined {
   const name = policy?.loadBalancer?.consistentHash?.httpHeaderName?.toLowerCase();
   return name === undefined || !/^[a-z0-9_.-]+$/.test(name) || name.endsWith("-bin")
@@ -23,10 +23,10 @@ export function hashHeader(policy: ClusterPolicy | undefined): string | undefine
     : name;
 }
 
-/** Clients let no more than 1024 calls be under way at a time where they are not told otherwise, and fail the rest. */
+/** Disables the default limit of 1024 concurrent calls, above which clients fail calls. */
 const NO_LIMIT = 2 ** 32 - 1;
 
-/** A cluster whose endpoints are asked for by its name. */
+/** Builds a cluster whose endpoints come from EDS under the same name. */
 export function edsCluster(name: string, policy?: ClusterPolicy): Resource {
   return clusterOf(name, policy, {
     type: "EDS",
@@ -34,7 +34,7 @@ export function edsCluster(name: string, policy?: ClusterPolicy): Resource {
   });
 }
 
-/** A cluster whose one name each client looks up itself. */
+/** Builds a cluster with a single DNS name that each client resolves itself. */
 export function dnsCluster(name: string, place: Place, policy?: ClusterPolicy): Resource {
   if (place.kind !== "socket") throw new Error(`not a DNS name: ${place.path}`);
   const socketAddress = { address: place.address, portValue: place.port };

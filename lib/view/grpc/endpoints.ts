@@ -1,5 +1,5 @@
 /**
- * The endpoints of a cluster, as gRPC clients take them.
+ * Builds ClusterLoadAssignment resources for gRPC clients.
  *
  * @module
  */
@@ -14,7 +14,10 @@ import {
 import type { EndpointGroup, PlacedEndpoint } from "../shared/place_endpoints.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
-/** The ClusterLoadAssignment of this name. Every endpoint in it must have an IP address. `ring`: endpoints are chosen by a hash. */
+/**
+ * Builds a ClusterLoadAssignment. Every endpoint must have an IP address. Set `ring` if the cluster
+ * uses ring hash load balancing.
+ */
 export function grpcEndpoints(
   name: string,
   groups: readonly EndpointGroup[],
@@ -27,7 +30,7 @@ export function grpcEndpoints(
   });
 }
 
-/** In a ring an endpoint has a share by its own weight times its locality's. */
+/** Uses locality weight 1, because a ring multiplies each endpoint's weight by its locality's. */
 function inRing({ locality, priority, endpoints }: EndpointGroup): Partially<LocalityLbEndpoints> {
   return {
     locality,
@@ -37,7 +40,7 @@ function inRing({ locality, priority, endpoints }: EndpointGroup): Partially<Loc
   };
 }
 
-/** Clients refuse two of one key. */
+/** Identifies a locality within a priority. Clients reject duplicates. */
 function keyOf({ locality: { region, zone, subZone }, priority }: LocalityOf): string {
   return JSON.stringify([priority, region, zone, subZone]);
 }
@@ -45,9 +48,9 @@ function keyOf({ locality: { region, zone, subZone }, priority }: LocalityOf): s
 type LocalityOf = Pick<EndpointGroup, "locality" | "priority">;
 
 /**
- * The group as one locality for each weight that its endpoints have: these clients choose a locality by
- * weight, but within one they take every endpoint in turn, whatever its weight. None of the `taken`
- * keys but the group's own is used, and each that is used is added.
+ * Splits a group into one locality per endpoint weight. gRPC clients pick a locality by weight but
+ * use round robin within it, ignoring endpoint weights. Extra localities avoid the keys in `taken`
+ * and are added to it.
  */
 function localitiesOf(
   group: EndpointGroup,
@@ -58,13 +61,13 @@ function localitiesOf(
   return byWeight.map(([weight, endpoints], index): Partially<LocalityLbEndpoints> => ({
     locality: index === 0 ? group.locality : furtherLocality(group, weight, taken),
     priority: group.priority,
-    // Without a weight of its own a locality is ignored, and with it everything in it.
+    // Clients ignore a locality that has no weight, and all its endpoints.
     loadBalancingWeight: { value: weight * (inService(endpoints) || endpoints.length) },
     lbEndpoints: endpoints.map(lbEndpoint),
   }));
 }
 
-/** A locality beside the group's own that nobody has. */
+/** Returns an unused locality derived from the group's own. */
 function furtherLocality(
   { locality, priority }: LocalityOf,
   weight: number,
@@ -81,7 +84,9 @@ function furtherLocality(
   }
 }
 
-/** What drains gets no calls, so it must not draw any to its locality. */
+/**
+ * Counts the endpoints that are not draining. Draining ones must not add to the locality's weight.
+ */
 function inService(endpoints: readonly PlacedEndpoint[]): number {
   return endpoints.filter(({ draining }) => !draining).length;
 }
@@ -96,7 +101,7 @@ function lbEndpoint({ place, weight, draining }: PlacedEndpoint): Partially<LbEn
   };
 }
 
-/** One way to write each address. */
+/** Returns the canonical form of an IP address. */
 function plain(address: string): string {
   return ipaddr.IPv6.isValid(address) ? ipaddr.IPv6.parse(address).toString() : address;
 }

@@ -1,5 +1,5 @@
 /**
- * What a person should know of a service that gRPC clients do not get whole.
+ * Reports the parts of a service that gRPC clients do not support.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { unservedFindings } from "../shared/served_parts.ts";
 import { missingTargets } from "../shared/targets.ts";
 import { unservedTraffic } from "./unserved_traffic.ts";
 
-/** Gathers what there is to say of one service; each thing is said once. */
+/** Collects the findings for one service, without duplicates. */
 export class Findings {
   readonly #served: ServedService;
   readonly #unable = new Set<string>();
@@ -23,37 +23,37 @@ export class Findings {
     this.#served = served;
   }
 
-  /** Conditions of routes that clients cannot check. */
+  /** Records match conditions that clients cannot evaluate. */
   unable(conditions: readonly string[]): void {
     for (const condition of conditions) this.#unable.add(condition);
   }
 
-  /** Subsets, ports and hosts that traffic should go to and that are not there. */
+  /** Records destination hosts, ports and subsets that do not exist. */
   missing(targets: readonly string[]): void {
     for (const target of targets) this.#missing.add(target);
   }
 
-  /** Addresses, `host:port`, that were given more than once. */
+  /** Records addresses (`host:port`) that are listed more than once. */
   repeated(addresses: readonly string[]): void {
     for (const address of addresses) this.#repeated.add(address);
   }
 
-  /** An endpoint is a Unix domain socket. */
+  /** Records that an endpoint is a Unix domain socket. */
   unix(): void {
     this.#unix = true;
   }
 
-  /** Endpoints that drain are used all the same. */
+  /** Records that draining endpoints remain in use. */
   drainIgnored(): void {
     this.#drainIgnored = true;
   }
 
-  /** One finding for each kind of thing. */
+  /** Returns the collected findings, grouped by cause. */
   all(): ViewFinding[] {
     const { key } = this.#served;
     const own = [...this.#ofService(), ...this.#ofTraffic(), ...this.#ofEndpoints()];
     return [
-      ...unservedFindings(this.#served, "gRPC programs", unservedTraffic(this.#served.traffic)),
+      ...unservedFindings(this.#served, "gRPC clients", unservedTraffic(this.#served.traffic)),
       ...missingTargets(key, this.#missing),
       ...own.map(([rule, message]) => ({ key, rule, message })),
     ];
@@ -65,22 +65,22 @@ export class Findings {
     if (wild.length > 0) {
       yield [
         "view/grpc-wildcard-host",
-        `gRPC programs cannot call ${
+        `gRPC clients cannot call ${
           wild.join(", ")
-        }: they ask for the very name that they dial; ` +
-        "name each host, or give aliases",
+        }: they request the exact name that they dial; ` +
+        "list each host or add aliases",
       ];
     }
     const udp = ports.filter((port) => protocolClass(port) === "udp");
     if (udp.length > 0) {
       const names = udp.map(({ number }) => number).join(", ");
-      yield ["view/udp", `UDP is not served to clients of xDS: port ${names} is left out`];
+      yield ["view/udp", `UDP is not served to xDS clients: port ${names} is omitted`];
     }
     if (subjectAltNames.length > 0) {
       yield [
         "view/grpc-subject-alt-names",
-        "gRPC programs are not told of subjectAltNames: whether they speak TLS and whom they trust " +
-        "is said by the credentials of their channels",
+        "subjectAltNames does not apply to gRPC clients: their channel credentials control TLS " +
+        "and which servers they trust",
       ];
     }
   }
@@ -89,8 +89,8 @@ export class Findings {
     if (this.#unable.size === 0) return;
     yield [
       "view/grpc-match",
-      `gRPC programs cannot tell calls apart by ${[...this.#unable].join("; by ")}; ` +
-      "what is matched by it is left out of their routes",
+      `gRPC clients cannot match calls on ${[...this.#unable].join("; on ")}; ` +
+      "these matches are omitted from their routes",
     ];
   }
 
@@ -98,19 +98,19 @@ export class Findings {
     if (this.#unix) {
       yield [
         "view/grpc-unix-endpoint",
-        "gRPC programs take IP addresses only: endpoints with unix:// are left out",
+        "gRPC clients accept only IP addresses: unix:// endpoints are omitted",
       ];
     }
     if (this.#repeated.size > 0) {
       yield [
         "view/repeated-endpoint",
-        `given more than once: ${[...this.#repeated].join(", ")}; of each the first counts`,
+        `duplicate endpoints: ${[...this.#repeated].join(", ")}; the first of each is used`,
       ];
     }
     if (this.#drainIgnored) {
       yield [
         "view/drain-ignored",
-        "so many endpoints drain that none, or fewer than minHealthy, would be left: all are used",
+        "drain is ignored: it would leave no endpoints, or fewer than minHealthy",
       ];
     }
   }

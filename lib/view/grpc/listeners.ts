@@ -1,6 +1,6 @@
 /**
- * The Listeners of a service for gRPC clients: one for each text by which a program may call it, since
- * the name of the Listener that a client asks for is the text after `xds:///`.
+ * Builds Listener resources for gRPC clients. A client requests the Listener named by the part of
+ * its target after `xds:///`, so a service needs one for each name it can be dialled by.
  *
  * @module
  */
@@ -19,17 +19,20 @@ import { FAULT_FILTER } from "../shared/faults.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { routesName } from "./routes.ts";
 
-/** What a service wants a Listener's name for. */
+/** A service's claim to a Listener name. */
 export interface GrpcListener {
   /** Name of the RouteConfiguration. */
   readonly routes: string;
-  /** Where services want one name: full hosts (0) before aliases (1). */
+  /** Lower ranks win conflicts: 0 for full hosts, 1 for aliases. */
   readonly rank: number;
-  /** Whether its routes delay or refuse calls on purpose; absent: not. */
+  /** Set if the routes use fault injection. */
   readonly fault?: true;
 }
 
-/** Every name of the service, without a port and with each of these. A host with a wildcard is none: clients ask for what they dial. */
+/**
+ * Returns a part for each name of the service, both without a port and with each of the ports.
+ * Wildcard hosts are skipped, because clients request the exact name that they dial.
+ */
 export function listenerParts(
   service: Service,
   ports: readonly ServicePort[],
@@ -54,7 +57,7 @@ export function listenerParts(
   return Array.from(parts, ([name, data]) => ({ type: "Listener", name, data }));
 }
 
-/** The Listener of this name. */
+/** Builds an API listener that refers to the service's routes. */
 export function grpcListener(name: string, { routes, fault }: GrpcListener): Resource {
   const manager = httpConnectionManagerCodec.pack({
     rds: { routeConfigName: routes, configSource: { ads: {}, resourceApiVersion: "V3" } },
@@ -63,12 +66,12 @@ export function grpcListener(name: string, { routes, fault }: GrpcListener): Res
   return viewResource(listenerCodec, name, { name, apiListener: { apiListener: manager } });
 }
 
-/** The port that is meant where none is said: the first that is made for gRPC, else the first. */
+/** Returns the port for targets that name none: the first GRPC or HTTP2 port, or else the first. */
 function usualPort(ports: readonly ServicePort[]): ServicePort | undefined {
   return ports.find(({ protocol }) => protocol === "GRPC" || protocol === "HTTP2") ?? ports[0];
 }
 
-/** A program whose library does not know it goes without. */
+/** Optional, so that libraries without fault injection ignore the filter. */
 const FAULT: HttpFilter = {
   name: FAULT_FILTER,
   typedConfig: httpFaultCodec.pack({}),

@@ -1,29 +1,32 @@
 /**
- * Which calls a route takes, as gRPC clients can tell: by the path, which is `/SERVICE/METHOD`, and by
- * metadata.
+ * Adapts HTTP route matches to gRPC clients, which can match only on the path (`/SERVICE/METHOD`)
+ * and on metadata.
  *
  * @module
  */
 import type { HttpMatch, HttpRoute, TextMatch } from "../served_service.ts";
 import { fitsPattern, re2Pattern } from "../shared/pattern.ts";
 
-/** Routes in gRPC's terms. */
+/** HTTP routes adapted to gRPC. */
 export interface GrpcHttpRoutes {
   readonly http: readonly HttpRoute[];
-  /** What these clients cannot tell calls apart by, each as a text for a person. */
+  /** Descriptions of the conditions that gRPC clients cannot evaluate. */
   readonly unable: readonly string[];
 }
 
-/** What became of a match. */
+/** The result of adapting one match. */
 type Made =
   | { readonly kind: "match"; readonly match: HttpMatch }
-  /** No gRPC call is like that. */
+  /** No gRPC call can satisfy the match. */
   | { readonly kind: "never" }
   | { readonly kind: "unable"; readonly what: string }
-  /** As much of it as they can tell; what fits that must get an error. */
+  /** Only a wider match can be evaluated. Calls that satisfy it must fail. */
   | { readonly kind: "wider"; readonly match: HttpMatch; readonly what: string };
 
-/** The routes without what no gRPC call fits, and without what these clients cannot tell: no call goes where it should not. */
+/**
+ * Removes matches that no gRPC call satisfies or that clients cannot evaluate. A route never
+ * receives a call that its original matches would reject.
+ */
 export function grpcHttpRoutes(http: readonly HttpRoute[]): GrpcHttpRoutes {
   const unable: string[] = [];
   const routes = http.flatMap((route): HttpRoute[] => {
@@ -43,12 +46,12 @@ export function grpcHttpRoutes(http: readonly HttpRoute[]): GrpcHttpRoutes {
   return { http: routes, unable };
 }
 
-/** What these clients see of the scheme they do not say. */
+/** gRPC libraries do not specify which scheme their route matching sees. */
 const SCHEME = ":scheme";
 
 function grpcMatch(wanted: HttpMatch): Made {
   const { headers: { [SCHEME]: scheme, ...headers }, without = {}, queryParams } = wanted;
-  // A call has no query.
+  // gRPC calls have no query string.
   if (queryParams !== undefined) return { kind: "never" };
   const made = seenMatch({ ...wanted, headers });
   if (made.kind !== "match") return made;
@@ -82,10 +85,10 @@ function seenMatch({ path, anyCase, method, headers, port }: HttpMatch): Made {
   };
 }
 
-/** Headers with a text that a call may not have, at most: each doubles the matches. */
+/** The maximum number of `withoutHeaders` entries. Each one can double the number of matches. */
 const MOST_WITHOUT = 3;
 
-/** Says what clients cannot tell of headers that a call must not have. */
+/** Describes the first `withoutHeaders` condition that clients cannot evaluate, if any. */
 function unseenWithout(without: Readonly<Record<string, TextMatch>>): string | undefined {
   const texts = Object.entries(without);
   if (texts.length > MOST_WITHOUT) return `more than ${MOST_WITHOUT} withoutHeaders`;
@@ -97,7 +100,10 @@ function unseenWithout(without: Readonly<Record<string, TextMatch>>): string | u
   return undefined;
 }
 
-/** The match, once for each way not to have the headers: where one is not there at all no text of it can be matched. */
+/**
+ * Expands `withoutHeaders` into one match for each combination of an absent header and a
+ * non-matching value. An inverted value match alone does not match a missing header.
+ */
 function withoutHeaders(
   match: HttpMatch,
   without: Readonly<Record<string, TextMatch>>,
@@ -118,7 +124,7 @@ function withoutHeaders(
   }, [match]);
 }
 
-/** Every gRPC call is a POST. */
+/** Whether the method condition accepts POST, which every gRPC call uses. */
 function isPost(method: TextMatch): boolean {
   switch (method.kind) {
     case "present":
@@ -134,7 +140,7 @@ function isPost(method: TextMatch): boolean {
   }
 }
 
-/** Headers of the connection or of gRPC itself: these libraries add them behind the routes, or show them to the routes in some only. */
+/** Transport headers. gRPC libraries add them after routing, or only some expose them to it. */
 const OF_TRANSPORT: ReadonlySet<string> = new Set([
   "connection",
   "content-length",
@@ -150,32 +156,32 @@ const OF_TRANSPORT: ReadonlySet<string> = new Set([
   "user-agent",
 ]);
 
-/** Says what of the header not every client sees, if so. */
+/** Describes why some clients cannot match on the header. Returns undefined if all can. */
 function unseen(name: string, text: TextMatch): string | undefined {
   if (name.startsWith(":")) return `header ${name}, which is not metadata`;
   if (name.endsWith("-bin")) return `header ${name}, which is binary`;
   const plain = name === "content-type" && text.kind === "exact" &&
     text.value === "application/grpc";
   if (plain || !(OF_TRANSPORT.has(name) || name.startsWith("grpc-"))) return undefined;
-  return `header ${name}, which is not the program's own`;
+  return `header ${name}, which is set by the transport`;
 }
 
 function unable(place: string, text: TextMatch): Made {
   const value = text.kind === "present" ? "" : text.value;
   return {
     kind: "unable",
-    what: `${place} like ${JSON.stringify(value)}, which is not RE2, or too large`,
+    what: `${place} regex ${JSON.stringify(value)}, which is invalid RE2 or too large`,
   };
 }
 
-/** The text as every client takes it; undefined where none does. */
+/** Returns the condition in a form that every client accepts, or undefined if there is none. */
 function textFor(text: TextMatch): TextMatch | undefined {
   switch (text.kind) {
     case "present":
     case "exact":
       return text;
     case "prefix":
-      // An empty one is refused; whatever is there begins with it.
+      // Clients reject an empty prefix, which is equivalent to a presence check.
       return text.value === "" ? { kind: "present" } : text;
     case "regex": {
       const value = re2Pattern(text.value);

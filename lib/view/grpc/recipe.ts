@@ -1,11 +1,10 @@
 /**
- * What gRPC programs without a proxy are served (`xds:///HOST:PORT`): for each text by which a service
- * may be called a Listener, for each of its ports a RouteConfiguration, for each port and subset a
- * Cluster with its endpoints.
+ * Translates services for proxyless gRPC clients (`xds:///HOST:PORT`). A service gets a Listener
+ * for each name, a RouteConfiguration for each port, and a Cluster with endpoints for each port and
+ * subset.
  *
- * These clients ask by name for what they need and refuse an answer with anything in it that they
- * do not know how to do, so all that is made here is what C-core, grpc-go, grpc-java and grpc-js-xds
- * take alike.
+ * These clients request resources by name and reject a response that uses an unsupported feature.
+ * The output is therefore limited to what C-core, grpc-go, grpc-java and grpc-js-xds all support.
  *
  * @module
  */
@@ -33,7 +32,6 @@ import { Findings } from "./findings.ts";
 import { type GrpcListener, grpcListener, listenerParts } from "./listeners.ts";
 import { grpcRoutes, leadsNowhere, nowhere, routesName } from "./routes.ts";
 
-/** How gRPC programs are served. */
 export const grpcRecipe: Translator<GrpcListener> = {
   contribute(served, _context, addresses) {
     return new GrpcService(served, addresses).contribution();
@@ -50,7 +48,7 @@ export const grpcRecipe: Translator<GrpcListener> = {
   },
 };
 
-/** One service, on the way to what it contributes. */
+/** Builds the contribution of one service. */
 class GrpcService {
   readonly #served: ServedService;
   readonly #addresses: Addresses;
@@ -149,8 +147,8 @@ class GrpcService {
 }
 
 /**
- * The service with the hosts that a program can dial and the ports that are served. What a proxy would pass on to wherever the
- * caller meant to go is, for want of a proxy, looked up by its name.
+ * Restricts a service to dialable hosts and supported ports. With no proxy to forward to the
+ * original destination, a passthrough service without endpoints uses DNS resolution instead.
  */
 function callable(service: Service): Service {
   const { resolution, endpoints, workloadSelector } = service;
@@ -161,7 +159,7 @@ function callable(service: Service): Service {
   return { ...service, hosts, ports, ...(lookedUp ? { resolution: "DNS" } : {}) };
 }
 
-/** Whether it is yet to be looked up. */
+/** Whether the endpoint's address is a DNS name. */
 function isName({ place }: PlacedEndpoint): boolean {
   return place.kind === "socket" && !isIpAddress(place.address);
 }

@@ -1,20 +1,19 @@
 /**
- * When gRPC programs try a call again (gRFC A44): on some statuses, as often as a route says.
+ * Translates retry policies for gRPC clients (gRFC A44).
  *
  * @module
  */
 import type { HTTPRetry, Partially, RetryPolicy } from "../../wire/messages.ts";
 import { clampedDuration } from "../shared/durations.ts";
 
-/** Retries as these clients take them. */
 export interface GrpcRetries {
-  /** Undefined: none. */
+  /** Undefined if calls are not retried. */
   readonly policy: Partially<RetryPolicy> | undefined;
-  /** What of them is not done, each as a text for a person. */
+  /** Descriptions of the unsupported retry settings. */
   readonly unserved: readonly string[];
 }
 
-/** Reasons that every library knows. */
+/** The `retryOn` conditions that every gRPC library supports. */
 const REASONS: ReadonlySet<string> = new Set([
   "cancelled",
   "deadline-exceeded",
@@ -23,13 +22,13 @@ const REASONS: ReadonlySet<string> = new Set([
   "unavailable",
 ]);
 
-/** Those among Istio's own, where a route says how often, but not on what. */
+/** The supported subset of Istio's defaults, for routes that set `attempts` but not `retryOn`. */
 const USUAL_REASONS = ["unavailable", "cancelled"];
 
-/** Reasons of connections, on which these clients try again anyway. */
+/** Connection-level conditions, which gRPC clients always retry transparently. */
 const OF_CONNECTIONS: ReadonlySet<string> = new Set(["connect-failure", "refused-stream"]);
 
-/** The retries as these clients take them. */
+/** Converts an Istio retry policy and lists the settings that gRPC clients do not support. */
 export function grpcRetries(written: HTTPRetry): GrpcRetries {
   const { attempts, retryOn, perTryTimeout, backoff } = written;
   if (attempts <= 0) return { policy: undefined, unserved: [] };

@@ -1,5 +1,5 @@
 /**
- * The RouteConfiguration of a port, as gRPC clients take it.
+ * Builds the RouteConfiguration of a port for gRPC clients.
  *
  * @module
  */
@@ -24,32 +24,32 @@ import { streamTargets } from "../shared/streams.ts";
 import { type ClusterShare, clusterShares, type Directed } from "../shared/targets.ts";
 import { grpcHttpRoutes } from "./matches.ts";
 
-/** Routes of a port, and what could not be said in them. */
+/** The routes of a port and the problems found while building them. */
 export interface GrpcRoutes {
   readonly message: Partially<RouteConfiguration>;
-  /** Subsets, ports and hosts that traffic should go to and that are not there. */
+  /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
-  /** What these clients cannot tell calls apart by, each as a text for a person. */
+  /** Descriptions of the conditions that gRPC clients cannot evaluate. */
   readonly unable: readonly string[];
 }
 
-/** Name of the RouteConfiguration of a port: `HOST:PORT`, with the service's first host. */
+/** Returns the RouteConfiguration name for a port: `HOST:PORT`, using the service's first host. */
 export function routesName({ hosts }: Service, port: number): string {
   return formatHostPort(hosts[0]!, port);
 }
 
 /**
- * Name of a cluster without endpoints, for calls that must fail: a route to a cluster that is not there
- * would keep clients from taking any of the routes, for 15 s.
+ * Returns the name of an empty cluster for calls that must fail. A route to a nonexistent cluster
+ * would make clients wait 15 s before using any route.
  */
 export function nowhere({ hosts }: Service, port: number): string {
   return clusterName(hosts[0]!, port, "(none)");
 }
 
 /**
- * The routes of a port. They are reached only by the listeners of this very service, so the virtual host
- * takes whatever domain the client asks for: that is the text it dialled, unless its program gave
- * the channel another authority.
+ * Builds the routes of a port. Only this service's listeners refer to them, so the virtual host
+ * accepts any domain. The domain is the dialled name, unless the application overrides the
+ * channel's authority.
  */
 export function grpcRoutes(directed: Directed, port: ServicePort): GrpcRoutes {
   const name = routesName(directed.service, port.number);
@@ -70,8 +70,8 @@ function httpRoutes(
 ): PortRoutes & { readonly unable: readonly string[] } {
   const { traffic } = directed;
   const { http, unable } = grpcHttpRoutes(traffic.http.map(withoutTargetHeaders));
-  // Where the rules let nothing through that could be a gRPC call, nothing may go through. (Without
-  // any route grpc-java would say that its own policy is broken.)
+  // If no route for the port can match a gRPC call, all calls must fail. An explicit route is
+  // needed, because grpc-java reports an empty route list as a failure of its own policy.
   const wasOfPort = traffic.http.some((route) => isOfPort(route, port));
   if (wasOfPort && !http.some((route) => isOfPort(route, port))) {
     return {
@@ -84,7 +84,7 @@ function httpRoutes(
   return { ...portRoutes({ ...directed, traffic: { ...traffic, http } }, port), unable };
 }
 
-/** What is changed of headers for one destination is not done, so it makes no other cluster. */
+/** Drops per-destination header changes. They are unsupported and would list a cluster twice. */
 function withoutTargetHeaders(route: HttpRoute): HttpRoute {
   if (route.to.every(({ headers }) => headers === undefined)) return route;
   return { ...route, to: route.to.map(({ headers: _, ...target }) => target) };
@@ -98,7 +98,7 @@ function isOfPort(
     matches.some(({ port }) => port === undefined || port === number);
 }
 
-/** To what is not HTTP by its protocol calls go as connections would. */
+/** Routes calls to a non-HTTP port by its TCP or TLS routes. */
 function tcpRoutes(directed: Directed, port: ServicePort): PortRoutes {
   const { traffic } = directed;
   const targets = streamTargets(directed.service, traffic, port);
@@ -144,13 +144,13 @@ function routeOf(
   };
 }
 
-/** The headers that the clusters choose their endpoints by. */
+/** Returns a hash policy for each header that the clusters hash on. */
 function headerHashes(shares: readonly ClusterShare[]): Partially<RouteHashPolicy>[] {
   const names = shares.flatMap(({ policy }) => hashHeader(policy) ?? []);
   return [...new Set(names)].map((headerName) => ({ header: { headerName } }));
 }
 
-/** Whether some of the routes lead nowhere. */
+/** Whether any route uses the empty cluster. */
 export function leadsNowhere({ message }: GrpcRoutes, service: Service, port: number): boolean {
   const name = nowhere(service, port);
   return (message.virtualHosts ?? []).some(({ routes = [] }) =>

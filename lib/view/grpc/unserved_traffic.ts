@@ -1,5 +1,6 @@
 /**
- * What rules ask for and gRPC programs do not do: only what all of their libraries do is served.
+ * Reports traffic rules that gRPC clients do not get. Only features that every gRPC library
+ * supports are served.
  *
  * @module
  */
@@ -18,7 +19,7 @@ const SETTINGS: ReadonlySet<string> = new Set([
   "loadBalancer.consistentHash.minimumRingSize",
 ]);
 
-/** What of the traffic rules these clients do not get, each as a text for a person. */
+/** Describes the unsupported parts of the traffic rules, for use in findings. */
 export function unservedTraffic(traffic: Traffic): string[] {
   const { http, virtualService } = traffic;
   const parts = http.flatMap(({ asks }) => {
@@ -26,7 +27,7 @@ export function unservedTraffic(traffic: Traffic): string[] {
     const faults: string[] = [];
     if (asks.fault !== undefined) faultOf(asks.fault, (what) => faults.push(what));
     const retries = asks.retries === undefined ? [] : grpcRetries(asks.retries).unserved;
-    return [...faults, ...retries.map((what) => `${what} of the retries`)].map((what) =>
+    return [...faults, ...retries.map((what) => `the retry setting ${what}`)].map((what) =>
       `${what} (${asks.of}, VirtualService ${virtualService})`
     );
   });

@@ -1,27 +1,27 @@
 /**
- * Rules that send a service's traffic to other services: who aims at which host, so that a change of
- * one service reaches the rules that lead to it.
+ * Indexes which services route to which hosts, so that a change to one service invalidates the
+ * services that route to it.
  *
  * @module
  */
 import type { Target, Traffic } from "../served_service.ts";
 
-/** Who aims at which host. */
+/** A two-way index between service keys and the hosts that they route to. */
 export class DestinationIndex {
   readonly #byHost = new Map<string, Set<string>>();
   readonly #byKey = new Map<string, readonly string[]>();
 
-  /** The keys of services whose traffic is sent to this host. */
+  /** Returns the keys of the services that route to a host. */
   at(host: string): Iterable<string> {
     return this.#byHost.get(host) ?? [];
   }
 
-  /** The hosts that the service of this key sends traffic to. */
+  /** Returns the hosts that a service routes to. */
   of(key: string): readonly string[] {
     return this.#byKey.get(key) ?? [];
   }
 
-  /** The service of this key sends traffic to these hosts, and to no others any more. */
+  /** Replaces the hosts that a service routes to. */
   set(key: string, hosts: readonly string[]): void {
     for (const host of this.#byKey.get(key) ?? []) {
       const keys = this.#byHost.get(host)!;
@@ -39,7 +39,7 @@ export class DestinationIndex {
   }
 }
 
-/** Hosts that traffic is sent to and that are none of the service's own; each once. */
+/** Returns the distinct route and mirror hosts that do not belong to the service. */
 export function foreignHosts(traffic: Traffic, own: readonly string[]): string[] {
   const hosts = new Set<string>();
   const add = ({ host }: Target) => {

@@ -1,10 +1,9 @@
 /**
- * Objects that say something of hosts (VirtualServices, DestinationRules), and which of them count for a
- * service.
+ * Indexes VirtualServices and DestinationRules by host, and selects those that apply to a service.
  *
- * A client that says its namespace goes by what is exported there. One that says none is taken to be in
- * the namespace of the service that it calls, so that an object is for the services of its own namespace
- * and for those of namespaces that it is exported to.
+ * A client that reports its namespace uses the objects exported to that namespace. A client that
+ * reports none is assumed to be in the namespace of the service it calls. An object then applies to
+ * services in its own namespace and in those it is exported to.
  *
  * @module
  */
@@ -15,57 +14,57 @@ import type { Collection } from "../../snapshot/collection.ts";
 import type { Timestamp } from "../../wire/messages.ts";
 import type { ViewContext } from "../served_service.ts";
 
-/** An object that says something of hosts. */
+/** A parsed VirtualService or DestinationRule. */
 export interface Ruling<Content> {
   /** `namespace/name`. */
   readonly name: string;
-  /** Complete; may have wildcards. */
+  /** Fully qualified hosts, possibly wildcards. */
   readonly hosts: readonly string[];
-  /** As written: namespaces, `.`, `*`, `~`; empty: all. */
+  /** Namespaces, `.`, `*` or `~`, as written. Empty means all namespaces. */
   readonly exportTo: readonly string[];
-  /** Absent: older than any. */
+  /** An object without a creation time sorts as the oldest. */
   readonly createTime?: Timestamp;
-  /** Names of other objects of the kind that the content is made of; absent: none. */
+  /** Names of other objects of the same kind that the content depends on. */
   readonly uses?: readonly string[];
   readonly content: Content;
 }
 
-/** Whose eyes it is seen with. */
+/** The namespaces that determine rule precedence. */
 export interface Standpoint {
-  /** The client's namespace; absent: it says none. */
+  /** The client's namespace, if it reports one. */
   readonly client?: string;
-  /** The namespace of the service that is called. */
+  /** The namespace of the called service. */
   readonly service: string;
 }
 
-/** How objects of a kind are read, and which of them goes first. */
+/** Defines how the objects of one kind are parsed and ranked. */
 export interface RulingsOptions<Content> {
-  /** Undefined: it says nothing. `find` finds another object of the kind by its name. */
+  /** Returns undefined to skip the object. `find` looks up another object of the same kind. */
   readonly parse: (
     resource: Resource,
     context: ViewContext,
     find: (name: string) => Resource | undefined,
   ) => Ruling<Content> | undefined;
-  /** How far the object is from that standpoint; less goes first. */
+  /** Ranks an object for a client and service. Lower values take precedence. */
   readonly distance: (ruling: Ruling<Content>, from: Standpoint) => number;
-  /** Whether the nearer goes before the one that names more of the host; else after. */
+  /** Whether distance is compared before host specificity rather than after it. */
   readonly nearerFirst: boolean;
 }
 
-/** The namespace of an object, by its name. */
+/** Returns the namespace part of `namespace/name`. */
 export function namespaceOf(objectName: string): string {
   return objectName.slice(0, Math.max(0, objectName.indexOf("/")));
 }
 
-/** The objects of one kind, by the hosts that they are of. */
+/** The objects of one kind, indexed by host. */
 export class HostRuleIndex<Content> {
   readonly #options: RulingsOptions<Content>;
-  /** Namespace of the clients; undefined: they say none. */
+  /** The clients' namespace, if they report one. */
   readonly #client: string | undefined;
   readonly #byName = new Map<string, Ruling<Content>>();
-  /** Of each host, the oldest first. */
+  /** The objects for each host, oldest first. */
   readonly #byHost = new Map<string, Ruling<Content>[]>();
-  /** Who is made of an object of this name. */
+  /** Maps an object's name to the objects that depend on it. */
   readonly #users = new Map<string, Set<string>>();
   #taken: Collection | undefined;
   #context: ViewContext | undefined;
@@ -75,7 +74,7 @@ export class HostRuleIndex<Content> {
     this.#client = client;
   }
 
-  /** Takes the objects there are; gives the hosts of which something changed. */
+  /** Applies the current objects. Returns the hosts whose rules changed. */
   take(collection: Collection | undefined, context: ViewContext): string[] {
     if (collection === undefined) return [];
     if (collection === this.#taken && context === this.#context) return [];
@@ -99,15 +98,15 @@ export class HostRuleIndex<Content> {
     return [...hosts];
   }
 
-  /** The hosts that any object is of. */
+  /** Returns every host that an object applies to. */
   hosts(): Iterable<string> {
     return this.#byHost.keys();
   }
 
   /**
-   * The objects for this service, each once: by how near they are and by how much they name of one of
-   * its hosts (the host itself, then wildcards, the longest first), whichever goes first with this kind;
-   * then the oldest first, as Istio has it.
+   * Returns the distinct objects that apply to a service, in order of precedence. They are ranked
+   * by distance and by host specificity (exact host, then longest wildcard), in the order that
+   * `nearerFirst` sets. As in Istio, the oldest object wins ties.
    */
   of({ hosts, namespace }: Pick<Service, "hosts" | "namespace">): readonly Ruling<Content>[] {
     if (this.#byHost.size === 0) return [];
@@ -141,8 +140,9 @@ export class HostRuleIndex<Content> {
   }
 
   /**
-   * Whether the object is for services of this namespace. To a client that says no namespace its own
-   * always is, unless it is for nobody: what is exported to others alone is of that service all the same.
+   * Whether the object applies to services in the namespace. For clients without a namespace, an
+   * object always applies to its own namespace, even if it is exported only to others. The
+   * exception is an object that is exported to none.
    */
   #counts({ name, exportTo }: Ruling<Content>, namespace: string): boolean {
     const own = namespaceOf(name);
@@ -182,7 +182,7 @@ export class HostRuleIndex<Content> {
   }
 }
 
-/** The oldest first; of one age by name, then by namespace. */
+/** Sorts oldest first, then by name, then by namespace. */
 function byAge(a: Ruling<unknown>, b: Ruling<unknown>): number {
   const [one, other] = [a.createTime, b.createTime];
   return compare(Number(one?.seconds ?? -Infinity), Number(other?.seconds ?? -Infinity)) ||
@@ -198,7 +198,7 @@ function compare<T extends number | string>(a: T, b: T): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Wildcards that the host falls under, the longest first; `*` alone last. */
+/** Returns the wildcards that match a host, from the longest to `*`. */
 export function wildcardsOf(host: string): string[] {
   const wildcards: string[] = [];
   for (let dot = host.indexOf("."); dot >= 0; dot = host.indexOf(".", dot + 1)) {

@@ -1,6 +1,6 @@
 /**
- * What a route of a VirtualService asks to be done with requests, besides where they go. Each kind of
- * client does of it what it can.
+ * Reads the features of a VirtualService route beyond its destinations, such as retries, rewrites
+ * and mirrors. Each kind of client supports a subset of them.
  *
  * @module
  */
@@ -16,31 +16,30 @@ import type {
 } from "../../wire/messages.ts";
 import type { Target, Traffic } from "../served_service.ts";
 
-/** What a route asks; whatever is absent is not asked. */
+/** The optional features of an HTTP route. */
 export interface RouteAsks {
-  /** Which route it is, for a person: `http route 1`. */
+  /** Identifies the route in findings, for example `http route 1`. */
   readonly of: string;
-  /** Instead of a destination. */
+  /** Replaces the destinations. */
   readonly redirect?: HTTPRedirect;
-  /** Instead of a destination. */
+  /** Replaces the destinations. */
   readonly directResponse?: HTTPDirectResponse;
   readonly rewrite?: HTTPRewrite;
   readonly retries?: HTTPRetry;
   readonly fault?: HTTPFaultInjection;
   readonly corsPolicy?: CorsPolicy;
   readonly headers?: Headers;
-  /** Absent: none. */
   readonly mirrors?: readonly Mirror[];
 }
 
-/** Who gets copies of requests. */
+/** A destination for mirrored requests. */
 export interface Mirror {
   readonly to: Target;
-  /** Percent of the requests; more than 0, at most 100. */
+  /** Percentage of requests to mirror. Greater than 0 and at most 100. */
   readonly percent: number;
 }
 
-/** What this route asks; undefined: nothing. `targetOf` completes a destination. */
+/** Returns a route's features, or undefined if it has none. `targetOf` qualifies a destination. */
 export function asksOf(
   route: HTTPRoute,
   of: string,
@@ -64,7 +63,7 @@ export function asksOf(
   return asked.length === 0 ? undefined : { of, ...Object.fromEntries(asked) };
 }
 
-/** Whether any of these routes asks this. */
+/** Whether any of the routes uses the feature. */
 export function anyAsks(
   routes: readonly { readonly asks?: RouteAsks }[],
   what: "fault" | "corsPolicy",
@@ -72,18 +71,18 @@ export function anyAsks(
   return routes.some(({ asks }) => asks?.[what] !== undefined);
 }
 
-/** What of the routes' asks is none of those served, each as a text for a person. */
+/** Describes the route features that are not in `served`, for use in findings. */
 export function unservedAsks(
   { http, virtualService }: Traffic,
   served: ReadonlySet<string> = NOTHING,
 ): string[] {
   return http.flatMap(({ asks, to }) => {
     const names = Object.keys(asks ?? {}).filter((name) => name !== "of" && !served.has(name));
-    if (to.some(({ headers }) => headers !== undefined)) names.push("headers of destinations");
+    if (to.some(({ headers }) => headers !== undefined)) names.push("destination headers");
     if (names.length === 0) return [];
     const where = asks === undefined ? "a route" : asks.of;
     const nowhere = names.includes("redirect") || names.includes("directResponse");
-    const outcome = nowhere ? ": what it matches gets an error" : "";
+    const outcome = nowhere ? ": matching requests fail" : "";
     return [`the ${names.join(", ")} of ${where} (VirtualService ${virtualService})${outcome}`];
   });
 }
@@ -95,7 +94,7 @@ function says(rewrite: HTTPRewrite | undefined): boolean {
     rewrite.uriRegexRewrite !== undefined);
 }
 
-/** The share of `mirror` is said beside it, in one of two ways; without either all is mirrored. */
+/** The percentage for `mirror` is in `mirrorPercentage` or `mirrorPercent`. It defaults to 100. */
 function mirrorsOf(
   { mirror, mirrors, mirrorPercentage, mirrorPercent }: HTTPRoute,
   targetOf: (destination: NonNullable<HTTPRoute["mirror"]>) => Target,

@@ -1,5 +1,5 @@
 /**
- * VirtualServices and DestinationRules, read for clients at one place.
+ * Parses VirtualServices and DestinationRules for clients with a given namespace and labels.
  *
  * @module
  */
@@ -20,17 +20,17 @@ import { namespaceOf, type Ruling } from "./host_rule_index.ts";
 import type { ViewContext } from "../served_service.ts";
 import { routesOf, type VirtualRoutes } from "./virtual_routes.ts";
 
-/** What a DestinationRule says. */
+/** The content of a DestinationRule. */
 export interface Destination {
   readonly subsets: DestinationRule["subsets"];
   readonly trafficPolicy?: TrafficPolicy;
-  /** Whether it is for some workloads alone. */
+  /** Whether the rule has a workload selector. */
   readonly selective: boolean;
-  /** What these clients do not get of it. */
+  /** Descriptions of the parts that these clients do not get. */
   readonly unserved: readonly string[];
 }
 
-/** The VirtualService in a resource; undefined: it is none, or for gateways alone. */
+/** Parses a VirtualService. Returns undefined if it is invalid or applies only to gateways. */
 export function routesRuling(
   { name, bytes }: Resource,
   context: ViewContext,
@@ -49,7 +49,9 @@ export function routesRuling(
   };
 }
 
-/** The DestinationRule in a resource; undefined: it is none, or for other clients alone. */
+/**
+ * Parses a DestinationRule. Returns undefined if it is invalid or applies only to other clients.
+ */
 export function destinationRuling(
   { name, bytes }: Resource,
   context: ViewContext,
@@ -69,8 +71,9 @@ export function destinationRuling(
 }
 
 /**
- * One for some workloads alone is for clients of its namespace that have their labels; undefined: others.
- * To who says nothing of where it is it says nothing, which is told.
+ * A rule with a workload selector applies to clients in its namespace that have the labels, and
+ * gives undefined for others. If the client reports no namespace or labels, the rule has no effect
+ * and is reported as unserved.
  */
 function destinationOf(
   { subsets, trafficPolicy, workloadSelector }: DestinationRule,
@@ -80,7 +83,7 @@ function destinationOf(
   const labels = workloadSelector?.matchLabels ?? {};
   const selective = Object.keys(labels).length > 0;
   if (selective && client === undefined) {
-    const what = "what is for workloads with the labels of workloadSelector";
+    const what = "a rule restricted by workloadSelector";
     return { subsets: [], selective, unserved: [what] };
   }
   const isFor = client !== undefined && client.namespace === namespace && hasLabels(client, labels);
@@ -93,17 +96,17 @@ function destinationOf(
   };
 }
 
-/** A VirtualService that names only gateways is for those. */
+/** Whether the VirtualService applies to the mesh rather than only to gateways. */
 function isForMesh({ gateways }: VirtualService): boolean {
   return gateways.length === 0 || gateways.includes("mesh");
 }
 
-/** The host of an object of this name (`namespace/name`), whole. */
+/** Qualifies a host with the namespace of the object called `objectName` (`namespace/name`). */
 function hostOf(host: string, objectName: string, { domain }: ViewContext): string {
   return fullHost(host, namespaceOf(objectName), domain);
 }
 
-/** Undefined where the bytes are no such object. */
+/** Returns undefined if the bytes cannot be decoded. */
 function read<T>(codec: MessageCodec<T>, bytes: Uint8Array) {
   try {
     const { metadata, body } = mcpResourceCodec.decode(bytes);

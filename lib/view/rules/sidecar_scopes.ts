@@ -1,6 +1,6 @@
 /**
- * What clients see and go by, as Sidecars, `exportTo` and the rules that ask where a client is say it
- * together.
+ * Computes a client's scope from Sidecars, `exportTo` and rules that match on the client's
+ * namespace or labels.
  *
  * @module
  */
@@ -9,18 +9,17 @@ import type { ClientPlace } from "../client_place.ts";
 import { Limits } from "../limits.ts";
 import { Sidecars, type SidecarScope } from "./sidecars.ts";
 
-/** Knows the reaches of the snapshot taken last. */
+/** Computes client scopes for the latest snapshot. */
 export class SidecarScopes {
   readonly #sidecars = new Sidecars();
   readonly #limits = new Limits();
 
-  /** Takes a snapshot. */
   take({ collections, settings }: Pick<Snapshot, "collections" | "settings">): void {
     this.#sidecars.take(collections.get("Sidecar"));
     this.#limits.take(collections, settings.defaults.domain);
   }
 
-  /** What a client at this place sees; undefined: everything, by rules that ask nothing of it. */
+  /** Returns a client's scope, or undefined if it sees everything and no rule depends on it. */
   reachOf(place: ClientPlace): SidecarScope | undefined {
     const sidecar = this.#sidecars.reachOf(place);
     const client = this.#limits.placeOf(place);

@@ -1,6 +1,7 @@
 /**
- * Which services clients of a namespace see, as Istio's Sidecars say: those of the client's namespace, of
- * which one that selects it by its labels goes first, else the one of the root namespace that is for all.
+ * Applies Istio Sidecar resources to decide which services a client sees. A Sidecar in the client's
+ * namespace that selects its labels takes precedence, then that namespace's default Sidecar, then
+ * the root namespace's default.
  *
  * @module
  */
@@ -13,35 +14,36 @@ import { type ClientPlace, hasLabels } from "../client_place.ts";
 import { namespaceOf } from "./host_rule_index.ts";
 import { covers } from "./virtual_routes.ts";
 
-/** What a client sees. */
+/** The services and rules visible to a client. */
 export interface SidecarScope {
-  /** The same for all who see the same. */
+  /** Equal for clients that see the same configuration. */
   readonly key: string;
-  /** Whether it sees a service of this namespace with this host. */
+  /** Whether a host of a service in this namespace is visible. */
   sees(namespace: string, host: string): boolean;
-  /** Where its clients are, as far as any object asks; absent: none does. */
+  /** The clients' namespace and labels, reduced to those that some object depends on. */
   readonly client?: ClientPlace;
 }
 
-/** Istio's own name for the namespace whose Sidecar is for all that have none; who renames it writes one a namespace. */
+/**
+ * Istio's default root namespace, whose Sidecar applies to namespaces without one. A mesh with a
+ * different root namespace needs a Sidecar in each namespace.
+ */
 export const ROOT_NAMESPACE = "istio-system";
 
-/** A Sidecar. */
 interface Sidecar {
   readonly name: string;
-  /** Absent: it is for every client of its namespace. */
+  /** If absent, the Sidecar applies to every client in its namespace. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Absent: they see everything. */
+  /** If absent, clients see everything. */
   readonly reach?: SidecarScope;
 }
 
-/** Knows the Sidecars of the collection taken last. */
+/** Indexes the Sidecars of the latest collection. */
 export class Sidecars {
-  /** By namespace, of each in the order of names. */
+  /** The Sidecars of each namespace, sorted by name. */
   #byNamespace = new Map<string, readonly Sidecar[]>();
   #taken: Collection | undefined;
 
-  /** Takes the Sidecars there are. */
   take(collection: Collection | undefined): void {
     if (collection === this.#taken) return;
     this.#taken = collection;
@@ -50,7 +52,7 @@ export class Sidecars {
     this.#byNamespace = Map.groupBy(all, ({ name }) => namespaceOf(name));
   }
 
-  /** What a client at this place sees; undefined: everything. */
+  /** Returns a client's scope, or undefined if it sees everything. */
   reachOf(client: ClientPlace): SidecarScope | undefined {
     const { namespace } = client;
     if (namespace === undefined) return undefined;
@@ -62,7 +64,7 @@ export class Sidecars {
   }
 }
 
-/** Undefined where the bytes are no Sidecar. */
+/** Returns undefined if the bytes are not a Sidecar. */
 function sidecarOf({ name, bytes }: Resource): Sidecar | undefined {
   try {
     const { body } = mcpResourceCodec.decode(bytes);
@@ -80,7 +82,7 @@ function sidecarOf({ name, bytes }: Resource): Sidecar | undefined {
   }
 }
 
-/** What all its listeners together let through: which port one is for is not heeded. */
+/** Returns the union of the hosts of all egress listeners. Listener ports are ignored. */
 function reachOf(
   egress: readonly { readonly hosts: readonly string[] }[],
   own: string,
@@ -91,7 +93,7 @@ function reachOf(
     const host = text.slice(slash + 1).toLowerCase();
     return `${namespace === "." ? own : namespace}/${host}`;
   });
-  // `~` is nobody's namespace.
+  // `~` matches no namespace.
   const seen = [...new Set(texts)].filter((text) => !text.startsWith("~/")).sort();
   const pairs = seen.map((text) => {
     const slash = text.indexOf("/");

@@ -1,26 +1,28 @@
 /**
- * What DestinationRules say of the connections to a host, and what of it holds for a port and a subset.
+ * Resolves the DestinationRule traffic policy for a host, port and subset.
  *
  * @module
  */
 import type { TrafficPolicy } from "../../wire/messages.ts";
 
-/** What a host's DestinationRules say of connections to it. */
+/** The traffic policies that DestinationRules set for a host. */
 export interface HostPolicies {
-  /** The DestinationRule, `namespace/name`, that what holds for the whole host is of; empty: there is none. */
+  /**
+   * `namespace/name` of the DestinationRule that sets the host-level policy, or "" if none does.
+   */
   readonly of: string;
   readonly whole?: TrafficPolicy;
-  /** By subset, of those that say anything. */
+  /** The policies of the subsets that have one. */
   readonly subsets: ReadonlyMap<string, TrafficPolicy>;
 }
 
-/** What holds for a cluster. */
+/** The effective traffic policy of a cluster. */
 export type ClusterPolicy = Partial<Omit<TrafficPolicy, "portLevelSettings">>;
 
 /**
- * What holds for this port, of all endpoints or of a subset; undefined: nothing is said. As in Istio a
- * subset's settings go before the host's, one by one, and those of a port take the place of all that
- * stand beside them.
+ * Returns the effective policy for a port and subset, or undefined if there is none. As in Istio,
+ * subset settings override host settings field by field, and port-level settings replace the whole
+ * policy that contains them.
  */
 export function policyFor(
   policies: HostPolicies | undefined,
@@ -36,7 +38,7 @@ export function policyFor(
   return { ...base, ...Object.fromEntries(given) };
 }
 
-/** What the settings of a port can say, unsaid. */
+/** Clears every field that port-level settings can set. */
 const NOTHING_OF_PORT = {
   connectionPool: undefined,
   outlierDetection: undefined,

@@ -1,15 +1,18 @@
 /**
- * How traffic to each host is directed, read from the VirtualServices and DestinationRules of a
- * snapshot, our own and those of other sources.
+ * Derives the traffic rules of each host from a snapshot's local and remote VirtualServices and
+ * DestinationRules.
  *
- * Of several VirtualServices for a service the first counts: one that names a host of it goes before one
- * with a wildcard, then one for the client's namespace alone before one that is exported there by name
- * and before what is for all, then the oldest. Of DestinationRules those of the client's namespace go
- * first, then those of the service's, of the root namespace, of others; of each the most exact, then the
- * oldest. All that is as Istio has it, save that there what is of others does not count. The
- * subsets of several DestinationRules are put together, of two with one name the first counts. What is
- * said of connections to a host is that of the first DestinationRule for it, as Istio has it: of several
- * for one host that of the first that says anything.
+ * Only the first VirtualService for a service applies. An exact host ranks before a wildcard. Next,
+ * one that is private to the client's namespace ranks before one exported to it by name, and then
+ * one exported to all. The oldest wins ties.
+ *
+ * DestinationRules rank by namespace: the client's, the service's, the root namespace, then any
+ * other. Next comes the most specific host, then the oldest. This matches Istio, except that Istio
+ * ignores rules from other namespaces.
+ *
+ * Subsets from several DestinationRules are merged, and the first of each name wins. As in Istio, a
+ * host's traffic policy comes from its first DestinationRule. If that namespace has several for the
+ * same host, the first that sets a policy wins.
  *
  * @module
  */
@@ -26,12 +29,12 @@ import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";
 import { covers, type VirtualRoutes } from "./virtual_routes.ts";
 
-/** Traffic that is not directed in any way. */
+/** The traffic of a service that has no rules. */
 export const PLAIN_TRAFFIC: Traffic = { subsets: new Map(), http: [], streams: [], unserved: [] };
 
 /**
- * How an object stands to a service: its routes or subsets are followed, or those of another go before
- * it, be it for the same host (`overruled`) or because it is for a wildcard that is wider (`wider`).
+ * Whether an object takes effect for a service. It is either `followed`, `overruled` by another
+ * object for the same host, or skipped because its wildcard is `wider` than the winner's host.
  */
 export interface RuleStanding {
   readonly kind: "VirtualService" | "DestinationRule";
@@ -40,12 +43,12 @@ export interface RuleStanding {
   readonly standing: "followed" | "overruled" | "wider";
 }
 
-/** Knows the rules of the snapshot taken last. */
+/** Indexes the traffic rules of the latest snapshot. */
 export class TrafficRules {
   readonly #routes: HostRuleIndex<VirtualRoutes>;
   readonly #destinations: HostRuleIndex<Destination>;
 
-  /** `client`: for clients at this place alone; absent: for those that say nothing of where they are. */
+  /** Evaluates rules for `client`, or by default for clients that report no namespace or labels. */
   constructor(client?: ClientPlace) {
     this.#routes = new HostRuleIndex<VirtualRoutes>({
       parse: (resource, context) => routesRuling(resource, context, client),
@@ -59,7 +62,7 @@ export class TrafficRules {
     }, client?.namespace);
   }
 
-  /** Takes the rules of these collections; gives the hosts of which the rules changed. */
+  /** Applies the current collections. Returns the hosts whose rules changed. */
   take(collections: ReadonlyMap<string, Collection>, context: ViewContext): string[] {
     return [
       ...this.#routes.take(collections.get("VirtualService"), context),
@@ -67,12 +70,12 @@ export class TrafficRules {
     ];
   }
 
-  /** The hosts that VirtualServices are for, perhaps wildcards. */
+  /** Returns the hosts of all VirtualServices, including wildcards. */
   ruledHosts(): Iterable<string> {
     return this.#routes.hosts();
   }
 
-  /** The objects that say something of this service's hosts, in the order in which they count. */
+  /** Returns the objects that match a service's hosts, in order of precedence. */
   standings(service: Service): readonly RuleStanding[] {
     const [first, ...others] = this.#routes.of(service);
     const routes = first === undefined ? [] : [first, ...others].map((one): RuleStanding => ({
@@ -92,7 +95,7 @@ export class TrafficRules {
     return [...routes, ...destinations];
   }
 
-  /** How traffic to this service is directed. */
+  /** Returns the traffic rules for a service. */
   of(service: Pick<Service, "hosts" | "namespace">): Traffic {
     const [routes, ...others] = this.#routes.of(service);
     const destinations = this.#destinations.of(service);
@@ -104,9 +107,7 @@ export class TrafficRules {
       hosts.some((host) => rivals(host, routes!, service))
     );
     const overruled = [
-      ...losers.map(({ name }) =>
-        `VirtualService ${name} is not, since ${routes!.name} goes before it`
-      ),
+      ...losers.map(({ name }) => `VirtualService ${name} is overridden by ${routes!.name}`),
       ...lost,
       ...lostPolicies,
     ];
@@ -127,7 +128,10 @@ export class TrafficRules {
   }
 }
 
-/** What is for the client's own namespace alone, then what is exported to it by name, then what is for all. */
+/**
+ * Ranks objects private to the client's namespace first, then those exported to it by name, then
+ * those exported to all.
+ */
 function audienceDistance(
   { name, exportTo }: Ruling<unknown>,
   { client, service }: Standpoint,
@@ -139,7 +143,10 @@ function audienceDistance(
   return namespace === viewer ? 0 : 1;
 }
 
-/** What is for the very client, then what is of its namespace, then of the service's, then of the root's. */
+/**
+ * Ranks rules that select the client first, then those in the client's namespace, the service's
+ * namespace and the root namespace.
+ */
 function homeDistance(
   { name, content }: Ruling<Destination>,
   { client, service }: Standpoint,
@@ -149,7 +156,10 @@ function homeDistance(
   return at < 0 ? 3 : at;
 }
 
-/** Whether an object for this host is for what that one rules. A wildcard that is wider than it is meant for others. */
+/**
+ * Whether a rule for `host` conflicts with the winning rule. A wider wildcard does not, because it
+ * is meant for other services.
+ */
 function rivals(
   host: string,
   { hosts }: Ruling<unknown>,
@@ -158,7 +168,9 @@ function rivals(
   return service.hosts.includes(host) || hosts.includes(host);
 }
 
-/** The subsets of these objects, in the order of names, and which were there already with other labels. */
+/**
+ * Merges subsets and sorts them by name. `lost` describes duplicate names with different labels.
+ */
 function subsetsOf(destinations: readonly Ruling<Destination>[]) {
   const found = new Map<string, { labels: Readonly<Record<string, string>>; of: string }>();
   const policies = new Map<string, TrafficPolicy>();
@@ -171,7 +183,7 @@ function subsetsOf(destinations: readonly Ruling<Destination>[]) {
         if (trafficPolicy !== undefined) policies.set(name, trafficPolicy);
       } else if (!isDeepStrictEqual(first.labels, labels)) {
         lost.push(
-          `subset ${name} of DestinationRule ${of} is not, since ${first.of} goes before it`,
+          `subset ${name} of DestinationRule ${of} is overridden by ${first.of}`,
         );
       }
     }
@@ -180,7 +192,7 @@ function subsetsOf(destinations: readonly Ruling<Destination>[]) {
   return { subsets: new Map(sorted.map(([name, { labels }]) => [name, labels])), policies, lost };
 }
 
-/** What is said of connections to each host of the service, and whose word is not followed for any. */
+/** Returns the traffic policies of each host. `lost` describes policies that apply to no host. */
 function policiesOf(
   { hosts }: Pick<Service, "hosts">,
   destinations: readonly Ruling<Destination>[],
@@ -205,12 +217,12 @@ function policiesOf(
     });
   }
   const lost = [...before].filter(([name]) => !followed.has(name)).map(([name, first]) =>
-    `the trafficPolicy of DestinationRule ${name} is not, since ${first} goes before it`
+    `the trafficPolicy of DestinationRule ${name} is overridden by ${first}`
   );
   return { policies, lost };
 }
 
-/** Whether Istio would make one of these two: they are for the same host, of the same namespace. */
+/** Whether Istio would merge the two rules, which it does for the same host and namespace. */
 function isBeside(one: Ruling<Destination>, other: Ruling<Destination>): boolean {
   return one.hosts[0] === other.hosts[0] && namespaceOf(one.name) === namespaceOf(other.name);
 }

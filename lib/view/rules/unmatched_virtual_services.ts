@@ -1,7 +1,7 @@
 /**
- * Hosts that VirtualServices are for and that no service has. As in Istio, their HTTP routes are served
- * on port 80, if any service has HTTP there; a host that falls under the wildcard of a service is served
- * on the HTTP ports of that service as well, before the wildcard.
+ * Finds VirtualService hosts that have no service. As in Istio, their HTTP routes are served on
+ * port 80 if any service uses HTTP on that port. A host that matches a wildcard service is also
+ * served on that service's HTTP ports, where it takes precedence over the wildcard.
  *
  * @module
  */
@@ -13,48 +13,50 @@ import type { TrafficRules } from "./traffic_rules.ts";
 
 /** A VirtualService with hosts that no service has. */
 export interface UnmatchedVirtualService {
-  /** `VirtualService namespace/name`: the key of no service. */
+  /** `VirtualService namespace/name`, which cannot collide with a service key. */
   readonly key: string;
-  /** Its hosts that no service has, and the ports on which they are served. No endpoints. */
+  /**
+   * A service without endpoints that holds the unmatched hosts and the ports they are served on.
+   */
   readonly service: Service;
   readonly traffic: Traffic;
 }
 
-/** The services there are, by their hosts. */
+/** Looks up services by host. */
 export interface Homes {
-  /** Every host that a service has. */
+  /** Returns the hosts of all services. */
   hosts(): Iterable<string>;
-  /** The service that keeps the host. */
+  /** Returns the service that owns the host. */
   at(host: string): Service | undefined;
   /** Whether any service has HTTP on port 80. */
   readonly usual: boolean;
 }
 
-/** What finds strays. */
 export interface StraysOptions {
   readonly rules: TrafficRules;
   readonly homes: Homes;
-  /** The clients' namespace; absent: they say none, so that what is exported to all counts. */
+  /** The clients' namespace. If absent, only objects exported to all namespaces apply. */
   readonly client?: string;
-  /** Domain of the cluster's services, of which nothing need be known here. */
+  /** The cluster's service domain. Its services may exist without being known to Pinnace. */
   readonly domain: string;
 }
 
-/** The port of hosts without a service. */
+/** The default port for hosts that have no service. */
 const USUAL_PORT: ServicePort = { name: "http", number: 80, protocol: "HTTP" };
 
-/** Whether the service has HTTP on the port of hosts without a service. */
+/** Whether the service uses HTTP on port 80. */
 export function hasUsualPort({ ports }: Service): boolean {
   return ports.some((port) => port.number === USUAL_PORT.number && protocolClass(port) === "http");
 }
 
-/** The VirtualServices with hosts that no service has, each once, in no order. */
+/** Returns each VirtualService that has hosts without a service once, in no particular order. */
 export function straysOf(options: StraysOptions): readonly UnmatchedVirtualService[] {
   const { rules, client = "" } = options;
   const lost = [...rules.ruledHosts()].filter((host) => isLost(host, options.homes));
   const byRule = Map.groupBy(lost, (host) => {
     const { virtualService, ruled = [] } = rules.of({ hosts: [host], namespace: client });
-    // Where who names it does not count, a wildcard does not take its place: that has a host of its own.
+    // If the rule that names the host does not apply, a wildcard rule must not take its place. The
+    // wildcard is served as a host of its own.
     return ruled.includes(host) ? virtualService : undefined;
   });
   return [...byRule].flatMap(([name, hosts]) =>
@@ -64,7 +66,7 @@ export function straysOf(options: StraysOptions): readonly UnmatchedVirtualServi
   ).filter((stray) => stray !== undefined);
 }
 
-/** Whether no service has it; of a wildcard, whether none falls under it either. */
+/** Whether no service has the host or, for a wildcard, any host that it matches. */
 function isLost(host: string, homes: Homes): boolean {
   if (homes.at(host) !== undefined) return false;
   if (!host.startsWith("*")) return true;
@@ -82,21 +84,21 @@ function strayOf(
   const traffic = rules.of({ hosts, namespace: client });
   const wanted = portsFor(hosts, homes);
   const ports = wanted.filter((port) => leads(traffic, port));
-  // What is of the cluster alone is none of our business.
+  // Skip VirtualServices that involve only in-cluster services.
   if (hosts.every((host) => host.endsWith(`.${options.domain}`)) && !leadsHere(traffic, homes)) {
     return undefined;
   }
   const where = hosts.join(", ");
   const nowhere = traffic.http.length > 0 && wanted.length === 0
     ? [
-      `requests for ${where}, which no service has: such hosts are served on port 80, and no ` +
-      `service has HTTP there (VirtualService ${name})`,
+      `requests for ${where}, which no service declares: such hosts are served on port 80, ` +
+      `but no service uses HTTP on that port (VirtualService ${name})`,
     ]
     : [];
   const streams = traffic.streams.length > 0
     ? [
-      `connections for ${where}, which no service has: of VirtualService ${name} the http routes ` +
-      "alone are served",
+      `connections for ${where}, which no service declares: only the http routes of ` +
+      `VirtualService ${name} are served`,
     ]
     : [];
   return {
@@ -141,14 +143,14 @@ function portsFor(hosts: readonly string[], homes: Homes): readonly ServicePort[
   return [...ports.values()].sort((a, b) => a.number - b.number);
 }
 
-/** Whether any route is for the port. */
+/** Whether any route applies to the port. */
 function leads({ http }: Traffic, { number }: ServicePort): boolean {
   return http.some(({ matches }) =>
     matches.length === 0 || matches.some(({ port }) => port === undefined || port === number)
   );
 }
 
-/** Whether any route leads to a service that is there. */
+/** Whether any route leads to a known service. */
 function leadsHere({ http }: Traffic, homes: Homes): boolean {
   return http.some(({ to }) => to.some(({ host }) => homes.at(host) !== undefined));
 }

@@ -1,5 +1,5 @@
 /**
- * Policies of DestinationRules that a kind of client is not given.
+ * Reports DestinationRule settings that a kind of client does not support.
  *
  * @module
  */
@@ -8,8 +8,8 @@ import type { TrafficPolicy } from "../../wire/messages.ts";
 import type { Traffic } from "../served_service.ts";
 
 /**
- * What of the policies the client does not get, each as a text for a person; `serves` tells of a setting,
- * such as `connectionPool.http.maxRetries`, whether it gets that.
+ * Describes the unsupported policy settings, for use in findings. `serves` returns whether the
+ * client supports a setting such as `connectionPool.http.maxRetries`.
  */
 export function unservedPolicies(
   { policies }: Traffic,
@@ -27,13 +27,17 @@ export function unservedPolicies(
   return [...texts];
 }
 
-/** Whether the policy is what a `failover` becomes, perhaps that of another Pinnace. */
+/**
+ * Whether the policy was generated from a `failover` setting, possibly by another Pinnace instance.
+ */
 export function isFailover({ loadBalancer }: Pick<TrafficPolicy, "loadBalancer">): boolean {
   const labels = loadBalancer?.localityLbSetting?.failoverPriority ?? [];
   return labels.length > 0 && labels.every((label) => label.startsWith(FAILOVER_LABEL));
 }
 
-/** The settings that are given, by their paths; those of a `failover` are told otherwise. */
+/**
+ * Returns the paths of the settings in use. Those generated from `failover` are served separately.
+ */
 function settingsOf(policy: TrafficPolicy | undefined): readonly string[] {
   if (policy === undefined) return [];
   const { portLevelSettings, connectionPool, loadBalancer, outlierDetection, ...rest } = policy;
@@ -54,7 +58,7 @@ function settingsOf(policy: TrafficPolicy | undefined): readonly string[] {
   ];
 }
 
-/** What is neither absent nor has its default. */
+/** Returns the prefixed names of the fields that are set to a non-default value. */
 function given(of: object | undefined, prefix: string): string[] {
   const silent: readonly unknown[] = [
     undefined,

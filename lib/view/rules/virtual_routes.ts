@@ -1,7 +1,7 @@
 /**
- * A VirtualService as routes: as much of it as clients that are served directly can be given. What
- * they cannot is named, and nothing is let through that the VirtualService would not: what a match
- * that cannot be told apart may be of gets an error, and no later route takes it.
+ * Converts a VirtualService to routes for xDS clients and reports the unsupported parts. Conversion
+ * fails closed: traffic that might satisfy an unsupported match gets an error and does not fall
+ * through to a later route.
  *
  * @module
  */
@@ -19,7 +19,7 @@ import type {
   WeightedTarget,
 } from "../served_service.ts";
 
-/** What a VirtualService says, its subsets apart. */
+/** The routes of a VirtualService. */
 export type VirtualRoutes = Pick<Traffic, "http" | "streams" | "unserved">;
 
 type WrittenRoute = VirtualService["http"][number];
@@ -32,8 +32,8 @@ type TcpMatch = VirtualService["tcp"][number]["match"][number];
 type TlsMatch = VirtualService["tls"][number]["match"][number];
 
 /**
- * The routes of a VirtualService for clients at this place; `fullHost` completes a host's name. A match
- * by `sourceLabels` or `sourceNamespace` is none for a client that does not say that it has those.
+ * Returns the routes of a VirtualService for a client. `fullHost` qualifies a host name. A match on
+ * `sourceLabels` or `sourceNamespace` is dropped unless the client reports those values.
  */
 export function routesOf(
   object: VirtualService,
@@ -66,21 +66,21 @@ export function routesOf(
   return { http, streams, unserved: reader.unserved };
 }
 
-/** Where a client is that says nothing of it. */
+/** A client that reports no namespace or labels. */
 const NOWHERE: ClientPlace = { labels: {} };
 
-/** What every match says of where it is for. */
+/** The source conditions common to HTTP, TCP and TLS matches. */
 type AnyMatch = Pick<WrittenMatch, "gateways" | "sourceLabels" | "sourceNamespace">;
 
-/** A match of connections: the port (0: any), and what of it cannot be told apart. */
+/** A TCP or TLS match, with its port (0 for any) and the name of any unsupported condition. */
 interface StreamMatch {
   readonly port: number;
   readonly odd: string | undefined;
-  /** Server names; absent: all that the VirtualService is for. */
+  /** SNI names. Absent matches all the VirtualService's hosts. */
   readonly names?: readonly string[];
 }
 
-/** Reads routes, and remembers what of them is not served. */
+/** Converts routes and collects their unsupported features. */
 class RouteReader {
   readonly unserved: string[] = [];
   readonly #fullHost: (host: string) => string;
@@ -96,7 +96,7 @@ class RouteReader {
     if (written.length === 0 && route.match.length > 0) return [];
     const { redirect, directResponse, delegate } = route;
     if (delegate !== undefined) {
-      this.unserved.push(`the delegate of ${what}: what the route matches gets an error`);
+      this.unserved.push(`the delegate of ${what}: matching requests fail`);
     }
     const leads = redirect === undefined && directResponse === undefined && delegate === undefined;
     const to = leads ? this.#targets(route.route) : [];
@@ -129,8 +129,8 @@ class RouteReader {
     const odd = matches.filter((one) => one.odd !== undefined);
     for (const { odd: by } of odd) {
       this.unserved.push(
-        `the match of ${what} by ${by}: connections to its port, or to any if it has none, fail ` +
-          "where no route before it takes them",
+        `the ${by} match of ${what}: connections to its port (any port if unset) fail ` +
+          "unless an earlier route matches them",
       );
     }
     return [
@@ -139,15 +139,15 @@ class RouteReader {
     ];
   }
 
-  /** Milliseconds, 1 or more; undefined: none. */
+  /** Returns the timeout in milliseconds, at least 1, or undefined if there is none. */
   #timeout(written: Duration | undefined, what: string): number | undefined {
     if (written === undefined) return undefined;
     const ms = millisecondsOf(written);
     if (!(ms > 0)) return undefined;
     if (ms > MAX_TIME) {
-      this.unserved.push(`a timeout of more than 24 hours: that of ${what} is 24 hours to them`);
+      this.unserved.push(`a timeout above 24 hours: the timeout of ${what} is capped at 24 hours`);
     }
-    // To Envoy less than a millisecond would be none.
+    // Envoy treats less than a millisecond as no timeout.
     return Math.min(Math.max(ms, 1), MAX_TIME);
   }
 
@@ -157,7 +157,7 @@ class RouteReader {
       const changes = headers?.request ?? headers?.response;
       return [{
         ...this.#target(destination),
-        // Of one target alone the weight may be left out.
+        // A single destination may omit its weight.
         weight: written.length === 1 ? 1 : weight,
         ...(changes === undefined ? {} : { headers: headers! }),
       }];
@@ -174,7 +174,7 @@ class RouteReader {
   }
 }
 
-/** Whether letters of the path may be of either case. Of expressions that is never so. */
+/** Whether the path match is case-insensitive. `ignoreUriCase` does not apply to regexes. */
 function anyCase({ ignoreUriCase, uri }: WrittenMatch): boolean {
   return ignoreUriCase && (uri?.exact !== undefined || uri?.prefix !== undefined);
 }
@@ -188,13 +188,13 @@ function oddTls({ destinationSubnets }: TlsMatch): string | undefined {
   return destinationSubnets.length > 0 ? "destinationSubnets" : undefined;
 }
 
-/** The server names of a match, unless they are all that its VirtualService is for. */
+/** Returns the SNI names of a match, or nothing if they cover all the VirtualService's hosts. */
 function namesOf(names: readonly string[], hosts: readonly string[]): Pick<StreamMatch, "names"> {
   const all = hosts.every((host) => names.some((name) => covers(name, host)));
   return all || names.length === 0 ? {} : { names };
 }
 
-/** Whether the server names that it is for may be among these hosts; without any it is not known. */
+/** Whether the match's SNI names may overlap the hosts. A match without names always may. */
 function isOf(
   { sniHosts }: TlsMatch,
   hosts: readonly string[],
@@ -205,23 +205,23 @@ function isOf(
     hosts.some((host) => names.some((name) => covers(name, host) || covers(host, name)));
 }
 
-/** Whether the host is that one, or falls under its wildcard. */
+/** Whether the host equals the pattern or matches it as a wildcard. */
 export function covers(wildcard: string, host: string): boolean {
   return wildcard === host || (wildcard.startsWith("*") && host.endsWith(wildcard.slice(1)));
 }
 
-/** Whether it is for clients at this place. */
+/** Whether the client satisfies the match's source conditions. */
 function isFrom({ sourceLabels, sourceNamespace }: AnyMatch, client: ClientPlace): boolean {
   return hasLabels(client, sourceLabels) &&
     (sourceNamespace === "" || sourceNamespace === client.namespace);
 }
 
-/** A match for gateways alone is never that of these clients. */
+/** Whether the match applies to the mesh. xDS clients are never gateways. */
 function isOfMesh({ gateways }: { readonly gateways: readonly string[] }): boolean {
   return gateways.length === 0 || gateways.includes("mesh");
 }
 
-/** As much of the match as can be told apart: what fits it fits this as well. */
+/** Converts an HTTP match. The result accepts every request that the original accepts. */
 function matchOf(match: WrittenMatch): HttpMatch {
   const { uri, method, authority, scheme, port } = match;
   const wanted = Object.entries(match.headers);
@@ -251,12 +251,12 @@ function textsOf(
   return Object.fromEntries(written.map(([name, text]) => [nameOf(name), looseText(text)]));
 }
 
-/** To Istio the expression `*`, which is none, asks of anything but a path that it is there. */
+/** Istio treats the invalid regex `*` as a presence check everywhere except in a path. */
 function looseText(text: Written): TextMatch {
   return text.regex === "*" ? { kind: "present" } : textOf(text);
 }
 
-/** Without any text it asks that there is one. */
+/** An empty StringMatch is a presence check. */
 function textOf({ exact, prefix, regex }: Written): TextMatch {
   if (exact !== undefined) return { kind: "exact", value: exact };
   if (prefix !== undefined) return { kind: "prefix", value: prefix };

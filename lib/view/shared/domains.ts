@@ -1,6 +1,5 @@
 /**
- * The names by which a service is called: the domains of its virtual host, and which service has them
- * where several would.
+ * Computes the virtual host domains of a service and resolves conflicts between services.
  *
  * @module
  */
@@ -9,29 +8,31 @@ import { formatHostPort } from "../../base/host_port.ts";
 import type { Service } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 
-/** A name of a service. */
+/** A name by which a service can be called. */
 export interface Domain {
   readonly text: string;
-  /** Where services want one name: full hosts and addresses (0) before aliases (1) before derived names (2). */
+  /**
+   * Lower ranks win conflicts: 0 for full hosts and addresses, 1 for aliases, 2 for derived names.
+   */
   readonly rank: number;
 }
 
-/** A service's names on one port, and whose they are. */
+/** The names that a service claims on one port. */
 export interface DomainClaim {
   /** `namespace/name` of the service. */
   readonly key: string;
   readonly domains: readonly Domain[];
 }
 
-/** Who has which name. */
+/** The result of resolving domain conflicts. */
 export interface SettledDomains {
-  /** What each claim got, in the order of claims. */
+  /** The names granted to each claim, in claim order. */
   readonly granted: readonly (readonly string[])[];
-  /** One for each service that did not get all its names. */
+  /** One finding for each service that lost a name. */
   readonly findings: readonly ViewFinding[];
 }
 
-/** Each name of the service, without a port and with each of these. */
+/** Returns every name of the service, both without a port and with each of the ports. */
 export function domainsOf(service: Service, ports: readonly number[]): Domain[] {
   const { name, namespace, hosts, addresses, aliases } = service;
   const texts = new Map<string, number>();
@@ -48,7 +49,7 @@ export function domainsOf(service: Service, ports: readonly number[]): Domain[] 
   ]);
 }
 
-/** The address, unless it is a range of several. */
+/** Returns the address without its prefix length, or nothing if it is a range of several. */
 function oneAddress(address: string): string[] {
   const slash = address.indexOf("/");
   if (slash < 0) return [address];
@@ -62,8 +63,8 @@ interface Owner {
 }
 
 /**
- * Gives each name, whatever its case, to one claim: by rank, then to the namespace of `defaults`,
- * then to the first key. `where` is for findings: "port 80".
+ * Grants each name, compared case-insensitively, to one claim. The lowest rank wins, then a service
+ * in `namespace`, then the first key. `where` is used in findings, for example "port 80".
  */
 export function settleDomains(
   claims: readonly DomainClaim[],
@@ -107,11 +108,11 @@ function domainsLost(
 ): ViewFinding {
   const byOwner = new Map<string, string[]>();
   for (const [text, owner] of lost) byOwner.set(owner, [...byOwner.get(owner) ?? [], text]);
-  const parts = Array.from(byOwner, ([owner, texts]) => `${texts.join(", ")} to ${owner}`);
+  const parts = Array.from(byOwner, ([owner, texts]) => `${texts.join(", ")} go to ${owner}`);
   return {
     key,
     rule: "view/domain-taken",
-    message: `on ${where} requests go for ${parts.join(", for ")}; ` +
-      "call this service by its full host",
+    message: `on ${where}, requests for ${parts.join(", and requests for ")}; ` +
+      "call this service by its full host name",
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Requests that are delayed or refused on purpose, as Envoy and gRPC programs take it.
+ * Translates fault injection for Envoy and gRPC clients.
  *
  * @module
  */
@@ -12,10 +12,9 @@ import type {
 import { clampedDuration } from "./durations.ts";
 import { GRPC_STATUS } from "./grpc_status.ts";
 
-/** Name of the filter that delays and refuses requests. */
 export const FAULT_FILTER = "envoy.filters.http.fault";
 
-/** The fault as filters take it; undefined: none is left. */
+/** Returns the fault filter's config, or undefined if neither the delay nor the abort is usable. */
 export function faultOf(
   { delay, abort }: HTTPFaultInjection,
   refuse: (what: string) => void,
@@ -30,7 +29,7 @@ function delayOf(
 ): Partially<HttpFault>["delay"] {
   const time = clampedDuration(fixedDelay);
   if (time === undefined) {
-    refuse("the delay of its fault, which is none of a fixed time");
+    refuse("the fault delay, which needs a positive fixedDelay");
     return undefined;
   }
   return { fixedDelay: time, percentage: fractionOf(percentage?.value ?? percent) };
@@ -44,16 +43,16 @@ function abortOf(
   if (httpStatus !== undefined && isStatus(httpStatus)) return { httpStatus, percentage: share };
   const code = grpcStatus === undefined ? undefined : GRPC_STATUS.get(grpcStatus.toUpperCase());
   if (code !== undefined) return { grpcStatus: code, percentage: share };
-  refuse("the abort of its fault, which has no status that a proxy could answer");
+  refuse("the fault abort, which needs a valid HTTP or gRPC status");
   return undefined;
 }
 
-/** Whether it is a status that Envoy answers with. */
+/** Whether Envoy can respond with this HTTP status. */
 export function isStatus(status: number): boolean {
   return status >= 200 && status < 600;
 }
 
-/** Percent, as Istio has them, with four digits behind the point. */
+/** Converts an Istio percentage, keeping four decimal places. */
 export function fractionOf(percent: number): FractionalPercent {
   const numerator = Math.floor(Math.min(Math.max(percent, 0), 100) * 10_000);
   return { numerator, denominator: "MILLION" };

@@ -1,5 +1,5 @@
 /**
- * The status codes of gRPC by their names.
+ * Maps gRPC status names to their codes.
  *
  * @module
  */
@@ -16,7 +16,6 @@ const NAMES = [
   ...["OUT_OF_RANGE", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED"],
 ];
 
-/** Each name's code. */
 export const GRPC_STATUS: ReadonlyMap<string, number> = new Map(
   NAMES.map((name, code) => [name, code]),
 );

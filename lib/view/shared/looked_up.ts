@@ -1,18 +1,18 @@
 /**
- * Endpoints of clients that take addresses alone: names among them are looked up here.
+ * Resolves DNS endpoints for clients that accept only IP addresses.
  *
  * @module
  */
 import ipaddr from "ipaddr.js";
 import type { Addresses, Endpoint } from "../../model/service.ts";
 
-/** Whether clients take the text as an IP address: one without a zone. */
+/** Whether clients accept the string as an IP address. IPv6 zones are not accepted. */
 export function isIpAddress(text: string): boolean {
   return ipaddr.IPv4.isValidFourPartDecimal(text) ||
     (ipaddr.IPv6.isValid(text) && !text.includes("%"));
 }
 
-/** The endpoints, each name among them as the addresses that it has now; names are added to `lookUps`. */
+/** Replaces each DNS endpoint with its current addresses, and adds its name to `lookUps`. */
 export function lookedUp(
   endpoints: readonly Endpoint[],
   addresses: Addresses,

@@ -1,16 +1,19 @@
 /**
- * What things are called in the resources of every kind of client.
+ * Cluster names and protocol classes shared by all kinds of client.
  *
  * @module
  */
 import type { ServicePort } from "../../model/service.ts";
 
-/** Name of a cluster, and of its endpoints: `outbound|PORT|SUBSET|HOST`, with SUBSET empty for all endpoints. */
+/**
+ * Returns `outbound|PORT|SUBSET|HOST`, the name of a cluster and of its load assignment. SUBSET is
+ * empty for the cluster of all endpoints.
+ */
 export function clusterName(host: string, port: number, subset = ""): string {
   return `outbound|${port}|${subset}|${host}`;
 }
 
-/** What of a connection's content a proxy understands; UDP is not served. */
+/** The level at which a proxy handles a port's traffic. UDP is not served. */
 export type ProtocolClass = "http" | "tls" | "tcp" | "udp";
 
 const CLASSES: Readonly<Record<string, ProtocolClass>> = {
@@ -24,12 +27,12 @@ const CLASSES: Readonly<Record<string, ProtocolClass>> = {
   "UDP": "udp",
 };
 
-/** What kind of protocol a port speaks; what is not known is TCP. */
+/** Classifies a port's protocol. Unknown protocols are treated as TCP. */
 export function protocolClass({ protocol }: ServicePort): ProtocolClass {
   return Object.hasOwn(CLASSES, protocol) ? CLASSES[protocol]! : "tcp";
 }
 
-/** Whether endpoints of the port are spoken to in HTTP/2. */
+/** Whether the port's endpoints speak HTTP/2. */
 export function speaksHttp2({ protocol }: ServicePort): boolean {
   return protocol === "HTTP2" || protocol === "GRPC" || protocol === "GRPC-WEB";
 }

@@ -1,5 +1,5 @@
 /**
- * Regular expressions as clients of RE2 take them: gRPC programs and Envoy.
+ * Validates regular expressions for Envoy and gRPC clients, which use RE2.
  *
  * @module
  */
@@ -7,46 +7,51 @@ import { RE2JS } from "re2js";
 import { readRe2 } from "../../model/re2_syntax.ts";
 
 /**
- * The largest program (instructions of RE2) that gRPC programs are given. All expressions of a grpc-js
- * program share 16 MiB, of which one of this size takes about half a megabyte.
+ * The largest RE2 program served to gRPC clients, in instructions. All expressions in a grpc-js
+ * process share 16 MiB, and one of this size takes about half a megabyte.
  */
 const LARGEST = 2000;
 
-/**
- * The largest program that Envoy takes unless its runtime says otherwise
- * (`re2.max_program_size.error_level`).
- */
+/** Envoy's default limit on RE2 program size (`re2.max_program_size.error_level`). */
 const LARGEST_IN_ENVOY = 100;
 
-/** A method is a word: an expression for more is no use, and is compiled here. */
+/**
+ * The largest program evaluated in this process. Only HTTP methods are matched, so it can be low.
+ */
 const LARGEST_FITTED = 1000;
 
 /**
- * The expression in RE2's syntax, so that every client takes it; undefined where it is none, or too
- * large. One that a client cannot compile would cost more than its route: grpc-go and grpc-java refuse
- * the whole RouteConfiguration, and grpc-js throws within the program.
+ * Returns the expression in RE2 syntax that every gRPC library accepts, or undefined if it is
+ * invalid or too large. An expression that fails to compile breaks more than its route: grpc-go and
+ * grpc-java reject the whole RouteConfiguration, and grpc-js throws in the application.
  */
 export function re2Pattern(text: string): string | undefined {
   const plain = takenPattern(text, LARGEST);
-  // grpc-js-xds puts the expression between `^` and `$` as it is.
+  // grpc-js-xds wraps the expression in `^` and `$` without grouping it.
   return plain?.includes("|") ? `(?:${plain})` : plain;
 }
 
 /**
- * The expression as a stock Envoy takes it; undefined where it would not, or would read it otherwise:
- * its RE2 knows bytes, no letters beyond ASCII, and its programs are bounded.
+ * Returns the expression for an Envoy with default settings, or undefined if Envoy would reject or
+ * misread it. Envoy's RE2 matches bytes rather than non-ASCII characters, and limits program size.
  */
 export function envoyPattern(text: string): string | undefined {
   return takenPattern(text, LARGEST_IN_ENVOY, "bytes");
 }
 
-/** Whether the whole text fits an expression that {@link re2Pattern} gave; one that is too large for that fits nothing. */
+/**
+ * Whether the whole string matches a pattern from {@link re2Pattern}. A pattern that is too large
+ * to evaluate matches nothing.
+ */
 export function fitsPattern(text: string, pattern: string): boolean {
   const plain = takenPattern(pattern, LARGEST_FITTED);
   return plain !== undefined && RE2JS.compile(plain).matches(text);
 }
 
-/** The expression without the names of its groups. Neither time nor memory depend on how often it repeats something. */
+/**
+ * Returns the expression without group names, or undefined if it is invalid or exceeds the limits.
+ * Time and memory use do not depend on its repetition counts.
+ */
 function takenPattern(text: string, largest: number, letters?: "bytes"): string | undefined {
   const read = readRe2(text);
   if (read === undefined || read.size > largest || (letters === "bytes" && read.wide)) {

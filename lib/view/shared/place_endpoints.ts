@@ -1,6 +1,6 @@
 /**
- * The endpoints of one port as xDS wants them: in groups by locality and priority, weighed, with those
- * that drain marked.
+ * Groups the endpoints of a port by locality and priority, and computes their xDS weights and
+ * draining state.
  *
  * @module
  */
@@ -9,45 +9,46 @@ import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Locality } from "../../wire/messages.ts";
 
-/** Where an endpoint is reached. */
+/** The network address of an endpoint. */
 export type Place =
   | { readonly kind: "socket"; readonly address: string; readonly port: number }
-  /** A Unix domain socket; `@` before its name: an abstract one. */
+  /** A Unix domain socket. A leading `@` marks an abstract socket. */
   | { readonly kind: "pipe"; readonly path: string };
 
-/** One endpoint. */
 export interface PlacedEndpoint {
   readonly place: Place;
-  /** 1 or more. */
+  /** At least 1. */
   readonly weight: number;
-  /** It is to get nothing new. */
+  /** Whether the endpoint should receive no new traffic. */
   readonly draining: boolean;
 }
 
-/** Endpoints of one locality and priority; at least one. */
+/** A non-empty group of endpoints with the same locality and priority. */
 export interface EndpointGroup {
   readonly locality: Locality;
-  /** 0 is the preferred; without gaps. */
+  /** 0 is the highest priority. Priorities are contiguous. */
   readonly priority: number;
-  /** Sum of the endpoints' weights; all groups together stay below 2^32. */
+  /** Sum of the endpoints' weights. The total over all groups is below 2^32. */
   readonly weight: number;
   readonly endpoints: readonly PlacedEndpoint[];
 }
 
-/** Endpoints, placed. */
 export interface Placement {
-  /** In the order of priorities, then localities. */
+  /** Sorted by priority, then by locality. */
   readonly groups: readonly EndpointGroup[];
-  /** Addresses that were given more than once, `host:port`; of each the first counts. */
+  /** Addresses (`host:port`) listed more than once. The first occurrence is used. */
   readonly repeated: readonly string[];
-  /** Endpoints drain, but so many that they are used all the same: none, or fewer than `minHealthy` of the service, would be left. */
+  /**
+   * Whether draining was ignored because it would leave no endpoints, or a fraction below the
+   * service's `minHealthy`.
+   */
   readonly drainIgnored: boolean;
 }
 
-/** Sums of weights, at most: those of a locality and those of all localities are 32 bits wide. */
+/** The largest sum of weights. The sums within a locality and across localities are 32-bit. */
 const MAX_WEIGHT = 2 ** 32 - 1;
 
-/** The endpoints of this port, of all of the service's or of those given. */
+/** Groups the endpoints that serve a port. */
 export function placeEndpoints(
   service: Service,
   port: ServicePort,
@@ -66,7 +67,7 @@ export function placeEndpoints(
   }
   const draining = listed.filter(({ endpoint }) => endpoint.drain === true).length;
   const healthy = listed.length === 0 ? 1 : (listed.length - draining) / listed.length;
-  // As for Istio: draining takes nobody's last endpoint away.
+  // As for Istio sinks, draining never removes the last endpoint.
   const drainIgnored = draining > 0 && (healthy === 0 || healthy < (service.minHealthy ?? 0));
   const weigh = weigher(listed.map(({ endpoint }) => endpoint.weight ?? 1));
   const groups = new Groups(service.failover ?? []);
@@ -80,7 +81,7 @@ export function placeEndpoints(
   return { groups: groups.sorted(), repeated: [...new Set(repeated)], drainIgnored };
 }
 
-/** Undefined where the endpoint names ports, and not this one. */
+/** Returns undefined if the endpoint lists its ports and this one is not among them. */
 function placeOf({ address, ports }: Endpoint, port: ServicePort): Place | undefined {
   if (address.startsWith("unix://")) return { kind: "pipe", path: address.slice(7) };
   if (Object.hasOwn(ports, port.name)) {
@@ -90,7 +91,7 @@ function placeOf({ address, ports }: Endpoint, port: ServicePort): Place | undef
   return { kind: "socket", address, port: port.targetPort ?? port.number };
 }
 
-/** One text for all ways to write an address. */
+/** Returns the canonical form of an address. */
 function placeText(place: Place): string {
   if (place.kind === "pipe") return `unix://${place.path}`;
   const { address, port } = place;
@@ -98,7 +99,7 @@ function placeText(place: Place): string {
   return formatHostPort(host.toLowerCase(), port);
 }
 
-/** Scales weights down, if their sum would be too large. */
+/** Returns a function that scales weights down if their sum would overflow. */
 function weigher(weights: readonly number[]): (weight: number) => number {
   const sum = weights.reduce((total, weight) => total + weight, 0);
   if (sum <= MAX_WEIGHT) return (weight) => weight;
@@ -106,7 +107,7 @@ function weigher(weights: readonly number[]): (weight: number) => number {
   return (weight) => Math.max(1, Math.floor(weight * factor));
 }
 
-/** Endpoints by the locality that they are in. */
+/** Groups endpoints by locality. */
 class Groups {
   readonly #failover: readonly string[];
   readonly #byLocality = new Map<string, PlacedEndpoint[]>();
@@ -136,13 +137,16 @@ class Groups {
   }
 }
 
-/** Index of the first entry that the locality is in; what is in none comes last. */
+/**
+ * Returns the index of the first failover entry that contains the locality. Unlisted ones rank
+ * last.
+ */
 function rankOf(locality: string, failover: readonly string[]): number {
   const index = failover.findIndex((entry) => `${locality}/`.startsWith(`${entry}/`));
   return index < 0 ? failover.length : index;
 }
 
-/** `region/zone/subzone`, of which the later ones may be missing. */
+/** Parses `region/zone/subzone`. Trailing segments are optional. */
 function localityOf(text: string): Locality {
   const [region = "", zone = "", ...rest] = text.split("/");
   return { region, zone, subZone: rest.join("/") };

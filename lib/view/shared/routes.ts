@@ -1,5 +1,5 @@
 /**
- * Routes of HTTP traffic as xDS has them.
+ * Converts HTTP routes to the xDS form shared by Envoy and gRPC clients.
  *
  * @module
  */
@@ -21,36 +21,34 @@ import {
   wholeShare,
 } from "./targets.ts";
 
-/** One route of one port, before it is written for a kind of client. */
+/** A route of one port, before client-specific translation. */
 export interface PortRoute {
   readonly match: Partially<RouteMatch>;
-  /** Empty: none of the targets exists, so that what matches must get an error. */
+  /** Empty if no target exists. Matching requests must then fail. */
   readonly shares: readonly ClusterShare[];
-  /** Milliseconds; absent: none. */
+  /** Milliseconds. Absent means no timeout. */
   readonly timeout?: number;
-  /** What else is to be done with requests; absent: nothing. */
+  /** Further request handling, such as retries and rewrites. */
   readonly asks?: RouteAsks;
-  /** Who gets copies of them; absent: nobody. */
   readonly mirrors?: readonly MirrorCluster[];
 }
 
-/** A cluster that gets copies of requests. */
+/** A cluster that receives mirrored requests. */
 export interface MirrorCluster {
   readonly cluster: string;
   readonly percent: number;
 }
 
-/** The routes of one port. */
 export interface PortRoutes {
-  /** At least one; the first that matches counts. */
+  /** Never empty. The first match wins. */
   readonly routes: readonly PortRoute[];
-  /** Subsets, ports and hosts that traffic should go to and that are not there. */
+  /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
-  /** The same of what should get copies. */
+  /** Mirror hosts, ports and subsets that do not exist. */
   readonly missingMirrors: readonly string[];
 }
 
-/** The routes of requests that came for this port. Where no route is of this port, all goes to the service. */
+/** Returns the routes for a port. If none applies to it, all requests go to the service. */
 export function portRoutes(directed: Directed, port: ServicePort): PortRoutes {
   const routes: PortRoute[] = [];
   const missing: string[] = [];
@@ -89,7 +87,7 @@ function mirrorsOf(directed: Directed, port: ServicePort, mirrors: readonly Mirr
 
 const ANY: Partially<RouteMatch> = { prefix: "/" };
 
-/** What a request must be like. A method is matched as the header `:method`. */
+/** Converts a match to xDS. The method is matched as the `:method` header. */
 export function routeMatch(match: HttpMatch): Partially<RouteMatch> {
   const { path, anyCase, method, headers, without = {}, queryParams = {} } = match;
   const wanted = byName(headers);
@@ -111,7 +109,7 @@ function byName(texts: Readonly<Record<string, TextMatch>>): [string, TextMatch]
   return Object.entries(texts).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** What has no such header is taken for one that is empty, unless it is the header itself that must not be there. */
+/** Inverts a header match. A missing header counts as empty, unless the match is on presence. */
 function withoutHeader(name: string, text: TextMatch): Partially<HeaderMatcher> {
   const matcher = { ...headerMatch(name, text), invertMatch: true };
   return matcher.stringMatch === undefined
@@ -142,7 +140,10 @@ function headerMatch(name: string, text: TextMatch): Partially<HeaderMatcher> {
   return stringMatch === undefined ? { name, presentMatch: true } : { name, stringMatch };
 }
 
-/** Undefined where any text will do. Prefixes and expressions that are empty are refused by some clients. */
+/**
+ * Returns undefined if any value matches. Avoids empty prefixes and expressions, which some clients
+ * reject.
+ */
 function stringMatchOf(text: TextMatch): Partially<StringMatcher> | undefined {
   switch (text.kind) {
     case "exact":

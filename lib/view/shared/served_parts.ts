@@ -1,5 +1,5 @@
 /**
- * Which part of a service is served, and to whom.
+ * Helpers that decide which parts of a service are served, and report the rules that are not.
  *
  * @module
  */
@@ -7,20 +7,20 @@ import type { Endpoint, Service } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import type { ServedService } from "../served_service.ts";
 
-/** Whether no client may see the service: it is exported to nobody. */
+/** Whether the service is exported to no namespace. */
 export function isHidden({ exportTo }: Service): boolean {
   return exportTo.length > 0 && exportTo.every((to) => to === "~");
 }
 
-/** Whether the service is looked up by name. */
+/** Whether the service uses DNS resolution. */
 export function isLookedUp({ resolution }: Service): boolean {
   return resolution === "DNS" || resolution === "DNS_ROUND_ROBIN";
 }
 
 /**
- * The service as often as it has destinations: where its hosts are looked up themselves, for want of
- * endpoints, each host leads elsewhere and is served as a service of its own (of which the first alone
- * has the service's other names); else the service as it is.
+ * Splits a DNS service without endpoints into one service per host, because each host resolves to a
+ * different destination. Only the first keeps the aliases and addresses. Any other service is
+ * returned unchanged.
  */
 export function destinations(service: Service): readonly Service[] {
   if (!isHostItself(service)) return [service];
@@ -33,7 +33,10 @@ export function destinations(service: Service): readonly Service[] {
   }));
 }
 
-/** Whether there are no endpoints but the hosts themselves. A selector's endpoints are others, even where it selects none. */
+/**
+ * Whether the service's hosts act as its endpoints. This is never so with a workload selector, even
+ * one that matches nothing.
+ */
 export function isHostItself(service: Service): boolean {
   return isLookedUp(service) && service.endpoints.length === 0 &&
     service.workloadSelector === undefined;
@@ -41,7 +44,7 @@ export function isHostItself(service: Service): boolean {
 
 const NO_ENDPOINT = { ports: {}, labels: {}, network: "", locality: "", serviceAccount: "" };
 
-/** The endpoints that have all these labels. */
+/** Returns the endpoints that have all the labels. */
 export function endpointsWith(
   endpoints: readonly Endpoint[],
   labels: Readonly<Record<string, string>>,
@@ -55,8 +58,8 @@ export function endpointsWith(
 }
 
 /**
- * A finding for each thing that rules ask for and no client here gets, and one of rules that others go
- * before. `own`: what these clients do not get, called `whom`.
+ * Returns a finding for each unsupported rule feature, and one that lists the overridden rules.
+ * `own` lists the features that only this kind of client lacks, and `whom` is its display name.
  */
 export function unservedFindings(
   { key, traffic }: ServedService,
@@ -70,16 +73,16 @@ export function unservedFindings(
     message: `${who} do not get ${what}`,
   });
   const findings = [
-    ...unserved.map(find("clients that are served by xDS")),
+    ...unserved.map(find("xDS clients")),
     ...[...new Set(own)].map(find(whom)),
   ];
   if (overruled.length === 0) return findings;
   const shown = overruled.slice(0, MOST_OVERRULED);
   const more = overruled.length - shown.length;
   if (more > 0) shown.push(`and ${more} more`);
-  const message = `of several rules for its hosts, not all are followed: ${shown.join("; ")}`;
+  const message = `several rules apply to its hosts, and some are ignored: ${shown.join("; ")}`;
   return [...findings, { key, rule: "view/other-rules", message }];
 }
 
-/** Rules that a finding names. */
+/** The maximum number of rules listed in one finding. */
 const MOST_OVERRULED = 10;

@@ -1,5 +1,5 @@
 /**
- * Where connections to ports that are not HTTP go.
+ * Routes connections to TCP and TLS ports.
  *
  * @module
  */
@@ -8,24 +8,24 @@ import type { StreamRoute, Traffic, WeightedTarget } from "../served_service.ts"
 import { covers } from "../rules/virtual_routes.ts";
 import { protocolClass } from "./names.ts";
 
-/** The names of a TLS port. */
+/** The SNI names of a TLS port, grouped by destination. */
 export interface GroupedNames {
   readonly groups: readonly NameGroup[];
-  /** Hosts that the rules are for and that no route of theirs is for. */
+  /** Hosts of the VirtualService that none of its routes matches. */
   readonly unrouted: readonly string[];
 }
 
-/** Server names of a TLS port whose connections go alike. */
+/** SNI names that share the same destinations. */
 export interface NameGroup {
   readonly hosts: readonly string[];
   readonly aliases: readonly string[];
-  /** Empty: such connections are not to reach the service. Absent: all goes to the service. */
+  /** If empty, connections must not reach the service. If absent, they all go to the service. */
   readonly to?: readonly WeightedTarget[];
 }
 
 /**
- * Targets of connections to a port that is not HTTP, of TLS those for the first host; none where they
- * are not to reach the service. Undefined: all goes to the service.
+ * Returns the targets for a TCP port, or for the first host of a TLS port. An empty result means
+ * that connections must not reach the service. Undefined means that they all go to the service.
  */
 export function streamTargets(
   { hosts: [host] }: Pick<Service, "hosts">,
@@ -39,8 +39,8 @@ export function streamTargets(
 }
 
 /**
- * The names of a TLS port by where they go; the first route that is for a name counts. As in Istio, once
- * the rules have a route for the port, names that they are for and that no route is for go nowhere.
+ * Groups the SNI names of a TLS port by the first route that matches them. As in Istio, once a
+ * VirtualService has a route for the port, its hosts that match no route are not served.
  */
 export function nameGroups(
   { hosts, aliases }: Pick<Service, "hosts" | "aliases">,
@@ -60,7 +60,7 @@ export function nameGroups(
     for (const name of own) taken.add(name);
     return { hosts: [...new Set(own)], aliases: [], to: route.to };
   });
-  // Aliases lead where the first host does.
+  // Aliases follow the first host.
   const named = [whole, ...groups].filter((group) => group.hosts.length > 0)
     .map((group) => group.hosts.includes(hosts[0]!) ? { ...group, aliases } : group);
   return { groups: named, unrouted: ruled.filter((host) => !taken.has(host)) };
@@ -74,7 +74,7 @@ function routesOfPort({ streams }: Traffic, port: ServicePort): readonly StreamR
   );
 }
 
-/** Whether the rules that are followed are for this host. */
+/** Whether the VirtualService in effect applies to the host. */
 function isRuled(host: string, { ruled }: Traffic): boolean {
   return ruled === undefined || ruled.some((one) => covers(one, host));
 }

@@ -1,5 +1,5 @@
 /**
- * Which clusters traffic to a service goes to.
+ * Resolves route destinations to clusters.
  *
  * @module
  */
@@ -11,49 +11,48 @@ import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import { clusterName } from "./names.ts";
 import { isHidden } from "./served_parts.ts";
 
-/** A share of the traffic. */
+/** A cluster and its share of a route's traffic. */
 export interface ClusterShare {
-  /** Name of the cluster. */
   readonly cluster: string;
-  /** A whole number, 1 or more; all together stay below 2^32. */
+  /** A positive integer. The sum over a route is below 2^32. */
   readonly weight: number;
-  /** What is changed of the headers of what goes there; absent: nothing. */
+  /** Header changes for traffic to this cluster. */
   readonly headers?: Headers;
-  /** What is said of connections to the cluster; absent: nothing. */
+  /** The cluster's traffic policy. */
   readonly policy?: ClusterPolicy;
 }
 
-/** Where traffic goes. */
+/** The resolved destinations of a route. */
 export interface Shares {
-  /** Each cluster once, unless headers differ; empty: none of the targets exists. */
+  /** Each cluster appears once, unless its targets change headers. Empty if no target exists. */
   readonly shares: readonly ClusterShare[];
-  /** Subsets, ports and hosts that traffic should go to and that are not there, each as a text for a person. */
+  /** Descriptions of the destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
 }
 
-/** The service and how traffic to it is directed. */
+/** A service with its traffic rules. */
 export interface Directed {
   readonly service: Service;
   readonly traffic: Traffic;
-  /** What else traffic may go to, by host; absent: nothing. */
+  /** Other services that routes may lead to, by host. */
   readonly others?: ReadonlyMap<string, Destination>;
-  /** Whether it has no clusters of its own; absent: it has. */
+  /** Set if the service has no clusters of its own. */
   readonly routesOnly?: true;
 }
 
-/** A service that traffic is sent to, as the clients of one kind are served it. */
+/** A destination service, as it is served to one kind of client. */
 export interface Destination {
-  /** Its clusters are called by the first of its hosts. `ports` are those that have clusters. */
+  /** Its clusters are named after its first host. `ports` lists only ports that have clusters. */
   readonly service: Service;
   readonly subsets: Traffic["subsets"];
   readonly policies?: Traffic["policies"];
-  /** Port that is meant where none is said; absent: the one that was called. */
+  /** The port to use if a target names none. Absent means the port that was called. */
   readonly usualPort?: number;
 }
 
 /**
- * Where traffic of a service may go, by host: `own` is what the service is served as, and `served` tells
- * the same of another service. Both leave out ports without clusters.
+ * Returns the services that a service's routes may lead to, by host. `own` is the service as it is
+ * served, and `served` returns the same for another service. Both must omit ports without clusters.
  */
 export function destinationsByHost(
   traffic: Traffic,
@@ -86,12 +85,12 @@ function ownDestination(service: Service, { subsets, policies }: Traffic): Desti
 
 const MAX_WEIGHT = 2 ** 32 - 1;
 
-/** The cluster of all endpoints of a port of the service. */
+/** Returns the name of the cluster that holds all endpoints of a service port. */
 export function wholeCluster(service: Service, port: ServicePort): string {
   return clusterName(service.hosts[0]!, port.number);
 }
 
-/** The clusters of these targets, of traffic that came for this port. */
+/** Resolves the targets of a route on this port to weighted clusters. */
 export function clusterShares(
   directed: Directed,
   port: ServicePort,
@@ -120,19 +119,19 @@ export function clusterShares(
   return { shares, missing };
 }
 
-/** All endpoints of a port of the service. */
+/** Returns a share that sends all traffic to the service's own cluster for the port. */
 export function wholeShare({ service, traffic }: Directed, port: ServicePort): ClusterShare {
   const policy = policyFor(traffic.policies?.get(service.hosts[0]!), port.number);
   const cluster = wholeCluster(service, port);
   return { cluster, weight: 1, ...(policy === undefined ? {} : { policy }) };
 }
 
-/** The name of a cluster, or what there would have to be for it. */
+/** A resolved cluster, or a description of the missing host, port or subset. */
 export type Found =
   | { readonly cluster: string; readonly policy?: ClusterPolicy }
   | { readonly lack: string };
 
-/** The cluster of a target, of traffic that came for this port. */
+/** Resolves one target of a route on the called port. */
 export function clusterOf(
   { service, traffic, others, routesOnly }: Directed,
   called: ServicePort,
@@ -153,7 +152,7 @@ export function clusterOf(
   };
 }
 
-/** Findings for what traffic should go to and cannot, and for what should get copies of it and does not. */
+/** Returns findings for route destinations and mirror destinations that do not exist. */
 export function missingTargets(
   key: string,
   missing: Iterable<string>,
@@ -162,18 +161,18 @@ export function missingTargets(
   const rule = "view/missing-target";
   const [targets, copies] = [missing, mirrors].map((texts) => [...new Set(texts)]);
   const absent = (lacks: readonly string[]) =>
-    `${lacks.join(", ")}, which ${lacks.length === 1 ? "is" : "are"} not there`;
+    `${lacks.join(", ")}, which ${lacks.length === 1 ? "does" : "do"} not exist`;
   return [
     ...(targets!.length === 0 ? [] : [{
       key,
       rule,
-      message: `traffic should go to ${absent(targets!)}; ` +
-        "the other targets share it, and where there are none it is refused",
+      message: `traffic is routed to ${absent(targets!)}; ` +
+        "it goes to the remaining destinations, or fails if there are none",
     }]),
     ...(copies!.length === 0 ? [] : [{
       key,
       rule,
-      message: `copies of requests should go to ${absent(copies!)}; they are not made`,
+      message: `requests are mirrored to ${absent(copies!)}; those mirrors are skipped`,
     }]),
   ];
 }

@@ -1,5 +1,5 @@
 /**
- * Messages as resources of a view.
+ * Wraps xDS messages as versioned resources.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { Resource } from "../../model/resource.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { MessageCodec, Partially } from "../../wire/messages.ts";
 
-/** The message under this name, encoded; its version is the hash of its bytes. */
+/** Encodes a message as a resource whose version is the hash of its bytes. */
 export function viewResource<T>(
   codec: MessageCodec<T>,
   name: string,
@@ -16,7 +16,7 @@ export function viewResource<T>(
   return bytesResource(name, codec.encode(message));
 }
 
-/** An encoded message under this name. */
+/** Wraps an already encoded message as a resource. */
 export function bytesResource(name: string, bytes: Uint8Array): Resource {
   return { name, version: contentHash([bytes]), bytes };
 }
