@@ -6,8 +6,7 @@
  */
 import type { Resource } from "../model/resource.ts";
 import { xdsType, type XdsTypeName } from "../model/xds_type.ts";
-import type { ViewFinding } from "./translator.ts";
-import type { Outcome } from "./view_maker.ts";
+import type { Outcome, ViewFinding } from "./translator.ts";
 
 /** The resources that share a name, by service key. Usually there is only one. */
 type Claimants = Map<string, Resource>;

@@ -7,9 +7,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { XdsTypeName } from "../model/xds_type.ts";
 import { attempt, failed } from "./attempt.ts";
-import type { Assembled, OwnedPart, Part, Translator, ViewFinding } from "./translator.ts";
+import type { Assembled, Outcome, OwnedPart, Part, Translator, ViewFinding } from "./translator.ts";
 import type { ViewContext } from "./served_service.ts";
-import type { Outcome } from "./view_maker.ts";
 
 /** One shared resource. */
 export interface Group<Data> {

@@ -7,6 +7,7 @@ import type { Service } from "../model/service.ts";
 import type { EnvoySettings } from "../model/settings.ts";
 import type { Headers } from "../wire/messages.ts";
 import type { RouteAsks } from "./rules/route_asks.ts";
+import type { Target } from "./rules/route_target.ts";
 import type { HostPolicies } from "./rules/traffic_policies.ts";
 
 /** A service as clients see it. Immutable, and keeps its object identity until it changes. */
@@ -60,16 +61,6 @@ export interface Elsewhere {
   readonly service: Service;
   readonly subsets: Traffic["subsets"];
   readonly policies?: ReadonlyMap<string, HostPolicies>;
-}
-
-/** A route destination. */
-export interface Target {
-  /** May belong to another service. */
-  readonly host: string;
-  /** Absent means all endpoints. */
-  readonly subset?: string;
-  /** Port of the target service. Defaults to the port that was called. */
-  readonly port?: number;
 }
 
 /** A destination for a share of the traffic. */

@@ -54,6 +54,9 @@ export interface Assembled {
   readonly findings: readonly ViewFinding[];
 }
 
+/** A resource name and its new content, or undefined if the resource was removed. */
+export type Outcome = readonly [name: string, resource: Resource | undefined];
+
 /** Generates xDS resources for one kind of client. */
 export interface Translator<Data> {
   /** Returns the resources and parts that exist even without services. The parts get the key "". */

@@ -192,9 +192,6 @@ class ViewMaker<Data> implements Maker {
   }
 }
 
-/** A resource name and its new content, or undefined if the resource was removed. */
-export type Outcome = readonly [name: string, resource: Resource | undefined];
-
 function resourcesOf<Data>(
   given: Given<Data> | undefined,
 ): (readonly [XdsTypeName, readonly Resource[]])[] {

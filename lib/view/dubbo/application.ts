@@ -6,7 +6,7 @@
 import type { Addresses, Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Contribution, Part, ViewFinding } from "../translator.ts";
-import { unservedAsks } from "../rules/route_asks.ts";
+import { unservedAsks } from "../rules/unserved_route_features.ts";
 import type { ServedService } from "../served_service.ts";
 import { domainsOf } from "../shared/domains.ts";
 import { lookedUp } from "../shared/looked_up.ts";

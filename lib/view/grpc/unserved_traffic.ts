@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { unservedAsks } from "../rules/route_asks.ts";
+import { unservedAsks } from "../rules/unserved_route_features.ts";
 import type { Traffic } from "../served_service.ts";
 import { faultOf } from "../shared/faults.ts";
 import { unservedPolicies } from "../rules/unserved_policies.ts";

@@ -4,7 +4,8 @@
  *
  * @module
  */
-import type { Target, Traffic } from "../served_service.ts";
+import type { Traffic } from "../served_service.ts";
+import type { Target } from "./route_target.ts";
 
 /** A two-way index between service keys and the hosts that they route to. */
 export class DestinationIndex {

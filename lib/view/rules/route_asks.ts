@@ -14,7 +14,7 @@ import type {
   HTTPRewrite,
   HTTPRoute,
 } from "../../wire/messages.ts";
-import type { Target, Traffic } from "../served_service.ts";
+import type { Target } from "./route_target.ts";
 
 /** The optional features of an HTTP route. */
 export interface RouteAsks {
@@ -70,24 +70,6 @@ export function anyAsks(
 ): boolean {
   return routes.some(({ asks }) => asks?.[what] !== undefined);
 }
-
-/** Describes the route features that are not in `served`, for use in findings. */
-export function unservedAsks(
-  { http, virtualService }: Traffic,
-  served: ReadonlySet<string> = NOTHING,
-): string[] {
-  return http.flatMap(({ asks, to }) => {
-    const names = Object.keys(asks ?? {}).filter((name) => name !== "of" && !served.has(name));
-    if (to.some(({ headers }) => headers !== undefined)) names.push("destination headers");
-    if (names.length === 0) return [];
-    const where = asks === undefined ? "a route" : asks.of;
-    const nowhere = names.includes("redirect") || names.includes("directResponse");
-    const outcome = nowhere ? ": matching requests fail" : "";
-    return [`the ${names.join(", ")} of ${where} (VirtualService ${virtualService})${outcome}`];
-  });
-}
-
-const NOTHING: ReadonlySet<string> = new Set();
 
 function says(rewrite: HTTPRewrite | undefined): boolean {
   return rewrite !== undefined && (rewrite.uri !== "" || rewrite.authority !== "" ||

@@ -9,11 +9,11 @@ import type { Destination, Duration, Headers, VirtualService } from "../../wire/
 import { MAX_TIME, millisecondsOf } from "../shared/durations.ts";
 import { type ClientPlace, hasLabels } from "../client_place.ts";
 import { asksOf } from "./route_asks.ts";
+import type { Target } from "./route_target.ts";
 import type {
   HttpMatch,
   HttpRoute,
   StreamRoute,
-  Target,
   TextMatch,
   Traffic,
   WeightedTarget,

@@ -6,7 +6,8 @@
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import type { Headers } from "../../wire/messages.ts";
-import type { Target, Traffic, WeightedTarget } from "../served_service.ts";
+import type { Target } from "../rules/route_target.ts";
+import type { Traffic, WeightedTarget } from "../served_service.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import { clusterName } from "./names.ts";
 import { isHidden } from "./served_parts.ts";
