@@ -7,7 +7,7 @@ import { errorMessage } from "../base/error_message.ts";
 import type { ViewFinding } from "./translator.ts";
 
 /**
- * Returns the result of `make`, or of `otherwise` if it throws. Remote sources can send unexpected
+ * Returns the result of `make`, or of `onError` if it throws. Remote sources can send unexpected
  * input, and one service that fails to translate must not affect the others or crash the process.
  */
 export function attempt<Result>(make: () => Result, otherwise: (why: string) => Result): Result {

@@ -9,7 +9,7 @@ import type { Oddity } from "./endpoint.ts";
 import { outlierOf } from "./load_balancing.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
 
-/** Returns a finding for each unsupported setting in the policy. `of` names the DestinationRule. */
+/** Returns a finding for each unsupported setting in a DestinationRule policy. */
 export function unservedOddities(
   policy: ClusterPolicy,
   service: Service,

@@ -106,7 +106,7 @@ export class HostRuleIndex<Content> {
   /**
    * Returns the distinct objects that apply to a service, in order of precedence. They are ranked
    * by distance and by host specificity (exact host, then longest wildcard), in the order that
-   * `nearerFirst` sets. As in Istio, the oldest object wins ties.
+   * `distanceFirst` sets. As in Istio, the oldest object wins ties.
    */
   of({ hosts, namespace }: Pick<Service, "hosts" | "namespace">): readonly Ruling<Content>[] {
     if (this.#byHost.size === 0) return [];

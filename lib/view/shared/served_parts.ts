@@ -59,7 +59,7 @@ export function endpointsWith(
 
 /**
  * Returns a finding for each unsupported rule feature, and one that lists the overridden rules.
- * `own` lists the features that only this kind of client lacks, and `whom` is its display name.
+ * `own` lists the features that only this kind of client lacks, and `clientName` names that kind.
  */
 export function unservedFindings(
   { key, traffic }: ServedService,
