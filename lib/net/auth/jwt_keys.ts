@@ -1,6 +1,6 @@
 /**
- * JWTs (RFC 7519), verified against the keys in a file that may be replaced at any time. Nothing is
- * ever fetched, whatever a token's header says.
+ * Verifies JWTs (RFC 7519) against a JWKS file that may be replaced at any time. Keys are never
+ * fetched, even if a token's header names a URL.
  *
  * @module
  */
@@ -9,34 +9,37 @@ import type { Bearer, Denial, JwtSettings } from "../../model/access.ts";
 import { ContentWatch } from "../../base/content_watch.ts";
 import { readSmallFile } from "../../base/small_file.ts";
 
-/** How keys are watched. No callback may throw. */
+/** The callbacks must not throw. */
 export interface JwtKeysOptions {
-  /** Told when the file becomes unusable, or (undefined) usable again. */
+  /** Called when the file becomes unusable, and with undefined when it is usable again. */
   readonly onProblem: (message: string | undefined) => void;
-  /** Told when other keys count. */
+  /** Called when the set of trusted keys changes. */
   readonly onChange: () => void;
-  /** How often the file is compared. Milliseconds; default 2 s. */
+  /** Poll interval in milliseconds. Default: 2 s. */
   readonly poll?: number;
 }
 
 type KeySet = ReturnType<typeof createLocalJWKSet>;
 
-/** No HMAC: whoever can read the keys must not be able to sign (RFC 8725, section 2.1). */
+/** Excludes HMAC, so that reading the keys is not enough to sign (RFC 8725, section 2.1). */
 const ALGORITHMS = [
   ...["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"],
   ...["ES256", "ES384", "ES512", "EdDSA", "Ed25519"],
 ];
 
-/** How far the issuer's clock may be from ours. Seconds. */
+/** Allowed clock skew of the issuer, in seconds. */
 const SKEW = 60;
 
-/** The largest file. Bytes. */
+/** Maximum size of the JWKS file, in bytes. */
 const LARGEST = 256 * 1024;
 
-/** Looks in a row after which a missing or empty file takes its keys with it: a replacement may take a moment. */
+/**
+ * Consecutive polls after which a missing or empty file revokes its keys. Replacing a file may take
+ * a moment.
+ */
 const LOOKS_GONE = 2;
 
-/** Verifies the JWTs of one issuer. Disposing it ends watching. */
+/** Verifies the JWTs of one issuer. Disposing it stops watching the file. */
 export class JwtKeys implements AsyncDisposable {
   readonly #settings: JwtSettings;
   readonly #options: JwtKeysOptions;
@@ -51,16 +54,20 @@ export class JwtKeys implements AsyncDisposable {
     this.#watch = new ContentWatch({ poll: options.poll ?? 2000, look: () => this.#look() });
   }
 
-  /** Reads the file, whose path is absolute, and watches it. Until it can be used no JWT counts. */
+  /**
+   * Reads and watches the JWKS file (an absolute path). All JWTs are rejected until it is usable.
+   */
   static async open(settings: JwtSettings, options: JwtKeysOptions): Promise<JwtKeys> {
     const keys = new JwtKeys(settings, options);
     await keys.#watch.look();
     return keys;
   }
 
-  /** Whom a token proves at `now` (milliseconds since the epoch). A denial repeats nothing of it. */
+  /**
+   * Authenticates a token at `now` (milliseconds since the epoch). A denial never quotes the token.
+   */
   async verify(token: string, now: number): Promise<Bearer | Denial> {
-    if (this.#inUse === undefined) return denial("cannot be verified: there are no keys here now");
+    if (this.#inUse === undefined) return denial("cannot be verified: no keys are loaded");
     const { issuer, audience } = this.#settings;
     try {
       const { sub } = await verifyByAny(token, this.#inUse.keys, {
@@ -87,20 +94,25 @@ export class JwtKeys implements AsyncDisposable {
     this.#gone = (file.ok ? file.text.trim() === "" : file.missing) ? this.#gone + 1 : 0;
     if (this.#gone >= LOOKS_GONE) this.#inUse = undefined;
     const fault = file.ok ? this.#take(file.text) : file.reason;
-    const effect = this.#inUse === undefined ? "no JWT counts" : "the last good keys stay in use";
+    const effect = this.#inUse === undefined
+      ? "all JWTs are rejected"
+      : "the last good keys stay in use";
     const problem = fault && `the JWKS file ${jwks} ${fault}; ${effect}`;
     if (problem !== this.#problem) this.#options.onProblem(this.#problem = problem);
     if (this.#inUse !== before) this.#options.onChange();
   }
 
-  /** Gives what is wrong with the text, if anything is; not in the parser's words, which quote it. */
+  /**
+   * Loads the keys, or returns why they are invalid. Parser errors are hidden because they quote
+   * the file.
+   */
   #take(text: string): string | undefined {
     if (text === this.#inUse?.text) return undefined;
     try {
       const set = JSON.parse(text);
       const keys = createLocalJWKSet(set);
       if (set.keys.some((key: object) => "d" in key || "k" in key)) {
-        return "holds a private or shared key, and must hold public keys alone";
+        return "contains a private or symmetric key, but only public keys are allowed";
       }
       this.#inUse = { text, keys };
       return undefined;
@@ -110,7 +122,7 @@ export class JwtKeys implements AsyncDisposable {
   }
 }
 
-/** A token without `kid` may be signed by any key of its type. */
+/** Tries every matching key, because a token without `kid` may be signed by any key of its type. */
 async function verifyByAny(
   token: string,
   keys: KeySet,
@@ -138,12 +150,12 @@ function faultOf(error: unknown): string {
     return error.claim === "nbf" ? "is not valid yet" : `has the wrong \`${error.claim}\``;
   }
   if (error instanceof errors.JOSEAlgNotAllowed) {
-    return `must be signed by one of ${ALGORITHMS.join(", ")}`;
+    return `must be signed with one of ${ALGORITHMS.join(", ")}`;
   }
   if (error instanceof errors.JWSInvalid || error instanceof errors.JWTInvalid) {
     return "is malformed";
   }
-  return "is not signed by a key that is trusted here";
+  return "is not signed by a trusted key";
 }
 
 function denial(fault: string): Denial {

@@ -1,5 +1,5 @@
 /**
- * The bearer tokens that one port knows: those in files, and JWTs.
+ * Authenticates the bearer tokens of one port: static tokens from files, and JWTs.
  *
  * @module
  */
@@ -19,33 +19,33 @@ import { JwtKeys } from "./jwt_keys.ts";
 import { TokenIndex } from "./token_index.ts";
 import { SourceTokens } from "./source_tokens.ts";
 
-/** The setting that names a file, below its port. */
+/** The path of a setting that names a file, relative to the port's settings. */
 export type KeySetting = readonly ["tokens", string] | readonly ["jwt", "jwks"];
 
-/** What a keyring works with. No callback may throw. */
+/** The callbacks must not throw. */
 export interface KeyringOptions {
-  /** Folder that relative paths start from. Absolute. */
+  /** Absolute base directory for relative paths. */
   readonly folder: string;
-  /** Told when a file becomes unusable, or (undefined) usable again. */
+  /** Called when a file becomes unusable, and with undefined when it is usable again. */
   readonly onProblem: (setting: KeySetting, message: string | undefined) => void;
-  /** Told when other tokens count. */
+  /** Called when the set of accepted tokens changes. */
   readonly onChange?: () => void;
 }
 
-/** What a caller shows. */
+/** The credentials that a caller presents. */
 export interface Credentials {
-  /** Of its verified certificate. */
+  /** The names in the caller's verified certificate. */
   readonly identity: PeerIdentity | undefined;
-  /** The header of this name. */
+  /** The value of the `authorization` header. */
   readonly authorization: string | undefined;
 }
 
 const UNKNOWN: Denial = {
   code: "UNAUTHENTICATED",
-  message: "this token is not known here; it may have been replaced or withdrawn",
+  message: "unknown token; it may have been replaced or revoked",
 };
 
-/** Knows whom tokens prove. Disposing it ends watching. */
+/** Maps bearer tokens to identities. Disposing it stops watching the files. */
 export class Keyring implements AsyncDisposable {
   readonly #options: KeyringOptions;
   #settings: BearerSettings = {};
@@ -58,18 +58,23 @@ export class Keyring implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** The tokens in files, as they are now. */
+  /** The current static tokens. */
   get tokens(): TokenIndex {
     return this.#tokens?.current ?? new TokenIndex([]);
   }
 
-  /** Goes by these files from now on; resolves when they are read. One that cannot be used proves nobody. */
+  /**
+   * Switches to these files and resolves once they are read. An unusable file authenticates no
+   * caller.
+   */
   configure(settings: BearerSettings): Promise<void> {
     if (!this.#closed) this.#reading = this.#reading.then(() => this.#read(settings));
     return this.#reading;
   }
 
-  /** Whom the header proves; undefined where it bears no token, or this port looks at none. */
+  /**
+   * Authenticates the header. Returns undefined if it has no bearer token or the port uses none.
+   */
   async identify(authorization: string | undefined): Promise<Bearer | Denial | undefined> {
     await this.#reading;
     const token = bearerToken(authorization);
@@ -80,7 +85,10 @@ export class Keyring implements AsyncDisposable {
     return await this.#jwts.verify(token, Date.now());
   }
 
-  /** Decides on a caller. A bad token is refused even beside a good certificate, lest its holder silently get less. */
+  /**
+   * Authorizes a caller. An invalid token is rejected even with a valid certificate, so that the
+   * caller does not silently get fewer permissions.
+   */
   async decide(access: Access, { identity, authorization }: Credentials): Promise<Grant | Denial> {
     const bearer = await this.identify(authorization);
     if (bearer !== undefined && "code" in bearer) return bearer;

@@ -1,5 +1,5 @@
 /**
- * The tokens by which sources and other callers are known, out of files that may change at any time.
+ * Loads the static tokens of sources and other callers from files that may change at any time.
  *
  * @module
  */
@@ -9,27 +9,32 @@ import { readSmallFile } from "../../base/small_file.ts";
 import { readAcceptedTokens } from "../../base/token_file.ts";
 import { TokenIndex } from "./token_index.ts";
 
-/** How often the files are compared. Milliseconds. */
+/** Default poll interval in milliseconds. */
 const POLL = 2000;
 
-/** Told when a source's file becomes unusable, or (undefined) usable again. Must not throw. */
+/**
+ * Called when a source's token file becomes unusable, and with undefined when it is usable again.
+ * Must not throw.
+ */
 export type TokenProblem = (source: string, message: string | undefined) => void;
 
-/** Looks in a row after which a file that is missing or empty takes its token with it: a replacement may take a moment. */
+/**
+ * Consecutive polls after which a missing or empty file revokes its tokens. Replacing a file may
+ * take a moment.
+ */
 const LOOKS_GONE = 2;
 
-/** How files are watched. */
 export interface SourceTokensOptions {
-  /** How often the files are compared. Milliseconds; default 2000. */
+  /** Poll interval in milliseconds. Default: 2000. */
   readonly poll?: number;
 }
 
-/** Tokens by name of the source. Disposing it ends watching. */
+/** The tokens of each source. Disposing it stops watching the files. */
 export class SourceTokens implements AsyncDisposable {
   readonly #paths: ReadonlyMap<string, string>;
   readonly #onProblem: TokenProblem;
   readonly #problems = new Map<string, string>();
-  /** How often in a row a source's file was missing or empty. */
+  /** Consecutive polls in which each source's file was missing or empty. */
   readonly #gone = new Map<string, number>();
   #tokens: ReadonlyMap<string, readonly string[]> = new Map();
   #index = new TokenIndex([]);
@@ -42,8 +47,8 @@ export class SourceTokens implements AsyncDisposable {
   }
 
   /**
-   * Reads the files (absolute paths, by name of the source). One that cannot be used keeps its source
-   * out, and is said; it does not keep the others out.
+   * Reads the files (absolute paths, keyed by source name). An unusable file is reported and locks
+   * out only its own source.
    */
   static async open(
     paths: ReadonlyMap<string, string>,
@@ -57,14 +62,14 @@ export class SourceTokens implements AsyncDisposable {
   }
 
   /**
-   * The tokens as they are now. Of a file that cannot be read any more it is the last good one; of one
-   * that stays missing or empty it is none, since that is how a token is withdrawn.
+   * The current tokens. A file that becomes unreadable keeps its last good tokens. A file that
+   * stays missing or empty has none, because that is how a token is revoked.
    */
   get current(): TokenIndex {
     return this.#index;
   }
 
-  /** Calls back whenever a token has changed. Set once; must not throw. */
+  /** Sets the only callback for token changes. It must not throw. */
   onChange(changed: () => void): void {
     this.#changed = changed;
   }
@@ -98,7 +103,7 @@ export class SourceTokens implements AsyncDisposable {
 
   #problemOf({ source, problem }: Read): string | undefined {
     if (problem === undefined || !this.#isGone(source)) return problem;
-    return `${problem}: nobody comes in as this source`;
+    return `${problem}: no caller can authenticate as this source`;
   }
 
   #isGone(source: string): boolean {
@@ -126,7 +131,7 @@ interface Read {
   readonly source: string;
   readonly tokens?: readonly string[];
   readonly problem?: string;
-  /** Whether the file is missing or empty, rather than wrong or out of reach. */
+  /** Whether the file is missing or empty, as opposed to invalid or unreadable. */
   readonly gone: boolean;
 }
 
@@ -144,9 +149,9 @@ async function isGone(path: string): Promise<boolean> {
   return file.ok ? file.text.trim() === "" : file.missing;
 }
 
-/** A file of more white space than this is no empty one. Bytes. */
+/** A larger file does not count as empty, even if it holds only whitespace. In bytes. */
 const LARGEST_BLANK = 8192;
 
 function sameToken(first: string, second: string): string {
-  return `the sources ${first} and ${second} have the same token; it counts as ${first}'s`;
+  return `sources ${first} and ${second} have the same token; it authenticates as ${first}`;
 }

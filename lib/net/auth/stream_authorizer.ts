@@ -1,5 +1,5 @@
 /**
- * Decides on each stream of a server before any service sees it, and again for as long as it lives.
+ * Authorizes each stream before a service sees it, and rechecks it for as long as it is open.
  *
  * @module
  */
@@ -8,25 +8,27 @@ import type { Clock } from "../../base/clock.ts";
 import { inBatches } from "../../base/slices.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 
-/** How often what is open is checked again, since credentials expire. Milliseconds: 5 minutes. */
+/** Interval for rechecking streams and connections, because credentials expire. In milliseconds. */
 export const RECHECK_EVERY = 300_000;
 
-/** Streams or connections that are checked before others get a turn. */
+/** Number of streams or connections to recheck before yielding to the event loop. */
 export const RECHECKS_AT_ONCE = 64;
 
-/** Probes of Kubernetes and of load balancers bear no token. */
+/** Health checks are exempt, because Kubernetes and load balancer probes send no token. */
 const HEALTH = "/grpc.health.v1.Health/";
 
-/** What a warden works with. */
 export interface WardenOptions {
-  /** Decides by the rules and credentials of this moment. Where it rejects, the stream ends. */
+  /** Authorizes a stream under the current rules and credentials. A rejection ends the stream. */
   readonly decide: (stream: PushStream) => Promise<Grant | Denial>;
-  /** Told of each stream that is turned away or put out. Must not throw. */
+  /** Called for each stream that is denied or loses access. Must not throw. */
   readonly denied: (stream: PushStream, message: string) => void;
   readonly clock: Clock;
 }
 
-/** Keeps out, and puts out, who does not belong. Disposing it ends the checking, and no stream. */
+/**
+ * Authorizes new streams and closes those that lose access. Disposing it stops the rechecks and
+ * leaves the streams open.
+ */
 export class StreamAuthorizer implements Disposable {
   readonly #options: WardenOptions;
   readonly #live = new Map<PushStream, Grant>();
@@ -39,11 +41,13 @@ export class StreamAuthorizer implements Disposable {
     void this.#patrol();
   }
 
-  /** For `PushServerOptions.admit`: the stream's grant, or undefined where it is over. */
+  /**
+   * Implements `PushServerOptions.admit`. Returns the grant, or undefined if the stream has ended.
+   */
   readonly admit = async (stream: PushStream): Promise<Grant | undefined> => {
     if (stream.path.startsWith(HEALTH)) return {};
     let changes, grant;
-    do { // what was decided by outdated rules would else stand until the next round
+    do { // a decision under outdated rules would otherwise last until the next recheck
       changes = this.#changes;
       grant = await this.#check(stream);
       if (grant === undefined || stream.signal.aborted) return undefined;
@@ -53,7 +57,7 @@ export class StreamAuthorizer implements Disposable {
     return grant;
   };
 
-  /** Rules or credentials have changed: every stream is checked again. */
+  /** Rechecks every stream. Call it when rules or credentials change. */
   changed(): void {
     this.#changes++;
     this.#pause.abort();
@@ -77,11 +81,14 @@ export class StreamAuthorizer implements Disposable {
     }
   }
 
-  /** A stream has one set of rights for life: what it holds back or keeps in transition was made under them. */
+  /**
+   * Ends a stream whose permissions changed, because its withheld and transitional state was built
+   * under the old ones.
+   */
   async #recheck(stream: PushStream, before: Grant): Promise<void> {
     const now = await this.#check(stream);
     if (now === undefined || rightsKey(now.rule) === rightsKey(before.rule)) return;
-    stream.end({ code: "UNAVAILABLE", message: "what you may read has changed; ask again" });
+    stream.end({ code: "UNAVAILABLE", message: "your permissions have changed; reconnect" });
   }
 
   async #check(stream: PushStream): Promise<Grant | undefined> {
@@ -94,5 +101,5 @@ export class StreamAuthorizer implements Disposable {
   }
 }
 
-/** The error's own words might quote a token. */
+/** Omits the error's message, which might quote a token. */
 const UNDECIDED = { code: "INTERNAL", message: "the credentials could not be checked" } as const;

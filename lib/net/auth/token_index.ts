@@ -1,19 +1,19 @@
 /**
- * The tokens of sources, looked up by what they hash to: each stream costs one hash, however many tokens
- * there are, and how long that takes tells nothing of any of them.
+ * Looks up tokens by their hash. A lookup costs one hash regardless of the number of tokens, and
+ * its timing reveals nothing about them.
  *
  * @module
  */
 import { createHash } from "node:crypto";
 
-/** Whose token is which. Immutable. */
+/** An immutable map from token to source name. */
 export class TokenIndex {
   readonly #owners = new Map<string, string>();
   readonly #names: ReadonlySet<string>;
 
   /**
-   * `tokens`: by name of the source; of two with one token it is the first's, and an empty one is
-   * nobody's. `names`: more names that are those of tokens, though none is known.
+   * `tokens` holds [source name, token] pairs. A duplicate token belongs to the first source, and
+   * an empty token is ignored. `names` adds sources whose token is configured but unavailable.
    */
   constructor(tokens: Iterable<readonly [string, string]>, names: Iterable<string> = []) {
     const all = [...tokens];
@@ -24,17 +24,17 @@ export class TokenIndex {
     }
   }
 
-  /** Whether there are no names at all, so that no token is asked after. */
+  /** Whether no token names are configured, in which case no token is required. */
   get isEmpty(): boolean {
     return this.#names.size === 0;
   }
 
-  /** Whether this is the name of a token, be it known or not. */
+  /** Whether a token with this name is configured, even if its value is unavailable. */
   has(name: string): boolean {
     return this.#names.has(name);
   }
 
-  /** Whose token it is. */
+  /** Returns the name of the source that owns the token. */
   ownerOf(token: string): string | undefined {
     return this.#owners.get(digest(token));
   }

@@ -1,6 +1,6 @@
 /**
- * The IP addresses of DNS names, for clients that cannot look names up: looked up again and again, so
- * that views follow where names move.
+ * Resolves DNS names for clients that cannot resolve them. Names are refreshed periodically, so
+ * that client views follow address changes.
  *
  * @module
  */
@@ -10,88 +10,91 @@ import { errorMessage } from "../../base/error_message.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 
-/** What an address book works with. */
 export interface DnsCacheOptions {
-  /** Looks one name up; rejects where it has no address. May hang. */
+  /** Resolves one name. Rejects if it has no address. May hang. */
   readonly resolve: (host: string) => Promise<readonly string[]>;
   readonly clock: Clock;
-  /** Between 0 and 1, at each call another. */
+  /** Returns a random number between 0 and 1. */
   readonly random: () => number;
-  /** The addresses of these names are others than before. Called once for all that changed together; must not throw. */
+  /** Called once for each batch of names whose addresses changed. Must not throw. */
   readonly onChange: (names: readonly string[]) => void;
-  /** A look-up gave nothing, the first since the name was wanted or since one gave something. Must not throw. */
+  /** Called on the first of a name's consecutive lookup failures. Must not throw. */
   readonly onFailure?: (host: string) => void;
   /**
-   * Names are not {@link DnsCache.pending} any more, of which none has addresses that
-   * `onChange` told of just now. Must not throw.
+   * Called instead of `onChange` when names stop being {@link DnsCache.pending} but no addresses
+   * changed. Must not throw.
    */
   readonly onTried?: () => void;
-  /** Names that are looked up. Default: 10,000. */
+  /** Maximum number of names. Default: 10,000. */
   readonly most?: number;
 }
 
-/** How a name fares. */
+/** The resolution state of a name. */
 export interface NameStatus {
   readonly addresses?: readonly string[];
-  /** Why the last look-up gave nothing; absent: it gave the addresses. */
+  /** Why the last lookup failed. Absent if it succeeded. */
   readonly failure?: string;
 }
 
-/** How often a name is looked up. Milliseconds; a tenth more or less. */
+/** Refresh interval in milliseconds. A jitter of ±10% is applied. */
 const EVERY = 30_000;
 
-/** How soon a name is looked up again that was not found. */
+/** Retry delays after a failed lookup. */
 const AFTER_FAILURE: Backoff = { first: 1000, most: EVERY };
 
-/** Changes that come this close are told together, and names due this close are looked for together. Milliseconds. */
+/** Window for batching change notifications and due lookups, in milliseconds. */
 const TOGETHER = 250;
 
-/** Look-ups at once: whoever else looks names up is to have a turn. */
+/** Maximum concurrent lookups. Leaves capacity for other users of the resolver. */
 const AT_ONCE = 8;
 
-/** A look-up that takes longer hangs. Milliseconds. */
+/** A lookup that takes longer counts as hung. In milliseconds. */
 const HANGS_AFTER = 2000;
 
-/** Look-ups that may hang beside those at once, so that a few names hold up no others. */
+/**
+ * Hung lookups allowed on top of the concurrency limit, so that a few names cannot block the rest.
+ */
 const MOST_HANGING = 64;
 
-/** Addresses kept of one name. */
+/** Maximum addresses kept per name. */
 const MOST_ADDRESSES = 256;
 
-/** A first look-up that takes longer counts as one that gave nothing, until it gives something. Milliseconds. */
+/**
+ * A name stops being pending if its first lookup takes longer. A late result is still used. In
+ * milliseconds.
+ */
 const FIRST_TRY = 5000;
 
-/** A name that is wanted. */
 interface Entry {
   readonly host: string;
-  /** Since when. Milliseconds of the clock. */
+  /** When the name was added, in milliseconds on `clock`. */
   readonly since: number;
-  /** Whether something came of a look-up, or the first one took too long. */
+  /** Whether a lookup has finished or the first one timed out. */
   tried: boolean;
-  /** When to look it up next. Milliseconds of the clock; Infinity once it waits for its turn, or is looked up. */
+  /** When the next lookup is due, in milliseconds on `clock`. Infinity while queued or running. */
   due: number;
   addresses?: readonly string[];
-  /** Look-ups in a row that gave nothing. */
+  /** Number of consecutive failed lookups. */
   failures: number;
   failure?: string;
 }
 
 /**
- * Looks up the names that are wanted. A name that is not found any more keeps its last addresses: a
- * resolver that fails must not take endpoints away. Disposing it looks nothing up any more.
+ * Keeps a set of names resolved. A name that stops resolving keeps its last addresses, because a
+ * resolver outage must not remove endpoints. Disposing it stops the lookups.
  */
 export class DnsCache implements Addresses, AsyncDisposable {
   readonly #options: DnsCacheOptions;
   readonly #entries = new Map<string, Entry>();
-  /** Those that are due, in their order. */
+  /** Entries that are due, oldest first. */
   readonly #waiting = new Set<Entry>();
-  /** Those that are being looked up, and since when. */
+  /** Running lookups and their start times. */
   readonly #looking = new Map<Entry, number>();
-  /** Names whose change nobody was told of yet. */
+  /** Names whose change has not been reported yet. */
   readonly #changed = new Set<string>();
-  /** Those not tried yet. */
+  /** Entries that await their first result. */
   readonly #pending = new Set<Entry>();
-  /** Whether some were tried of which nobody was told yet. */
+  /** Whether an entry has stopped being pending since the last notification. */
   #tried = false;
   readonly #over = new AbortController();
   readonly #loop: Promise<void>;
@@ -106,12 +109,12 @@ export class DnsCache implements Addresses, AsyncDisposable {
     return this.#entries.get(host)?.addresses;
   }
 
-  /** Whether nothing came of looking the name up so far; no longer than 5 s. */
+  /** Whether the name awaits its first result. This lasts at most 5 s. */
   pending(host: string): boolean {
     return this.#entries.get(host)?.tried === false;
   }
 
-  /** How a name fares; undefined where it is not looked up. */
+  /** Returns the state of a name, or undefined if it is not tracked. */
   status(host: string): NameStatus | undefined {
     const entry = this.#entries.get(host);
     if (entry === undefined) return undefined;
@@ -122,7 +125,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
     };
   }
 
-  /** Names of which the last look-up gave nothing, and how each fares; in the order of names. */
+  /** Returns the names whose last lookup failed, with their state, sorted by name. */
   failing(): (readonly [host: string, status: NameStatus])[] {
     const failing = [...this.#entries.values()].filter(({ failure }) => failure !== undefined);
     return failing.map(({ host }) => [host, this.status(host)!] as const)
@@ -130,8 +133,8 @@ export class DnsCache implements Addresses, AsyncDisposable {
   }
 
   /**
-   * Looks up these names from here on and forgets all others. Of more than `most` those known stay, and
-   * of the others the first are taken; gives the number of names that are left out.
+   * Replaces the set of tracked names and returns how many exceed the limit. Names that are already
+   * tracked take precedence, followed by new names in the given order.
    */
   want(names: Iterable<string>): number {
     const { most = 10_000, clock } = this.#options;
@@ -180,7 +183,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
     }
   }
 
-  /** Waits no longer for names whose first look-up takes too long; they come in the order of time. */
+  /** Stops waiting for names whose first lookup has timed out. `#pending` is ordered by age. */
   #hurry(): void {
     const until = this.#options.clock.now() - FIRST_TRY;
     for (const entry of this.#pending) {
@@ -189,7 +192,6 @@ export class DnsCache implements Addresses, AsyncDisposable {
     }
   }
 
-  /** Something came of the name. */
   #took(entry: Entry): void {
     if (entry.tried) return;
     entry.tried = true;
@@ -197,7 +199,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
     this.#tried = true;
   }
 
-  /** Queues the names that are due; gives the time at which the next will be. */
+  /** Queues the names that are due and returns when the next one is due. */
   #collect(): number {
     const now = this.#options.clock.now();
     const due: Entry[] = [];
@@ -234,7 +236,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
     let failure: string | undefined;
     try {
       found = usable(await this.#options.resolve(entry.host));
-      if (found.length === 0) failure = "no address is behind that name";
+      if (found.length === 0) failure = "the name resolves to no address";
     } catch (error) {
       failure = errorMessage(error);
     }
@@ -261,7 +263,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
     this.#changed.add(entry.host);
   }
 
-  /** Tells of what changed, unless nobody wants to hear any more. */
+  /** Reports the batched changes, unless the cache is disposed. */
   #tell(): void {
     if (this.#over.signal.aborted) return;
     const names = [...this.#changed];
@@ -273,7 +275,10 @@ export class DnsCache implements Addresses, AsyncDisposable {
   }
 }
 
-/** Addresses that anyone can dial, sorted, each once; those of one link alone cannot be. */
+/**
+ * Returns the valid addresses, sorted and deduplicated. Drops those with a zone (link-local), which
+ * other hosts cannot dial.
+ */
 function usable(addresses: readonly string[]): readonly string[] {
   const dialled = addresses.filter((one) => isIP(one) !== 0 && !one.includes("%"));
   return [...new Set(dialled)].sort().slice(0, MOST_ADDRESSES);

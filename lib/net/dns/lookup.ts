@@ -1,15 +1,16 @@
 /**
- * Looking a name up again and again, where a look-up may hang: the system's cannot be called off.
+ * Repeated DNS lookups of one name, with a timeout. A system lookup may hang and cannot be
+ * cancelled.
  *
  * @module
  */
 import type { Clock } from "../../base/clock.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
-/** How long a look-up is waited for. Milliseconds. */
+/** Lookup timeout in milliseconds. */
 const DEADLINE = 10_000;
 
-/** Looks one name up. Of look-ups that hang there is at most one. */
+/** Resolves one name, with at most one lookup in flight. */
 export class NameLookUp {
   readonly #resolve: () => Promise<readonly string[]>;
   readonly #clock: Clock;
@@ -21,19 +22,19 @@ export class NameLookUp {
   }
 
   /**
-   * The addresses, each once. Rejects where there are none, where none come in time (what comes later
-   * is the next one's answer), or with the signal's reason.
+   * Returns the distinct addresses. Rejects if there are none, on timeout, or with the signal's
+   * reason. After a timeout, the next call waits for the same lookup if it is still running.
    */
   async find(signal: AbortSignal): Promise<readonly string[]> {
     const pending = this.#pending ??= this.#start();
     const waiting = new AbortController();
     const late = this.#clock.sleep(DEADLINE, AbortSignal.any([signal, waiting.signal])).then(() => {
-      throw new Error(`nothing looked up within ${DEADLINE / 1000} s`);
+      throw new Error(`DNS lookup timed out after ${DEADLINE / 1000} s`);
     });
-    late.catch(() => {}); // once the answer came nobody waits for it
+    late.catch(() => {}); // no longer awaited once the lookup finishes
     try {
       const found = await untilAborted(Promise.race([pending, late]), signal);
-      if (found.length === 0) throw new Error("no address is behind that name");
+      if (found.length === 0) throw new Error("the name resolves to no address");
       return [...new Set(found)];
     } finally {
       waiting.abort();

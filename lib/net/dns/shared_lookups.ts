@@ -1,7 +1,7 @@
 /**
- * Looking names up for the whole process. The system's look-up cannot be called off and takes a thread
- * of the few that files and listening need too: so only a few run at once, and names that hang leave
- * room for those that answer.
+ * Limits the DNS lookups of the whole process. A system lookup cannot be cancelled, and it occupies
+ * one of the few threads that file I/O and listening also need. Only a few run at once, and names
+ * that hang leave capacity for names that resolve.
  *
  * @module
  */
@@ -10,50 +10,50 @@ import { isIP } from "node:net";
 import { type Clock, monotonicClock } from "../../base/clock.ts";
 
 /**
- * How many look-ups may run, the new one included, for one of a name that answered last time, of a name
- * not known yet, of a name that hung last time or whose neighbours do. The runtime has 32 threads for
- * all that blocks.
+ * Maximum running lookups, including the new one, by the history of the name to start. `hung` also
+ * covers new names in a domain where another name hung. The runtime has 32 threads for all blocking
+ * work.
  */
 const MOST = { answered: 8, unknown: 6, hung: 4 } as const;
 
-/** The kinds of names, in the order in which they come. */
+/** Scheduling priority, highest first. */
 const ORDER = ["answered", "unknown", "hung"] as const;
 
-/** A look-up that takes longer hangs. Milliseconds. */
+/** A lookup that takes longer counts as hung. In milliseconds. */
 const HANGS_AFTER = 2000;
 
-/** Of so many names, and of so many domains, it is known how they went. */
+/** Maximum number of names, and of domains, whose history is kept. */
 const MOST_KNOWN = 4096;
 
-/** How a name went last time. */
+/** The outcome of a name's last lookup. */
 type Past = keyof typeof MOST;
 
-/** A look-up that waits for its turn, or runs. */
+/** A queued or running lookup. */
 interface LookUp {
   readonly host: string;
   readonly found: PromiseWithResolvers<readonly string[]>;
 }
 
-/** Looks names up, a few at a time. Of each name there is at most one look-up, whoever asks. */
+/** Resolves names a few at a time. Concurrent callers share one lookup per name. */
 export class SharedLookUps {
   readonly #resolve: (host: string) => Promise<readonly string[]>;
   readonly #clock: Pick<Clock, "now">;
   readonly #past = new Map<string, Past>();
-  /** Domains in which a name hung, and none answered since. */
+  /** Domains in which a name hung and none has answered since. */
   readonly #silent = new Map<string, true>();
   readonly #asked = new Map<string, LookUp>();
   readonly #waiting = new Set<LookUp>();
   #running = 0;
 
-  /** `resolve` looks one name up and may hang. */
+  /** `resolve` resolves one name and may hang. */
   constructor(resolve: (host: string) => Promise<readonly string[]>, clock: Pick<Clock, "now">) {
     this.#resolve = resolve;
     this.#clock = clock;
   }
 
   /**
-   * The addresses behind a name, or the IP address itself. Rejects where there are none; may take as
-   * long as the system does, and as it takes until it is this name's turn.
+   * Returns the addresses of a name, or an IP address as is. Rejects if there are none. Neither the
+   * wait in the queue nor the system lookup has a timeout.
    */
   find(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return Promise.resolve([host]);
@@ -69,7 +69,7 @@ export class SharedLookUps {
   #startNext(): void {
     for (const past of ORDER) {
       for (const lookUp of this.#waiting) {
-        if (this.#running >= MOST[past]) return; // those that come after may do no more
+        if (this.#running >= MOST[past]) return; // later classes have lower limits
         if (this.#pastOf(lookUp.host) !== past) continue;
         this.#waiting.delete(lookUp);
         void this.#run(lookUp);
@@ -102,12 +102,12 @@ export class SharedLookUps {
   }
 }
 
-/** What a name is in; a name without a dot is in a domain of its own. */
+/** Returns the parent domain. A name without a dot is its own domain. */
 function domainOf(host: string): string {
   return host.slice(host.indexOf(".") + 1);
 }
 
-/** Puts it last; the first is forgotten where there are too many. */
+/** Stores an entry as the newest, and evicts the oldest if the map is full. */
 function remember<T>(known: Map<string, T>, key: string, value: T): void {
   known.delete(key);
   known.set(key, value);
@@ -116,7 +116,7 @@ function remember<T>(known: Map<string, T>, key: string, value: T): void {
   known.delete(oldest!);
 }
 
-/** The look-ups of this process, with the system's resolver: the threads they take are the process's. */
+/** The process-wide instance for the system resolver, whose threads the whole process shares. */
 export const systemLookUps: SharedLookUps = new SharedLookUps(
   async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
   monotonicClock,

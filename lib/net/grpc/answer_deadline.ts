@@ -1,5 +1,5 @@
 /**
- * A deadline for a peer's answer that does not expire in the middle of a transfer.
+ * A deadline for a peer's response that does not expire in the middle of a transfer.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { Clock } from "../../base/clock.ts";
 import { DEFAULT_MAX_FRAME_SIZE } from "../http2/frames.ts";
 import type { Traffic } from "../http2/traffic.ts";
 
-/** How often an extended deadline is checked. Milliseconds. */
+/** Poll interval once the deadline is extended, in milliseconds. */
 const POLL = 1000;
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Streams on which each request is answered with one response, in order.
+ * Handles streams on which each request gets one response, in order.
  *
  * @module
  */
@@ -7,19 +7,24 @@ import { type StreamHandler, tooLarge } from "./one_request.ts";
 import type { EndStatus, PushStream } from "./push_stream.ts";
 import type { Attachment, Sender } from "./sender.ts";
 
-/** How requests are answered. */
 export interface AnsweringOptions {
-  /** Answers go with all else that the process sends, in turn and within its budget. */
+  /** Schedules the responses along with all other writes of the process, within its budget. */
   readonly sender: Sender;
-  /** Answers a request, or says how the stream is to end. Called when the answer can be written. */
+  /**
+   * Returns the response, or a status that ends the stream. Called when the response can be
+   * written.
+   */
   readonly answer: (request: Uint8Array, stream: PushStream) => Uint8Array | EndStatus;
-  /** The largest request. Bytes. */
+  /** Maximum request size in bytes. */
   readonly largest: number;
-  /** Requests that may wait for their answers. Default: 100. */
+  /** Maximum number of unanswered requests. Default: 100. */
   readonly most?: number;
 }
 
-/** Handles one stream. Once the peer has closed its side, what it asked is answered and the stream ends. */
+/**
+ * Returns a handler for one stream. After a half-close, it answers the queued requests and ends the
+ * stream.
+ */
 export function answering(options: AnsweringOptions): StreamHandler {
   const { sender, answer, largest, most = 100 } = options;
   const waiting: Uint8Array[] = [];
@@ -60,6 +65,6 @@ export function answering(options: AnsweringOptions): StreamHandler {
 function tooMany(most: number): EndStatus {
   return {
     code: "RESOURCE_EXHAUSTED",
-    message: `more than ${most} requests wait on one stream; read the answers to those before`,
+    message: `more than ${most} pending requests on one stream; read the earlier responses first`,
   };
 }

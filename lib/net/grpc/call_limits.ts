@@ -1,6 +1,6 @@
 /**
- * Holds the calls of one connection to `limits`: how many, how fast, how large their headers, and how
- * long until they say something. A message costs two token buckets and no timer.
+ * Enforces `limits` on the calls of one connection: stream count, request rate, header size and
+ * time to the first request. Each message costs two token bucket updates and no timer.
  *
  * @module
  */
@@ -11,32 +11,41 @@ import type { Http2Filter } from "../http2/filter.ts";
 import { type EndStatus, type PushStream, STATUS_CODES } from "./push_stream.ts";
 import { StreamTraffic } from "../http2/traffic.ts";
 
-/** Seconds' worth of requests that may come at once: a client that starts asks for much. */
+/** Burst size, in seconds of the request rate. A client sends many requests at startup. */
 const BURST = 10;
 
-/** How long a connection that asked too fast is not read. Milliseconds. */
+/** How long reading pauses after a connection exceeds the request rate, in milliseconds. */
 const REST = 1000;
 
-/** How long an address is remembered to have asked too fast (milliseconds), and how many are. */
+/** How long a rate-limited address is remembered (milliseconds), and how many addresses are. */
 const [REMEMBERED_FOR, REMEMBERED] = [10_000, 10_000];
 
-/** Requests that a new connection of such an address begins with: enough for an honest neighbour. */
+/**
+ * Initial tokens for a new connection from a rate-limited address. Enough for a well-behaved client
+ * that shares the address.
+ */
 const SMALL_START = 100;
 
-/** A first message that arrives at least this fast may outlast `firstRequest`. Bytes per millisecond. */
+/**
+ * A first message that arrives at least this fast may outlast `firstRequest`. In bytes per
+ * millisecond.
+ */
 const MIN_RATE = 1;
 
-/** How long a peer may take to close its side of a stream that we ended. Milliseconds. */
+/** Time for a peer to close its side of a stream that the server ended, in milliseconds. */
 export const RELEASE_AFTER = 1000;
 
-/** What the connections of one server share. */
+/** State and settings shared by the connections of one server. */
 export interface CallLimitsOptions {
   readonly bounds: Bounds;
-  /** Milliseconds; only differences count. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
-  /** Told of each limit that is reached. Must not throw. */
+  /** Called each time a limit is hit. Must not throw. */
   readonly limited: (limit: LimitName, address: string) => void;
-  /** When each address last asked too fast, oldest first: dialling again is to earn no new burst. */
+  /**
+   * When each address last exceeded the request rate, oldest first. Prevents a client from getting
+   * a new burst by reconnecting.
+   */
   readonly hasty: Map<string, number>;
 }
 
@@ -46,7 +55,7 @@ interface Silent {
   stream?: PushStream;
 }
 
-/** The limits of one connection. They end with its gate. */
+/** The limits of one connection. Its timers stop when the connection closes. */
 export class CallLimits {
   readonly #filter: Http2Filter;
   readonly #address: string;
@@ -76,7 +85,10 @@ export class CallLimits {
     });
   }
 
-  /** Whether a new stream may go on to its method; one that may not has been answered. */
+  /**
+   * Returns whether a new stream may proceed to its handler. If not, it has been sent an error
+   * status.
+   */
   admit(http2: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean {
     clearTimeout(this.#unused);
     const refusal = this.#spend() ?? this.#tooMuch(headers);
@@ -84,7 +96,7 @@ export class CallLimits {
       this.#refuse(http2, refusal);
       return false;
     }
-    if (http2.destroyed) return true; // reset already: no "close" may follow
+    if (http2.destroyed) return true; // already reset, so "close" may never fire
     this.#streams++;
     const id = http2.id!;
     this.#silent.set(http2, { timer: this.#awaitFirst(http2) });
@@ -104,13 +116,13 @@ export class CallLimits {
       : this.#filter.traffic.of(http2.id!);
   }
 
-  /** Names the stream that is to be ended if no message comes. */
+  /** Registers the stream to end if no first message arrives. */
   expect(http2: ServerHttp2Stream, stream: PushStream): void {
     const silent = this.#silent.get(http2);
     if (silent !== undefined) silent.stream = stream;
   }
 
-  /** No first message is waited for any longer. */
+  /** Cancels the deadline for the stream's first message. */
   excuse(http2: ServerHttp2Stream): void {
     const silent = this.#silent.get(http2);
     if (silent === undefined) return;
@@ -118,19 +130,19 @@ export class CallLimits {
     this.#silent.delete(http2);
   }
 
-  /** Counts a message of so many bytes, decompressed; gives how its stream is to end, if it is. */
+  /** Counts a message by its decompressed size. Returns a status if the stream must end. */
   message(http2: ServerHttp2Stream, bytes: number): EndStatus | undefined {
     this.excuse(http2);
     this.#filter.charge(bytes);
     return this.#spend();
   }
 
-  /** The last message does not count as a request. */
+  /** Exempts the last message from the request rate. */
   refund(): void {
     this.#requests.refund();
   }
 
-  /** Tells that this connection reached a limit. */
+  /** Reports that this connection hit a limit. */
   reached(limit: LimitName): void {
     this.#options.limited(limit, this.#address);
   }
@@ -141,8 +153,8 @@ export class CallLimits {
     hasty.delete(this.#address);
     hasty.set(this.#address, now());
     if (hasty.size > REMEMBERED) hasty.delete(hasty.keys().next().value!);
-    this.#filter.rest(REST); // refusing costs time too
-    return exhausted("requests", `more than ${bounds.requests} requests a second`);
+    this.#filter.rest(REST); // rejecting requests also costs CPU time
+    return exhausted("requests", `more than ${bounds.requests} requests per second`);
   }
 
   #tooMuch(headers: IncomingHttpHeaders): Refusal | undefined {
@@ -150,11 +162,11 @@ export class CallLimits {
     if (this.#streams >= bounds.streams) {
       return exhausted("streams", `more than ${bounds.streams} streams on one connection`);
     }
-    // The gate saw them compressed, where one byte can stand for thousands.
+    // The filter saw only the compressed headers, in which one byte can expand to thousands.
     let size = 0;
     for (const name in headers) size += name.length + String(headers[name]).length;
     if (size <= bounds.headers) return undefined;
-    return exhausted("headers", `headers of ${size} bytes; at most ${bounds.headers} are taken`);
+    return exhausted("headers", `headers of ${size} bytes exceed the limit of ${bounds.headers}`);
   }
 
   #late(): Refusal {
@@ -179,7 +191,7 @@ export class CallLimits {
     if (stream !== undefined) return stream.end(this.#late());
     if (http2.destroyed || http2.readableEnded) return;
     this.reached("firstRequest");
-    http2.close(constants.NGHTTP2_CANCEL); // the call is grpc-js's own, and so is its status
+    http2.close(constants.NGHTTP2_CANCEL); // grpc-js owns this call and its status
   }
 
   #refuse(http2: ServerHttp2Stream, { code, message, limit }: Refusal): void {

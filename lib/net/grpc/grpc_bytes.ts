@@ -1,17 +1,19 @@
 /**
- * gRPC's calls as bytes: methods without a codec, metadata and status messages as plain data.
+ * Helpers for using grpc-js with raw bytes and plain objects instead of codecs and `Metadata`.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 import * as grpc from "@grpc/grpc-js";
 
-/** Bytes as grpc-js wants them. Shares memory. */
+/** Wraps bytes in the Buffer that grpc-js requires, without copying. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** A method whose requests and responses are bytes; `streams` on both sides or on none. */
+/**
+ * Defines a method with raw messages: bidirectional streaming if `streams` is set, otherwise unary.
+ */
 export function rawMethod(
   path: string,
   streams: boolean,
@@ -28,7 +30,7 @@ export function rawMethod(
   };
 }
 
-/** Metadata as plain data; binary values (keys in `-bin`) as base64. */
+/** Converts metadata to a plain object. Binary values (keys ending in `-bin`) become base64. */
 export function readMetadata(metadata: grpc.Metadata): Record<string, string[]> {
   const entries = Object.entries(metadata.toJSON());
   return Object.fromEntries(
@@ -39,7 +41,10 @@ export function readMetadata(metadata: grpc.Metadata): Record<string, string[]> 
   );
 }
 
-/** Plain data as metadata; binary values (keys in `-bin`) from base64. Throws where gRPC allows no such key or value. */
+/**
+ * Converts a plain object to metadata. Binary values (keys ending in `-bin`) are decoded from
+ * base64. Throws if gRPC does not allow a key or value.
+ */
 export function writeMetadata(values: Readonly<Record<string, string>>): grpc.Metadata {
   const metadata = new grpc.Metadata();
   for (const [key, value] of Object.entries(values)) {
@@ -48,7 +53,10 @@ export function writeMetadata(values: Readonly<Record<string, string>>): grpc.Me
   return metadata;
 }
 
-/** A status message travels in a header: bounded, and without lone surrogates, which cannot be encoded. */
+/**
+ * Makes a status message safe for a header: truncates it and replaces lone surrogates, which cannot
+ * be encoded.
+ */
 export function presentable(message: string): string {
   return message.slice(0, 1000).toWellFormed();
 }

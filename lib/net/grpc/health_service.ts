@@ -1,5 +1,5 @@
 /**
- * `grpc.health.v1.Health`: what load balancers, Kubernetes and probes ask.
+ * Implements `grpc.health.v1.Health` for load balancers and Kubernetes probes.
  *
  * @module
  */
@@ -17,15 +17,15 @@ import { readRequest, serviceNames } from "./side_request.ts";
 
 const SERVICE = "/grpc.health.v1.Health";
 
-/** The largest request: it holds a name. Bytes. */
+/** Maximum request size in bytes. A request holds only a service name. */
 const LARGEST = 10_000;
 
-/** What is asked for where the server as a whole is meant. */
+/** The service name that stands for the whole server. */
 const WHOLE = "";
 
 /**
- * Adds gRPC health to a server, for the server as a whole (an empty name) and for each service on it
- * by its name. Checks are answered while the server drains.
+ * Adds the health service, which reports on the whole server and on each service by name. `Check`
+ * and `List` are still served while the server drains.
  */
 export function addHealth(server: PushServer, state: ServingState): void {
   const statusOf = (service: string): ServingStatus => {
@@ -57,11 +57,11 @@ function check(stream: PushStream, service: string, status: ServingStatus): void
   const shown = service.slice(0, 200);
   stream.end({
     code: "NOT_FOUND",
-    message: `no service is named ${shown} here; Health/List names those that are`,
+    message: `unknown service ${shown}; Health/List returns the available services`,
   });
 }
 
-/** Sends the status now and whenever it is another; of changes while one is being written, the last. */
+/** Sends the current status and then each change. Changes during a write are coalesced. */
 function watch(stream: PushStream, state: ServingState, statusOf: () => ServingStatus): void {
   let sent: ServingStatus | undefined;
   let writing = false;
@@ -71,7 +71,7 @@ function watch(stream: PushStream, state: ServingState, statusOf: () => ServingS
     while (!stream.signal.aborted && sent !== statusOf()) {
       sent = statusOf();
       const bytes = healthCheckResponseCodec.encode({ status: sent });
-      await stream.write({ pieces: [bytes], length: bytes.length }).catch(() => {}); // it is over
+      await stream.write({ pieces: [bytes], length: bytes.length }).catch(() => {}); // stream ended
     }
     writing = false;
   };

@@ -1,6 +1,6 @@
 /**
- * The one place that reaches into grpc-js: its server with the HTTP/2 stream below each call, and the
- * gate below each stream. `createHttp2Server` is private (1.14.7); a test fails when it changes.
+ * Hooks into the grpc-js server to expose the HTTP/2 stream and the `Http2Filter` under each call.
+ * It relies on the private `createHttp2Server` (grpc-js 1.14.7); a test fails if that changes.
  *
  * @module
  */
@@ -12,21 +12,23 @@ import { RECEIVE_WINDOW } from "../http2/frames.ts";
 import type { Http2Filter } from "../http2/filter.ts";
 import { tidyHeaders } from "./tidy_headers.ts";
 
-/** What lies below a call. */
+/** The HTTP/2 stream and the connection that carry a call. */
 export interface Below {
   readonly stream: ServerHttp2Stream;
   readonly gate: Http2Filter;
 }
 
-/** Whether a new stream goes on to grpc-js; whoever says no answers it. */
+/**
+ * Decides whether a new stream reaches grpc-js. If it returns false, it must respond to the stream.
+ */
 export type Admit = (below: Below, headers: IncomingHttpHeaders) => boolean;
 
-/** grpc-js has other insides than this version of Pinnace was made for. */
+/** The internals of grpc-js differ from those that this version of Pinnace relies on. */
 export class GrpcInternalsError extends Error {
   override readonly name = "GrpcInternalsError";
 }
 
-/** A grpc-js server that gets its connections from gates. */
+/** A grpc-js server that runs on injected `Http2Filter` connections. */
 export class HookedServer {
   readonly server: grpc.Server;
   readonly #injector: grpc.ConnectionInjector;
@@ -49,10 +51,12 @@ export class HookedServer {
       return this.#hook(create(credentials));
     };
     this.#injector = this.server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
-    if (!hooked) throw new GrpcInternalsError("grpc-js makes its HTTP/2 server in another way");
+    if (!hooked) {
+      throw new GrpcInternalsError("grpc-js does not call createHttp2Server as expected");
+    }
   }
 
-  /** Starts an HTTP/2 session on a gate whose preface is complete. */
+  /** Starts an HTTP/2 session on a connection whose preface is complete. */
   inject(gate: Http2Filter): void {
     this.#injecting = gate;
     try {
@@ -62,23 +66,27 @@ export class HookedServer {
     }
   }
 
-  /** What lies below the call that is being opened; to be called in its handler, synchronously. */
+  /**
+   * Returns the transport of the call being opened. Must be called synchronously from its handler.
+   */
   below(): Below {
     const stream = this.#opening;
     const gate = stream?.session && this.#gates.get(stream.session);
     if (stream === undefined || gate === undefined) {
-      throw new GrpcInternalsError("grpc-js opens calls in another way");
+      throw new GrpcInternalsError("grpc-js does not open calls as expected");
     }
     return { stream, gate };
   }
 
-  /** Forgets everything; connections must be closed before. */
+  /** Shuts down the server. The connections must be closed first. */
   close(): void {
     this.#injector.destroy();
     this.server.forceShutdown();
   }
 
-  /** Events come synchronously: the session with its connection, the call with its stream. */
+  /**
+   * Relies on synchronous events: a session starts during injection, and a call during "stream".
+   */
   #hook(server: Http2Server): Http2Server {
     server.updateSettings({ initialWindowSize: RECEIVE_WINDOW });
     server.prependListener("session", (session) => {
@@ -86,7 +94,7 @@ export class HookedServer {
       if (gate === undefined) return;
       this.#gates.set(session, gate);
       session.setLocalWindowSize(RECEIVE_WINDOW);
-      // The runtime does not end every session whose transport is gone.
+      // The runtime does not always end a session whose transport has closed.
       gate.once("close", () => session.destroy());
     });
     const handlers = server.listeners("stream");
@@ -105,7 +113,10 @@ export class HookedServer {
   }
 }
 
-/** What grpc-js itself writes goes by the gate's writer too: two writers cannot share one window. */
+/**
+ * Routes the writes of grpc-js through the `DataWriter`, because two writers cannot share one
+ * flow-control window.
+ */
 function divert(stream: ServerHttp2Stream, data: DataWriter): void {
   const id = stream.id!;
   stream.once("close", () => data.frames.close(id));
@@ -117,7 +128,8 @@ function divert(stream: ServerHttp2Stream, data: DataWriter): void {
       pieces,
       length: left,
       taken: (bytes) => (left -= bytes) === 0 && done(),
-      // After a reset with NO_ERROR the runtime keeps the stream until its writes end. It sees the reset first.
+      // After a reset with NO_ERROR, the runtime keeps the stream until its writes complete.
+      // Deferring the callback lets the runtime see the reset first.
       dropped: () => setImmediate(() => done()),
     });
   };

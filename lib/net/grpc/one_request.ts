@@ -1,6 +1,6 @@
 /**
- * Methods that take one request, whether they give one response or many: on the wire they are streams
- * like all others.
+ * Handles unary and server-streaming methods. On the wire they are ordinary streams with exactly
+ * one request.
  *
  * @module
  */
@@ -9,78 +9,81 @@ import type { Message } from "../../wire/compose.ts";
 import type { EndStatus, PushStream } from "./push_stream.ts";
 import type { Attachment, Sender } from "./sender.ts";
 
-/** What becomes of the streams of a method. */
+/** Handles the lifecycle of one stream of a method. */
 export interface StreamHandler {
   readonly opened: (stream: PushStream) => void;
-  /** The peer says that it sends nothing more. */
+  /** Called when the peer has finished sending. */
   readonly halfClosed: (stream: PushStream) => void;
-  /** Whether streams are opened while the server lets nobody else in. Default: false. */
+  /** Whether new streams are accepted while the server drains. Default: false. */
   readonly whileDraining?: boolean;
-  /** Whether it is we who ask, so that the peer may have nothing to say for long. Default: false. */
+  /** Whether the server sends the requests, so that the peer may stay silent. Default: false. */
   readonly weAsk?: boolean;
 }
 
-/** How a method with one request is served. */
+/** Options for a method with one request. */
 export interface CallOptions {
-  /** Default: false. */
+  /** Whether new calls are accepted while the server drains. Default: false. */
   readonly whileDraining?: boolean;
-  /** The largest request. Bytes; default 4 MiB. */
+  /** Maximum request size in bytes. Default: 4 MiB. */
   readonly largest?: number;
 }
 
-/** The largest request of such a method, where nothing else is said: as gRPC itself has it. Bytes. */
+/** Default maximum request size in bytes, the same as gRPC's. */
 const LARGEST = 4 * 1024 * 1024;
 
-/** Holds one call of the method `path` to exactly one request, of at most `largest` bytes, and hands that on once it is all. */
+/**
+ * Returns a handler that requires exactly one request within the size limit, and passes it to the
+ * callback once the peer half-closes.
+ */
 export function oneRequest(
   path: string,
   called: (stream: PushStream, request: Uint8Array) => void,
   largest: number = LARGEST,
 ): StreamHandler {
-  // What gRPC says of a wrong number of requests.
+  // gRPC specifies UNIMPLEMENTED for a wrong number of requests.
   const wrong = (many: string): EndStatus => ({
     code: "UNIMPLEMENTED",
-    message: `${path} takes exactly one request; there ${many}`,
+    message: `${path} takes exactly one request, but received ${many}`,
   });
   let request: Uint8Array | undefined;
   return {
     opened: (stream) =>
       stream.onRequest((bytes) => {
         if (bytes.length > largest) return stream.end(tooLarge(bytes.length, largest));
-        if (request !== undefined) return stream.end(wrong("were more"));
+        if (request !== undefined) return stream.end(wrong("more than one"));
         request = bytes;
       }),
     halfClosed: (stream) => {
       if (stream.signal.aborted) return;
-      if (request === undefined) return stream.end(wrong("was none"));
+      if (request === undefined) return stream.end(wrong("none"));
       try {
         called(stream, request);
       } catch (error) { // ends one call, not the process
         const why = errorMessage(error);
-        stream.end({ code: "INTERNAL", message: `the request could not be handled: ${why}` });
+        stream.end({ code: "INTERNAL", message: `cannot handle the request: ${why}` });
       }
     },
   };
 }
 
-/** How a stream ends whose peer sends more at once than is kept. Bytes. */
+/** Returns the status for a request that exceeds the size limit. Sizes are in bytes. */
 export function tooLarge(length: number, largest: number): EndStatus {
   return {
     code: "RESOURCE_EXHAUSTED",
-    message: `a request of ${length} bytes; at most ${largest} are taken here`,
+    message: `request of ${length} bytes exceeds the limit of ${largest}`,
   };
 }
 
-/** Gives the one response of a call and ends it. */
+/** Sends the only response of a call and ends the call. */
 export function answer(stream: PushStream, response: Uint8Array): void {
-  stream.write({ pieces: [response], length: response.length }).catch(() => {}); // the caller left
+  stream.write({ pieces: [response], length: response.length }).catch(() => {}); // client is gone
   stream.end();
 }
 
 /**
- * Gives the one response of a call in its turn with the sender, and ends it; or ends it with a status.
- * `make` is called when what it returns will be written; where there is nothing yet it is called again
- * once the attachment that this gives was woken.
+ * Sends the only response of a call through the sender and ends the call. `make` runs when the
+ * response can be written, and may return a status to end the call with instead. If it returns
+ * undefined, it runs again after the returned attachment is woken.
  */
 export function answerInTurn(
   stream: PushStream,

@@ -1,6 +1,6 @@
 /**
- * What server and dial-out streams have in common: one write at a time, in pieces; requests held back
- * until someone wants them; one end.
+ * The stream logic shared by inbound and outbound calls. A stream writes one message at a time, in
+ * pieces, buffers requests until a handler is set, and ends only once.
  *
  * @module
  */
@@ -16,29 +16,34 @@ import {
 } from "./push_stream.ts";
 import type { StreamTraffic } from "../http2/traffic.ts";
 
-/** The gRPC call below a stream. */
+/** The gRPC call underlying a stream. */
 export interface Wire {
   /** Whether bytes can still be written. */
   readonly writable: boolean;
-  /** Writes a message. `taken` is told as the transport takes its bytes, gRPC's head among them; `lost`, if at all, that it is closed. */
+  /**
+   * Writes a message. Calls `taken` as the transport accepts bytes, including the gRPC prefix. May
+   * call `lost` if the call closes first.
+   */
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void;
   /** Sends the response headers. Server side only. */
   sendHeaders?(headers: Readonly<Record<string, string>>): void;
-  /** Starts to deliver requests. */
+  /** Starts delivering requests. */
   receive(request: (bytes: Uint8Array) => void): void;
-  /** Counts a request of so many bytes; gives how the stream is to end, where it is one too many. */
+  /**
+   * Counts a request of this size. Returns a status to end the stream with if it exceeds a limit.
+   */
   count?(bytes: number): EndStatus | undefined;
-  /** Takes back the last count. */
+  /** Undoes the last count. */
   refund?(): void;
-  /** Ends the call in order. */
+  /** Ends the call gracefully. */
   end(status: EndStatus | undefined): void;
-  /** Whether ending with this status breaks off what is being written, rather than let it finish. */
+  /** Whether ending with this status aborts the current write instead of letting it finish. */
   breaksOff(status: EndStatus | undefined): boolean;
-  /** Ends the call at once. */
+  /** Aborts the call immediately. */
   cut(): void;
 }
 
-/** What is known of a stream when it opens. */
+/** The properties of a stream that are known when it opens. */
 export interface StreamFacts {
   readonly path: string;
   readonly peer: Peer;
@@ -46,26 +51,29 @@ export interface StreamFacts {
   readonly traffic: StreamTraffic;
   /** Whether inbound DATA also counts as progress of a write, as a receiver's upload reports do. */
   readonly peerReports?: boolean;
-  /** Milliseconds; only differences count. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
 }
 
 interface Write {
-  /** Bytes that are not taken yet. */
+  /** Bytes that the transport has not accepted yet. */
   left: number;
   readonly taken: ((bytes: number) => void) | undefined;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
 }
 
-/** A stream that writes in pieces. Whoever owns its {@link Wire} tells it when that is closed. */
+/**
+ * A stream that writes in pieces. The owner of its {@link Wire} must call `closed` when that
+ * closes.
+ */
 export class PieceStream implements PushStream {
   readonly path: string;
-  /** Its owner adds the grant before any service sees the stream. */
+  /** The owner adds the grant before any service sees the stream. */
   peer: Peer;
   readonly metadata: Readonly<Record<string, readonly string[]>>;
   readonly traffic: StreamTraffic;
-  /** Set by the owner of a dialled stream when they arrive. */
+  /** Set by the owner of an outbound stream when the headers arrive. */
   responseHeaders: PushStream["metadata"] = {};
   readonly #peerReports: boolean;
   readonly #wire: Wire;
@@ -113,7 +121,7 @@ export class PieceStream implements PushStream {
         callback(bytes);
       } catch (error) { // ends one stream, not the process
         const why = errorMessage(error);
-        this.end({ code: "INTERNAL", message: `the request could not be handled: ${why}` });
+        this.end({ code: "INTERNAL", message: `cannot handle the request: ${why}` });
       }
     });
   }
@@ -129,7 +137,7 @@ export class PieceStream implements PushStream {
   write(message: Message, taken?: (bytes: number) => void): Promise<void> {
     if (this.signal.aborted) return Promise.reject(this.#overError());
     if (this.#write !== undefined) {
-      return Promise.reject(new TypeError("the write before this one is unfinished"));
+      return Promise.reject(new TypeError("the previous write has not finished"));
     }
     return new Promise((resolve, reject) => {
       const write = this.#write = { left: GRPC_HEAD + message.length, taken, resolve, reject };
@@ -153,7 +161,7 @@ export class PieceStream implements PushStream {
     this.closed();
   }
 
-  /** The wire is closed; `failure` says why, unless the peer simply left. */
+  /** Records that the call has closed. `failure` is absent if the peer simply disconnected. */
   closed(failure?: string): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -169,7 +177,7 @@ export class PieceStream implements PushStream {
   }
 
   #overError(): StreamOverError {
-    return new StreamOverError(`the stream is over: ${this.#failure ?? "the peer left"}`);
+    return new StreamOverError(`the stream has ended: ${this.#failure ?? "the peer disconnected"}`);
   }
 
   #advance(write: Write, bytes: number): void {

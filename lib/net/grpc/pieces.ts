@@ -1,29 +1,30 @@
 /**
- * Messages as gRPC frames in pieces of bounded size, for streams that we dial. The runtime keeps, for the life of a stream, the
- * capacity of the largest write it ever made; so no write is large. Many tiny pieces become few writes.
+ * Frames gRPC messages as writes of bounded size, for outbound streams. The runtime retains the
+ * capacity of a stream's largest write until the stream ends, so large pieces are split. Small
+ * pieces are coalesced.
  *
  * @module
  */
 import type { Message } from "../../wire/compose.ts";
 import { writeUint32 } from "../http2/frames.ts";
 
-/** The largest single write. Bytes. */
+/** Maximum size of one write, in bytes. */
 export const LARGEST_WRITE = 65_536;
 
-/** From this size on a piece is written as it is rather than copied together with its neighbours. Bytes. */
+/** A piece of at least this many bytes is written directly instead of being coalesced. */
 const WORTH_ITS_OWN_WRITE = 16_384;
 
-/** The compression flag and length in front of a gRPC message. Bytes. */
+/** Length of the gRPC message prefix (compression flag and length), in bytes. */
 export const GRPC_HEAD = 5;
 
-/** What gRPC puts in front of a message. */
+/** Returns the gRPC prefix for a message. */
 export function grpcHead({ length }: Message): Uint8Array {
   const head = new Uint8Array(GRPC_HEAD);
   writeUint32(length, head, 1);
   return head;
 }
 
-/** A message as gRPC puts it on the wire: its head, then its bytes, in writes of at most {@link LARGEST_WRITE} bytes. */
+/** Yields a message with its gRPC prefix, in writes of at most {@link LARGEST_WRITE} bytes. */
 export function* grpcWrites(message: Message): Generator<Uint8Array, void> {
   let small: Uint8Array[] = [grpcHead(message)];
   let size = GRPC_HEAD;

@@ -1,6 +1,6 @@
 /**
- * A bidirectional stream that carries messages of ready bytes, whoever dialled. What services and
- * dial-out work with; gRPC and HTTP/2 stay behind it.
+ * The interface of a bidirectional stream of encoded messages, inbound or outbound. It hides gRPC
+ * and HTTP/2 from services and dialers.
  *
  * @module
  */
@@ -31,79 +31,80 @@ export const STATUS_CODES = {
   UNAUTHENTICATED: 16,
 } as const;
 
-/** Name of a gRPC status code. */
 export type StatusName = keyof typeof STATUS_CODES;
 
-/** How a stream ends. */
+/** The gRPC status that ends a stream. */
 export interface EndStatus {
   readonly code: StatusName;
-  /** For the person at the other end. */
+  /** A human-readable message for the peer. */
   readonly message: string;
-  /** The key of `limits` that was reached, if that is why. */
+  /** The key of `limits` that was exceeded, if that is the cause. */
   readonly limit?: LimitName;
 }
 
-/** Who is at the other end. */
+/** The remote end of a stream. */
 export interface Peer {
   /** IP address. */
   readonly address: string;
   readonly port: number;
-  /** Who it proved to be; absent in plaintext. */
+  /** The names in the peer's verified certificate. Absent on plaintext connections. */
   readonly identity?: PeerIdentity;
-  /** What its token proved and what it may read; absent where no rules apply, as where we dialled. */
+  /**
+   * The peer's token identity and permissions. Absent if no rules apply, as on outbound streams.
+   */
   readonly grant?: Grant;
-  /** `listen` address that it dialled, as configured; absent where we dialled. */
+  /** The configured `listen` address that the peer connected to. Absent on outbound streams. */
   readonly listener?: string;
 }
 
-/** How writing goes. */
+/** The write progress of a stream. */
 export interface Progress {
-  /** Bytes of messages that the transport took, over the life of the stream. */
+  /** Total message bytes that the transport has accepted on this stream. */
   readonly taken: number;
-  /** When a write last began or made progress. Milliseconds of the transport's clock. */
+  /** When a write last started or made progress, in milliseconds on the transport's clock. */
   readonly at: number;
 }
 
-/** A live stream. */
+/** An open bidirectional stream. */
 export interface PushStream {
   /** The gRPC method, `/package.Service/Method`. */
   readonly path: string;
   readonly peer: Peer;
-  /** What the caller sent along; binary values as base64. */
+  /** The request metadata. Binary values are base64. */
   readonly metadata: Readonly<Record<string, readonly string[]>>;
-  /** The response headers of a stream that we dialled, once they have arrived. */
+  /** The response headers of an outbound stream, once they have arrived. */
   readonly responseHeaders?: PushStream["metadata"];
-  /** Aborted when the stream is over, whatever the cause. */
+  /** Aborted when the stream ends for any reason. */
   readonly signal: AbortSignal;
-  /** Why the stream is over; absent while it lives and where the peer simply left. */
+  /** Why the stream ended. Undefined while it is open, or if the peer simply disconnected. */
   readonly failure: string | undefined;
   readonly progress: Progress;
   /** Bytes that have moved on the network, for liveness timers. */
   readonly traffic: Traffic;
-  /** Takes each message of the peer from here on. Until then they are held back. Set once. */
+  /** Sets the handler for the peer's messages, which are buffered until then. Call it only once. */
   onRequest(callback: (bytes: Uint8Array) => void): void;
   /**
-   * Writes one message. Resolves when the transport took all of it, rejects with a
-   * {@link StreamOverError} when the stream is over before. At most one may be unfinished.
-   * `taken` is told of each part that the transport took.
+   * Writes one message and resolves when the transport has accepted all of it. Rejects with a
+   * {@link StreamOverError} if the stream ends first. Only one write may be in progress. Calls
+   * `taken` for each part that the transport accepts.
    */
   write(message: Message, taken?: (bytes: number) => void): Promise<void>;
-  /** Sends the response headers ahead of the first message. Does nothing on a stream that we dialled. */
+  /** Sends the response headers before the first message. Does nothing on an outbound stream. */
   sendHeaders?(headers: Readonly<Record<string, string>>): void;
-  /** The last message was one that we asked for: it does not count against `limits.requests`. */
+  /** Marks the last message as solicited, so that it does not count against `limits.requests`. */
   solicited?(): void;
-  /** Ends the stream, after what is being written. Without a status: OK. */
+  /** Ends the stream after the current write. The default status is OK. */
   end(status?: EndStatus): void;
-  /** Ends the stream at once, whatever is unfinished, since the peer does not take it. */
+  /** Aborts the stream and any write in progress. Used when the peer has stopped reading. */
   cut(reason: string): void;
 }
 
-/** The stream is over, so nothing can be written to it. */
+/** A write failed because the stream has ended. */
 export class StreamOverError extends Error {
   override readonly name = "StreamOverError";
 }
 
-/** Whether a stream that ended with this failure had a message beyond the limit, compressed or not. */
+/** Whether a stream failure means that a message exceeded the size limit, compressed or not. */
 export function isTooLarge(failure: string | undefined): boolean {
   return /^Received message .*larger than/.test(failure ?? "");
 }

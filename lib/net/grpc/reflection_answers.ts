@@ -1,5 +1,5 @@
 /**
- * What reflection answers: which services are served, and the .proto files that describe them.
+ * Builds gRPC reflection responses: the list of services and their .proto file descriptors.
  *
  * @module
  */
@@ -10,19 +10,18 @@ import type {
 } from "../../wire/side_messages.ts";
 import { STATUS_CODES, type StatusName } from "./push_stream.ts";
 
-/** What one stream is answered from. */
 export interface ReflectionOptions {
   readonly files: ProtoFiles;
-  /** Full names of the services served. */
+  /** Returns the fully qualified names of the services. */
   readonly services: () => readonly string[];
 }
 
-/** Longest part of a name that is repeated in a message. Characters. */
+/** Maximum number of characters of a name to quote in an error. */
 const SHOWN = 200;
 
 type Answer = Omit<ServerReflectionResponse, "validHost" | "originalRequest">;
 
-/** Answers the requests of one stream; a file is sent once on it, as tools rely on. */
+/** Answers the requests of one stream. Each dependency is sent only once, as clients expect. */
 export class ReflectionAnswers {
   readonly #options: ReflectionOptions;
   readonly #sent = new Set<string>();
@@ -31,7 +30,6 @@ export class ReflectionAnswers {
     this.#options = options;
   }
 
-  /** The answer to one request. */
   answer(request: ServerReflectionRequest): ServerReflectionResponse {
     return { validHost: request.host, originalRequest: request, ...this.#answer(request) };
   }
@@ -57,17 +55,20 @@ export class ReflectionAnswers {
       const { containingType, extensionNumber } = extension;
       return missing("extension", `${containingType} ${extensionNumber}`);
     }
-    return failed("INVALID_ARGUMENT", "the request asks for nothing that is known here");
+    return failed("INVALID_ARGUMENT", "unsupported reflection request");
   }
 
   #give(file: DescribedFile | undefined, what: string, name: string): Answer {
     if (file === undefined) return missing(what, name);
-    // The file itself always, since it is asked for; what it imports only where it was not sent yet.
+    // Always send the requested file, but only those imports that have not been sent yet.
     this.#sent.delete(file.path);
     return { fileDescriptorResponse: { fileDescriptorProto: this.#unsent(file) } };
   }
 
-  /** A file and all that it imports, as far as not sent yet; a file comes before those that it imports. */
+  /**
+   * Returns a file and its transitive imports, skipping those already sent. A file precedes its
+   * imports.
+   */
   #unsent(file: DescribedFile): Uint8Array[] {
     if (this.#sent.has(file.path)) return [];
     this.#sent.add(file.path);
@@ -79,7 +80,7 @@ export class ReflectionAnswers {
 }
 
 function missing(what: string, name: string): Answer {
-  return failed("NOT_FOUND", `no ${what} is named ${name.slice(0, SHOWN)} here`);
+  return failed("NOT_FOUND", `${what} ${name.slice(0, SHOWN)} not found`);
 }
 
 function failed(code: StatusName, message: string): Answer {

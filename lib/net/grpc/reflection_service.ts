@@ -1,5 +1,6 @@
 /**
- * `grpc.reflection.v1.ServerReflection` and its older form `v1alpha`: what grpcurl and its like ask.
+ * Implements `grpc.reflection.v1.ServerReflection` and the older `v1alpha`, for tools such as
+ * grpcurl.
  *
  * @module
  */
@@ -17,10 +18,10 @@ import type { Sender } from "./sender.ts";
 import type { PushServer } from "./server.ts";
 import { readRequest, serviceNames } from "./side_request.ts";
 
-/** The largest request: it holds a name or two. Bytes. */
+/** Maximum request size in bytes. A request holds only a name or two. */
 const LARGEST = 10_000;
 
-/** Adds reflection to a server, in both versions. */
+/** Adds both versions of the reflection service to a server. */
 export function addReflection(server: PushServer, sender: Sender): void {
   const options = { files: new ProtoFiles(), services: () => serviceNames(server) };
   for (const version of REFLECTION_VERSIONS) {

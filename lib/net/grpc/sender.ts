@@ -1,7 +1,7 @@
 /**
- * Decides who writes when. All streams share a budget of bytes on their way; whoever has something to
- * say gets a turn after those who waited before; and a message is made only when it will be written,
- * so that a slow peer gets the newest state and not a queue of old ones.
+ * Schedules the writes of all streams. Streams share a budget of in-flight bytes and are served in
+ * FIFO order. A message is built only when it can be written, so a slow peer gets the newest state
+ * instead of a backlog.
  *
  * @module
  */
@@ -11,63 +11,69 @@ import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { PushStream } from "./push_stream.ts";
 
-/** How a sender is made. Times in milliseconds. */
+/** Times are in milliseconds. */
 export interface SenderOptions {
-  /** The same clock as that of the streams. */
+  /** Must be the same clock that the streams use. */
   readonly now: () => number;
   /**
-   * Bytes that may be on their way to all peers together. A write starts while there are fewer, so
-   * they are exceeded by at most one message; a larger one goes when nothing else is. Default 64 MiB.
+   * Maximum in-flight bytes across all peers. A write starts whenever the total is below the
+   * budget, so one message of any size can exceed it. Default: 64 MiB.
    */
   readonly budget?: number;
-  /** A peer that takes no piece for so long in the middle of a write is cut. Default 60 s. */
+  /** A stream is aborted if its write makes no progress for this long. Default: 60 s. */
   readonly cutAfter?: number;
-  /** A write that takes longer no longer counts against the budget: a slow peer holds up nobody else. Default 1 s. */
+  /**
+   * A write stops counting against the budget after this long, so that a slow peer does not delay
+   * others. Default: 1 s.
+   */
   readonly patience?: number;
-  /** Calls `look` every so many milliseconds until disposed. Default: the system's timer. */
+  /** Runs a callback every `ms` milliseconds until disposed. Default: `setInterval`. */
   readonly every?: (ms: number, look: () => void) => Disposable;
 }
 
-/** Told how the writes of one stream fare. Must not throw. */
+/** Callbacks for the writes of one stream. They must not throw. */
 export interface SendHooks {
-  /** A message was taken whole. Bytes. */
+  /** Called when the transport has accepted a whole message. */
   onSent?(bytes: number): void;
-  /** The stream was cut. */
+  /** Called when the stream is aborted because its write stalled. */
   onCut?(reason: string): void;
 }
 
-/** A stream's place with the sender. Disposing it takes no more from the stream; a write that has begun goes on. */
+/**
+ * A stream's registration with the sender. Disposing it stops new writes, but not one in progress.
+ */
 export interface Attachment extends Disposable {
-  /** There may be something to send. */
+  /** Signals that the stream may have a message to send. */
   wake(): void;
 }
 
-/** How often writes under way are looked at. Milliseconds. */
+/** Interval for checking writes in progress, in milliseconds. */
 const LOOK_EVERY = 1000;
 
 /**
- * How long writes are begun in one turn of the event loop. Milliseconds. Longer, and a push to thousands holds
- * up everything else; shorter, and the last peers wait while the ACKs of the first are read.
+ * Time spent starting writes per event loop turn, in milliseconds. A longer slice lets a push to
+ * thousands of peers block everything else. A shorter one makes the last peers wait while the ACKs
+ * of the first are read.
  */
 export const TURN = 200;
 
-/** What a slow peer's write is charged, since it will not be taken soon. Bytes. */
+/** Maximum bytes charged for a slow peer's write, which will not complete soon. */
 const SLOW_CHARGE = 65_536;
 
-/** The sender of a process. Disposing it stops it; streams are left as they are. */
+/** The process-wide write scheduler. Disposing it stops scheduling and leaves the streams open. */
 export class Sender implements Disposable {
   readonly #now: () => number;
   readonly #budget: number;
   #cutAfter: number;
   readonly #patience: number;
-  readonly #waiting = new Set<Place>(); // in the order of their turns
+  readonly #waiting = new Set<Place>(); // in FIFO order
   readonly #writing = new Set<Place>();
   readonly #every: (ms: number, look: () => void) => Disposable;
   #inFlight = 0;
   #progressedAt: number;
   #scheduled = false;
   #stopped = false;
-  #looking: Disposable | undefined; // while anything is written
+  #looking: Disposable | undefined; // runs while any write is in progress
 
   constructor(options: SenderOptions) {
     this.#now = options.now;
@@ -78,12 +84,15 @@ export class Sender implements Disposable {
     this.#every = options.every ?? everySystem;
   }
 
-  /** Whether a stream waits for its turn, and when a write last began, got on or ended; milliseconds of the clock. */
+  /**
+   * Whether any stream is queued, and when a write last started or progressed (milliseconds on
+   * `now`).
+   */
   get state(): { readonly waiting: boolean; readonly progressedAt: number } {
     return { waiting: this.#waiting.size > 0, progressedAt: this.#progressedAt };
   }
 
-  /** Bytes on their way that count against the budget. */
+  /** In-flight bytes that count against the budget. */
   get inFlight(): number {
     return this.#inFlight;
   }
@@ -93,7 +102,7 @@ export class Sender implements Disposable {
     this.#cutAfter = ms;
   }
 
-  /** Gives a stream a place. `next` is called when what it returns will be written at once. */
+  /** Registers a stream. `next` is called only when its result can be written immediately. */
   attach(stream: PushStream, next: () => Message | undefined, hooks: SendHooks = {}): Attachment {
     const place = new Place(stream, next, hooks);
     return {
@@ -113,8 +122,8 @@ export class Sender implements Disposable {
 
   #wake(place: Place): void {
     if (place.gone || this.#stopped || place.stream.signal.aborted) return;
-    if (place.write !== undefined) return; // it is asked again when that is written
-    if (this.#waiting.size === 0) this.#progressedAt = this.#now(); // nothing waited until now
+    if (place.write !== undefined) return; // woken again when the write completes
+    if (this.#waiting.size === 0) this.#progressedAt = this.#now(); // the queue was idle until now
     this.#waiting.add(place);
     this.#schedule();
   }
@@ -131,7 +140,7 @@ export class Sender implements Disposable {
   #pump(): void {
     const until = this.#now() + TURN;
     for (const place of this.#waiting) {
-      if (this.#inFlight >= this.#budget) return; // goes on when bytes are taken
+      if (this.#inFlight >= this.#budget) return; // resumes when bytes are released
       if (this.#now() >= until) return this.#schedule();
       this.#waiting.delete(place);
       if (place.gone || place.stream.signal.aborted) continue;
@@ -140,13 +149,13 @@ export class Sender implements Disposable {
     }
   }
 
-  /** What goes wrong in making a message ends one stream, not the process. */
+  /** Builds the next message. An exception ends only that stream, not the process. */
   #ask(place: Place): Message | undefined {
     try {
       return place.next();
     } catch (error) {
       const why = errorMessage(error);
-      place.stream.end({ code: "INTERNAL", message: `no response could be made: ${why}` });
+      place.stream.end({ code: "INTERNAL", message: `cannot build the response: ${why}` });
       return undefined;
     }
   }
@@ -167,9 +176,9 @@ export class Sender implements Disposable {
         place.slow = write.late;
         this.#settle(place, write);
         place.hooks.onSent?.(message.length);
-        this.#wake(place); // it may have more; its turn comes after the others'
+        this.#wake(place); // it may have more to send, so requeue it
       },
-      () => this.#settle(place, write), // the stream is over, which its owner hears from the stream
+      () => this.#settle(place, write), // the owner learns of the end from the stream
     );
   }
 
@@ -207,7 +216,7 @@ export class Sender implements Disposable {
   }
 
   #cut(place: Place, write: Write): void {
-    const reason = `it took nothing for ${this.#cutAfter / 1000} s`;
+    const reason = `the peer accepted no data for ${this.#cutAfter / 1000} s`;
     this.#settle(place, write);
     place.hooks.onCut?.(reason);
     place.stream.cut(reason);
@@ -219,16 +228,16 @@ function everySystem(ms: number, look: () => void): Disposable {
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
-/** A write under way. */
+/** A write in progress. */
 interface Write {
-  /** What it still counts for against the budget. Bytes. */
+  /** Bytes still charged against the budget. */
   charge: number;
   readonly began: number;
   progressed: number;
   late: boolean;
 }
 
-/** A stream, and what is to be sent on it. */
+/** The sender's state for one attached stream. */
 class Place {
   readonly stream: PushStream;
   readonly next: () => Message | undefined;

@@ -1,6 +1,7 @@
 /**
- * The gRPC server: bidirectional streams of ready bytes, written in shared pieces below grpc-js's
- * copying serializer, on connections that gates hand in.
+ * The gRPC server. It serves bidirectional streams of encoded messages on injected connections.
+ * Messages are written as shared pieces, bypassing the serializer of grpc-js, which would copy
+ * them.
  *
  * @module
  */
@@ -25,31 +26,33 @@ import {
 } from "./push_stream.ts";
 import { type Call, ServerWire } from "./server_wire.ts";
 
-/** How a server is made. Times in milliseconds. */
+/** Times are in milliseconds. */
 export interface PushServerOptions {
-  /** Only differences count. */
+  /** Monotonic clock. */
   readonly now: () => number;
   /**
-   * Asked before a service sees a stream or call, but for those of `addUnary` and `addService`. Gives
-   * undefined where it has ended the stream; must not reject. Absent: everyone is served.
+   * Authorizes a stream before its service sees it, except for `addUnary` and `addService` methods.
+   * Returns undefined if it ended the stream. Must not reject. If absent, all peers are served.
    */
   readonly admit?: (stream: PushStream) => Promise<Grant | undefined>;
-  /** Largest request. Bytes. Default 16 MiB. */
+  /** Maximum request size in bytes. Default: 16 MiB. */
   readonly maxReceive?: number;
-  /** Those on streams, requests and headers are kept here. Default: the defaults of `limits`. */
+  /**
+   * The server enforces the stream, request and header limits. Default: the defaults of `limits`.
+   */
   readonly bounds?: Partial<Bounds>;
-  /** Told of each limit that a peer reaches. Must not throw. */
+  /** Called each time a peer hits a limit. Must not throw. */
   readonly limited?: CallLimitsOptions["limited"] | undefined;
-  /** How often an idle connection is asked for a sign of life. Default 30 s. */
+  /** Keepalive interval for idle connections. Default: 30 s. */
   readonly keepaliveTime?: number;
-  /** How long it has for that. Default 20 s. */
+  /** Keepalive timeout. Default: 20 s. */
   readonly keepaliveTimeout?: number;
 }
 
-/** Takes a request, gives the response; throws {@link CallError} for any other status than OK. */
+/** Returns the response to a request. Throws {@link CallError} for a status other than OK. */
 export type UnaryHandler = (request: Uint8Array) => Promise<Uint8Array>;
 
-/** A unary call ends with this status. */
+/** Ends a unary call with a gRPC status. */
 export class CallError extends Error {
   override readonly name = "CallError";
   readonly code: StatusName;
@@ -60,7 +63,7 @@ export class CallError extends Error {
   }
 }
 
-/** Serves methods on the connections it is handed. Disposing it ends them all at once. */
+/** Serves methods on injected connections. Disposing it closes them all immediately. */
 export class PushServer implements AsyncDisposable {
   readonly #hooked: HookedServer;
   readonly #now: () => number;
@@ -98,24 +101,27 @@ export class PushServer implements AsyncDisposable {
     return this.#gates.size;
   }
 
-  /** The methods served, `/package.Service/Method` each, in the order of their names. */
+  /** The sorted paths (`/package.Service/Method`) of the served methods. */
   get paths(): readonly string[] {
     return [...this.#paths].sort();
   }
 
-  /** Number of live streams. */
+  /** Number of open streams. */
   get streams(): number {
     let count = 0;
     for (const streams of this.#gates.values()) count += streams.size;
     return count;
   }
 
-  /** Serves a method (`/package.Service/Method`) whose both sides are streams of raw messages; they end when the peer closes its side. */
+  /**
+   * Serves a bidirectional streaming method (`/package.Service/Method`) with raw messages. A stream
+   * ends when the peer half-closes.
+   */
   addStream(path: string, opened: (stream: PushStream) => void, { weAsk = false } = {}): void {
     this.addHandler(path, () => ({ opened, weAsk, halfClosed: (stream) => stream.end() }));
   }
 
-  /** Serves a method by handlers, one made for each stream. */
+  /** Serves a method, creating a handler for each stream. */
   addHandler(path: string, handler: () => StreamHandler): void {
     this.#paths.add(path);
     const opened = (call: Call) => this.#open(path, call, handler());
@@ -123,9 +129,9 @@ export class PushServer implements AsyncDisposable {
   }
 
   /**
-   * Serves a method that takes one request, of `largest` bytes, and gives any number of responses.
-   * `called` gets the request once the peer has closed its side, and ends the stream itself. With
-   * `whileDraining` calls are taken until the connection closes; they must end at once then.
+   * Serves a method with one request and any number of responses. The callback receives the request
+   * once the peer half-closes, and must end the stream. With `whileDraining`, calls are accepted
+   * until the connection closes and must end promptly.
    */
   addCall(
     path: string,
@@ -135,9 +141,12 @@ export class PushServer implements AsyncDisposable {
     this.addHandler(path, () => ({ ...oneRequest(path, called, largest), whileDraining }));
   }
 
-  /** Serves a method with one raw request and one raw response. Not `listed`: it is no part of {@link paths}, since it only says why not. */
+  /**
+   * Serves a unary method with raw messages. `listed: false` omits it from {@link paths}, for
+   * methods that only return an explanatory error.
+   */
   addUnary(path: string, handler: UnaryHandler, { listed = true } = {}): void {
-    const answer = async (request: Uint8Array) => await handler(request); // throwing included
+    const answer = async (request: Uint8Array) => await handler(request); // a throw becomes a rejection
     const unary: grpc.handleUnaryCall<Uint8Array, Uint8Array> = (call, callback) => {
       answer(call.request).then(
         (response) => callback(null, response),
@@ -148,7 +157,7 @@ export class PushServer implements AsyncDisposable {
     this.#hooked.server.addService({ [path]: rawMethod(path, false) }, { [path]: unary });
   }
 
-  /** Serves a service of grpc-js's own kind. */
+  /** Serves a standard grpc-js service. */
   addService(
     definition: grpc.ServiceDefinition,
     implementation: grpc.UntypedServiceImplementation,
@@ -171,8 +180,9 @@ export class PushServer implements AsyncDisposable {
   }
 
   /**
-   * Ends every stream with UNAVAILABLE and waits until they are gone, at most `deadline`
-   * milliseconds; then closes every connection. No GOAWAY is sent: some clients stop for ever at one.
+   * Ends every stream with UNAVAILABLE, waits up to `deadline` milliseconds for them to close, and
+   * then closes every connection. It sends no GOAWAY, because some clients never reconnect after
+   * one.
    */
   async drain(deadline: number): Promise<void> {
     this.#draining = true;
@@ -197,7 +207,7 @@ export class PushServer implements AsyncDisposable {
     return [...this.#gates.values()].flatMap((streams) => [...streams]);
   }
 
-  /** The runtime does not close every stream of a connection that is lost, so we do. */
+  /** Closes the streams of a lost connection, which the runtime does not always do. */
   #lost(gate: Http2Filter): void {
     for (const stream of this.#gates.get(gate) ?? []) stream.closed();
     this.#gates.delete(gate);
@@ -210,7 +220,7 @@ export class PushServer implements AsyncDisposable {
   ): void {
     const { stream: http2, gate } = this.#hooked.below();
     const siblings = this.#gates.get(gate);
-    if (siblings === undefined) return void http2.close(constants.NGHTTP2_CANCEL); // it is lost
+    if (siblings === undefined) return void http2.close(constants.NGHTTP2_CANCEL); // disconnected
     const limits = this.#limits.get(gate)!;
     const wire = new ServerWire(call, http2, gate, limits);
     const stream = new PieceStream(wire, {
@@ -229,7 +239,7 @@ export class PushServer implements AsyncDisposable {
       siblings.delete(stream);
       stream.closed(refusalOf(http2));
     });
-    call.once("cancelled", () => { // also when its trailers are sent
+    call.once("cancelled", () => { // also fires after the trailers are sent
       stream.closed(refusalOf(http2));
       if (isTooLarge(stream.failure)) limits.reached("message");
       if (!http2.closed) release = setTimeout(() => wire.release(), RELEASE_AFTER);
@@ -243,12 +253,16 @@ export class PushServer implements AsyncDisposable {
 }
 
 /**
- * Streams that HTTP/2 allows beyond the limit. At HTTP/2's own limit a client waits without a word,
- * and for streams that never end it waits for ever; these are refused with a status instead.
+ * Streams that HTTP/2 allows beyond the configured limit, so that they can be rejected with a
+ * status. At the HTTP/2 limit a client waits silently, and with long-lived streams it would wait
+ * forever.
  */
 const SPARE_STREAMS = 16;
 
-/** Requests were held back meanwhile. What a service throws ends one stream, not the process. */
+/**
+ * Passes an authorized stream to its service; requests were buffered until now. An exception ends
+ * only that stream, not the process.
+ */
 function openGranted(
   stream: PieceStream,
   grant: Grant | undefined,
@@ -259,7 +273,7 @@ function openGranted(
   try {
     opened(stream);
   } catch (error) {
-    stream.end({ code: "INTERNAL", message: `the stream could not be opened: ${error}` });
+    stream.end({ code: "INTERNAL", message: `cannot open the stream: ${error}` });
   }
 }
 
@@ -273,7 +287,10 @@ function peerOf(gate: Http2Filter): Peer {
   };
 }
 
-/** Why grpc-js ended a call on its own, where it did: a message beyond the limit, a frame that is none. */
+/**
+ * Returns the error message if grpc-js itself ended the call, as it does for an oversized or
+ * malformed message.
+ */
 function refusalOf({ sentTrailers, sentHeaders }: ServerHttp2Stream): string | undefined {
   const sent = sentTrailers ?? sentHeaders ?? {};
   if (Number(sent["grpc-status"] ?? 0) === 0) return undefined;

@@ -1,5 +1,5 @@
 /**
- * The call below a stream that a peer opened.
+ * The `Wire` implementation for inbound streams.
  *
  * @module
  */
@@ -13,10 +13,13 @@ import type { Wire } from "./piece_stream.ts";
 import { GRPC_HEAD, grpcHead } from "./pieces.ts";
 import { type EndStatus, STATUS_CODES } from "./push_stream.ts";
 
-/** A call of grpc-js with raw messages. */
+/** A grpc-js call with raw messages. */
 export type Call = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
 
-/** Writes by the gate, which has to send DATA; grpc-js keeps headers, trailers and everything inbound. */
+/**
+ * Writes messages through the filter, which must have `sendsData` set. grpc-js still handles
+ * headers, trailers and all inbound data.
+ */
 export class ServerWire implements Wire {
   readonly #call: Call;
   readonly #http2: ServerHttp2Stream;
@@ -69,15 +72,15 @@ export class ServerWire implements Wire {
   }
 
   breaksOff(): boolean {
-    return false; // the status comes after the message
+    return false; // the status follows the message
   }
 
-  /** Closes what is left of a stream that is over: some peers never close their side. */
+  /** Resets a stream that has ended, because some peers never close their side. */
   release(): void {
     if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_NO_ERROR);
   }
 
-  /** Where not even the connection takes anything, resetting the stream would wait in vain. */
+  /** Destroys the whole connection if it is blocked, because a stream reset would never be sent. */
   cut(): void {
     this.#limits.reached("stalled");
     if (this.#filter.blocked) this.#filter.destroy();

@@ -1,10 +1,10 @@
 /**
- * Whether the process can serve: what health checks are answered with, and who is to hear of a change.
+ * The observable serving state that health checks report.
  *
  * @module
  */
 
-/** Whether there is something to serve, and nobody is being turned away. */
+/** Whether the process has something to serve and is accepting clients. */
 export class ServingState {
   readonly #listeners = new Set<() => void>();
   #serving: boolean;
@@ -13,21 +13,20 @@ export class ServingState {
     this.#serving = serving;
   }
 
-  /** Whether it can serve now. */
   get serving(): boolean {
     return this.#serving;
   }
 
-  /** Notes whether it can serve from here on; whoever watches hears of a change before this returns. */
+  /** Updates the state. Watchers are notified of a change synchronously. */
   set(serving: boolean): void {
     if (serving === this.#serving) return;
     this.#serving = serving;
     for (const changed of [...this.#listeners]) changed();
   }
 
-  /** Calls `changed`, which must not throw, at each change until disposed. */
+  /** Calls `changed` on each change until disposed. It must not throw. */
   watch(changed: () => void): Disposable {
-    const listener = () => changed(); // one's own, whoever else gave the same function
+    const listener = () => changed(); // unique, even if the same function is passed twice
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => this.#listeners.delete(listener) };
   }

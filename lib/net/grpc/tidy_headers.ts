@@ -1,16 +1,16 @@
 /**
- * What grpc-js (1.14.7) does with headers and trailers otherwise than it should, put right below it: a
- * `grpc-message` beside status OK, padded base64 in `-bin` values, an HTTP status named by a constant that
- * Deno (2.9) lacks, and answers to streams that are gone.
+ * Works around header and trailer bugs in grpc-js 1.14.7. It sends `grpc-message` with status OK,
+ * pads the base64 of `-bin` values, takes an HTTP status from a constant that Deno 2.9 lacks, and
+ * responds to destroyed streams.
  *
  * @module
  */
 import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 
 /**
- * From here on, what the stream sends as headers or trailers is tidied; and nothing is sent once it is
- * destroyed. A peer that opens a stream and resets it at once can have it destroyed before grpc-js sees
- * it, and grpc-js answers all the same: `respond` would throw where nobody catches, and end the process.
+ * Patches a stream to fix its headers and trailers, and to send none once it is destroyed. If a
+ * peer resets a stream right after opening it, the stream may be destroyed before grpc-js sees it.
+ * grpc-js responds anyway, and the uncaught exception from `respond` would end the process.
  */
 export function tidyHeaders(stream: ServerHttp2Stream): void {
   const sendTrailers = stream.sendTrailers.bind(stream);
@@ -24,10 +24,10 @@ export function tidyHeaders(stream: ServerHttp2Stream): void {
   };
 }
 
-/** grpc-js's answer to what is no gRPC request: unsupported media type. */
+/** The status that grpc-js intends for a request that is not gRPC. */
 const NO_GRPC = 415;
 
-/** The same without a message for OK, with unpadded base64, and with the status that was meant. */
+/** Returns a copy with no `grpc-message` for OK, unpadded base64 and the intended `:status`. */
 export function tidied(headers: OutgoingHttpHeaders): OutgoingHttpHeaders {
   const out: OutgoingHttpHeaders = {};
   for (const [name, value] of Object.entries(headers)) {

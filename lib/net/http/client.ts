@@ -12,7 +12,6 @@ import { type HttpConnection, type HttpRoute, openRoute } from "./route.ts";
 import { TlsFilesError } from "../tls/tls_files.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
-/** One request. */
 export interface HttpRequest {
   readonly method: string;
   /** Sent as a bearer token. */
@@ -32,7 +31,7 @@ export interface HttpResponse extends Disposable {
   readonly body: AsyncGenerator<string, void, void>;
 }
 
-/** Largest JSON response. UTF-16 code units. */
+/** Maximum size of a JSON response, in UTF-16 code units. */
 const MAX_JSON = 256 * 1024 * 1024;
 
 /** Sends a request on a new connection. No error repeats the URL's path or query. */
@@ -67,7 +66,7 @@ export function describeStatus(
 ): string {
   const isForwarded = url.protocol === "http:" && proxy?.scheme.startsWith("http");
   const via = isForwarded ? `, or the proxy ${formatHostPort(proxy!.host, proxy!.port)},` : "";
-  return `${server}${via} answers ${status}`;
+  return `${server}${via} returned HTTP ${status}`;
 }
 
 /** Reads and parses a JSON body of bounded size. */
@@ -75,12 +74,12 @@ export async function readJson({ body }: HttpResponse): Promise<unknown> {
   let text = "";
   for await (const piece of body) {
     text += piece;
-    if (text.length > MAX_JSON) throw new RangeError(`its answer is longer than ${MAX_JSON} bytes`);
+    if (text.length > MAX_JSON) throw new RangeError(`the response exceeds ${MAX_JSON} bytes`);
   }
   try {
     return JSON.parse(text);
   } catch {
-    throw new SyntaxError("its answer is not JSON"); // the parser's message quotes the peer's text
+    throw new SyntaxError("the response is not JSON"); // the parser's message quotes the peer's text
   }
 }
 
@@ -112,7 +111,7 @@ function describe(error: NodeJS.ErrnoException, tls: HttpConnection["tls"]): str
   // With TLS 1.3, a server refuses our certificate only after our handshake has completed.
   if (tls !== undefined && error.message.includes("fatal alert")) return explainTls(error, tls);
   if (error.code?.startsWith("HPE_")) {
-    const hint = tls === undefined ? "; if the port uses TLS, write https://" : "";
+    const hint = tls === undefined ? "; if the port uses TLS, use https://" : "";
     return `the response is not valid HTTP/1.1 (${error.code})${hint}`;
   }
   return error.code === "ECONNRESET" ? "the connection closed without a response" : error.message;

@@ -1,6 +1,6 @@
 /**
- * One bounded call over HTTP. The path and the query of a URL may be a secret, as those of chat webhooks
- * are: no error repeats more than its origin.
+ * JSON requests over HTTP, with a timeout. Errors name only the URL's origin, because its path and
+ * query may be secret, as in chat webhooks.
  *
  * @module
  */
@@ -14,31 +14,31 @@ import {
 import type { HttpRoute } from "./route.ts";
 import { readToken, TokenFileError } from "../../base/token_file.ts";
 
-/** Whom to call, with variables expanded. */
+/** The destination of a call, with variables expanded. */
 export interface HttpTarget extends HttpRoute {
-  /** Absolute. */
+  /** An absolute path. */
   readonly tokenFile?: string;
 }
 
-/** A call gave nothing. It has no `cause`, which would hold the whole URL. */
+/** A call failed. The error has no `cause`, which could contain the whole URL. */
 export class HttpCallError extends Error {
   override readonly name = "HttpCallError";
 
-  /** `status`: of the answer, where there was one. */
+  /** `status` is the HTTP status, if there was a response. */
   constructor(message: string, readonly status?: number) {
     super(message);
   }
 }
 
-/** How long a call may take. Milliseconds. */
+/** Call timeout in milliseconds. */
 const DEADLINE = 10_000;
 
-/** Sends JSON, and reads no answer but its status. Rejects with an {@link HttpCallError}. */
+/** Posts JSON and ignores the response body. Rejects with an {@link HttpCallError}. */
 export function postJson(target: HttpTarget, value: unknown, signal: AbortSignal): Promise<void> {
   return call(target, { method: "POST", json: JSON.stringify(value), signal }, () => {});
 }
 
-/** Asks for JSON. Rejects with an {@link HttpCallError}. */
+/** Fetches and parses JSON. Rejects with an {@link HttpCallError}. */
 export function getJson(target: HttpTarget, signal: AbortSignal): Promise<unknown> {
   return call(target, { method: "GET", signal }, readJson);
 }
@@ -63,7 +63,7 @@ async function call<T>(
 }
 
 function whyNot(error: unknown): string {
-  if (!(error instanceof Error)) return "it cannot be called";
-  if (error.name === "TimeoutError") return `no answer within ${DEADLINE / 1000} s`;
+  if (!(error instanceof Error)) return "the request failed";
+  if (error.name === "TimeoutError") return `no response within ${DEADLINE / 1000} s`;
   return error.message;
 }

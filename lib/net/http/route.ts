@@ -37,7 +37,7 @@ export interface HttpConnection {
   readonly tls?: ClientTlsMaterial;
 }
 
-/** Connects. The caller must abort `signal` in the end, which closes the connection. */
+/** Opens a connection. The caller must eventually abort `signal`, which closes it. */
 export async function openRoute(route: HttpRoute, signal: AbortSignal): Promise<HttpConnection> {
   const { url, proxy } = route;
   const target = urlAddress(url);
@@ -74,7 +74,10 @@ async function readTls(
   return { ...material, protocol: "http/1.1" };
 }
 
-/** The system's CAs, `DENO_CERT` and the built-in roots. One unreadable file does not disable the rest. */
+/**
+ * Returns the system's CAs, `DENO_CERT` and the built-in roots. One unreadable file does not
+ * disable the rest.
+ */
 async function allDefaultCas(): Promise<DefaultCas> {
   const results = await Promise.allSettled([systemAuthorities(), extraAuthorities()]);
   const system = results.map((one) => one.status === "fulfilled" ? one.value : "").join("\n");

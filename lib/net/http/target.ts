@@ -1,5 +1,5 @@
 /**
- * Somebody to be called over HTTP, as configured → as called.
+ * Converts the settings of an HTTP endpoint into a call target.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import { expandUrl } from "../../config/settings/expand_url.ts";
 import type { HttpSettings } from "../../model/settings.ts";
 import { HttpCallError, type HttpTarget } from "./json_call.ts";
 
-/** Throws `HttpCallError`: stored settings may name a variable that this process lacks. `folder`: the configuration's. */
+/**
+ * Expands variables and resolves paths against `folder`, the config directory. Throws
+ * `HttpCallError` if that fails: stored settings may name a variable that this process lacks.
+ */
 export function httpTarget(settings: HttpSettings, folder: string): HttpTarget {
   const { tls, tokenFile } = settings;
   const { url } = orThrow(expandUrl(settings.url, "its address"));

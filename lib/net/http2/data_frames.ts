@@ -1,7 +1,7 @@
 /**
- * The DATA frames of one served connection, and the flow control that they are under (RFC 9113, sections
- * 6.1 and 6.9). The runtime's HTTP/2 does everything else, and never learns of these bytes (ADR 12).
- * Pure: it is told of frames, and fills the buffers that it is given.
+ * DATA framing and outbound flow control for one server connection (RFC 9113, sections 6.1 and
+ * 6.9). The runtime's HTTP/2 handles everything else and never sees these bytes (ADR 12).
+ * This module does no I/O: the caller reports frames and supplies the buffers to fill.
  *
  * @module
  */
@@ -14,30 +14,32 @@ import {
   writeHeader,
 } from "./frames.ts";
 
-/** Of a connection, and of a stream until SETTINGS say otherwise. Bytes. */
+/** Initial window of a connection, and of a stream until SETTINGS changes it. In bytes. */
 const INITIAL_WINDOW = 65_535;
 
-/** Bytes to be sent on a stream. */
+/** Bytes to send on a stream. */
 export interface Outgoing {
   readonly pieces: readonly Uint8Array[];
-  /** Of all pieces; more than 0. */
+  /** Total length of the pieces. Must be positive. */
   readonly length: number;
-  /** Told as the socket takes them; no more once the stream is closed. */
+  /** Called as the socket accepts bytes. Not called after the stream closes. */
   taken(bytes: number): void;
-  /** Told that the stream is closed with some of them unsent. */
+  /** Called if the stream closes with bytes unsent. */
   dropped?(): void;
 }
 
-/** What was put into a buffer: bytes of frames, and how many of each writer's are in them. */
+/**
+ * The result of filling a buffer: the length of the frames, and the payload bytes of each write.
+ */
 export interface Filled {
   readonly length: number;
   readonly shares: ReadonlyMap<Outgoing, number>;
 }
 
 class Window {
-  /** What the peer granted beyond the initial window, less what was sent. */
+  /** Bytes that the peer granted beyond the initial window, minus bytes sent. */
   balance = 0;
-  /** What was sent and not granted again: by so much the runtime takes the window to be wider. */
+  /** Bytes sent and not yet granted again. The runtime overestimates the window by this amount. */
   #hidden = 0;
 
   spend(bytes: number): void {
@@ -45,7 +47,9 @@ class Window {
     this.#hidden += bytes;
   }
 
-  /** Gives what of the grant is news to the runtime, which so finds a window that overflows. */
+  /**
+   * Returns the part of a grant to forward to the runtime, so that it can still detect an overflow.
+   */
   grant(bytes: number): number {
     const repaid = Math.min(bytes, this.#hidden);
     this.balance += bytes;
@@ -55,7 +59,7 @@ class Window {
 }
 
 class Stream extends Window {
-  /** Whether our HEADERS are on the wire. */
+  /** Whether the response HEADERS have been written. */
   begun = false;
   outgoing: Outgoing | undefined;
   left = 0;
@@ -72,7 +76,7 @@ class Stream extends Window {
     this.#piece = this.#offset = 0;
   }
 
-  /** Moves the next bytes into `to`. */
+  /** Copies the next `length` bytes into `to` and deducts them from the window. */
   move(to: Uint8Array, at: number, length: number): void {
     for (const end = at + length; at < end;) {
       const piece = this.outgoing!.pieces[this.#piece]!;
@@ -93,24 +97,26 @@ class Stream extends Window {
   }
 }
 
-/** Frames what the streams of one connection have to send, in turns, as far as windows allow. */
+/**
+ * Frames the pending data of a connection's streams round-robin, within the flow-control windows.
+ */
 export class DataFrames {
   readonly #connection = new Window();
   readonly #streams = new Map<number, Stream>();
-  /** Those that have bytes and a window for them, in the order of their turns. */
+  /** Streams with both pending bytes and an open window, in round-robin order. */
   readonly #ready = new Set<Stream>();
-  /** What each SETTINGS frame without ACK says of the initial window. */
+  /** The initial window, if any, in each SETTINGS frame that is not acknowledged yet. */
   readonly #unacked: (number | undefined)[] = [];
   #initial = INITIAL_WINDOW;
   #lastStream = 0;
   #inHeaders = false;
 
-  /** Whether {@link fill} would give anything. Nothing may come between the frames of a header block. */
+  /** Whether {@link fill} has anything to write. No frame may interrupt a header block. */
   get ready(): boolean {
     return this.#ready.size > 0 && this.#limiter > 0 && !this.#inHeaders;
   }
 
-  /** The peer sent a frame. */
+  /** Records an inbound frame. */
   received({ type, flags, stream }: FrameHeader): void {
     if (type === FrameType.rstStream) this.close(stream);
     if (type === FrameType.settings && (flags & FrameFlag.ack) === 0) this.#unacked.push(undefined);
@@ -119,23 +125,26 @@ export class DataFrames {
     this.#streams.set(stream, new Stream(stream));
   }
 
-  /** The last SETTINGS frame of the peer names this initial window. It counts from our ACK on, as it does for the peer. */
+  /**
+   * Records the initial window in the peer's latest SETTINGS frame. It takes effect with the ACK,
+   * as it does for the peer.
+   */
   initialWindow(bytes: number): void {
     this.#unacked[this.#unacked.length - 1] = bytes;
   }
 
-  /** The peer widens a window; gives by how much the runtime is to be told that it does. */
+  /** Records a WINDOW_UPDATE and returns the increment to forward to the runtime. */
   granted(id: number, bytes: number): number {
     if (id === 0) return this.#connection.grant(bytes);
     const stream = this.#streams.get(id);
-    // Of a stream that we ended the runtime may keep a window still, which is not to overflow.
+    // The runtime may still keep a window for a stream that we ended, and it must not overflow.
     if (stream === undefined) return id > this.#lastStream ? bytes : 0;
     const news = stream.grant(bytes);
     this.#place(stream);
     return news;
   }
 
-  /** The runtime sent a frame. */
+  /** Records a frame that the runtime sent. */
   sent({ type, flags, stream: id }: FrameHeader): void {
     const { headers, continuation, data, rstStream, settings } = FrameType;
     if (type === settings && (flags & FrameFlag.ack) !== 0) {
@@ -153,7 +162,9 @@ export class DataFrames {
     this.#place(stream);
   }
 
-  /** Has bytes sent on a stream, unless that is closed. Those before them must all be taken. */
+  /**
+   * Queues bytes on a stream, or drops them if it is closed. The previous write must be complete.
+   */
   send(id: number, outgoing: Outgoing): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return outgoing.dropped?.();
@@ -161,7 +172,7 @@ export class DataFrames {
     this.#place(stream);
   }
 
-  /** Nothing more is sent on a stream. */
+  /** Stops sending on a stream and drops its unsent bytes. */
   close(id: number): void {
     const stream = this.#streams.get(id);
     if (stream !== undefined) this.#ready.delete(stream);
@@ -169,11 +180,11 @@ export class DataFrames {
     stream?.outgoing?.dropped?.();
   }
 
-  /** Fills a buffer from its start with whole frames. */
+  /** Fills a buffer with whole frames, starting at offset 0. */
   fill(buffer: Uint8Array): Filled {
     const shares = new Map<Outgoing, number>();
     let at = 0;
-    // A stream that is placed anew comes again in this loop, after the others.
+    // A requeued stream is visited again in this loop, after the others.
     for (const stream of this.#ready) {
       const room = Math.min(buffer.length - at - FRAME_HEADER_LENGTH, this.#limiter);
       if (room <= 0) break;

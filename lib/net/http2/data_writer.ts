@@ -1,6 +1,7 @@
 /**
- * Puts the DATA frames of a connection on its socket, a batch at a time. A socket that takes a batch at
- * once keeps nothing of it, so all connections share one buffer and a push allocates next to nothing.
+ * Writes a connection's DATA frames to its socket in batches. A socket that accepts a batch
+ * immediately keeps no reference to it, so all connections share one buffer and a push allocates
+ * almost nothing.
  *
  * @module
  */
@@ -9,26 +10,34 @@ import type { Socket } from "node:net";
 import { DataFrames, type Outgoing } from "./data_frames.ts";
 import { PING_FRAME } from "./frames.ts";
 
-/** The most that one write of a socket holds. Bytes. */
+/** Maximum size of one socket write, in bytes. */
 const BATCH = 262_144;
 
-/** A batch up to this size is copied out, so that a socket that keeps it does not keep the large buffer. Bytes. */
+/**
+ * A batch of up to this many bytes is copied, so that a slow socket does not retain the large
+ * buffer.
+ */
 const SMALL = 32_768;
 
-/** The buffer that no socket keeps just now. */
+/** The shared buffer, if no socket is holding it. */
 let spare: Buffer | undefined;
 
-/** What a writer asks of the gate, which writes the runtime's frames to the same socket. */
+/**
+ * Coordinates the writer with the `Http2Filter`, which writes the runtime's frames to the same
+ * socket.
+ */
 export interface WriterHooks {
-  /** Whether frames may be written now; if not, {@link DataWriter.flush} is called when they may. */
+  /**
+   * Whether frames may be written now. If not, {@link DataWriter.flush} is called once they may.
+   */
   mayWrite(): boolean;
-  /** Whether the next batch is to begin with a PING. */
+  /** Whether the next batch must start with a PING. */
   takeMarker(): boolean;
   /** Receives the DATA frames that are written. */
   writing(frames: Uint8Array): void;
 }
 
-/** Writes for the streams of one connection. */
+/** Writes DATA for the streams of one connection. */
 export class DataWriter {
   readonly frames = new DataFrames();
   readonly #socket: Socket;
@@ -40,18 +49,18 @@ export class DataWriter {
     this.#hooks = hooks;
   }
 
-  /** Whether a batch waits for a peer that does not take it. */
+  /** Whether a batch is waiting because the peer is not reading. */
   get blocked(): boolean {
     return this.#busy && this.#socket.writableLength > 0;
   }
 
-  /** As {@link DataFrames.send}. */
+  /** Queues bytes with {@link DataFrames.send} and flushes. */
   send(stream: number, outgoing: Outgoing): void {
     this.frames.send(stream, outgoing);
     this.flush();
   }
 
-  /** Writes what can be written, and goes on as the socket takes it. */
+  /** Writes the frames that are ready, and continues as the socket accepts them. */
   flush(): void {
     const socket = this.#socket;
     if (this.#busy || !this.frames.ready || !socket.writable || !this.#hooks.mayWrite()) return;
@@ -67,7 +76,7 @@ export class DataWriter {
     this.#busy = true;
     let kept: Buffer | undefined;
     socket.write(batch, (error) => {
-      if (error) return; // the connection ends, and its streams with it
+      if (error) return; // the connection is closing, which ends its streams
       spare ??= kept;
       shares.forEach((bytes, outgoing) => outgoing.taken(bytes));
       this.#busy = false;

@@ -1,6 +1,7 @@
 /**
- * The gate: a Duplex between a socket and an HTTP/2 session. No byte reaches the runtime's HTTP/2 but
- * through it, since some well-formed frames crash or hang that (ADR 1); and it is where abuse ends.
+ * A Duplex between a socket and an HTTP/2 session. Every byte passes through it before reaching the
+ * runtime's HTTP/2, because some well-formed frames crash or hang the runtime (ADR 1). It also
+ * enforces the limits against abusive peers.
  *
  * @module
  */
@@ -15,48 +16,52 @@ import { type DrainNotice, FrameScanner } from "./frame_scanner.ts";
 import { PING_FRAME } from "./frames.ts";
 import { ConnectionTraffic } from "./traffic.ts";
 
-/** Who the peer proved to be: the names of its verified certificate. Absent where it showed none. */
+/** The names in the peer's verified certificate. A peer without a certificate has no identity. */
 export interface PeerIdentity {
-  /** URIs (SPIFFE). */
+  /** URI SANs, such as SPIFFE IDs. */
   readonly uris: readonly string[];
   readonly dnsNames: readonly string[];
 }
 
-/** What a gate tells. None of it may throw. */
+/** The callbacks must not throw. */
 export interface GateHooks {
-  /** Server only: the preface is complete; the session is to be made now. */
+  /** Server only. Called when the preface is complete; the callee must create the session now. */
   preface?(gate: Http2Filter): void;
-  /** Client only: the server wants to end the connection; the gate closes it at once. */
+  /** Client only. Called when the server sends GOAWAY; the filter then closes the connection. */
   drain?(notice: DrainNotice): void;
-  /** The peer broke the rules; the gate destroys the connection. */
+  /** Called on a protocol or limit violation; the filter then destroys the connection. */
   violation?(violation: Violation): void;
-  /** The peer sends more than `inbound`; it is not read for a while. */
+  /** Called when the peer exceeds `inbound` and reading is paused. */
   slowed?(): void;
 }
 
-/** How a gate is made. */
 export interface Http2FilterOptions {
   readonly side: Side;
-  /** Milliseconds; only differences count. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
   readonly limits?: FrameLimits;
-  /** Bytes a second that may be charged, see {@link Http2Filter.charge}. Default: any number. */
+  /** Bytes per second allowed by {@link Http2Filter.charge}. Default: unlimited. */
   readonly inbound?: number | undefined;
   readonly identity?: PeerIdentity;
-  /** `listen` address that was dialled, as configured. */
+  /** The configured `listen` address that the peer connected to. */
   readonly listener?: string;
-  /** Whether DATA is sent by {@link Http2Filter.data}; then the runtime must send none. Servers only. */
+  /**
+   * Server only. Whether {@link Http2Filter.data} sends all DATA; the runtime must then send none.
+   */
   readonly sendsData?: boolean;
   readonly hooks?: GateHooks;
 }
 
-/** The transport of an HTTP/2 session. It lives as long as its socket: each destroys the other. */
+/**
+ * The transport of an HTTP/2 session. Destroying the filter destroys its socket, and vice versa.
+ */
 export class Http2Filter extends Duplex {
-  /** Who the peer proved to be, if it did. */
   readonly identity: PeerIdentity | undefined;
-  /** `listen` address that was dialled, as configured; undefined where we dialled. */
+  /**
+   * The configured `listen` address that the peer connected to. Undefined on outbound connections.
+   */
   readonly listener: string | undefined;
-  /** Writes messages past the runtime; there where `sendsData` is set. */
+  /** Writes messages, bypassing the runtime. Defined only if `sendsData` is set. */
   readonly data: DataWriter | undefined;
   /** Byte counters of the streams on this connection. */
   readonly traffic: ConnectionTraffic;
@@ -64,8 +69,8 @@ export class Http2Filter extends Duplex {
   readonly #scanner: FrameScanner;
   readonly #now: () => number;
   readonly #hooks: GateHooks;
-  readonly #waiting: (() => void)[] = []; // for room
-  #written: ((error?: Error | null) => void) | undefined; // of a write that waits for the socket
+  readonly #waiting: (() => void)[] = []; // callbacks of writers that wait for buffer space
+  #written: ((error?: Error | null) => void) | undefined; // completes a write that is blocked
   readonly #side: Side;
   readonly #inbound: TokenBucket | undefined;
   #resting: ReturnType<typeof setTimeout> | undefined;
@@ -101,7 +106,7 @@ export class Http2Filter extends Duplex {
     this.on("close", () => {
       for (const callback of this.#waiting.splice(0)) callback();
     });
-    this.on("error", () => {}); // whoever uses the gate hears of it by "close"; else it would be uncaught
+    this.on("error", () => {}); // avoids an uncaught error; users listen for "close"
     socket.on("data", (chunk: Uint8Array) => this.#receive(chunk));
     socket.on("end", () => this.#end());
     socket.on("drain", () => this.#socketDrained());
@@ -137,15 +142,15 @@ export class Http2Filter extends Duplex {
     this.#socket.write(PING_FRAME);
   }
 
-  /** Whether bytes wait for a peer that takes none. */
+  /** Whether a write is blocked because the peer is not reading. */
   get blocked(): boolean {
     return this.#written !== undefined || this.data?.blocked === true;
   }
 
   /**
-   * Calls back as soon as the peer has taken enough for more to be written, or the gate is closed; at
-   * once where that is so. The runtime's HTTP/2 pays no heed to a transport that is full, so whoever
-   * writes a lot has to ask here before each piece. Those who wait get their turns one after the other.
+   * Calls back when more can be written or the filter is closed, synchronously if that is already
+   * so. The runtime's HTTP/2 ignores backpressure from its transport, so a bulk writer must call
+   * this before each piece. Waiting writers are served one at a time, in order.
    */
   whenRoom(callback: () => void): void {
     if (this.#waiting.length === 0 && !this.writableNeedDrain) return callback();
@@ -153,7 +158,9 @@ export class Http2Filter extends Duplex {
     this.#waiting.push(callback);
   }
 
-  /** Counts work that the peer caused, in bytes; beyond `inbound` it is not read until that is made up for. */
+  /**
+   * Charges the peer for work, measured in bytes. Pauses reading while the peer is over `inbound`.
+   */
   charge(bytes: number): void {
     const owed = this.#inbound?.borrow(bytes, this.#now()) ?? 0;
     if (owed === 0 || this.#resting !== undefined) return;
@@ -161,7 +168,9 @@ export class Http2Filter extends Duplex {
     this.rest(Math.min(owed, LONGEST_REST));
   }
 
-  /** Reads nothing for so many milliseconds, unless it rests already. Writing goes on. */
+  /**
+   * Pauses reading for `ms` milliseconds, unless it is already paused this way. Writes continue.
+   */
   rest(ms: number): void {
     if (this.#resting !== undefined || this.destroyed) return;
     this.#socket.pause();
@@ -172,8 +181,9 @@ export class Http2Filter extends Duplex {
   }
 
   /**
-   * Ends the connection of a client that reached a limit, with a GOAWAY that says which. The socket
-   * stays for a moment, unread: closed with bytes unread it would be reset, and the GOAWAY lost.
+   * Closes the connection of a client that hit a limit, with a GOAWAY that names the limit. The
+   * socket stays open briefly, because closing it with unread bytes would reset it and lose the
+   * GOAWAY.
    */
   dismiss(message: string): void {
     const socket = this.#socket;
@@ -203,7 +213,7 @@ export class Http2Filter extends Duplex {
     return this.#socket.localPort;
   }
 
-  /** As `net.Socket`: HTTP/2 sessions call these on their transport. */
+  /** HTTP/2 sessions call this and the following `net.Socket` methods on their transport. */
   setNoDelay(on = true): this {
     this.#socket.setNoDelay(on);
     return this;
@@ -253,7 +263,7 @@ export class Http2Filter extends Duplex {
     callback(error);
   }
 
-  /** HTTP/2 writes frame by frame; what it writes in one go becomes one write of the socket. */
+  /** Coalesces the runtime's frame-by-frame writes of one tick into a single socket write. */
   #gather(): void {
     if (this.#gathering) return;
     this.#gathering = true;
@@ -271,7 +281,7 @@ export class Http2Filter extends Duplex {
     const missing = GREETING - this.#greeting.length;
     if (missing > 0) this.#greeting += String.fromCharCode(...chunk.subarray(0, missing));
     if (this.writableLength > MOST_UNREAD) {
-      return this.#expel(violation("unread", `${this.writableLength} bytes of answers unread`));
+      return this.#expel(violation("unread", `${this.writableLength} bytes of responses unread`));
     }
     const { awaitsPreface: before, frames } = this.#scanner;
     const { pass, drain, violation: wrong } = this.#scanner.inbound(chunk, this.#activeAt);
@@ -289,7 +299,7 @@ export class Http2Filter extends Duplex {
     this.#hooks.violation?.(violation);
     const { limit, detail } = violation;
     if (limit === undefined || this.#side === "client") return void this.destroy();
-    // At exactly these words gRPC clients ping less often (gRFC A8).
+    // This exact string makes gRPC clients ping less often (gRFC A8).
     this.dismiss(limit === "pings" ? "too_many_pings" : `${detail} (limits.${limit})`);
   }
 
@@ -304,9 +314,11 @@ export class Http2Filter extends Duplex {
     if (!this.destroyed) this.push(null);
   }
 
-  /** What one writes reaches the gate a little later, so the next is asked to write only then. */
+  /**
+   * Resumes one writer per event loop turn, because its write reaches the filter asynchronously.
+   */
   #giveRoom(): void {
-    if (this.writableNeedDrain) return; // "drain" comes again
+    if (this.writableNeedDrain) return; // "drain" will fire again
     this.#waiting.shift()?.();
     if (this.#waiting.length > 0) setImmediate(() => this.#giveRoom());
   }
@@ -326,29 +338,29 @@ export class Http2Filter extends Duplex {
   }
 }
 
-/** A write that completes sooner may only have reached the local send buffer. Milliseconds. */
+/** A write that completes sooner may only have reached the local send buffer. In milliseconds. */
 const MIN_BLOCKED = 100;
 
-/** Length of {@link Http2Filter.greeting}. Bytes. */
+/** Length of {@link Http2Filter.greeting}, in bytes. */
 const GREETING = 8;
 
-/** How much may wait for the socket before {@link Http2Filter.whenRoom} makes writers wait. Bytes. */
+/** Buffered bytes above which writers must wait. */
 const ROOM = 262_144;
 
-/** A peer that asks for more while so much waits for it does not mean to read. Bytes. */
+/** A peer that keeps sending while this many bytes are queued for it is disconnected. */
 const MOST_UNREAD = 16_777_216;
 
-/** How long what came before a GOAWAY may take to reach its streams. Milliseconds. */
+/** Time for the frames ahead of a GOAWAY to reach their streams, in milliseconds. */
 const DRAIN_GRACE = 5;
 
-/** What each frame is charged, so that floods of tiny ones (WINDOW_UPDATE, DATA) count too. Bytes. */
+/** Bytes charged per frame, so that floods of tiny frames (WINDOW_UPDATE, DATA) also count. */
 const FRAME_COST = 128;
 
-/** Seconds' worth of `inbound` that may come at once. */
+/** Burst size, in seconds of `inbound`. */
 const BURST = 8;
 
-/** Well below the time in which a keepalive must be answered. Milliseconds. */
+/** Longest pause in reading, in milliseconds. Must stay well below the keepalive timeout. */
 const LONGEST_REST = 5000;
 
-/** As the last stream of a GOAWAY: any may have been worked on. */
+/** The last stream ID for a GOAWAY that means any stream may have been processed. */
 const ANY_STREAM = 0x7fff_ffff;

@@ -1,7 +1,6 @@
 /**
- * Which inbound frames may reach the HTTP/2 library, which are left out, and which end the
- * connection. Only what is wrong in itself or in its number is judged here; everything else is the
- * library's business.
+ * Decides whether an inbound frame reaches the runtime's HTTP/2, is dropped, or ends the
+ * connection. It checks only for malformed frames and floods, and leaves the rest to the runtime.
  *
  * @module
  */
@@ -9,26 +8,26 @@ import { type Bounds, DEFAULT_BOUNDS, type LimitName } from "../../model/bounds.
 import { type Rate, TokenBucket } from "../../base/token_bucket.ts";
 import { DEFAULT_MAX_FRAME_SIZE, FrameFlag, type FrameHeader, FrameType } from "./frames.ts";
 
-/** Which end of the connection we are. */
+/** The local end of the connection. */
 export type Side = "server" | "client";
 
-/** Bounds on what a peer may send. */
+/** Limits on the frames that a peer may send. */
 export interface FrameLimits {
   /** RST_STREAM (rapid reset, CVE-2023-44487). */
   readonly resets: Rate;
   /** SETTINGS without ACK. */
   readonly settings: Rate;
-  /** PING without ACK, counted anew whenever we send DATA or HEADERS (gRPC's own rule). */
+  /** PING without ACK. As in gRPC, the count resets whenever we send DATA or HEADERS. */
   readonly pings: Rate;
-  /** Frames that carry nothing: PRIORITY, empty DATA, unknown types, ACKs that nobody asked for. */
+  /** Frames without content: PRIORITY, empty DATA, unknown types and unsolicited ACKs. */
   readonly idle: Rate;
-  /** CONTINUATION frames of one header block. */
+  /** Maximum CONTINUATION frames per header block. */
   readonly continuations: number;
-  /** Compressed header block, over all its frames. Bytes. */
+  /** Maximum compressed size of a header block across all its frames, in bytes. */
   readonly headerBlock: number;
 }
 
-/** The limits on frames that these bounds mean: of each rate some seconds' worth may come at once. */
+/** Derives frame limits from the configured limits. Each rate allows a burst of a few seconds. */
 export function frameLimitsOf(bounds: Bounds): FrameLimits {
   const rate = (perSecond: number, seconds: number) => ({ perSecond, burst: perSecond * seconds });
   return {
@@ -41,10 +40,10 @@ export function frameLimitsOf(bounds: Bounds): FrameLimits {
   };
 }
 
-/** Generous to every ordinary client. */
+/** The default limits, which ordinary clients stay well below. */
 export const FRAME_LIMITS: FrameLimits = frameLimitsOf(DEFAULT_BOUNDS);
 
-/** Why a connection was ended by the gate; a label for metrics. */
+/** Why the filter ended a connection. Used as a metric label. */
 export type ViolationReason =
   | "preface"
   | "frame_size"
@@ -57,16 +56,18 @@ export type ViolationReason =
   | "header_flood"
   | "unread";
 
-/** What a peer did that ends its connection. */
+/** Peer behaviour that ends the connection. */
 export interface Violation {
   readonly reason: ViolationReason;
-  /** For logs. */
+  /** A description for logs. */
   readonly detail: string;
-  /** The key of `limits` that it went beyond; absent where it is wrong whatever they say. */
+  /** The key of `limits` that was exceeded. Absent for protocol errors. */
   readonly limit?: LimitName;
 }
 
-/** `drop`: the frame is left out, `goaway`: left out, and its payload read. */
+/**
+ * `drop` discards the frame. `goaway` also withholds it from the runtime, but parses its payload.
+ */
 export type Verdict = "pass" | "drop" | "goaway" | Violation;
 
 const { data, headers, priority, rstStream, settings, pushPromise, ping, goaway } = FrameType;
@@ -87,10 +88,13 @@ const FIXED_LENGTHS: ReadonlyMap<number, number> = new Map([
   [windowUpdate, 4],
 ]);
 
-/** The longest GOAWAY that a server may begin with: what else speaks seldom looks like one. Bytes. */
+/**
+ * Maximum length of a GOAWAY as a server's first frame, in bytes. Other protocols rarely look like
+ * such a frame.
+ */
 const MOST_FAREWELL = 4096;
 
-/** Judges inbound frames one after the other. */
+/** Checks the inbound frames of one connection, in order. */
 export class FrameRules {
   readonly #side: Side;
   readonly #limits: FrameLimits;
@@ -104,7 +108,7 @@ export class FrameRules {
   readonly #unanswered = { pings: 0, settings: 0 };
   readonly #gatePingAnswered: () => boolean;
 
-  /** `gatePingAnswered` claims a PING ACK for a PING that the gate sent past the runtime. */
+  /** The callback claims the ACK of a PING that the filter sent without the runtime's knowledge. */
   constructor(side: Side, limits: FrameLimits, gatePingAnswered = () => false) {
     this.#gatePingAnswered = gatePingAnswered;
     this.#side = side;
@@ -116,7 +120,7 @@ export class FrameRules {
     this.#idle = new TokenBucket(limits.idle);
   }
 
-  /** Takes note of a frame that we send. */
+  /** Records an outbound frame. */
   sent(header: FrameHeader): void {
     const { type, flags } = header;
     if (type === data || type === headers) this.#pings.refill();
@@ -125,32 +129,32 @@ export class FrameRules {
     if (type === settings) this.#unanswered.settings++;
   }
 
-  /** Takes note of the frame size that we allow the peer. */
+  /** Records the maximum frame size advertised to the peer. */
   allowFrameSize(bytes: number): void {
     this.#maxFrame = Math.max(this.#maxFrame, bytes);
   }
 
-  /** What is to become of a frame with this header. */
+  /** Decides how to handle the frame with this header. */
   judge(header: FrameHeader, now: number): Verdict {
     return this.#beginning(header) ?? this.#shape(header) ?? this.#sequence(header) ??
       this.#meaning(header, now);
   }
 
   /**
-   * A server's first frame is SETTINGS (RFC 9113, section 3.4); the library sees to the client's. One
-   * that turns us away may say so first, and only that.
+   * Requires a server's first frame to be SETTINGS (RFC 9113, section 3.4), or a GOAWAY that
+   * rejects the connection. The runtime checks a client's first frame.
    */
   #beginning({ length, type, flags }: FrameHeader): Violation | undefined {
     if (this.#begun) return undefined;
     this.#begun = true;
     if (type === goaway && flags === 0 && length <= MOST_FAREWELL) return undefined;
     if (type === settings && (flags & FrameFlag.ack) === 0) return undefined;
-    return violation("preface", "it does not speak HTTP/2");
+    return violation("preface", "the peer does not speak HTTP/2");
   }
 
   #shape({ length, type, flags, stream }: FrameHeader): Violation | undefined {
     if (length > this.#maxFrame) {
-      return violation("frame_size", `a frame of ${length} bytes, allowed are ${this.#maxFrame}`);
+      return violation("frame_size", `frame size ${length} exceeds ${this.#maxFrame} bytes`);
     }
     const fixed = FIXED_LENGTHS.get(type);
     const ack = type === settings && (flags & FrameFlag.ack) !== 0;
@@ -158,24 +162,24 @@ export class FrameRules {
       (fixed !== undefined && length !== fixed) || (type === settings && length % 6 !== 0) ||
       (ack && length !== 0) || (type === goaway && this.#side === "client" && length < 8)
     ) {
-      return violation("frame_size", `a frame of type ${type} with ${length} bytes`);
+      return violation("frame_size", `invalid length ${length} for frame type ${type}`);
     }
     const misplaced = stream === 0 ? STREAM_FRAMES : CONNECTION_FRAMES;
     if (misplaced.has(type)) {
-      return violation("protocol", `a frame of type ${type} on stream ${stream}`);
+      return violation("protocol", `frame type ${type} is not allowed on stream ${stream}`);
     }
     return undefined;
   }
 
-  /** A header block must not be interrupted (RFC 9113, section 6.10), and has bounds. */
+  /** Checks that a header block is contiguous (RFC 9113, section 6.10) and within the limits. */
   #sequence({ length, type, flags, stream }: FrameHeader): Violation | undefined {
     const block = this.#block;
     if ((block !== undefined) !== (type === continuation)) {
-      return violation("protocol", `a frame of type ${type} out of place in a header block`);
+      return violation("protocol", `frame type ${type} breaks the header block sequence`);
     }
     if (type !== headers && type !== continuation) return undefined;
     if (block !== undefined && block.stream !== stream) {
-      return violation("protocol", "CONTINUATION of another stream");
+      return violation("protocol", "CONTINUATION on a different stream");
     }
     const size = (block?.size ?? 0) + length;
     const continuations = block === undefined ? 0 : block.continuations + 1;
@@ -183,7 +187,7 @@ export class FrameRules {
       const limit = size > this.#limits.headerBlock ? "headers" : "continuations";
       return violation(
         "header_flood",
-        `a header block of ${size} bytes in ${continuations} parts`,
+        `header block of ${size} bytes with ${continuations} CONTINUATION frames`,
         limit,
       );
     }
@@ -224,11 +228,13 @@ export class FrameRules {
       case pushPromise:
         return violation("push_promise", "PUSH_PROMISE");
       default:
-        return this.#idling(now, "drop"); // unknown types are to be ignored (section 5.5)
+        return this.#idling(now, "drop"); // unknown types must be ignored (section 5.5)
     }
   }
 
-  /** Whether an ACK was asked for. One that was not crashes the runtime's HTTP/2. */
+  /**
+   * Consumes an expected ACK, or returns false. An unsolicited ACK crashes the runtime's HTTP/2.
+   */
   #answers(kind: "pings" | "settings"): boolean {
     if (this.#unanswered[kind] === 0) return false;
     this.#unanswered[kind]--;
@@ -242,7 +248,6 @@ export class FrameRules {
   }
 }
 
-/** A violation. */
 export function violation(reason: ViolationReason, detail: string, limit?: LimitName): Violation {
   return { reason, detail, ...(limit === undefined ? {} : { limit }) };
 }

@@ -1,6 +1,6 @@
 /**
- * Follows the frame boundaries of one HTTP/2 connection in both directions, however the bytes are
- * cut, and leaves out or refuses what must not reach the HTTP/2 library. Pure: bytes in, bytes out.
+ * Tracks the frame boundaries of one HTTP/2 connection in both directions, across arbitrary chunks.
+ * It drops or rejects the frames that must not reach the runtime's HTTP/2, and does no I/O.
  *
  * @module
  */
@@ -29,41 +29,40 @@ import {
 } from "./frame_rules.ts";
 import type { ConnectionTraffic } from "./traffic.ts";
 
-/** What a server says in GOAWAY (RFC 9113, section 6.8). */
+/** The content of a server's GOAWAY frame (RFC 9113, section 6.8). */
 export interface DrainNotice {
-  /** HTTP/2 error code; 0 is a graceful stop. */
+  /** HTTP/2 error code; 0 is a graceful shutdown. */
   readonly code: number;
-  /** The last stream that the server takes care of. */
+  /** The last stream that the server may have processed. */
   readonly lastStream: number;
-  /** Its debug data as text, at most {@link DEBUG_BYTES} bytes. */
+  /** The debug data as a string, truncated to {@link DEBUG_BYTES} bytes. */
   readonly debug: string;
 }
 
-/** What became of some inbound bytes. */
+/** The result of scanning an inbound chunk. */
 export interface Scanned {
-  /** What may pass on, in order. */
+  /** The bytes to forward, in order. */
   readonly pass: readonly Uint8Array[];
-  /** How many frames were left out. */
+  /** Number of dropped frames. */
   readonly dropped: number;
-  /** Client only: the server wants to end the connection. Nothing after it passes. */
+  /** Client only. Set if the server sent GOAWAY; no later bytes are forwarded. */
   readonly drain?: DrainNotice;
-  /** The connection is to be ended; nothing passes any more. */
+  /** Set if the connection must be closed; no later bytes are forwarded. */
   readonly violation?: Violation;
 }
 
-/** How much of the debug data of a GOAWAY is kept. Bytes. */
+/** Maximum bytes of GOAWAY debug data to keep. */
 export const DEBUG_BYTES = 512;
 
-/** Scans one connection. */
 export class FrameScanner {
   readonly #rules: FrameRules;
   readonly #header = new HeaderReader();
   readonly #outbound: OutboundScanner;
   readonly #data: DataFrames | undefined;
   readonly #traffic: ConnectionTraffic | undefined;
-  /** Reads the SETTINGS frame that is coming. */
+  /** Parses the payload of the SETTINGS frame that is arriving. */
   #settings: ((bytes: Uint8Array) => void) | undefined;
-  /** The WINDOW_UPDATE that is arriving. Where we send the DATA, it is withheld until complete. */
+  /** The WINDOW_UPDATE that is arriving. If `#data` is set, it is withheld until complete. */
   #update: { readonly header: FrameHeader; readonly bytes: number[] } | undefined;
   #preface: number;
   #payload = 0;
@@ -72,7 +71,7 @@ export class FrameScanner {
   #goaway: number[] = [];
   #over: Pick<Scanned, "drain" | "violation"> | undefined;
 
-  /** `data`: who sends the DATA of this connection, where the runtime does not. */
+  /** Pass `data` if it sends this connection's DATA in place of the runtime. */
   constructor(
     side: Side,
     limits: FrameLimits = FRAME_LIMITS,
@@ -91,27 +90,27 @@ export class FrameScanner {
     this.#preface = side === "server" ? PREFACE.length : 0;
   }
 
-  /** Whether the client's preface is still incomplete. Always false on the client's side. */
+  /** Whether the client's preface is still incomplete. Always false on the client side. */
   get awaitsPreface(): boolean {
     return this.#preface > 0;
   }
 
-  /** How many frames have come so far. */
+  /** Number of frames received. */
   get frames(): number {
     return this.#frames;
   }
 
-  /** Whether what we sent ends with a whole frame outside a header block, so that any frame may follow. */
+  /** Whether the output is at a frame boundary outside a header block, so any frame may follow. */
   get sentWhole(): boolean {
     return this.#outbound.whole;
   }
 
-  /** Takes note of bytes that we send. */
+  /** Records outbound bytes. */
   outbound(chunk: Uint8Array): void {
     this.#outbound.scan(chunk);
   }
 
-  /** Judges bytes that came. `now` in milliseconds. The bytes given back are views of `chunk` where possible. */
+  /** Filters inbound bytes. `now` is in milliseconds. Returns views of `chunk` if possible. */
   inbound(chunk: Uint8Array, now: number): Scanned {
     const out = new Passing(chunk);
     if (this.#over === undefined) this.#read(chunk, now, out);
@@ -166,10 +165,10 @@ export class FrameScanner {
     return count;
   }
 
-  /** Takes the header that ends at `end`, of which the part from `start` on lies in this chunk. */
+  /** Handles a frame header. The bytes from `start` to `end` are its part in this chunk. */
   #readHeader(now: number, start: number, end: number, out: Passing): void {
     const header = this.#header.read();
-    if (header === undefined) { // cut: held back until it is known what it is
+    if (header === undefined) { // withhold a partial header until it is complete
       out.passUntil(start);
       return;
     }
@@ -189,7 +188,7 @@ export class FrameScanner {
       out.passUntil(start);
       out.drop(end);
     } else if (end - start < FRAME_HEADER_LENGTH) {
-      out.insert(this.#header.bytes, end); // its first part came with an earlier chunk
+      out.insert(this.#header.bytes, end); // its first bytes were in an earlier chunk
     }
   }
 
@@ -200,7 +199,10 @@ export class FrameScanner {
       : undefined;
   }
 
-  /** Passes on what of a grant is news to the runtime, and one of nothing, which is an error for it to answer. */
+  /**
+   * Forwards the part of a WINDOW_UPDATE that the runtime needs. A zero increment is also
+   * forwarded, because it is a protocol error that the runtime must handle.
+   */
   #passUpdate(end: number, out: Passing): void {
     const { header, bytes } = this.#update!;
     this.#update = undefined;
@@ -216,7 +218,7 @@ export class FrameScanner {
   }
 }
 
-/** The parts of a chunk that may pass, in as few pieces as possible. */
+/** Collects the parts of a chunk to forward, in as few pieces as possible. */
 class Passing {
   readonly pieces: Uint8Array[] = [];
   dropped = 0;
@@ -241,14 +243,14 @@ class Passing {
     this.#from = end;
   }
 
-  /** Passes bytes in place of the chunk's up to `end`. */
+  /** Forwards `bytes` in place of the chunk's bytes up to `end`. */
   insert(bytes: Uint8Array, end: number): void {
     this.pieces.push(bytes);
     this.#from = end;
   }
 }
 
-/** Follows what we send: which PINGs and SETTINGS wait for an ACK, and what frame size we allow. */
+/** Tracks outbound frames: PINGs and SETTINGS that await an ACK, and the advertised frame size. */
 class OutboundScanner {
   readonly #rules: FrameRules;
   readonly #header = new HeaderReader();

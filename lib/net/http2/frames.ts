@@ -1,5 +1,5 @@
 /**
- * HTTP/2 frames as far as the gate looks at them (RFC 9113, sections 4 and 6).
+ * The parts of HTTP/2 framing that `Http2Filter` needs (RFC 9113, sections 4 and 6).
  *
  * @module
  */
@@ -7,10 +7,9 @@
 /** Bytes of a frame header: length (3), type (1), flags (1), stream (4). */
 export const FRAME_HEADER_LENGTH = 9;
 
-/** What a client sends before its first frame (RFC 9113, section 3.4). */
+/** The client connection preface (RFC 9113, section 3.4). */
 export const PREFACE: Uint8Array = new TextEncoder().encode("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 
-/** Frame types. */
 export const FrameType = {
   data: 0,
   headers: 1,
@@ -24,7 +23,7 @@ export const FrameType = {
   continuation: 9,
 } as const;
 
-/** Flags; `ack` and `endStream` share a bit and never a frame type. */
+/** `ack` and `endStream` share a bit, but no frame type uses both. */
 export const FrameFlag = { ack: 1, endStream: 1, endHeaders: 4 } as const;
 
 /** Identifier of `SETTINGS_INITIAL_WINDOW_SIZE`. */
@@ -33,44 +32,43 @@ export const INITIAL_WINDOW_SETTING = 4;
 /** Identifier of `SETTINGS_MAX_FRAME_SIZE`. */
 export const MAX_FRAME_SIZE_SETTING = 5;
 
-/** `SETTINGS_MAX_FRAME_SIZE` until told otherwise. Bytes. */
+/** The initial value of `SETTINGS_MAX_FRAME_SIZE`, in bytes. */
 export const DEFAULT_MAX_FRAME_SIZE = 16_384;
 
-/** Our receive window, per stream and per connection: about 1 MB/s at a 600 ms round trip. Bytes. */
+/** Receive window per stream and per connection, in bytes: about 1 MB/s at a 600 ms round trip. */
 export const RECEIVE_WINDOW = 1_048_576;
 
 /** A complete PING frame with a payload of zeros. */
 export const PING_FRAME: Uint8Array = Uint8Array.of(0, 0, 8, FrameType.ping, ...new Uint8Array(13));
 
-/** A frame header. */
 export interface FrameHeader {
-  /** Length of the payload. Bytes. */
+  /** Payload length in bytes. */
   readonly length: number;
   readonly type: number;
   readonly flags: number;
-  /** 0: the connection. */
+  /** Stream ID, or 0 for the connection. */
   readonly stream: number;
 }
 
-/** Writes a frame header at `at`. */
+/** Writes a frame header at offset `at`. */
 export function writeHeader(header: FrameHeader, to: Uint8Array, at: number): void {
   writeUint32(header.length * 256 + header.type, to, at);
   to[at + 4] = header.flags;
   writeUint32(header.stream, to, at + 5);
 }
 
-/** Writes four bytes at `at`, the highest first. */
+/** Writes a big-endian 32-bit integer at offset `at`. */
 export function writeUint32(value: number, to: Uint8Array, at: number): void {
   for (let i = 0; i < 4; i++) to[at + i] = value >>> (24 - 8 * i);
 }
 
-/** Reads four bytes at `at`, the highest first. */
+/** Reads a big-endian 32-bit integer at offset `at`. */
 export function uint32(bytes: readonly number[], at: number): number {
   return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>>
     0;
 }
 
-/** Takes the payload of a SETTINGS frame, however it is cut, and tells each value of one setting. */
+/** Returns an incremental parser for a SETTINGS payload that reports each value of setting `id`. */
 export function settingReader(
   id: number,
   tell: (value: number) => void,
@@ -85,12 +83,12 @@ export function settingReader(
   };
 }
 
-/** Collects the nine bytes of a frame header, however they come. */
+/** Assembles a nine-byte frame header that may span chunks. */
 export class HeaderReader {
   readonly #bytes = new Uint8Array(FRAME_HEADER_LENGTH);
   #length = 0;
 
-  /** How many bytes of an unfinished header are held. */
+  /** Number of bytes buffered for an incomplete header. */
   get held(): number {
     return this.#length;
   }
@@ -100,7 +98,10 @@ export class HeaderReader {
     return this.#bytes.slice();
   }
 
-  /** Takes bytes of `chunk` from `at`; gives how many, at most what is missing. */
+  /**
+   * Consumes up to the rest of the header from `chunk` at `at`. Returns the number of bytes
+   * consumed.
+   */
   take(chunk: Uint8Array, at: number): number {
     const count = Math.min(FRAME_HEADER_LENGTH - this.#length, chunk.length - at);
     for (let i = 0; i < count; i++) this.#bytes[this.#length + i] = chunk[at + i]!;
@@ -108,7 +109,7 @@ export class HeaderReader {
     return count;
   }
 
-  /** The header, once complete; reading it makes room for the next. */
+  /** Returns the header if it is complete, and resets the reader for the next one. */
   read(): FrameHeader | undefined {
     if (this.#length < FRAME_HEADER_LENGTH) return undefined;
     this.#length = 0;

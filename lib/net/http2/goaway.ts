@@ -1,5 +1,5 @@
 /**
- * Telling a client that speaks HTTP/2 why it is turned away, before there is a session.
+ * Rejects a connection with a reason, before an HTTP/2 session exists.
  *
  * @module
  */
@@ -11,17 +11,18 @@ import { presentable } from "../grpc/grpc_bytes.ts";
 /** INADEQUATE_SECURITY (RFC 9113, section 7). */
 const INADEQUATE_SECURITY = 0xc;
 
-/** The error code of HTTP/2 for a limit that is reached; gRPC reads it as RESOURCE_EXHAUSTED. */
+/** The HTTP/2 error code for an exceeded limit. gRPC maps it to RESOURCE_EXHAUSTED. */
 export const ENHANCE_YOUR_CALM = 0xb;
 
-/** How long the client may take to read it and leave. Milliseconds. */
+/** Time for the client to read the rejection and disconnect, in milliseconds. */
 export const PATIENCE = 500;
 
 /**
- * Sends a GOAWAY with the message as its debug data, ends our side and waits a moment for the client
- * to leave: a connection closed with something unread would take the message away. No SETTINGS go
- * before it, for with them gRPC clients take the connection for a good one and come back at once,
- * without any back-off. Does not reject; the socket is to be destroyed then.
+ * Sends a GOAWAY with the message as debug data, half-closes the socket and waits briefly for the
+ * client to disconnect. Closing with unread bytes would reset the connection and lose the message.
+ * No SETTINGS frame is sent first, because gRPC clients would then consider the connection
+ * successful and reconnect without backoff. Never rejects. The caller must destroy the socket
+ * afterwards.
  */
 export async function sendGoAway(
   socket: Socket,
@@ -31,13 +32,13 @@ export async function sendGoAway(
   await lastWords(socket, goaway(code, 0, message));
 }
 
-/** As {@link sendGoAway}, to a client that speaks HTTP/1.1. */
+/** The HTTP/1.1 equivalent of {@link sendGoAway}: responds with status 403. */
 export async function sendHttp1Rejection(socket: Socket, error: string): Promise<void> {
   const body = JSON.stringify({ error });
   const encoder = new TextEncoder();
   const head = "HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-type: application/json\r\n" +
     `content-length: ${encoder.encode(body).length}\r\n\r\n`;
-  // Clients take an answer that comes before their request for an error of the connection.
+  // Clients treat a response that precedes their request as a connection error.
   await once(socket, "data", { signal: AbortSignal.timeout(4 * PATIENCE) }).catch(() => {});
   await lastWords(socket, encoder.encode(head + body));
 }
@@ -55,7 +56,9 @@ async function lastWords(socket: Socket, words: Uint8Array): Promise<void> {
   });
 }
 
-/** A GOAWAY frame with the message as its debug data. Streams above `lastStream` were not worked on. */
+/**
+ * Encodes a GOAWAY with the message as debug data. Streams above `lastStream` were not processed.
+ */
 export function goaway(code: number, lastStream: number, message: string): Uint8Array {
   const debug = new TextEncoder().encode(presentable(message));
   const length = 8 + debug.length;

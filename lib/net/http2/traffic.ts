@@ -6,10 +6,10 @@
  * @module
  */
 
-/** Smaller confirmations are no progress: a proxy confirms a heartbeat for a dead backend. Bytes. */
+/** Confirming fewer bytes is not progress: a proxy confirms a heartbeat even for a dead backend. */
 const MIN_PROGRESS = 512;
 
-/** DATA between two marker PINGs: about one full batch, or 8 s at 256 kbit/s. Bytes. */
+/** Bytes of DATA between two marker PINGs: about one full batch, or 8 s at 256 kbit/s. */
 const MARKER_INTERVAL = 250_000;
 
 /** No marker is sent while this many PINGs are unanswered. */
