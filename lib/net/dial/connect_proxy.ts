@@ -1,5 +1,5 @@
 /**
- * HTTP CONNECT: asks a proxy for a connection to somebody else.
+ * Opens a tunnel through an HTTP proxy with the CONNECT method.
  *
  * @module
  */
@@ -9,33 +9,32 @@ import { formatHostPort } from "../../base/host_port.ts";
 import { presentable } from "../grpc/grpc_bytes.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
-/** A proxy. */
 export interface Proxy {
-  /** Name or IP address. */
+  /** Host name or IP address. */
   readonly host: string;
   readonly port: number;
   /** Value of `Proxy-Authorization`, for example {@link basicAuthorization}. */
   readonly authorization?: string;
 }
 
-/** The proxy gave no connection. The message says why, as far as the proxy does. */
+/** The proxy did not open a connection. The message includes the proxy's reason, if it gave one. */
 export class ProxyError extends Error {
   override readonly name = "ProxyError";
 }
 
-/** The largest head of an answer that is read. Bytes. */
+/** Maximum size of the response headers, in bytes. */
 const LARGEST_HEAD = 8192;
 
-/** The value of `Proxy-Authorization` for a user and a password. */
+/** Returns the `Proxy-Authorization` value for Basic authentication. */
 export function basicAuthorization(user: string, password: string): string {
   const bytes = new TextEncoder().encode(`${user}:${password}`);
   return `Basic ${btoa(String.fromCharCode(...bytes))}`;
 }
 
 /**
- * Asks for a connection to `to` over a connection to the proxy. When it resolves, what is read from
- * the socket comes from there; nothing that came right behind the proxy's answer is lost. Rejects with
- * a {@link ProxyError}, or with the signal's reason; then the socket is destroyed.
+ * Opens a tunnel to `to` on a socket that is connected to the proxy. Bytes that arrive right after
+ * the proxy's response stay readable. On failure, it destroys the socket and rejects with a
+ * {@link ProxyError} or with the signal's reason.
  */
 export async function connectThrough(
   socket: Socket,
@@ -60,7 +59,7 @@ export async function connectThrough(
   }
 }
 
-/** Reads up to the empty line. The socket is left paused, with nobody listening. */
+/** Reads the response headers. Leaves the socket paused and removes its own listeners. */
 function readHead(socket: Socket): Promise<{ head: string; rest: Buffer }> {
   return new Promise((resolve, reject) => {
     let seen: Buffer | undefined;
@@ -78,12 +77,12 @@ function readHead(socket: Socket): Promise<{ head: string; rest: Buffer }> {
       }
       if (!couldBeHttp(seen)) settle(() => reject(notHttp()));
       else if (seen.length > LARGEST_HEAD) {
-        const message = `the head of the proxy's answer is larger than ${LARGEST_HEAD} bytes`;
+        const message = `the proxy's response headers exceed ${LARGEST_HEAD} bytes`;
         settle(() => reject(new ProxyError(message)));
       }
     };
     const over = () =>
-      settle(() => reject(new ProxyError("the proxy closed the connection without an answer")));
+      settle(() => reject(new ProxyError("the proxy closed the connection without a response")));
     const fail = (error: Error) =>
       settle(() => reject(new ProxyError(`the connection to the proxy failed: ${error.message}`)));
     socket.on("data", take).once("end", over).once("close", over).once("error", fail);
@@ -100,10 +99,9 @@ function judge(head: string, named: boolean): void {
   throw new ProxyError(code === "407" ? `${refusal}; ${named ? WRONG : NOBODY}` : refusal);
 }
 
-const NOBODY = "give it a user and a password: http://USER:PASSWORD@PROXY";
+const NOBODY = "add credentials to the proxy URL: http://USER:PASSWORD@PROXY";
 
-const WRONG =
-  "the user or the password given to it is wrong, or it wants them otherwise than Basic";
+const WRONG = "the user or password is wrong, or the proxy does not support Basic authentication";
 
 function couldBeHttp(seen: Buffer): boolean {
   const start = "HTTP/1.";
@@ -111,5 +109,5 @@ function couldBeHttp(seen: Buffer): boolean {
 }
 
 function notHttp(): ProxyError {
-  return new ProxyError("what answers is no HTTP proxy");
+  return new ProxyError("the server is not an HTTP proxy");
 }

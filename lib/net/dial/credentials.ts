@@ -1,5 +1,6 @@
 /**
- * Channel credentials that put a gate below grpc-js's client: the road that its own TLS takes.
+ * Channel credentials that insert an `Http2Filter` under the grpc-js client, through the extension
+ * point that grpc-js uses for its own TLS.
  *
  * @module
  */
@@ -9,33 +10,32 @@ import type { FrameLimits, Violation } from "../http2/frame_rules.ts";
 import type { DrainNotice } from "../http2/frame_scanner.ts";
 import { Http2Filter } from "../http2/filter.ts";
 
-/** Told how connections fare. None of it may throw. */
+/** Callbacks for a channel's connections. They must not throw. */
 export interface ChannelHooks {
-  /** A connection stands; HTTP/2 begins. */
+  /** Called when a connection is established, before HTTP/2 starts. */
   connected?(gate: Http2Filter): void;
-  /** A connection came to nothing before HTTP/2 began; grpc-js may try another address. */
+  /** Called when a connection fails before HTTP/2 starts. grpc-js may then try another address. */
   failed?(error: unknown): void;
-  /** The server said GOAWAY. The connection is closed, and grpc-js opens another for the next call. */
+  /** Called on GOAWAY. The connection is closed, and grpc-js opens another for the next call. */
   drain?(notice: DrainNotice): void;
-  /** The server broke the rules of HTTP/2; the connection is destroyed. */
+  /** Called when the server violates HTTP/2. The connection is destroyed. */
   violation?(violation: Violation): void;
 }
 
-/** How a channel's connections are made. */
 export interface GatedCredentialsOptions {
-  /** Milliseconds; only differences count. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
   readonly limits?: FrameLimits;
   readonly hooks?: ChannelHooks;
-  /** What lies between a fresh connection and HTTP/2: a proxy, TLS. Rejects where that fails. Absent: nothing. */
+  /** Sets up a proxy tunnel or TLS on a new connection before HTTP/2 starts. Rejects on failure. */
   readonly prepare?: (socket: Socket) => Promise<Socket>;
-  /** Whether what `prepare` gives is secure. Default false. */
+  /** Whether the socket that `prepare` returns is encrypted. Default: false. */
   readonly secure?: boolean;
 }
 
 type ConnectorOf = grpc.ChannelCredentials["_createSecureConnector"];
 
-/** Credentials for channels: `new grpc.Client(address, gatedCredentials({ now }))`. */
+/** Returns channel credentials: `new grpc.Client(address, filteredCredentials({ now }))`. */
 export function filteredCredentials(options: GatedCredentialsOptions): grpc.ChannelCredentials {
   return new GatedCredentials(options);
 }
@@ -52,13 +52,13 @@ class GatedCredentials extends grpc.ChannelCredentials {
     return this.#options.secure ?? false;
   }
 
-  /** Never shared: each channel has hooks of its own. */
+  /** Prevents sharing of connections, because each channel has its own hooks. */
   override _equals(other: grpc.ChannelCredentials): boolean {
     return other === this;
   }
 
   override compose(): never {
-    throw new TypeError("call credentials must not travel in plaintext");
+    throw new TypeError("call credentials must not be sent in plaintext");
   }
 
   override _createSecureConnector(
@@ -68,7 +68,7 @@ class GatedCredentials extends grpc.ChannelCredentials {
     return {
       connect: async (socket) => {
         const gate = this.#filter(await this.#prepare(socket));
-        // grpc-js asks for a net.Socket and uses what a Duplex has
+        // grpc-js declares a net.Socket but uses only Duplex methods.
         return { socket: gate as unknown as Socket, secure };
       },
       waitForReady: () => Promise.resolve(),

@@ -1,5 +1,5 @@
 /**
- * Dial-out: one bidirectional stream on a channel of its own.
+ * Opens an outbound bidirectional gRPC stream on a dedicated channel.
  *
  * @module
  */
@@ -22,33 +22,31 @@ import type { PushStream } from "../grpc/push_stream.ts";
 import { connectTcp } from "./tcp.ts";
 import { unframedClient } from "./unframed_client.ts";
 
-/** Where to dial. */
 export interface DialAddress {
-  /** IP address or name; one channel dials one of the addresses behind a name. */
+  /** IP address or host name. A channel connects to one of a name's addresses. */
   readonly host: string;
   readonly port: number;
 }
 
-/** How to dial. */
 export interface DialOptions {
-  /** Sent along with the call; binary values (keys in `-bin`) as base64. */
+  /** Request metadata. Binary values (keys ending in `-bin`) are base64. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** Ends the attempt, or the stream that came of it. */
+  /** Cancels the attempt, or the stream once it is open. */
   readonly signal: AbortSignal;
-  /** Milliseconds; only differences count. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
-  /** Largest message of the peer. Bytes. Default 16 MiB. */
+  /** Maximum size of an inbound message, in bytes. Default: 16 MiB. */
   readonly maxReceive?: number;
   readonly limits?: FrameLimits;
   /** Called with the response headers. Must not throw. */
   readonly onHeaders?: (headers: PushStream["metadata"]) => void;
-  /** Default: every 310 s, within 60 s. A server that gives none has failed. */
+  /** Keepalive times. A missed keepalive fails the stream. Default: every 310 s, within 60 s. */
   readonly ping?: Ping;
-  /** Whom we mean: what the server is told as `:authority`. Default: the address. */
+  /** Sent as `:authority`. Default: the dialled address. */
   readonly authority?: DialAddress;
-  /** Absent: plaintext. */
+  /** Absent for plaintext. */
   readonly tls?: ClientTlsMaterial;
-  /** Dialled in place of the address, and asked for a connection to it. */
+  /** An HTTP CONNECT proxy to tunnel through. */
   readonly proxy?: Proxy;
 }
 
@@ -66,8 +64,9 @@ const STREAM_ID = 1;
 const PING: Ping = { every: 310_000, within: 60_000 };
 
 /**
- * Opens a stream. Resolves when the connection stands and the call is on its way (a server need not
- * answer before it was spoken to). Rejects with a {@link DialError}, or with the signal's reason.
+ * Opens a stream. Resolves once the connection is established and the call has started, because a
+ * server may send nothing before the first message. Rejects with a {@link DialError} or with the
+ * signal's reason.
  */
 export async function dialStream(
   address: DialAddress,
@@ -82,13 +81,13 @@ export async function dialStream(
   return await call.opened;
 }
 
-/** A call from its first connection attempt to its end. */
+/** Manages one outbound call, from the first connection attempt until it closes. */
 class DialledCall {
-  /** Settles when the stream can be used, or never will. */
+  /** Resolves when the stream is usable, and rejects if it cannot be opened. */
   readonly opened: Promise<PushStream>;
   readonly #address: DialAddress;
   readonly #options: DialOptions;
-  /** Aborted when it is over. */
+  /** Aborted when the call ends. */
   readonly #ending = new AbortController();
   readonly #client: grpc.Client;
   readonly #call: grpc.ClientDuplexStream<Uint8Array, Uint8Array>;
@@ -99,7 +98,7 @@ class DialledCall {
   #reason: string | undefined;
   #contentType: string | undefined;
   #over = false;
-  /** Whether there ever was a connection. */
+  /** Whether a TCP connection was ever established. */
   #reached = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -138,7 +137,7 @@ class DialledCall {
     this.#opening.reject(reason);
     if (this.#stream === undefined) this.#shut(undefined);
     else {
-      const message = reason instanceof Error ? reason.message : "ended from our side";
+      const message = reason instanceof Error ? reason.message : "cancelled locally";
       this.#stream.end({ code: "CANCELLED", message });
     }
   }
@@ -154,7 +153,7 @@ class DialledCall {
         connected: (gate) => {
           this.#filter = gate;
           gate.traffic.of(STREAM_ID);
-          this.#reason = undefined; // of another address
+          this.#reason = undefined; // discard the failure of an earlier address
         },
         failed: (error) => {
           this.#reason = errorMessage(error);
@@ -169,13 +168,13 @@ class DialledCall {
     });
   }
 
-  /** What lies between the connection and HTTP/2. Whatever waits here ends with the call. */
+  /** Sets up the proxy tunnel and TLS. Both are cancelled when the call ends. */
   async #prepare(socket: Socket): Promise<Socket> {
     const { proxy, tls } = this.#options;
     const { signal } = this.#ending;
     this.#reached = true;
     if (signal.aborted) {
-      socket.destroy(); // nobody wants it any more
+      socket.destroy(); // the call has already ended
       throw signal.reason;
     }
     if (proxy !== undefined) await connectThrough(socket, this.#address, proxy, signal);
@@ -221,7 +220,7 @@ class DialledCall {
   #end(status: grpc.StatusObject): void {
     const failure = this.#wrongProtocol() ?? this.#reason ?? this.#refusedAfterTls() ??
       this.#failureOf(status);
-    this.#opening.reject(new DialError(failure ?? "the peer ended the stream at once"));
+    this.#opening.reject(new DialError(failure ?? "the peer ended the stream immediately"));
     this.#shut(failure);
   }
 
@@ -234,7 +233,7 @@ class DialledCall {
     }
     const failure = notGrpc(this.#contentType, status) ?? failureOf(status);
     const unreached = this.#options.proxy !== undefined && !this.#reached;
-    return failure !== undefined && unreached ? `the proxy is not reached: ${failure}` : failure;
+    return failure !== undefined && unreached ? `cannot connect to the proxy: ${failure}` : failure;
   }
 
   #keepAlive(gate: Http2Filter): void {
@@ -249,15 +248,18 @@ class DialledCall {
     return wrongProtocol(this.#filter.greeting);
   }
 
-  /** A server may refuse our certificate without a word: it closes the connection before it says anything. */
+  /**
+   * Explains a silent close after the TLS handshake, which is how some servers reject a client
+   * certificate.
+   */
   #refusedAfterTls(): string | undefined {
     const { tls } = this.#options;
     if (tls === undefined || this.#filter === undefined || this.#stream !== undefined) {
       return undefined;
     }
     return tls.cert === undefined
-      ? "the server closed the connection after the TLS handshake; it may want a client certificate"
-      : "the server closed the connection after the TLS handshake; it may not accept our certificate";
+      ? "the server closed the connection after the TLS handshake; it may require a client certificate"
+      : "the server closed the connection after the TLS handshake; it may have rejected the client certificate";
   }
 
   #shutAfter(ms: number): void {
@@ -268,7 +270,7 @@ class DialledCall {
   #shut(failure: string | undefined): void {
     if (this.#over) return;
     this.#over = true;
-    this.#ending.abort(new Error("the dial is over"));
+    this.#ending.abort(new Error("the call has ended"));
     clearTimeout(this.#timer);
     this.#stream?.closed(failure);
     this.#call.cancel();
@@ -287,6 +289,6 @@ function readableMetadata(values: Readonly<Record<string, string>>): grpc.Metada
     return writeMetadata(values);
   } catch (cause) {
     const why = errorMessage(cause);
-    throw new DialError(`these headers cannot be sent: ${why}`, { cause });
+    throw new DialError(`invalid request headers: ${why}`, { cause });
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Why a dial-out failed, in words.
+ * Builds the error messages for failed outbound calls.
  *
  * @module
  */
@@ -8,10 +8,10 @@ import type { Violation } from "../http2/frame_rules.ts";
 import type { DrainNotice } from "../http2/frame_scanner.ts";
 import { presentable } from "../grpc/grpc_bytes.ts";
 
-/** What a call's status says; undefined: it ended in order. */
+/** Describes a call's final status. Returns undefined for OK. */
 export function failureOf({ code, details }: grpc.StatusObject): string | undefined {
   if (code === grpc.status.OK) return undefined;
-  // grpc-js wraps what the system said in words of its own
+  // grpc-js wraps the system error in its own message.
   const system = /Last error: (?:Error: )?(.*?)(?: \([\d-]+T[\d:.]+Z\))?\.? Resolution note:/;
   const said = system.exec(details)?.[1];
   if (said !== undefined) return said;
@@ -21,14 +21,17 @@ export function failureOf({ code, details }: grpc.StatusObject): string | undefi
   return [grpc.status[code], details].filter(Boolean).join(": ");
 }
 
-/** Explains an answer that is no gRPC. grpc-js reads its body as a message, and reports that as too large. */
+/**
+ * Explains a response that is not gRPC. grpc-js parses its body as a message and reports it as too
+ * large.
+ */
 export function notGrpc(
   contentType: string | undefined,
   { details }: grpc.StatusObject,
 ): string | undefined {
   if (contentType === undefined || contentType.startsWith("application/grpc")) return undefined;
   if (details.includes("HTTP status code")) return undefined;
-  return `the answer is ${contentType.slice(0, 100)}, not gRPC: ` +
+  return `the response is ${contentType.slice(0, 100)}, not gRPC: ` +
     "a proxy may have no working backend, or the port serves something else";
 }
 
@@ -48,15 +51,15 @@ export function wrongProtocol(greeting: string): string | undefined {
     `The port may require TLS (${remedy}), or be a proxy without a backend`;
 }
 
-/** What a GOAWAY says. */
+/** Describes a GOAWAY. */
 export function drainReason({ code, debug }: DrainNotice): string {
   const said = debug === "" ? "" : `: ${presentable(debug)}`;
   return `the peer is going away (GOAWAY, code ${code}${said})`;
 }
 
-/** Which rule the server broke. */
+/** Describes the server's HTTP/2 violation. */
 export function violationReason({ reason, detail }: Violation): string {
   return reason === "preface"
     ? "the peer does not speak HTTP/2"
-    : `the peer broke the rules of HTTP/2: ${detail}`;
+    : `the peer violated the HTTP/2 protocol: ${detail}`;
 }

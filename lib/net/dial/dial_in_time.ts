@@ -1,5 +1,5 @@
 /**
- * One attempt to open a stream that is given up when it takes too long, whatever it waits for.
+ * Applies one timeout to all stages of opening a stream.
  *
  * @module
  */
@@ -7,19 +7,18 @@ import type { Clock } from "../../base/clock.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
-/** When an attempt is given up. */
 export interface DialInTimeOptions {
-  /** How long it may take. Milliseconds. */
+  /** Timeout in milliseconds. */
   readonly deadline: number;
   readonly clock: Clock;
-  /** Ends the attempt, or the stream that came of it. */
+  /** Cancels the attempt, or the stream once it is open. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Opens a stream with `dial`, whose signal ends the attempt at the deadline and what came of it with
- * `signal`. Rejects with what `dial` does, with the reason of `signal`, or with an error that names the
- * deadline; a stream that comes of it later is ended.
+ * Opens a stream with `dial`. The signal passed to `dial` aborts at the deadline if the stream is
+ * not open yet, and whenever `signal` aborts. Rejects with the error of `dial`, the signal's reason
+ * or a timeout error. A stream that opens after that is cancelled.
  */
 export async function dialInTime(
   dial: (signal: AbortSignal) => Promise<PushStream>,
@@ -35,10 +34,10 @@ export async function dialInTime(
   try {
     const dialled = dial(either);
     dialled.then((stream) => {
-      if (either.aborted) stream.end({ code: "CANCELLED", message: "too late" });
+      if (either.aborted) stream.end({ code: "CANCELLED", message: "the stream opened too late" });
     }, () => {});
     return await untilAborted(dialled, either);
   } finally {
-    inTime.abort(); // else the deadline would end the stream that was opened in time
+    inTime.abort(); // otherwise the deadline would end a stream that opened in time
   }
 }

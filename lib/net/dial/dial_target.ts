@@ -1,7 +1,6 @@
 /**
- * Whoever we dial, sinks and servers that we pull from alike: where it is, how it is made secure, what
- * we show to it; and one attempt to open a stream. Files are read at each attempt, so that what was
- * rotated counts from the next on.
+ * Dials a sink or pull source with its TLS settings, token and proxy. Files are read on every
+ * attempt, so rotated credentials take effect on the next connection.
  *
  * @module
  */
@@ -13,37 +12,36 @@ import type { PushStream } from "../grpc/push_stream.ts";
 import { TlsFilesError } from "../tls/tls_files.ts";
 import { readToken, TokenFileError } from "../../base/token_file.ts";
 
-/** How someone is dialled; nothing is left to expand, paths are absolute. */
+/** A destination and its credentials. Variables are expanded and paths are absolute. */
 export interface DialTarget {
-  /** Name or IP address. */
+  /** Host name or IP address. */
   readonly host: string;
   readonly port: number;
-  /** Absent: plaintext. */
+  /** Absent for plaintext. */
   readonly tls?: ClientTlsSettings;
-  /** Its content goes along as `authorization: Bearer`. */
+  /** A file whose content is sent as `authorization: Bearer`. */
   readonly tokenFile?: string;
-  /** HTTP CONNECT proxy; it looks {@link DialTarget.host} up. */
+  /** An HTTP CONNECT proxy. The proxy resolves {@link DialTarget.host}. */
   readonly proxy?: Proxy;
   /** gRPC metadata. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** One attempt. */
 export interface DialTargetOptions {
-  /** Ends the attempt, or the stream that came of it. */
+  /** Cancels the attempt, or the stream once it is open. */
   readonly signal: AbortSignal;
-  /** Milliseconds; only differences count. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
-  /** Largest message of the peer. Bytes. Default 16 MiB. */
+  /** Maximum size of an inbound message, in bytes. Default: 16 MiB. */
   readonly maxReceive?: number;
-  /** How the connection is asked for signs of life. Default: as {@link dialStream} does. */
+  /** Keepalive times. Default: those of {@link dialStream}. */
   readonly ping?: Ping;
 }
 
 /**
- * Opens a stream to the target: to `host` where given, one of the addresses behind the target's name,
- * else to any. Rejects with a {@link DialError} that says what is in the way, or with the signal's
- * reason. A server need not have answered yet when it resolves.
+ * Opens a stream to the target. `host` selects one of the target's resolved addresses; by default
+ * any is used. May resolve before the server has responded. Rejects with a {@link DialError} or
+ * with the signal's reason.
  */
 export async function dialTarget(
   target: DialTarget,
@@ -77,8 +75,8 @@ export async function dialTarget(
 }
 
 /**
- * Opens a stream: to `host` where given, one of the addresses behind the target's name, else to the
- * name itself. Rejects where that fails.
+ * Opens a stream to `host`, one of the target's resolved addresses, or by default to the target's
+ * name. Rejects on failure.
  */
 export type Dial = (
   target: DialTarget,
@@ -87,5 +85,5 @@ export type Dial = (
   options: { readonly signal: AbortSignal },
 ) => Promise<PushStream>;
 
-/** Gives every IP address behind a host name. Rejects where there is none. May take for ever. */
+/** Resolves a host name to all of its IP addresses. Rejects if there are none. May hang. */
 export type Resolve = (host: string) => Promise<readonly string[]>;

@@ -1,5 +1,5 @@
 /**
- * The client's side of one call, as streams write to it.
+ * The `Wire` implementation for outbound streams.
  *
  * @module
  */
@@ -9,19 +9,19 @@ import type { Wire } from "../grpc/piece_stream.ts";
 import { grpcWrites } from "../grpc/pieces.ts";
 import type { EndStatus } from "../grpc/push_stream.ts";
 
-/** How long a channel may take to close in order. Milliseconds. */
+/** Time for a channel to close gracefully, in milliseconds. */
 export const CLOSING = 500;
 
-/** What a wire asks of its call. */
+/** The operations that a wire needs from the owner of its call. */
 export interface CallEnds {
   over(): boolean;
-  /** Calls back when the connection has room. */
+  /** Calls back when the connection can accept more data. */
   whenRoom(callback: () => void): void;
-  /** Closes everything, after so many milliseconds. */
+  /** Closes the call and its channel after `after` milliseconds. */
   shut(after: number): void;
 }
 
-/** Writes to a call of an unframed client. */
+/** Writes to a call made by an unframed client. */
 export class ClientWire implements Wire {
   readonly #call: grpc.ClientDuplexStream<Uint8Array, Uint8Array>;
   readonly #ends: CallEnds;
@@ -44,7 +44,7 @@ export class ClientWire implements Wire {
       this.#ends.whenRoom(() => {
         if (!this.writable) return;
         this.#call.write(piece, (error?: Error | null) => {
-          if (error) return lost(); // it says no more than that the stream is closed
+          if (error) return lost(); // the error only means that the stream is closed
           taken(piece.length);
           step();
         });
@@ -57,7 +57,10 @@ export class ClientWire implements Wire {
     this.#call.on("data", request);
   }
 
-  /** A client has no status to give: an orderly end closes its side, anything else cancels. */
+  /**
+   * Half-closes the call if there is no status, and otherwise cancels it. A client cannot send a
+   * status.
+   */
   end(status: EndStatus | undefined): void {
     if (status === undefined) this.#call.end();
     this.#ends.shut(status === undefined ? CLOSING : 0);

@@ -1,5 +1,5 @@
 /**
- * How this process reaches those that it dials: the system's look-up of names, and a clock.
+ * The production implementations of `Resolve` and `Dial`, using the system resolver and clock.
  *
  * @module
  */
@@ -7,12 +7,15 @@ import type { LimitSettings } from "../../model/settings.ts";
 import { type Dial, dialTarget } from "./dial_target.ts";
 import { systemLookUps } from "../dns/shared_lookups.ts";
 
-/** The addresses behind a name, as the system finds them; an IP address is its own. Rejects where it finds none. */
+/**
+ * Resolves a name with the system resolver, and returns an IP address as is. Rejects if there is no
+ * address.
+ */
 export function resolveHost(host: string): Promise<readonly string[]> {
   return systemLookUps.find(host);
 }
 
-/** Dials whomever it is told to; `limits` are those of the moment. */
+/** Returns a `Dial` that reads the current `limits` on each attempt. */
 export function dialWith(limits: () => LimitSettings): Dial {
   return (target, address, path, { signal }) =>
     dialTarget(target, address, path, {

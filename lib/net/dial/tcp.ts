@@ -1,18 +1,18 @@
 /**
- * Connections that can be given up while nobody answers.
+ * Opens TCP connections whose connection attempt can be cancelled.
  *
  * @module
  */
 import net from "node:net";
 import { systemLookUps } from "../dns/shared_lookups.ts";
 
-/** How long a connection may be silent before the system asks whether the other end is still there. Milliseconds. */
+/** Idle time before the first TCP keepalive probe, in milliseconds. */
 const SILENT = 30_000;
 
 /**
- * Connects. The system looks after the connection while it is silent: else one whose path has gone, and
- * on which nothing is to be sent, would stay for ever. Rejects with the system's error, or with the
- * signal's reason; then nothing is left of it.
+ * Connects and enables TCP keepalive, without which an idle connection over a broken path would
+ * stay open forever. On failure, the socket is destroyed and the promise rejects with the system
+ * error or the signal's reason.
  */
 export function connectTcp(address: net.NetConnectOpts, signal: AbortSignal): Promise<net.Socket> {
   if (signal.aborted) return Promise.reject(signal.reason);
@@ -23,8 +23,8 @@ export function connectTcp(address: net.NetConnectOpts, signal: AbortSignal): Pr
       reject(signal.reason);
     };
     signal.addEventListener("abort", abort, { once: true });
-    socket.on("error", reject); // stays: one that comes before anybody else listens would be uncaught
-    socket.once("close", () => reject(new Error("the connection was closed at once")));
+    socket.on("error", reject); // stays attached until the caller adds its own handler
+    socket.once("close", () => reject(new Error("the connection closed immediately")));
     socket.once("connect", () => {
       signal.removeEventListener("abort", abort);
       socket.setKeepAlive(true, SILENT);
@@ -34,13 +34,13 @@ export function connectTcp(address: net.NetConnectOpts, signal: AbortSignal): Pr
   });
 }
 
-/** For the runtime, which would look names up without a bound. */
+/** Replaces the runtime's DNS lookup, which has no concurrency limit. */
 const lookup: net.LookupFunction = (host, { all, family }, callback) => {
   const answer = (found: readonly string[]) => {
     const addresses = found.map((address) => ({ address, family: net.isIP(address) }))
       .filter((one) => !family || one.family === Number(String(family).replace("IPv", "")));
     const [first] = addresses;
-    if (first === undefined) callback(new Error(`no address is behind ${host}`), "", 0);
+    if (first === undefined) callback(new Error(`${host} resolves to no address`), "", 0);
     else if (all) callback(null, addresses);
     else callback(null, first.address, first.family);
   };

@@ -1,10 +1,13 @@
 /**
- * The other place that reaches into grpc-js (private, 1.14.7): a client whose calls write bytes as they
- * are, so that a message can be written in pieces, and whose connections are made by us, so that one
- * that nobody answers can be given up. grpc-js frames each message it sends in the last filter of its
- * channel (`internalChannel.filterStackFactory`); here that filter lets them pass. It connects in
- * `tcpConnect` of the connectors of its subchannels and waits there as long as the system does, whether
- * or not the client was closed. A test fails when grpc-js changes.
+ * A grpc-js client with two patches to its private internals (1.14.7). A test fails if they change.
+ *
+ * Calls write raw bytes, so that a message can be written in pieces. grpc-js frames each message in
+ * the last filter of its channel (`internalChannel.filterStackFactory`), so that filter is made a
+ * no-op.
+ *
+ * The caller opens the connections, so that an unanswered attempt can be cancelled. grpc-js
+ * connects in `tcpConnect` of each subchannel's connector, and waits there for the system timeout
+ * even after the client is closed.
  *
  * @module
  */
@@ -31,10 +34,12 @@ interface Internals {
   };
 }
 
-/** Makes a connection to one address. */
+/** Opens a connection to one address. */
 export type Connect = (address: NetConnectOpts) => Promise<Socket>;
 
-/** A client of one target, for calls that frame their messages themselves; `connect` makes its connections. */
+/**
+ * Creates a client whose calls frame their own messages and whose connections come from `connect`.
+ */
 export function unframedClient(
   target: string,
   credentials: grpc.ChannelCredentials,
@@ -47,7 +52,7 @@ export function unframedClient(
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_http_proxy": 0,
     "grpc.service_config_disable_resolution": 1,
-    // Nothing is kept for a retry, so a write is done when the transport took it and not before.
+    // Without a retry buffer, a write completes only when the transport has accepted it.
     "grpc.enable_retries": 0,
     "grpc.per_rpc_retry_buffer_size": 0,
   });
@@ -65,7 +70,7 @@ export function unframedClient(
 function writeUnframed({ internalChannel }: Internals): void {
   const factories = internalChannel?.filterStackFactory?.factories;
   if (factories?.length !== 1) {
-    throw new GrpcInternalsError("grpc-js frames its messages in another way");
+    throw new GrpcInternalsError("grpc-js does not frame messages as expected");
   }
   const create = factories[0]!.createFilter.bind(factories[0]);
   factories[0]!.createFilter = () => Object.assign(create(), { sendMessage: asItIs });
@@ -75,13 +80,13 @@ function connectBy({ internalChannel }: Internals, connect: Connect): void {
   const pool = internalChannel?.subchannelPool;
   const create = pool?.getOrCreateSubchannel?.bind(pool);
   if (pool === undefined || create === undefined) {
-    throw new GrpcInternalsError("grpc-js gets its subchannels in another way");
+    throw new GrpcInternalsError("grpc-js does not create subchannels as expected");
   }
   pool.getOrCreateSubchannel = (...args) => {
     const subchannel = create(...args);
     const { connector } = subchannel;
     if (typeof connector?.tcpConnect !== "function") {
-      throw new GrpcInternalsError("grpc-js connects in another way");
+      throw new GrpcInternalsError("grpc-js does not connect as expected");
     }
     connector.tcpConnect = connect;
     return subchannel;

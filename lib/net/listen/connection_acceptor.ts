@@ -1,5 +1,6 @@
 /**
- * Who comes in at a port: caps, deadlines, a handshake where one is asked for, then the gate.
+ * Admits the connections of a port. It applies connection limits and the handshake deadline, runs
+ * the TLS handshake if configured, and wraps the socket in an `Http2Filter`.
  *
  * @module
  */
@@ -12,20 +13,20 @@ import { ENHANCE_YOUR_CALM, sendGoAway } from "../http2/goaway.ts";
 import { Http2Filter } from "../http2/filter.ts";
 import { ClientLeftError, HandshakeError } from "../tls/server_handshake.ts";
 
-/** A connection that is not ready yet. */
+/** A connection that has not completed its handshake and preface. */
 interface Unfinished {
   readonly address: string;
-  /** Turns it away. */
+  /** Refuses the connection to free its slot. */
   giveWay(): void;
 }
 
 /**
- * Where there is no room, an address that has more than this part of what may be unfinished makes some:
- * one that opens connections and leaves them so must keep nobody else out.
+ * When a limit is reached, an address that holds more than this fraction of the handshake slots
+ * loses one. This stops a client that leaves connections unfinished from locking others out.
  */
 const SHARE = 1 / 20;
 
-/** The key of `limits` behind each refusal that has one. */
+/** The key of `limits` for each refusal reason that has one. */
 export const REFUSAL_LIMITS: Readonly<Partial<Record<RefusalReason, LimitName>>> = {
   connections: "connections",
   address: "connectionsPerAddress",
@@ -33,14 +34,19 @@ export const REFUSAL_LIMITS: Readonly<Partial<Record<RefusalReason, LimitName>>>
   deadline: "handshakeTime",
 };
 
-/** Refused connections that are told why at one time: each is a file beyond the room. */
+/**
+ * Maximum refused connections that are being sent a GOAWAY at once. Each holds a file descriptor
+ * beyond the connection limit.
+ */
 const MOST_LEAVING = 16;
 
-/** Counts connections, and lets in those that get ready in time. */
+/**
+ * Enforces connection limits and hands over the connections that complete their preface in time.
+ */
 export class ConnectionAcceptor {
   readonly #taker: ConnectionTaker;
   readonly #options: ListenOptions;
-  /** The oldest first. */
+  /** Oldest first. */
   readonly #unfinished = new Map<Socket, Unfinished>();
   readonly #perAddress = new Map<string, number>();
   readonly #leaving = new Set<Socket>();
@@ -52,11 +58,11 @@ export class ConnectionAcceptor {
     this.#limiter = (options.room ?? new ConnectionLimiter()).port();
   }
 
-  /** Takes a connection that was accepted. */
+  /** Handles a newly accepted socket. */
   admit(socket: Socket): void {
     socket.on("error", () => {}); // "close" follows
     const address = socket.remoteAddress;
-    if (address === undefined) return void socket.destroy(); // gone already
+    if (address === undefined) return void socket.destroy(); // already disconnected
     const full = this.#full(address);
     if (full !== undefined) return this.#refuse(socket, full, address);
     const leave = this.#count(socket, address);
@@ -78,7 +84,8 @@ export class ConnectionAcceptor {
       socket.once("close", settled);
       return this.#filter({ socket }, address, settled);
     }
-    // A handshake that fails closes the socket itself; it is settled by what `secure` comes to.
+    // A failed handshake closes the socket itself, so the result of `secure` settles the
+    // connection.
     secure(socket).then(
       (secured) => {
         if (socket.destroyed) return void settled();
@@ -92,7 +99,7 @@ export class ConnectionAcceptor {
     );
   }
 
-  /** Nobody comes in any more; drops whoever did not get ready. */
+  /** Stops admitting connections and drops those that have not been handed over. */
   close(): void {
     this.#limiter.close();
     for (const socket of [...this.#unfinished.keys(), ...this.#leaving]) socket.destroy();
@@ -111,7 +118,7 @@ export class ConnectionAcceptor {
       hooks: {
         preface: (gate) => {
           if (settled()) this.#taker.inject(gate);
-          else gate.destroy(); // it was turned away meanwhile
+          else gate.destroy(); // refused in the meantime
         },
         violation: (violation) => hooks?.violation?.(violation, address),
         slowed: () => hooks?.limited?.("inbound", address),
@@ -119,7 +126,7 @@ export class ConnectionAcceptor {
     });
   }
 
-  /** Takes room for a connection; gives the reason where there is none. */
+  /** Reserves a connection slot, or returns why none is available. */
   #full(address: string): RefusalReason | undefined {
     const {
       maxUnfinished = DEFAULT_BOUNDS.handshakes,
@@ -133,7 +140,10 @@ export class ConnectionAcceptor {
     return this.#makeRoom(address, share) && this.#limiter.take() ? undefined : "connections";
   }
 
-  /** The oldest unfinished connection of the address with most gives way to one of an address with few. */
+  /**
+   * Evicts the oldest unfinished connection of the address with the most, if that address is over
+   * its share and the new connection's address is under it. Returns whether a slot was freed.
+   */
   #makeRoom(address: string, share: number): boolean {
     const counts = new Map<string, number>();
     for (const { address } of this.#unfinished.values()) {
@@ -145,7 +155,7 @@ export class ConnectionAcceptor {
     return true;
   }
 
-  /** Counts a connection until it is closed, or what is returned is called. */
+  /** Counts a connection until it closes or the returned function is called. */
   #count(socket: Socket, address: string): () => void {
     this.#perAddress.set(address, (this.#perAddress.get(address) ?? 0) + 1);
     let counted = true;
@@ -164,11 +174,11 @@ export class ConnectionAcceptor {
   #refuse(socket: Socket, reason: RefusalReason, address: string, detail?: string): void {
     this.#options.hooks?.refused?.(reason, address, detail);
     const limit = REFUSAL_LIMITS[reason];
-    // With TLS, saying why would take the very handshake that there is no room or time for.
+    // With TLS, sending a reason would need the handshake for which there is no capacity or time.
     const mute = this.#options.secure !== undefined || this.#leaving.size >= MOST_LEAVING;
     if (limit === undefined || mute) return void socket.destroy();
     this.#leaving.add(socket);
-    sendGoAway(socket, `the connection is refused (limits.${limit})`, ENHANCE_YOUR_CALM).then(
+    sendGoAway(socket, `connection refused (limits.${limit})`, ENHANCE_YOUR_CALM).then(
       () => {
         this.#leaving.delete(socket);
         socket.destroy();

@@ -1,22 +1,27 @@
 /**
- * How many connections the ports of one process take together: all of them are files of that process,
- * whichever port they came in at, and the store needs some too.
+ * Limits the total connections across all ports. Every connection uses one of the process's file
+ * descriptors, and the store needs some too.
  *
  * @module
  */
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import { connectionsThatFit } from "./open_files.ts";
 
-/** What is kept free for each port that has fewer, so that one that is full closes no other: so much of an equal share. */
+/**
+ * The fraction of an equal share that is reserved for each port, so that a busy port cannot starve
+ * the others.
+ */
 const KEPT = 0.25;
 
-/** What one port takes of the room. */
+/** One port's handle on the shared limit. */
 export interface PortRoom {
-  /** Takes room for one connection; false where there is none. */
+  /** Takes a connection slot. Returns false if none is free. */
   take(): boolean;
-  /** Gives back what one connection took. */
+  /** Releases a connection slot. */
   give(): void;
-  /** No more is taken: nothing is kept free for this port any longer. What it took stays taken until it is given back. */
+  /**
+   * Stops taking slots and ends this port's reservation. Slots in use stay taken until released.
+   */
   close(): void;
 }
 
@@ -24,28 +29,28 @@ interface Port {
   taken: number;
 }
 
-/** The room of all ports. */
+/** The connection limit shared by all ports. */
 export class ConnectionLimiter {
   #most: number;
   readonly #open = new Set<Port>();
   #taken = 0;
 
-  /** `most`: connections in all; Infinity: no cap. */
+  /** Takes the maximum total number of connections, or Infinity for no limit. */
   constructor(most: number = Math.min(DEFAULT_BOUNDS.connections, connectionsThatFit())) {
     this.#most = most;
   }
 
-  /** Connections in all ports. */
+  /** Number of connections across all ports. */
   get taken(): number {
     return this.#taken;
   }
 
-  /** Takes so many from now on, or fewer where not so many files fit. Those that are in stay. */
+  /** Sets the limit, capped by the open file limit. Existing connections stay open. */
   resize(most: number): void {
     this.#most = Math.min(most, connectionsThatFit());
   }
 
-  /** Room for one more port. */
+  /** Registers a port. */
   port(): PortRoom {
     const port: Port = { taken: 0 };
     this.#open.add(port);
@@ -66,7 +71,7 @@ export class ConnectionLimiter {
     return true;
   }
 
-  /** What is kept free for the other ports. */
+  /** Returns the number of free slots that are reserved for the other ports. */
   #keptFrom(port: Port): number {
     if (this.#most === Infinity) return 0;
     const each = Math.floor(this.#most * KEPT / this.#open.size);

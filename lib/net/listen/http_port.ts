@@ -1,6 +1,6 @@
 /**
- * HTTP/1.1, in plaintext or over the same TLS as the gRPC ports. The runtime's own server can neither
- * bound its connections, nor ask for client certificates, nor take new files while it runs.
+ * An HTTP/1.1 server, in plaintext or with the same TLS as the gRPC ports. The runtime's own server
+ * cannot limit connections, request client certificates or reload certificates.
  *
  * @module
  */
@@ -14,30 +14,29 @@ import { type ListenAddress, listenError } from "./listener.ts";
 import type { Peer } from "../grpc/push_stream.ts";
 import { HandshakeError } from "../tls/server_handshake.ts";
 
-/** Who sent a request. */
+/** The sender of a request. */
 export type Caller = Pick<Peer, "address" | "identity">;
 
-/** What a port works with. */
 export interface HttpPortOptions {
-  /** Absent: plaintext. */
+  /** Performs the TLS handshake. Absent for plaintext. */
   readonly secure?: ((socket: net.Socket) => Promise<Secured>) | undefined;
-  /** `limits.adminConnections`, as in effect. */
+  /** Returns the current `limits.adminConnections`. */
   readonly connections: () => number;
   readonly answer: (request: Request, caller: Caller) => Response | Promise<Response>;
   readonly hooks: Pick<ListenerHooks, "refused" | "limited">;
 }
 
-/** How much of all connections one address may have. */
+/** The fraction of the connection limit that one address may use. */
 const SHARE = 0.25;
 
 const FULL = JSON.stringify({ error: "too many connections (limits.adminConnections)" });
 const REFUSAL = "HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\nretry-after: 1\r\n" +
   `content-type: application/json\r\ncontent-length: ${FULL.length}\r\n\r\n${FULL}`;
 
-/** How long it may take until the request is there, and until it is answered. Milliseconds. */
+/** Timeouts for receiving the request and for sending the response, in milliseconds. */
 const DEADLINE = { request: 10_000, answer: 70_000 };
 
-/** How long answers under way may take when the port closes. Milliseconds. */
+/** Time for responses in progress to finish when the port closes, in milliseconds. */
 const DRAIN = 1000;
 
 interface Connection {
@@ -47,7 +46,7 @@ interface Connection {
   asked?: true;
 }
 
-/** An open port; each connection carries one request. Disposing it takes a second at most. */
+/** An open port. Each connection carries one request. Disposal takes at most one second. */
 export class HttpPort implements AsyncDisposable {
   readonly #options: HttpPortOptions;
   readonly #server = net.createServer({ noDelay: true }, (raw) => void this.#accept(raw));
@@ -58,7 +57,7 @@ export class HttpPort implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** Listens. Rejects with a ListenError that says what is in the way. */
+  /** Starts listening. Rejects with a ListenError that explains the failure. */
   static async open({ host, port }: ListenAddress, options: HttpPortOptions): Promise<HttpPort> {
     const opened = new HttpPort(options);
     await new Promise<void>((resolve, reject) => {
@@ -70,7 +69,7 @@ export class HttpPort implements AsyncDisposable {
     return opened;
   }
 
-  /** `host:port`, as bound. */
+  /** The bound address, as `host:port`. */
   get address(): string {
     return this.#address;
   }
@@ -97,7 +96,10 @@ export class HttpPort implements AsyncDisposable {
     }
   }
 
-  /** Who has not asked yet gives way: else silent connections would lock health probes out. */
+  /**
+   * Returns whether a new connection fits. At the limit, it evicts one that has sent no request, so
+   * that idle connections cannot lock out health probes.
+   */
   #makeRoom(address: string): boolean {
     const most = this.#options.connections();
     const byAddress = Map.groupBy(this.#open, ([, one]) => one.address);
@@ -113,10 +115,10 @@ export class HttpPort implements AsyncDisposable {
 
   #refuse(raw: net.Socket, address: string): void {
     this.#options.hooks.limited?.("adminConnections", address);
-    if (this.#options.secure !== undefined) return this.#close(raw); // saying why takes a handshake
+    if (this.#options.secure !== undefined) return this.#close(raw); // a reason needs a handshake
     clearTimeout(this.#open.get(raw)?.timer);
     this.#open.delete(raw);
-    raw.write(REFUSAL, () => raw.destroy()); // the first bytes of a socket never wait for its peer
+    raw.write(REFUSAL, () => raw.destroy()); // a socket's first write never blocks
   }
 
   #serve(raw: net.Socket, { socket, identity }: Secured): void {
@@ -126,11 +128,11 @@ export class HttpPort implements AsyncDisposable {
     socket.once("close", () => this.#close(raw));
     const caller = { address: connection.address, ...(identity && { identity }) };
     const listener = getRequestListener((request) => this.#options.answer(request, caller), {
-      hostname: this.#address, // probes in HTTP/1.0 name no host
+      hostname: this.#address, // HTTP/1.0 probes send no Host header
       overrideGlobalObjects: false,
     });
     http.createServer((request, response) => {
-      if (!this.#open.has(raw)) return; // refused meanwhile
+      if (!this.#open.has(raw)) return; // refused in the meantime
       if (connection.asked) return this.#close(raw); // pipelined requests would queue without bound
       connection.asked = true;
       clearTimeout(connection.timer);

@@ -9,13 +9,13 @@ import type { Http2Filter, PeerIdentity } from "../http2/filter.ts";
 import type { FrameLimits, Violation } from "../http2/frame_rules.ts";
 import type { ConnectionLimiter } from "./connection_limiter.ts";
 
-/** Where connections go. {@link PushServer} is one. */
+/** Receives established connections. Implemented by {@link PushServer}. */
 export interface ConnectionTaker {
   /** Takes over a connection whose preface is complete. */
   inject(gate: Http2Filter): void;
 }
 
-/** Why a connection was turned away before it was anybody's; a label for metrics. */
+/** Why a connection was refused before it reached a server. Used as a metric label. */
 export type RefusalReason =
   | "connections"
   | "address"
@@ -24,55 +24,58 @@ export type RefusalReason =
   | "handshake"
   | "allow";
 
-/** Told what happens. None of it may throw. */
+/** The callbacks must not throw. */
 export interface ListenerHooks {
   /**
-   * A connection was turned away: a cap was reached, it did not get ready in time, or its handshake
-   * failed, of which `detail` says why, and who it was.
+   * Called when a connection is refused because of a limit, a timeout or a failed handshake. For a
+   * failed handshake, `detail` gives the cause and the client's identity.
    */
   refused?(reason: RefusalReason, address: string, detail?: string): void;
-  /** A connection was ended since its peer broke the rules of HTTP/2. */
+  /** Called when a connection is closed for an HTTP/2 violation. */
   violation?(violation: Violation, address: string): void;
-  /** A peer reached this key of `limits`, in a way that neither `refused` nor `violation` tells of. */
+  /** Called when a peer hits a key of `limits` that neither `refused` nor `violation` reports. */
   limited?(limit: LimitName, address: string): void;
-  /** The port accepts nobody any more, as it is when the process has run out of files; it is opened anew until it does. */
+  /**
+   * Called when the port stops accepting, as it does when the process runs out of file descriptors.
+   * The port is reopened until it accepts again.
+   */
   dead?(): void;
-  /** The port accepts again. */
+  /** Called when the port accepts connections again. */
   revived?(): void;
 }
 
-/** A raw connection made secure: what to read and write instead, and who the peer proved to be. */
+/** The result of a TLS handshake: the socket to use from then on, and the peer's identity. */
 export interface Secured {
   readonly socket: Socket;
   readonly identity?: PeerIdentity;
 }
 
-/** How connections are accepted. Times in milliseconds. */
+/** Times are in milliseconds. */
 export interface ListenOptions {
-  /** Only differences count. */
+  /** Monotonic clock. */
   readonly now: () => number;
-  /** How long a client may take from connecting to the end of its preface. Default 5 s. */
+  /** Time allowed from connecting to the end of the client's preface. Default: 5 s. */
   readonly prefaceDeadline?: number;
-  /** Connections without a complete preface. Default 1,000. */
+  /** Maximum connections without a complete preface. Default: 1,000. */
   readonly maxUnfinished?: number;
   /**
-   * How many connections this port and others take together. Default: a room of its own, of 20,000, or
-   * fewer where the process may not have as many files open and that can be found out.
+   * The connection limit shared with other ports. Default: a separate limit of 20,000, or less if
+   * the process's open file limit is known and lower.
    */
   readonly room?: ConnectionLimiter;
-  /** Connections of one IP address. Default 10,000; Infinity: no cap. */
+  /** Maximum connections per IP address, or Infinity for no limit. Default: 10,000. */
   readonly maxPerAddress?: number;
   readonly limits?: FrameLimits;
-  /** Bytes a second that are read of one connection. Default: any number. */
+  /** Maximum bytes per second read from one connection. Default: unlimited. */
   readonly inbound?: number;
   readonly hooks?: ListenerHooks;
-  /** How often it is tried whether the port still accepts. Default 10 s; Infinity: never. */
+  /** Interval for checking that the port still accepts, or Infinity for never. Default: 10 s. */
   readonly watchEvery?: number;
-  /** The address as configured; what its peers are known to have dialled. */
+  /** The configured address, which is recorded as the `listener` of each peer. */
   readonly name?: string;
   /**
-   * Turns a raw connection into a secured one. Absent: plaintext. Rejects where the handshake fails:
-   * with a HandshakeError that knows the reason, or a ClientLeftError where nobody is to be refused.
+   * Performs the TLS handshake. Absent for plaintext. Rejects with a HandshakeError that gives the
+   * reason, or with a ClientLeftError, which is not reported as a refusal.
    */
   readonly secure?: (socket: Socket) => Promise<Secured>;
 }

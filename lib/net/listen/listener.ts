@@ -1,6 +1,6 @@
 /**
- * Accepts connections with `node:net` and hands those that speak HTTP/2 to a server. Whoever does not
- * (health probes, scanners, garbage) costs a socket for a moment and nothing else.
+ * Accepts connections with `node:net` and hands those that speak HTTP/2 to a server. Other clients,
+ * such as TCP probes and scanners, only hold a socket briefly.
  *
  * @module
  */
@@ -14,15 +14,14 @@ import { PortWatch } from "./port_watch.ts";
 
 export type { ListenerHooks, ListenOptions } from "./listen_options.ts";
 
-/** Where to listen. */
 export interface ListenAddress {
-  /** Name or IP address; IPv6 with or without brackets. */
+  /** Host name or IP address. Brackets around an IPv6 address are optional. */
   readonly host: string;
-  /** 0: any free port. */
+  /** 0 selects any free port. */
   readonly port: number;
 }
 
-/** What these bounds mean for a port. */
+/** Derives a port's options from the configured limits. */
 export function portLimitsOf(bounds: Bounds): Partial<ListenOptions> {
   return {
     prefaceDeadline: bounds.handshakeTime,
@@ -38,14 +37,17 @@ export class ListenError extends Error {
   override readonly name = "ListenError";
 }
 
-/** An open port. Disposing it stops accepting and drops whoever did not get ready; others stay with their server. */
+/**
+ * An open port. Disposing it stops accepting and drops connections that are still in their
+ * handshake. Established connections stay with their server.
+ */
 export interface Listener extends AsyncDisposable {
   readonly address: { readonly host: string; readonly port: number };
-  /** Whether it accepts, as far as is known. */
+  /** Whether the port accepted connections at the last check. */
   readonly alive: boolean;
 }
 
-/** Listens. Rejects with a {@link ListenError} that says what is in the way. */
+/** Starts listening. Rejects with a {@link ListenError} that explains the failure. */
 export async function listen(
   at: ListenAddress,
   taker: ConnectionTaker,
@@ -57,7 +59,7 @@ export async function listen(
   return port;
 }
 
-/** How often a port is watched. Milliseconds. */
+/** Default interval for checking that the port still accepts, in milliseconds. */
 const WATCH_EVERY = 10_000;
 
 class OpenPort implements Listener {
@@ -100,7 +102,7 @@ class OpenPort implements Listener {
     this.#server?.close();
     this.#doorkeeper.close();
     await this.#watch?.[Symbol.asyncDispose]();
-    this.#server?.close(); // one that was being opened anew
+    this.#server?.close(); // the watch may have just reopened it
   }
 
   async #listen(host: string, port: number): Promise<net.AddressInfo> {
@@ -112,7 +114,7 @@ class OpenPort implements Listener {
       server.once("error", (cause) => reject(listenError(host, port, cause)));
       server.listen({ host, port }, resolve);
     });
-    server.on("error", () => {}); // uncaught, it would end the process
+    server.on("error", () => {}); // an unhandled error would end the process
     this.#server = server;
     return server.address() as net.AddressInfo;
   }
@@ -123,16 +125,16 @@ class OpenPort implements Listener {
   }
 }
 
-/** What the system says of listening, in words. */
+/** Converts a system error from `listen` into a readable `ListenError`. */
 export function listenError(host: string, port: number, cause: NodeJS.ErrnoException): ListenError {
   const at = formatHostPort(host, port);
   const reasons: Record<string, string> = {
     EADDRINUSE: "the port is already in use",
-    EACCES: "this user may not listen on that port",
+    EACCES: "permission denied for this port",
     EADDRNOTAVAIL: "this machine has no such address",
-    EINVAL: "this machine has no such address", // what Deno makes of it
-    ENOTFOUND: "the host name is not known",
-    EAI_AGAIN: "the host name is not known, as far as can be found out now",
+    EINVAL: "this machine has no such address", // Deno's code for EADDRNOTAVAIL
+    ENOTFOUND: "the host name does not resolve",
+    EAI_AGAIN: "the host name does not resolve (temporary DNS failure)",
   };
   const reason = reasons[cause.code ?? ""] ?? cause.message;
   return new ListenError(`cannot listen on ${at}: ${reason}`, { cause });

@@ -1,6 +1,7 @@
 /**
- * The ports of one server: opened as the settings say, and opened anew when the first configuration
- * read at start names others than the stored one did. One whose TLS files cannot be used waits for them.
+ * Opens the configured ports of one server, and reopens them if the first config loaded at startup
+ * differs from the stored one. A port whose TLS files are unusable stays closed until they are
+ * fixed.
  *
  * @module
  */
@@ -25,87 +26,93 @@ import { NotYetError, WaitingPort } from "./waiting_port.ts";
 
 /** A port to listen on, as configured. */
 export interface Port {
-  /** `host:port`; names the port to `peers` rules. */
+  /** `host:port`. Also identifies the port in `peers` rules. */
   readonly address: string;
-  /** Absent: plaintext. */
+  /** Absent for plaintext. */
   readonly tls?: TlsFiles;
-  /** Whether clients must show a certificate, where `tls` has a CA. */
+  /** Whether clients must present a certificate. Applies only if `tls` has a CA. */
   readonly certificate: "require" | "request";
-  /** Patterns of whom to let in; empty: whom the CA vouches for. */
+  /**
+   * Patterns of allowed client identities. If empty, any certificate that the CA signed is allowed.
+   */
   readonly allow: readonly string[];
-  /** Whether plaintext off loopback is meant. */
+  /** Whether plaintext is allowed on a non-loopback address. */
   readonly insecure: boolean;
-  /** Whether whoever dials is believed to be who it says, without any proof. */
+  /** Whether a client's claimed name is trusted without authentication. */
   readonly unproven: boolean;
 }
 
-/** What is not protected of a port that others than this machine can dial. */
+/** A protection that is missing on a port that other machines can reach. */
 export type Exposure = "plaintext" | "unproven";
 
-/** What ports work with. */
 export interface ListenersOptions {
   readonly server: PushServer;
   readonly hooks: ListenerHooks;
-  /** Folder that relative paths start from. Absolute. */
+  /** Absolute base directory for relative paths. */
   readonly folder: string;
   readonly ports: PortObserver;
-  /** How many connections these ports and others take together. Default: a room for these alone. */
+  /** The connection limit shared with other ports. Default: a separate limit for these ports. */
   readonly room?: ConnectionLimiter;
-  /** What connections are held to. Default: the defaults of `limits`. */
+  /** Per-connection limits. Default: the defaults of `limits`. */
   readonly bounds?: Partial<Bounds>;
-  /** How often a port that waits for its TLS files is tried. Milliseconds; default 2 s. */
+  /** Retry interval for a port with unusable TLS files, in milliseconds. Default: 2 s. */
   readonly retry?: number;
 }
 
-/** Told what becomes of ports, each called by its address as configured. None of it may throw. */
+/**
+ * Receives port events. Ports are identified by their configured address. Methods must not throw.
+ */
 export interface PortObserver {
-  /** What is wrong with the TLS files has changed; undefined: nothing is. */
+  /** Called when the problem with the TLS files changes, and with undefined when it is fixed. */
   tlsProblem(address: string, problem: TlsProblem | undefined): void;
-  /** What is wrong with the file of tokens or keys that a setting names has changed; undefined: nothing is. */
+  /**
+   * Called when the problem with a token or JWKS file changes, and with undefined when it is fixed.
+   */
   keyProblem?(address: string, setting: string, message: string | undefined): void;
-  /** New TLS files are in use. */
+  /** Called when new TLS files are in use. */
   rotated(address: string, certificate: OwnCertificate): void;
-  /** It was opened, and this is not protected, as the settings mean it to be. */
+  /** Called when a port opens without a protection, as its settings allow. */
   exposed(address: string, exposure: Exposure): void;
-  /** It accepts nobody any more; it is opened anew until it does. */
+  /** Called when a port stops accepting connections. It is reopened until it accepts again. */
   dead(address: string): void;
-  /** It accepts again. */
+  /** Called when a port accepts connections again. */
   revived(address: string): void;
-  /** It is not open for this reason, and is opened as soon as that is mended. Told of each other reason as well. */
+  /** Called when a port cannot open yet, and again if the reason changes. Opening is retried. */
   waits(address: string, reason: string): void;
-  /** It waited, and is open now. */
+  /** Called when a port that was waiting has opened. */
   opened(address: string): void;
 }
 
-/** A port that is open, or is to be. */
+/** The status of a port that is open or waiting to open. */
 export interface OpenPort {
-  /** As configured. */
+  /** The configured address. */
   readonly configured: string;
-  /** `host:port`, as bound; of one that waits, as configured. */
+  /** The bound `host:port`, or the configured address while the port is waiting. */
   readonly address: string;
-  /** Of a port that is secure: what it shows. */
+  /** The status of the certificate. Absent for plaintext. */
   readonly tls?: TlsServerStatus;
-  /** Whether it takes connections. */
+  /** Whether the port accepts connections. */
   readonly alive: boolean;
-  /** Why it is not open yet; it waits until that is mended. Absent: it was opened. */
+  /** Why the port is not open yet. Absent once it has opened. */
   readonly waits?: string;
 }
 
-/** A port as it is held here. */
 interface Held extends AsyncDisposable {
   status(): OpenPort;
-  /** Its TLS, while it is open and has any. */
+  /** Returns the TLS server, if the port is open and uses TLS. */
   secure(): TlsServer | undefined;
 }
 
-/** Opens and closes the ports of one server. Disposing it closes them; live streams stay. */
+/**
+ * Opens and closes the ports of one server. Disposing it closes the ports, but not open streams.
+ */
 export class Listeners implements AsyncDisposable {
   readonly #options: ListenersOptions;
   readonly #limiter: ConnectionLimiter;
   #open = new Map<string, Held>();
-  /** Who may come in now, by the key of the port. */
+  /** The current access rules, by port key. */
   #allowed = new Map<string, Port>();
-  /** What was last said of the files of each address. */
+  /** The last TLS problem reported for each address. */
   readonly #problems = new Map<string, string>();
 
   constructor(options: ListenersOptions) {
@@ -113,14 +120,15 @@ export class Listeners implements AsyncDisposable {
     this.#limiter = options.room ?? new ConnectionLimiter();
   }
 
-  /** The ports that are open, and those that wait for their TLS files. */
+  /** The ports that are open or waiting for their TLS files. */
   get ports(): readonly OpenPort[] {
     return [...this.#open.values()].map((port) => port.status());
   }
 
   /**
-   * Listens on exactly these ports. Those already open stay open; one whose TLS files cannot be used
-   * waits for them. Rejects with a ListenError that says what else is in the way; then nothing is changed.
+   * Listens on exactly these ports. Ports that are already open stay open, and a port with unusable
+   * TLS files waits for them. Any other failure rejects with a ListenError and leaves the same
+   * ports open.
    */
   async configure(ports: readonly Port[]): Promise<void> {
     const next = new Map<string, Held>();
@@ -143,7 +151,7 @@ export class Listeners implements AsyncDisposable {
     await closeAll(closing);
   }
 
-  /** Changes whom the handshakes of these ports let in. Opens and closes none. */
+  /** Updates which clients the TLS handshakes of these ports accept. Opens and closes no port. */
   allow(ports: readonly Port[]): void {
     this.#allowed = new Map(ports.map((port) => [keyOf(port), port]));
     for (const [key, port] of this.#allowed) this.#open.get(key)?.secure()?.allow(port);
@@ -201,7 +209,7 @@ export class Listeners implements AsyncDisposable {
         ...(secure === undefined ? {} : { secure: secure.secure }),
       });
       for (const exposure of exposures) ports.exposed(address, exposure);
-      secure?.allow(this.#allowed.get(keyOf(port)) ?? port); // it may have changed meanwhile
+      secure?.allow(this.#allowed.get(keyOf(port)) ?? port); // it may have changed while opening
       return held(address, listener, secure);
     } catch (error) {
       await secure?.[Symbol.asyncDispose]();
@@ -209,7 +217,7 @@ export class Listeners implements AsyncDisposable {
     }
   }
 
-  /** Says what is wrong with the files once, however often they are read until the port is open. */
+  /** Reports each TLS problem once, although the files are read again on every attempt to open. */
   #tell(address: string, problem: TlsProblem | undefined): void {
     const said = problem && JSON.stringify(problem);
     if (this.#problems.get(address) === said) return;
@@ -230,7 +238,7 @@ export class Listeners implements AsyncDisposable {
         certificate,
         allow,
         onProblem: (problem) => this.#tell(address, problem),
-        onPutOut: (peer, why) => hooks.refused?.("allow", peer, `checked again: ${why}`),
+        onPutOut: (peer, why) => hooks.refused?.("allow", peer, `recheck failed: ${why}`),
         onRotated: (certificate) => ports.rotated(address, certificate),
       });
     } catch (error) {
@@ -241,15 +249,16 @@ export class Listeners implements AsyncDisposable {
 }
 
 /**
- * What is not protected of a port on this host. Throws a ListenError where that is not meant: settings
- * are checked when they are read, but those of the store may find another environment.
+ * Returns the protections that a port on this host lacks. Throws a ListenError for plaintext that
+ * the settings do not allow. Settings are validated on load, but stored settings may expand to
+ * another address in a different environment.
  */
 function exposuresOf({ address, tls, insecure, unproven }: Port, host: string): Exposure[] {
   if (isLoopback(host)) return [];
   if (tls === undefined && !insecure) {
     throw new ListenError(
-      `cannot listen on ${address}: it is not loopback, and plaintext there can be read and changed ` +
-        "on its way; give `tls`, or, where plaintext is meant, `insecure: true`",
+      `cannot listen on ${address}: plaintext on a non-loopback address can be read and modified ` +
+        "in transit; set `tls`, or `insecure: true` to allow plaintext",
     );
   }
   return [
@@ -258,7 +267,7 @@ function exposuresOf({ address, tls, insecure, unproven }: Port, host: string): 
   ];
 }
 
-/** Equal for ports that differ in no more than who may come in. */
+/** Returns a key that is equal for ports that differ only in their access rules. */
 function keyOf({ address, tls, insecure, unproven }: Port): string {
   return JSON.stringify([address, tls, insecure, unproven]);
 }

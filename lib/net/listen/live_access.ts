@@ -1,22 +1,22 @@
 /**
- * Of a port's settings, who may come in changes while it is open; the rest only at a start.
+ * Separates the port settings that apply live (access rules) from those that need a restart.
  *
  * @module
  */
 import { canonicalJson } from "../../base/canonical_json.ts";
 import type { ReceiveSettings, Settings } from "../../model/settings.ts";
 
-/** The settings of all ports, and the limits that they hold peers to. */
+/** The settings of all ports, and the limits on their peers. */
 export type Ports = Pick<Settings, "listen" | "receive" | "admin" | "adminAccess" | "limits">;
 
 const LIVE: ReadonlySet<string> = new Set(["allow", "from", "tokens", "jwt", "expect", "warmup"]);
 
-/** What of a port's settings changes only at a start, as a text to compare. */
+/** Serializes the settings of a port that need a restart, for comparison. */
 export function fixedPart(port: object = {}): string {
   return canonicalJson(Object.fromEntries(Object.entries(port).filter(([key]) => !LIVE.has(key))));
 }
 
-/** Of settings, those of the ports. */
+/** Extracts the port settings. */
 export function portsOf(
   { listen, receive, admin, adminAccess, limits }:
     & Pick<Ports, "limits">
@@ -31,15 +31,16 @@ export function portsOf(
   };
 }
 
-/** These settings with those ports. */
+/** Returns `settings` with its port settings replaced. */
 export function withPorts(settings: Settings, ports: Ports): Settings {
   const { receive: _receive, admin: _admin, adminAccess: _access, ...rest } = settings;
   return { ...rest, ...portsOf(ports) };
 }
 
 /**
- * The open ports under the rules that are wanted. A port whose fixed part differs keeps its rules until
- * the next start: rules that were written for TLS with client certificates might else open a plaintext port.
+ * Applies the wanted access rules to the open ports. A port whose other settings changed keeps its
+ * rules until a restart, because rules written for mutual TLS could otherwise expose a plaintext
+ * port.
  */
 export function withAccess(open: Ports, wanted: Ports): Ports {
   const listen = open.listen.map((port) => wanted.listen.find((one) => isSame(port, one)) ?? port);
@@ -49,7 +50,10 @@ export function withAccess(open: Ports, wanted: Ports): Ports {
   return portsOf({ listen, receive, admin, adminAccess, limits: wanted.limits });
 }
 
-/** How sources are merged, kept and asked waits for a start, and does not hold up their rules. */
+/**
+ * Applies the receiver's access rules, even if its merge, retention or request settings changed.
+ * Those need a restart.
+ */
 function receiveUnder(open: ReceiveSettings, wanted: ReceiveSettings | undefined): ReceiveSettings {
   const door = ({ address, tls, insecure }: ReceiveSettings) => ({ address, insecure, ...tls });
   if (wanted === undefined || !isSame(door(open), door(wanted))) return open;

@@ -1,21 +1,21 @@
 /**
- * How many files and sockets this process may have open.
+ * Derives a connection limit from the process's open file limit.
  *
  * @module
  */
 
 /**
- * Room left for everything that is no connection of a peer: share of the limit, and at least so many.
- * The runtime accepts up to 128 at once before any of them can be turned away.
+ * File descriptors reserved for everything but peer connections: a fraction of the limit, and a
+ * minimum. The runtime accepts up to 128 connections before any of them can be refused.
  */
 const [RESERVE, LEAST_RESERVE] = [0.1, 128 + 64];
 
-/** A cap is never below this, whatever the limit. */
+/** The lowest connection limit, regardless of the open file limit. */
 const LEAST_CAP = 16;
 
 /**
- * How many connections may be accepted at most so that the process does not run out of files. Infinity
- * where the limit is not known: reading it takes all permissions, and Linux.
+ * Returns how many connections the process can accept without running out of file descriptors.
+ * Returns Infinity if the limit is unknown: reading it requires Linux and all Deno permissions.
  */
 export function connectionsThatFit(limits: () => string = readLimits): number {
   const limit = openFiles(limits);

@@ -1,47 +1,48 @@
 /**
- * Notices that a port accepts nobody any more. When a process runs out of files the runtime stops
- * accepting for good, and tells nobody; connections still seem to succeed, since the kernel queues
- * them. So the port is dialled from here, now and then, and must see that connection come in.
+ * Detects a port that has stopped accepting connections. When the process runs out of file
+ * descriptors, the runtime stops accepting permanently and reports no error. Connections still
+ * appear to succeed, because the kernel queues them. The watch therefore dials the port
+ * periodically and checks that the connection is accepted.
  *
  * @module
  */
 import net from "node:net";
 
-/** What is watched, and what is done about it. Times in milliseconds. */
+/** Times are in milliseconds. */
 export interface PortWatchOptions {
-  /** Where the port is bound. */
+  /** The bound address. */
   readonly address: { readonly host: string; readonly port: number };
-  /** Takes a connection that is none of ours. */
+  /** Receives every connection that is not a probe. */
   readonly admit: (socket: net.Socket) => void;
-  /** Closes the port and opens it again. Rejects where that fails; then it is tried again next time. */
+  /** Closes and reopens the port. If it rejects, it is retried at the next check. */
   readonly reopen: () => Promise<void>;
-  /** Told that the port is dead, before it is reopened for the first time. Must not throw. */
+  /** Called when the port is found dead, before the first attempt to reopen it. Must not throw. */
   readonly dead?: () => void;
-  /** Told that it accepts again. Must not throw. */
+  /** Called when the port accepts connections again. Must not throw. */
   readonly revived?: () => void;
-  /** How long after the last time it is dialled. */
+  /** Delay between checks. */
   readonly every: number;
-  /** How long the connection may take to come in. Default 2 s. */
+  /** Time allowed for a probe to be accepted. Default: 2 s. */
   readonly deadline?: number;
 }
 
-/** How often in a row a connection must not come in until something is done. */
+/** Consecutive missed probes after which the port is reopened. */
 const MOST_MISSED = 2;
 
-/** One connection to our own port. */
+/** A test connection to the watched port. */
 interface Probe {
   readonly socket: net.Socket;
-  /** Connections that came in before we knew which is ours. */
+  /** Connections accepted before the probe's local port was known. */
   readonly held: net.Socket[];
   readonly seen: () => void;
 }
 
-/** Watches a port until it is disposed of. */
+/** Watches a port until disposed. */
 export class PortWatch implements AsyncDisposable {
   readonly #options: PortWatchOptions;
   #probe: Probe | undefined;
   #missed = 0;
-  /** Connections that came in, whoever they were. */
+  /** Number of accepted connections, including probes. */
   #accepted = 0;
   #isDead = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -53,18 +54,18 @@ export class PortWatch implements AsyncDisposable {
     this.#schedule();
   }
 
-  /** Whether the port accepts, as far as is known. */
+  /** Whether the port accepted connections at the last check. */
   get alive(): boolean {
     return !this.#isDead;
   }
 
-  /** Takes every connection that comes in; those that are not ours are admitted. */
+  /** Handles an accepted connection, and admits it unless it is the probe. */
   take(socket: net.Socket): void {
     this.#accepted++;
     const probe = this.#probe;
     if (probe === undefined) return this.#options.admit(socket);
     if (probe.socket.localPort !== undefined && !probe.socket.connecting) this.#tell(probe, socket);
-    else probe.held.push(socket.on("error", () => {})); // for a moment: loopback connects at once
+    else probe.held.push(socket.on("error", () => {})); // held briefly: loopback connects fast
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -86,7 +87,7 @@ export class PortWatch implements AsyncDisposable {
     const before = this.#accepted;
     const result = await this.#dial();
     if (this.#closed || result === "unknown") return;
-    if (result === "seen" || this.#accepted > before) { // others came in: it is just busy
+    if (result === "seen" || this.#accepted > before) { // others were accepted, so it is only busy
       this.#missed = 0;
       if (!this.#isDead) return;
       this.#isDead = false;
@@ -107,11 +108,14 @@ export class PortWatch implements AsyncDisposable {
         this.#options.revived?.();
       }
     } catch {
-      // the next turn finds the port closed, and tries again
+      // The next check finds the port closed and retries.
     }
   }
 
-  /** `unknown`: we could not even dial, for example since there are no files left. */
+  /**
+   * Probes the port. Returns `unknown` if dialling itself failed, such as for lack of file
+   * descriptors.
+   */
   async #dial(): Promise<"seen" | "missed" | "unknown"> {
     const { address: { host, port }, deadline = 2000 } = this.#options;
     const result = Promise.withResolvers<"seen" | "missed" | "unknown">();
@@ -144,12 +148,12 @@ export class PortWatch implements AsyncDisposable {
   }
 }
 
-/** A connection from this machine has the same address at both ends, or loopback's. */
+/** Whether a connection comes from this machine, in which case both ends have the same address. */
 function isOurs({ remoteAddress, localAddress }: net.Socket): boolean {
   return remoteAddress === localAddress;
 }
 
-/** The address at which a port that is bound everywhere can be dialled. */
+/** Maps a wildcard address to the loopback address, so that it can be dialled. */
 function dialable(host: string): string {
   if (host === "0.0.0.0") return "127.0.0.1";
   return host === "::" ? "::1" : host;

@@ -1,6 +1,5 @@
 /**
- * A port whose files cannot be used yet: it is opened as soon as they can, and keeps nothing else from
- * being served meanwhile.
+ * Retries opening a port whose TLS files are not usable yet, without delaying the other ports.
  *
  * @module
  */
@@ -9,12 +8,12 @@ import type { Settings } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";
 import { ListenError } from "./listener.ts";
 
-/** A port cannot be opened as its files are now; others can. */
+/** A port cannot open until its files are fixed. Other ports are not affected. */
 export class NotYetError extends ListenError {}
 
 /**
- * Throws a ListenError where nothing can be done for anybody: every port waits, and nobody is dialled.
- * `listen` and `receive`: the ports of these settings.
+ * Throws a ListenError if the process would do nothing: every port is waiting, and there are no
+ * sinks or pull sources. `listen` and `receive` are the ports of those settings.
  */
 export function refuseIdle(
   { listen, receive }: { readonly listen: readonly Waits[]; readonly receive: readonly Waits[] },
@@ -24,37 +23,37 @@ export function refuseIdle(
   if (first?.waits === undefined || others.some(({ waits }) => waits === undefined)) return;
   if (sinks.length + pull.length > 0) return;
   const setting = listen.length > 0 ? "listen" : "receive";
-  throw new ListenError(`${first.waits}; \`${setting}\` in the configuration changes it`);
+  throw new ListenError(`${first.waits}; check \`${setting}\` in the configuration`);
 }
 
-/** Why a port is not open; absent: it is. */
+/** `waits` is the reason why a port is not open, and is absent if it is open. */
 interface Waits {
   readonly waits?: string;
 }
 
-/** Where those of these ports are that are open. */
+/** Returns the addresses of the ports that are open. */
 export function openOnes(
   ports: readonly (Waits & { readonly address: string })[],
 ): readonly string[] {
   return ports.filter(({ waits }) => waits === undefined).map(({ address }) => address);
 }
 
-/** How a port waits. */
 export interface WaitingOptions<T> {
-  /** Why it is not open. */
+  /** The error of the first attempt. */
   readonly error: Error;
-  /** Opens it. Rejects with the reason why it cannot be yet. */
+  /** Opens the port. Rejects if it cannot open yet. */
   readonly open: () => Promise<T>;
-  /** Told of each other reason, and once (undefined) when it is open. Must not throw. */
+  /**
+   * Called when the reason changes, and once with undefined when the port opens. Must not throw.
+   */
   readonly onChange: (reason: string | undefined) => void;
-  /** How often it is tried. Milliseconds; default 2 s. */
+  /** Retry interval in milliseconds. Default: 2 s. */
   readonly every?: number;
 }
 
-/** How often files are looked at. Milliseconds. */
 const EVERY = 2000;
 
-/** Waits until the port can be opened. Disposing it ends the waiting, or closes what was opened. */
+/** Retries until the port opens. Disposing it stops the retries, or closes the opened port. */
 export class WaitingPort<T extends AsyncDisposable> implements AsyncDisposable {
   readonly #options: WaitingOptions<T>;
   readonly #closing = new AbortController();
@@ -68,12 +67,12 @@ export class WaitingPort<T extends AsyncDisposable> implements AsyncDisposable {
     this.#waiting = this.#wait();
   }
 
-  /** What was opened; undefined as long as it waits. */
+  /** The opened port, or undefined while waiting. */
   get opened(): T | undefined {
     return this.#opened;
   }
 
-  /** Why it was not open at the last attempt. */
+  /** Why the last attempt failed. */
   get reason(): string {
     return this.#reason;
   }

@@ -1,6 +1,6 @@
 /**
- * The open connections of a TLS port. A handshake is no pass for ever: certificates expire, and
- * authorities and names are withdrawn.
+ * Reverifies the open connections of a TLS port, because certificates expire and CAs and allowed
+ * names can be removed after the handshake.
  *
  * @module
  */
@@ -10,31 +10,31 @@ import { systemClock } from "../../base/clock.ts";
 import { type ClientPolicy, judgeAgain } from "./server_handshake.ts";
 import { RECHECK_EVERY, RECHECKS_AT_ONCE } from "../auth/stream_authorizer.ts";
 
-/** What a connection is judged by. */
+/** The criteria for verifying a client. */
 export interface Terms {
-  /** PEM; undefined: no certificates are asked for. */
+  /** The trusted CAs as PEM. Undefined if client certificates are not requested. */
   readonly ca: string | undefined;
-  /** The same object as long as it says the same. */
+  /** Compared by identity, so it must stay the same object while its content is unchanged. */
   readonly policy: ClientPolicy;
 }
 
 interface Client extends Terms {
   readonly secured: TLSSocket;
-  /** When it was last judged. Milliseconds since the epoch. */
+  /** When the client was last verified, in milliseconds since the epoch. */
   readonly at: number;
 }
 
-/** Knows connections until they close. */
+/** Tracks admitted connections until they close. */
 export class AdmittedClients {
   readonly #clients = new Map<Socket, Client>();
   readonly #onPutOut: (address: string, why: string) => void;
 
-  /** `onPutOut` is told of each connection that is closed here, and must not throw. */
+  /** The callback is called for each connection that fails reverification. It must not throw. */
   constructor(onPutOut: (address: string, why: string) => void) {
     this.#onPutOut = onPutOut;
   }
 
-  /** A connection came in on these terms. */
+  /** Tracks a connection that was verified against these criteria. */
   add(raw: Socket, secured: TLSSocket, terms: Terms): void {
     if (raw.destroyed) return;
     this.#clients.set(raw, { ...terms, secured, at: terms.policy.now() });
@@ -42,8 +42,9 @@ export class AdmittedClients {
   }
 
   /**
-   * Judges those again that were judged on other terms, or 5 minutes ago. Who fails loses the
-   * connection and not only its streams: a client shows a renewed certificate on a new one only.
+   * Reverifies the clients whose criteria changed or whose last check is 5 minutes old. A client
+   * that fails loses its whole connection, because it can present a renewed certificate only on a
+   * new one.
    */
   async review({ ca, policy }: Terms, signal: AbortSignal): Promise<void> {
     if (ca === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * TLS towards a server that we dial: the files read afresh for each attempt, so that what was rotated
- * is used by the next; and a handshake whose failure says what a person can do about it.
+ * TLS for outbound connections. The files are read on every attempt, so rotation takes effect on
+ * the next connection. Handshake errors state the likely cause and remedy.
  *
  * @module
  */
@@ -33,29 +33,30 @@ export interface DefaultCas {
 
 /** The certificates, key and expected name for a client handshake. Contents are PEM. */
 export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
-  /** Whom the server's certificate must name: a DNS name or an IP address. */
+  /** The DNS name or IP address that the server's certificate must contain. */
   readonly serverName: string;
-  /** The ALPN protocol. Default h2. */
+  /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1";
 }
 
-/** The handshake failed. The message says what is in the way. */
+/** The handshake failed. The message explains why. */
 export class ClientTlsError extends Error {
   override readonly name = "ClientTlsError";
 }
 
-/** How often files that do not fit each other are read: they may be about to be replaced. */
+/** Attempts to read a consistent set of files, which may be in the middle of a rotation. */
 const ATTEMPTS = 3;
 
-/** How long after the last time. Milliseconds. */
+/** Delay between attempts, in milliseconds. */
 const APART = 50;
 
-/** So many names of a certificate are told. */
+/** Maximum number of a certificate's names to list in an error. */
 const MOST_NAMES = 8;
 
 /**
- * Reads the files (absolute paths) for a handshake with `host`. Rejects with a {@link TlsFilesError}
- * where they cannot be used, an expired certificate of ours included, or with the signal's reason.
+ * Reads the files (absolute paths) for a handshake with `host`. Rejects with a
+ * {@link TlsFilesError} if they are unusable or the client certificate has expired, or with the
+ * signal's reason.
  */
 export async function readClientTls(
   { files, serverName }: ClientTlsSettings,
@@ -65,7 +66,7 @@ export async function readClientTls(
 ): Promise<ClientTlsMaterial> {
   const { material, own } = await readClientFiles(files, signal);
   if (own !== undefined && own.notAfter < Date.now()) {
-    const message = `our certificate ${own.subject} expired on ${dateOf(own.notAfter)}`;
+    const message = `the client certificate ${own.subject} expired on ${dateOf(own.notAfter)}`;
     throw new TlsFilesError(message, "renew it");
   }
   await loadX509(); // before connecting, so that no socket event is missed while it loads
@@ -79,9 +80,9 @@ async function systemUnlessCa({ ca }: TlsMaterial): Promise<DefaultCas> {
 }
 
 /**
- * Reads the files (absolute paths) and checks that they fit each other; again in a moment where they do
- * not. `own` is our certificate, be it expired, where there is one. Rejects with a
- * {@link TlsFilesError}, or with the signal's reason.
+ * Reads and validates the files (absolute paths), retrying briefly on failure. The result includes
+ * the client certificate, if any, even if it has expired. Rejects with a {@link TlsFilesError} or
+ * with the signal's reason.
  */
 export async function readClientFiles(
   files: TlsFiles,
@@ -101,8 +102,8 @@ export async function readClientFiles(
 }
 
 /**
- * Makes a connection secure; the server must prove to be `serverName`. Rejects with a
- * {@link ClientTlsError} or with the signal's reason; then the socket is destroyed.
+ * Performs the TLS handshake and verifies the server as `serverName`. On failure, it destroys the
+ * socket and rejects with a {@link ClientTlsError} or with the signal's reason.
  */
 export async function secureClient(
   socket: Socket,
@@ -110,11 +111,11 @@ export async function secureClient(
   signal: AbortSignal,
 ): Promise<Socket> {
   const { serverName, protocol = "h2" } = material;
-  const before = socket.bytesRead; // of a proxy
+  const before = socket.bytesRead; // a proxy's response may have been read
   const secured = tls.connect({
     socket,
     secureContext: contextFor(material),
-    // An IP address is not told to the server, but its certificate must name it all the same.
+    // An IP address is not sent as SNI, but the certificate must still contain it.
     ...(net.isIP(serverName) === 0 ? { servername: serverName } : {}),
     host: serverName,
     ALPNProtocols: [protocol],
@@ -135,13 +136,13 @@ export async function secureClient(
     if (signal.aborted || error instanceof ClientTlsError) throw error;
     const silent = isReset(error) && socket.bytesRead === before;
     const reason = silent
-      ? `${CLOSED}; it may not speak TLS, or have no room`
+      ? `${CLOSED}; the port may be plaintext, or at its connection limit`
       : explainTls(error, material);
     throw new ClientTlsError(reason, { cause: error });
   }
 }
 
-/** What an error of a secured connection means; some servers refuse us only after the handshake. */
+/** Explains an error on a TLS connection. Some servers reject a client only after the handshake. */
 export function explainTls(error: unknown, material: ClientTlsMaterial): string {
   const { message, code } = error as NodeJS.ErrnoException;
   const alert = /received fatal alert: (\w+)/.exec(message)?.[1];
@@ -154,8 +155,8 @@ export function explainTls(error: unknown, material: ClientTlsMaterial): string 
   }
   if (isReset(error)) {
     return material.cert === undefined
-      ? `${CLOSED}; it may want a client certificate`
-      : `${CLOSED}; it may not accept our certificate`;
+      ? `${CLOSED}; it may require a client certificate`
+      : `${CLOSED}; it may have rejected the client certificate`;
   }
   return `the TLS handshake failed: ${message}`;
 }
@@ -178,21 +179,21 @@ function explainAlert(alert: string, { cert, serverName, protocol }: ClientTlsMa
     case "UnsupportedCertificate":
     case "AccessDenied":
       return ownShown
-        ? `the server does not accept our certificate (${alert})`
-        : "the server wants a client certificate, and none is configured";
+        ? `the server rejected the client certificate (${alert})`
+        : "the server requires a client certificate, but none is configured";
     case "HandshakeFailure":
       return ownShown
         ? "the server refused the TLS handshake; its key type may be unsupported"
-        : "the server refused the TLS handshake; it may want a client certificate, or its key " +
+        : "the server refused the TLS handshake; it may require a client certificate, or its key " +
           "type may be unsupported";
     case "NoApplicationProtocol":
-      return `the server speaks TLS, but not ${protocol === "http/1.1" ? "HTTP/1.1" : "HTTP/2"}`;
+      return `the server supports TLS, but not ${protocol === "http/1.1" ? "HTTP/1.1" : "HTTP/2"}`;
     case "ProtocolVersion":
-      return "the server speaks neither TLS 1.2 nor 1.3";
+      return "the server supports neither TLS 1.2 nor TLS 1.3";
     case "UnrecognisedName":
       return `the server has no certificate for ${serverName}`;
     default:
-      return `the server broke the TLS handshake off (${alert})`;
+      return `the server aborted the TLS handshake (${alert})`;
   }
 }
 
@@ -211,14 +212,14 @@ function contextFor({ cert, key }: ClientTlsMaterial): tls.SecureContext {
 function handshake(secured: tls.TLSSocket): Promise<void> {
   return new Promise((resolve, reject) => {
     secured.once("secureConnect", resolve);
-    secured.on("error", reject); // stays: an error that comes later would be uncaught
+    secured.on("error", reject); // stays attached, or a later error would be uncaught
     secured.once("close", () => {
       reject(Object.assign(new Error("closed"), { code: "ECONNRESET" }));
     });
   });
 }
 
-/** Returns why the server is not trusted, continuing "the server's certificate". */
+/** Returns why the server is not trusted, as a phrase that follows "the server's certificate". */
 async function serverFault(
   secured: tls.TLSSocket,
   { ca, system, systemProblem, runtimeRoots = false, serverName }: ClientTlsMaterial,
@@ -234,8 +235,8 @@ async function serverFault(
   if (fault?.kind === "invalid") return fault.detail;
   if (fault !== undefined) {
     const unknown = ca === undefined
-      ? `is signed by an authority that this system does not know ${fault.detail}; give it as ca`
-      : `is signed by an authority that is not among ca ${fault.detail}`;
+      ? `is signed by a CA that this system does not trust ${fault.detail}; set ca to that CA`
+      : `is signed by a CA that is not in ca ${fault.detail}`;
     return systemProblem === undefined ? unknown : `${unknown} (${systemProblem})`;
   }
   const names = certificateNames(chain[0]!);

@@ -1,7 +1,8 @@
 /**
- * The names in a certificate, out of its own bytes (RFC 5280, section 4.2.1.6). The runtime gives them
- * as one text that a certificate can forge: a URI may hold `, DNS:` and so pass for a further name.
- * Nor may a name of one type pass for one of another: what says to be a DNS name is one, or is left out.
+ * Reads the names in a certificate from its DER bytes (RFC 5280, section 4.2.1.6). The runtime
+ * returns them as one string that a certificate can forge: a URI containing `, DNS:` would appear
+ * as an extra name. Names that are invalid for their type are dropped, so that one type cannot pass
+ * for another.
  * Import this module through `loadX509`.
  *
  * @module
@@ -10,20 +11,23 @@ import { isIP } from "node:net";
 import ipaddr from "ipaddr.js";
 import { allowsRole, displayName, parseCertificate, type Role } from "./x509/certificate.ts";
 
-/** The alternative names of a certificate, by type. */
+/** The subject alternative names of a certificate, by type. */
 export interface CertificateNames {
-  /** With a scheme, as `spiffe://…`: none looks like a name of another type. */
+  /** Each has a scheme, such as `spiffe://`, so it cannot be mistaken for another type of name. */
   readonly uris: readonly string[];
-  /** In lower case; of letters, digits, `-` and `_` between dots, where the first label may be `*`; never an IP address. */
+  /**
+   * Lower-case labels of letters, digits, `-` and `_`. The first label may be `*`. Never an IP
+   * address.
+   */
   readonly dnsNames: readonly string[];
-  /** As `net.isIP` takes them; IPv6 in full: `0:0:0:0:0:0:0:1`. */
+  /** Valid for `net.isIP`. IPv6 addresses are not abbreviated: `0:0:0:0:0:0:0:1`. */
   readonly addresses: readonly string[];
 }
 
 /**
- * Reads the alternative names of a certificate (DER). One that cannot be read has none; a name that is
- * not what its type says, as a DNS name `spiffe://…`, is left out. Whoever needs to know what a DNS name
- * is, asks here.
+ * Returns the subject alternative names of a DER certificate, or none if it is malformed. Drops
+ * names that are invalid for their type, such as a DNS name `spiffe://…`. Use this function instead
+ * of validating certificate names elsewhere.
  */
 export function certificateNames(certificate: Uint8Array): CertificateNames {
   const uris: string[] = [];
@@ -45,36 +49,46 @@ export function certificateSubject(certificate: Uint8Array): string {
   return typeof parsed === "string" ? "unreadable" : displayName(parsed.fields.subject);
 }
 
-/** False only if a DER certificate has a readable extended key usage that excludes the role. */
+/**
+ * Returns false only if a DER certificate has a readable extended key usage that excludes the role.
+ */
 export function isFor(certificate: Uint8Array, role: Role): boolean {
   const parsed = parseCertificate(certificate);
   if (typeof parsed === "string") return true;
   return allowsRole(parsed, role) || parsed.extendedKeyUsage!.includes(ANY_PURPOSE);
 }
 
-/** Go clients accept this purpose, so a listener may present it. Our own verification does not. */
+/**
+ * Go clients accept this purpose, so a listener may present it. `verifyChain` does not accept it.
+ */
 const ANY_PURPOSE = "2.5.29.37.0";
 
 /**
- * Whether the names include a host: an IP address, or a DNS name, of which the first label of the
- * certificate's may be `*` (RFC 9525, section 6.3).
+ * Whether the names match a host, which is an IP address or a DNS name. The first label of a
+ * certificate's DNS name may be `*` (RFC 9525, section 6.3).
  */
 export function namesHost({ dnsNames, addresses }: CertificateNames, host: string): boolean {
   const address = canonicalAddress(host);
   if (address !== undefined) return addresses.includes(address);
   const wanted = host.toLowerCase().replace(/\.$/, "");
-  const parent = /^[^.]+(\.[^.]+\..+)$/.exec(wanted)?.[1]; // of at least two labels
+  const parent = /^[^.]+(\.[^.]+\..+)$/.exec(wanted)?.[1]; // at least two labels
   return dnsNames.some((name) =>
     name === wanted || (name.startsWith("*.") && name.slice(1) === parent)
   );
 }
 
-/** A URI with a scheme and more (RFC 5280 wants no other), without white space and control characters. */
+/**
+ * Whether a string is an absolute URI, as RFC 5280 requires, without whitespace or control
+ * characters.
+ */
 function isUri(text: string): boolean {
   return /^[A-Za-z][A-Za-z\d+.-]*:[\x21-\x7e]+$/.test(text);
 }
 
-/** A host name (RFC 1123), or `*.` before one. Where the last label is a number it is an address to others. */
+/**
+ * Whether a string is a host name (RFC 1123), optionally prefixed with `*.`. A numeric last label
+ * is rejected, because other software reads such a name as an IP address.
+ */
 function isDnsName(text: string): boolean {
   if (text.length > 253) return false;
   const labels = text.replace(/^\*\./, "").split(".");

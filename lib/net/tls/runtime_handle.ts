@@ -21,7 +21,7 @@ interface TlsHandle {
  * the runtime keeps reading without limit while a TLS socket is paused (Deno 2.9.6).
  */
 export function holdBack(secured: TLSSocket, raw: Socket): void {
-  const handle = () => (raw as { readonly _handle?: TcpHandle | null })._handle; // null once it is closed
+  const handle = () => (raw as { readonly _handle?: TcpHandle | null })._handle; // null once closed
   const [pause, resume] = [secured.pause.bind(secured), secured.resume.bind(secured)];
   let stopped = false;
   secured.pause = () => {

@@ -1,5 +1,5 @@
 /**
- * The server's side of one TLS handshake: who is the client, and may it come in?
+ * The server side of a TLS handshake, including authentication and authorization of the client.
  *
  * @module
  */
@@ -13,19 +13,22 @@ import { loadX509 } from "./load_x509.ts";
 import { holdBack, peerChain } from "./runtime_handle.ts";
 import type { TlsMaterial } from "./tls_files.ts";
 
-/** Which clients may come in. */
+/** The rules for accepting clients. */
 export interface ClientPolicy {
-  /** Counts only with a `ca`. */
+  /** Applies only if a `ca` is configured. */
   readonly certificate: "require" | "request";
-  /** Patterns of URIs and of DNS names, as {@link fitsIdentity} tells them apart; empty: all that the `ca` vouches for. */
+  /**
+   * URI and DNS name patterns for {@link fitsIdentity}. If empty, any certificate that `ca` signed
+   * is allowed.
+   */
   readonly allow: readonly string[];
-  /** What is spoken inside. Default h2. */
+  /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1";
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   readonly now: () => number;
 }
 
-/** A client was turned away. The message says who and why. */
+/** A client was rejected. The message identifies the client and gives the reason. */
 export class HandshakeError extends Error {
   override readonly name = "HandshakeError";
   readonly reason: "handshake" | "allow";
@@ -36,23 +39,25 @@ export class HandshakeError extends Error {
   }
 }
 
-/** A client closed the connection without a word: a health probe more often than not. */
+/** A client disconnected without sending anything, which usually means a TCP health probe. */
 export class ClientLeftError extends Error {
   override readonly name = "ClientLeftError";
 }
 
-/** What may be said to a client whose own handshake succeeded, and in our log. */
+/** The rejection of a client that completed the TLS handshake. */
 interface Verdict {
   readonly reason: "handshake" | "allow";
-  /** For our log: names included. */
+  /** The message for the log, which includes the client's names. */
   readonly message: string;
-  /** For the client. */
+  /** The message for the client. */
   readonly said: string;
 }
 
 /**
- * Makes a connection secure. Rejects with a {@link HandshakeError} or {@link ClientLeftError}; then the
- * socket is destroyed. A client whose certificate is at fault is told so by GOAWAY, for HTTP/2 has words where TLS has none.
+ * Performs the TLS handshake and verifies the client. On failure, it destroys the socket and
+ * rejects with a {@link HandshakeError} or {@link ClientLeftError}. A client with a rejected
+ * certificate gets the reason in a GOAWAY or an HTTP/1.1 response, because TLS alerts carry no
+ * message.
  */
 export async function shakeHands(
   socket: Socket,
@@ -84,13 +89,13 @@ function handshake(
   { cert, key, ca }: TlsMaterial,
   protocol: string,
 ): Promise<tls.TLSSocket> {
-  // A server of its own for each connection: its events are then this connection's.
+  // Each connection gets its own server, so that all of the server's events belong to it.
   const server = tls.createServer({
     ...(cert === undefined ? {} : { cert }),
     ...(key === undefined ? {} : { key }),
     ...(ca === undefined ? {} : { ca }),
     requestCert: ca !== undefined,
-    rejectUnauthorized: false, // `judge` verifies the chain
+    rejectUnauthorized: false, // the chain is verified after the handshake
     ALPNProtocols: [protocol],
     minVersion: "TLSv1.2",
   });
@@ -101,7 +106,7 @@ function handshake(
       reject(left ? new ClientLeftError(why) : new HandshakeError("handshake", why));
     };
     server.once("secureConnection", (secured) => {
-      secured.on("error", () => {}); // "close" follows; uncaught it would end the process
+      secured.on("error", () => {}); // "close" follows; an unhandled error would end the process
       holdBack(secured, socket);
       resolve(secured);
     });
@@ -129,7 +134,7 @@ async function judge(
   const refusal = verifyChain(chain, { ca, role: "client", now: policy.now() });
   if (refusal !== undefined) {
     const fault = refusal.kind === "untrusted"
-      ? `is not signed by an authority that is trusted here ${refusal.detail}`
+      ? `is not signed by a trusted CA ${refusal.detail}`
       : refusal.detail;
     const message = `the client's certificate (${who}) ${fault}`;
     return { reason: "handshake", message, said: `your certificate ${fault}` };
@@ -140,8 +145,8 @@ async function judge(
   if (policy.allow.length > 0 && !allowed) {
     return {
       reason: "allow",
-      message: `${who} is none of those allowed`,
-      said: "none of your certificate's names may connect here",
+      message: `${who} is not in the allow list`,
+      said: "none of your certificate's names is allowed to connect",
     };
   }
   return { identity: { uris, dnsNames } };
@@ -149,13 +154,15 @@ async function judge(
 
 function withoutCertificate({ certificate, allow }: ClientPolicy): Verdict | Record<never, never> {
   if (certificate === "request" && allow.length === 0) return {};
-  const said = "a client certificate is needed here";
-  return { reason: "handshake", message: "the client showed no certificate", said };
+  const said = "a client certificate is required"; // the admin client matches this prefix
+  return { reason: "handshake", message: "the client presented no certificate", said };
 }
 
 function explain(error: NodeJS.ErrnoException): string {
   const alert = /received fatal alert: (\w+)/.exec(error.message)?.[1];
-  if (alert !== undefined) return `the client does not accept our certificate or offer (${alert})`;
+  if (alert !== undefined) {
+    return `the client rejected the server certificate or TLS parameters (${alert})`;
+  }
   if (error.code === "ERR_SSL_WRONG_VERSION_NUMBER") return "the client does not speak TLS";
   if (error.code === "ECONNRESET") return "the client closed the connection during the handshake";
   // The runtime aborts only if it cannot check the handshake signature, but reports a chain error.

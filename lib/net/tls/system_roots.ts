@@ -1,13 +1,13 @@
 /**
- * The authorities that this machine trusts, out of the file in which its system keeps them. The runtime
- * would give them for a permission of its own, and only as they were when it started.
+ * Reads the system's trusted CAs from its bundle file. The runtime's API for them needs an extra
+ * permission and returns them only as they were at startup.
  *
  * @module
  */
 import { readSmallFile, type SmallFile } from "../../base/small_file.ts";
 import { TlsFilesError } from "./tls_files.ts";
 
-/** Where systems keep them: Debian and Alpine, Fedora, openSUSE, RHEL, BSD and macOS. */
+/** Bundle paths of Debian and Alpine, Fedora, openSUSE, RHEL, and BSD and macOS. */
 const BUNDLES = [
   "/etc/ssl/certs/ca-certificates.crt",
   "/etc/pki/tls/certs/ca-bundle.crt",
@@ -16,13 +16,13 @@ const BUNDLES = [
   "/etc/ssl/cert.pem",
 ];
 
-/** The largest file that is read. Bytes. */
+/** Maximum size of a bundle, in bytes. */
 const LARGEST = 8 * 1024 * 1024;
 
 /**
- * The system's authorities, PEM: those that `SSL_CERT_FILE` names, else the system's own; undefined
- * where no file is known, and the runtime's count. Rejects with a {@link TlsFilesError} where
- * `SSL_CERT_FILE` cannot be read.
+ * Returns the CAs in `SSL_CERT_FILE`, or else in the system bundle, as PEM. Returns undefined if no
+ * bundle is found, in which case the runtime's roots apply. Rejects with a {@link TlsFilesError} if
+ * `SSL_CERT_FILE` is unreadable.
  */
 export async function systemAuthorities(
   environment: (name: string) => string | undefined = Deno.env.get,
@@ -32,33 +32,35 @@ export async function systemAuthorities(
     const read = await readBundle(path);
     if (read.ok) return read.text;
     if (named) {
-      const hint = "unset it, or name a file with the authorities as PEM";
+      const hint = "unset it, or set it to a PEM file of CA certificates";
       throw new TlsFilesError(`SSL_CERT_FILE: ${path} ${read.reason}`, hint);
     }
   }
   return undefined;
 }
 
-/** The CAs that `DENO_CERT` adds to the runtime's, PEM. Rejects with a {@link TlsFilesError}. */
+/**
+ * Returns the CAs that `DENO_CERT` adds to the runtime's, as PEM. Rejects with a
+ * {@link TlsFilesError}.
+ */
 export async function extraAuthorities(): Promise<string | undefined> {
   const path = Deno.env.get("DENO_CERT");
   if (!path) return undefined;
   const read = await readSmallFile(path, LARGEST);
   if (read.ok) return read.text;
-  throw new TlsFilesError(`DENO_CERT: ${path} ${read.reason}`, "unset it, or name a PEM file");
+  throw new TlsFilesError(`DENO_CERT: ${path} ${read.reason}`, "unset it, or set it to a PEM file");
 }
 
-/** A file that was read. */
 interface Known {
-  /** Of the file as it was: while it is the same, so is the text. */
+  /** Identifies the file's version. The content is assumed unchanged while this is equal. */
   readonly mark: string;
   readonly read: SmallFile;
 }
 
-/** The last file read: it is large, seldom changed, and asked for at each attempt to dial. */
+/** Caches the last bundle, which is large, rarely changes and is needed for every dial attempt. */
 let last: Known | undefined;
 
-/** A file that was changed so shortly before may change again without a trace. Milliseconds. */
+/** A file modified within this many milliseconds may change again without a new mtime. */
 const FRESH = 2000;
 
 async function readBundle(path: string): Promise<SmallFile> {
@@ -69,13 +71,13 @@ async function readBundle(path: string): Promise<SmallFile> {
   return read;
 }
 
-/** What tells a file from itself after a change; undefined where nothing does. */
+/** Returns a key that changes when the file does, or undefined if there is no reliable one. */
 async function markOf(path: string): Promise<string | undefined> {
   try {
     const { ino, size, mtime } = await Deno.stat(path);
     if (mtime === null || Date.now() - mtime.getTime() < FRESH) return undefined;
     return JSON.stringify([path, ino, size, mtime.getTime()]);
   } catch {
-    return undefined; // reading it says why
+    return undefined; // reading the file will report the error
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The files of a TLS identity: read, bounded and checked, so that what does not fit is said in words
- * instead of by a handshake that fails. What they hold is read afresh whenever it is needed.
+ * Reads and validates the certificate, key and CA files, so that a mistake produces a clear error
+ * instead of a failed handshake. The contents are not cached.
  *
  * @module
  */
@@ -14,14 +14,14 @@ import { loadX509 } from "./load_x509.ts";
 import { pemBlocks } from "./pem.ts";
 import { readSmallFile } from "../../base/small_file.ts";
 
-/** Contents of the files, PEM. Each is absent where no such file is configured, or the folder has none. */
+/** The PEM contents of the files. Each is absent if it is not configured or not in the folder. */
 export interface TlsMaterial {
   readonly cert?: string;
   readonly key?: string;
   readonly ca?: string;
 }
 
-/** What is wrong with the files, and what would be right. */
+/** A problem with the TLS files. `hint` gives the remedy. */
 export class TlsFilesError extends Error {
   override readonly name = "TlsFilesError";
   readonly hint: string;
@@ -32,10 +32,10 @@ export class TlsFilesError extends Error {
   }
 }
 
-/** The largest file that is read. Bytes. */
+/** Maximum size of a file, in bytes. */
 const LARGEST = 1024 * 1024;
 
-/** The paths of the files. Those of a folder have the names that Kubernetes and cert-manager give them. */
+/** Returns the file paths. A folder uses the file names of Kubernetes and cert-manager. */
 export function tlsPaths(files: TlsFiles): { cert?: string; key?: string; ca?: string } {
   if (files.kind === "files") {
     const { cert, key, ca } = files;
@@ -54,8 +54,8 @@ export function tlsPaths(files: TlsFiles): { cert?: string; key?: string; ca?: s
 }
 
 /**
- * Reads the files of absolute paths. In a folder each may be missing, a file named by itself may not.
- * Rejects with a {@link TlsFilesError}.
+ * Reads the files (absolute paths). A file may be missing from a folder, but a file that is named
+ * explicitly must exist. Rejects with a {@link TlsFilesError}.
  */
 export async function readTlsFiles(files: TlsFiles): Promise<TlsMaterial> {
   const material: { cert?: string; key?: string; ca?: string } = {};
@@ -64,7 +64,7 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsMaterial> {
     const read = await readSmallFile(path, LARGEST);
     if (read.ok) material[name] = read.text;
     else if (!read.missing || files.kind === "files") {
-      throw new TlsFilesError(`${path} ${read.reason}`, "it must hold PEM that we may read");
+      throw new TlsFilesError(`${path} ${read.reason}`, "it must be a readable PEM file");
     }
   }
   return material;
@@ -77,10 +77,10 @@ async function needFolder(folder: string): Promise<void> {
   } catch (error) {
     why = error instanceof Deno.errors.NotFound ? "does not exist" : "cannot be read";
   }
-  throw new TlsFilesError(`${folder} ${why}`, "a folder with tls.crt, tls.key and ca.crt is meant");
+  throw new TlsFilesError(`${folder} ${why}`, "use a folder with tls.crt, tls.key and ca.crt");
 }
 
-/** Our own certificate. */
+/** A summary of the certificate that this process presents. */
 export interface OwnCertificate {
   readonly subject: string;
   /** Milliseconds since the epoch. */
@@ -89,8 +89,8 @@ export interface OwnCertificate {
 }
 
 /**
- * Whether certificate and key go together and are what they should be. Gives what there is to know of
- * the certificate, or undefined where there is neither it nor a key. Throws a {@link TlsFilesError}.
+ * Validates the certificate and key, and checks that they match. Returns a summary of the
+ * certificate, or undefined if both are absent. Rejects with a {@link TlsFilesError}.
  */
 export async function checkPair(
   { cert, key }: TlsMaterial,
@@ -104,8 +104,8 @@ export async function checkPair(
   const privateKey = privateKeyOf(key, paths.key!);
   if (!certificate.checkPrivateKey(privateKey)) {
     throw new TlsFilesError(
-      `the key ${paths.key} is not that of the certificate ${paths.cert}`,
-      "replace both together; the certificate itself comes first in its file, then its issuers",
+      `the key ${paths.key} does not match the certificate ${paths.cert}`,
+      "replace both together; in the certificate file, put the leaf first and then its issuers",
     );
   }
   checkStrength(privateKey, { cert, key }, paths.key!);
@@ -116,10 +116,13 @@ export async function checkPair(
   };
 }
 
-/** The smallest RSA key that TLS takes. Bits. */
+/** Minimum RSA key size for TLS, in bits. */
 const SMALLEST_RSA = 2048;
 
-/** Tries whether the runtime takes them; what it takes amiss would be known at the first handshake only. */
+/**
+ * Checks that the runtime accepts the pair. Otherwise the error would appear only at the first
+ * handshake.
+ */
 function checkStrength(
   { asymmetricKeyType, asymmetricKeyDetails }: KeyObject,
   pair: Required<Pick<TlsMaterial, "cert" | "key">>,
@@ -127,57 +130,60 @@ function checkStrength(
 ): void {
   const bits = asymmetricKeyDetails?.modulusLength ?? SMALLEST_RSA;
   if (asymmetricKeyType === "rsa" && bits < SMALLEST_RSA) {
-    const hint = `RSA takes ${SMALLEST_RSA} bits at least; EC P-256 will do too`;
-    throw new TlsFilesError(`the key ${path} is too weak: RSA of ${bits} bits`, hint);
+    const hint = `use RSA of ${SMALLEST_RSA} bits or more, or EC P-256`;
+    throw new TlsFilesError(`the key ${path} is too weak: ${bits}-bit RSA`, hint);
   }
   try {
     tls.createSecureContext(pair);
   } catch (error) {
     const why = errorMessage(error);
     const hint = "use RSA of 2048 bits or more, or EC P-256 or P-384";
-    throw new TlsFilesError(`the key ${path} and its certificate are no use: ${why}`, hint);
+    throw new TlsFilesError(`cannot use the key ${path} and its certificate: ${why}`, hint);
   }
 }
 
-/** Whether our certificate may be a server's. Throws a {@link TlsFilesError}. */
+/** Rejects with a {@link TlsFilesError} unless the certificate is valid for servers. */
 export async function checkServerUse({ cert }: TlsMaterial, files: TlsFiles): Promise<void> {
   const { isFor } = await loadX509();
   const path = tlsPaths(files).cert!;
   if (cert === undefined || isFor(certificatesOf(cert, path)[0]!.raw, "server")) return;
   throw new TlsFilesError(
-    `the certificate ${path} is none for servers: its extended key usage has no serverAuth`,
-    "have one issued that has serverAuth; clients refuse any other",
+    `the certificate ${path} is not valid for servers: its extended key usage lacks serverAuth`,
+    "reissue it with serverAuth, which clients require",
   );
 }
 
-/** Throws a {@link TlsFilesError} unless `ca` holds a CA or a self-signed certificate. */
+/** Rejects with a {@link TlsFilesError} unless `ca` contains a CA or a self-signed certificate. */
 export async function checkAuthorities({ ca }: TlsMaterial, files: TlsFiles): Promise<void> {
   if (ca === undefined) return;
   const path = tlsPaths(files).ca!;
   const certificates = certificatesOf(ca, path);
   if (certificates.some((one) => one.ca || one.subject === one.issuer)) return;
   throw new TlsFilesError(
-    `${path} holds no authority: ${await nameOf(certificates[0]!)} may not issue certificates`,
-    "it must hold the certificate of the authority that issued, not one that was issued",
+    `${path} contains no CA: ${await nameOf(certificates[0]!)} cannot issue certificates`,
+    "use the certificate of the issuing CA, not a leaf certificate",
   );
 }
 
-/** What makes all authorities unfit at that time, to go on after the file's name; undefined: one at least is fit. */
+/**
+ * Returns why no CA is valid at `now`, as a phrase that follows the file name. Returns undefined if
+ * at least one is valid.
+ */
 export function authoritiesFault({ ca = "" }: TlsMaterial, now: number): string | undefined {
   let fault: string | undefined;
   for (const { validFrom, validTo } of pemCertificates(ca)) {
     const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
     if (from <= now && now <= to) return undefined;
     fault = to < now
-      ? `holds no authority that is still valid; one expired on ${dateOf(to)}`
-      : `holds no authority that is valid yet; one will be on ${dateOf(from)}`;
+      ? `contains no valid CA; one expired on ${dateOf(to)}`
+      : `contains no valid CA; one becomes valid on ${dateOf(from)}`;
   }
   return fault;
 }
 
 /**
- * Who issued the last certificate of our chain, where neither that chain nor `ca` has it: clients may lack
- * it too. Undefined where they do not, or there is no `ca` to tell by.
+ * Returns the issuer of the chain's last certificate if it is in neither the chain nor `ca`,
+ * because clients may lack it too. Returns undefined otherwise, or if there is no `ca`.
  */
 export function missingIssuer({ cert = "", ca }: TlsMaterial): string | undefined {
   if (ca === undefined) return undefined;
@@ -190,42 +196,42 @@ export function missingIssuer({ cert = "", ca }: TlsMaterial): string | undefine
 }
 
 function onlyOne(there: string, missing: string): TlsFilesError {
-  return new TlsFilesError(`there is ${there}, but no ${missing}`, `add the ${missing}`);
+  return new TlsFilesError(`found ${there}, but no ${missing}`, `add the ${missing}`);
 }
 
-/** The certificates in a text; what is between them is skipped. Throws where one cannot be read. */
+/** Parses the certificates in a PEM string, skipping other content. Throws if one is malformed. */
 function pemCertificates(pem: string): readonly X509Certificate[] {
   return pemBlocks(pem, /^CERTIFICATE$/).map(({ text }) => new X509Certificate(text));
 }
 
 function certificatesOf(pem: string, path: string): readonly X509Certificate[] {
-  const hint = "it must hold certificates as PEM, with BEGIN and END at the start of their lines";
+  const hint = "it must contain PEM certificates, with BEGIN and END at the start of their lines";
   let certificates: readonly X509Certificate[];
   try {
     certificates = pemCertificates(pem);
   } catch {
-    throw new TlsFilesError(`${path} holds a certificate that cannot be read`, hint);
+    throw new TlsFilesError(`${path} contains a malformed certificate`, hint);
   }
-  if (certificates.length === 0) throw new TlsFilesError(`${path} holds no certificate`, hint);
+  if (certificates.length === 0) throw new TlsFilesError(`${path} contains no certificate`, hint);
   return certificates;
 }
 
 function privateKeyOf(pem: string, path: string): KeyObject {
   if (/ENCRYPTED/.test(pem)) {
-    throw new TlsFilesError(`the key ${path} is encrypted`, "a key without a passphrase is needed");
+    throw new TlsFilesError(`the key ${path} is encrypted`, "use a key without a passphrase");
   }
   try {
-    // Parameters of a curve, or the certificate, may come before it.
+    // EC parameters or the certificate may precede the key.
     return createPrivateKey(pemBlocks(pem, /PRIVATE KEY$/)[0]?.text ?? pem);
   } catch {
     throw new TlsFilesError(
-      `${path} holds no private key that can be read`,
-      "it must hold one as PEM: PKCS#8 (BEGIN PRIVATE KEY), BEGIN RSA PRIVATE KEY or BEGIN EC PRIVATE KEY",
+      `${path} contains no valid private key`,
+      "use a PEM key: PKCS#8 (BEGIN PRIVATE KEY), BEGIN RSA PRIVATE KEY or BEGIN EC PRIVATE KEY",
     );
   }
 }
 
-/** Its first URI or DNS name, else its subject. */
+/** Returns the certificate's first URI or DNS name, or else its subject. */
 async function nameOf(certificate: X509Certificate): Promise<string> {
   const { certificateNames } = await loadX509();
   const { uris, dnsNames } = certificateNames(certificate.raw);

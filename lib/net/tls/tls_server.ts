@@ -1,7 +1,7 @@
 /**
- * TLS for a listener: certificate, key and the authorities of clients out of files, which may be
- * replaced at any time. New handshakes use the new ones, open streams stay as long as their clients
- * are trusted, and what does not fit leaves the last good ones in use.
+ * TLS for a listener, with certificate, key and client CA files that may be replaced at any time.
+ * New handshakes use the new files, and connections stay open while their clients are trusted. If
+ * the new files are invalid, the last good ones stay in use.
  *
  * @module
  */
@@ -27,60 +27,79 @@ import {
   tlsPaths,
 } from "./tls_files.ts";
 
-/** What is wrong with the files, for a person. `error`: they cannot be used; `warning`: not for long. */
+/**
+ * A problem with the TLS files. `error` means they are unusable; `warning` means clients may soon
+ * or already reject them.
+ */
 export interface TlsProblem {
   readonly severity: "error" | "warning";
   readonly message: string;
   readonly hint: string;
 }
 
-/** How a listener is made secure. */
 export interface TlsServerOptions {
   /** Absolute paths. With a `ca`, clients are asked for a certificate. */
   readonly files: TlsFiles;
-  /** Whether clients must show a certificate (default), or may do without; one that does not verify is refused either way. Only with a `ca`. */
+  /**
+   * Whether a client certificate is required (default) or optional. An invalid one is rejected
+   * either way. Applies only with a `ca`.
+   */
   readonly certificate?: "require" | "request";
-  /** Patterns of URIs and DNS names, of which a client's certificate must have one; empty or absent: any that `ca` vouches for. */
+  /**
+   * URI and DNS name patterns, one of which a client's certificate must match. If empty or absent,
+   * any certificate that `ca` signed is allowed.
+   */
   readonly allow?: readonly string[];
-  /** What is spoken inside. Default h2. */
+  /** The ALPN protocol. Default: h2. */
   readonly protocol?: "h2" | "http/1.1";
-  /** Told of an open connection that is closed since its client may no longer be here. Must not throw. */
+  /**
+   * Called when a connection is closed because its client failed reverification. Must not throw.
+   */
   readonly onPutOut?: (address: string, why: string) => void;
-  /** How often the files are compared. Milliseconds; default 2 s. */
+  /** Poll interval in milliseconds. Default: 2 s. */
   readonly poll?: number;
-  /** How long files may not fit each other until that is a problem: they are replaced one by one. Milliseconds; default 1 s. */
+  /**
+   * How long the files may be inconsistent before that is reported, because they are replaced one
+   * by one. In milliseconds. Default: 1 s.
+   */
   readonly settle?: number;
-  /** Told when what is wrong with the files changes; undefined: nothing is any more. Must not throw. */
+  /**
+   * Called when the problem with the files changes, and with undefined when it is fixed. Must not
+   * throw.
+   */
   readonly onProblem?: (problem: TlsProblem | undefined) => void;
-  /** Told when new files are in use. Must not throw. */
+  /** Called when new files are in use. Must not throw. */
   readonly onRotated?: (certificate: OwnCertificate) => void;
-  /** Milliseconds since the epoch. Default: the machine's clock. */
+  /** Returns milliseconds since the epoch. Default: `Date.now`. */
   readonly wallClock?: () => number;
 }
 
-/** What a listener shows, for status. */
+/** The certificate that a listener presents, and its TLS state. */
 export interface TlsServerStatus extends OwnCertificate {
-  /** Whether clients show certificates. */
+  /** Whether client certificates are requested or required. */
   readonly clients: "none" | "request" | "require";
   readonly problem?: TlsProblem;
 }
 
-/** What handshakes use from now on. */
+/** The files that new handshakes use. */
 interface InUse {
   readonly material: Required<Pick<TlsMaterial, "cert" | "key">> & TlsMaterial;
   readonly own: OwnCertificate;
 }
 
-/** How often files are compared. Milliseconds. */
+/** Default poll interval in milliseconds. */
 const POLL = 2000;
 
-/** How long files may not fit each other. Milliseconds. */
+/** Default for `settle`, in milliseconds. */
 const SETTLE = 1000;
 
-/** A certificate that expires within this time is worth a warning. Milliseconds: 7 days. */
+/** A certificate that expires within this time causes a warning. In milliseconds. */
 const EXPIRES_SOON = 7 * 24 * 3_600_000;
 
-/** Secures the connections of a listener. Disposing it ends watching; open connections stay. */
+/**
+ * Secures a listener's connections. Disposing it stops watching the files and leaves connections
+ * open.
+ */
 export class TlsServer implements AsyncDisposable {
   #options: TlsServerOptions;
   #policy: ClientPolicy;
@@ -103,14 +122,20 @@ export class TlsServer implements AsyncDisposable {
     });
   }
 
-  /** Reads the files, once, and watches them. Rejects with a {@link TlsFilesError} where there is nothing good to begin with. */
+  /**
+   * Reads and watches the files. Rejects with a {@link TlsFilesError} if they are unusable, without
+   * retrying.
+   */
   static async open(options: TlsServerOptions): Promise<TlsServer> {
     const material = await readTlsFiles(options.files);
     const inUse = await usable(material, options);
     return new TlsServer(options, inUse);
   }
 
-  /** For `ListenOptions.secure`. Rejects with a HandshakeError that says who was refused and why. */
+  /**
+   * Implements `ListenOptions.secure`. Rejects with a HandshakeError that names the client and the
+   * reason.
+   */
   readonly secure = async (socket: Socket): Promise<Secured> => {
     const terms = this.#terms;
     const secured = await shakeHands(socket, this.#inUse.material, terms.policy);
@@ -118,7 +143,7 @@ export class TlsServer implements AsyncDisposable {
     return secured;
   };
 
-  /** Lets these in from now on. Open connections are held to it at the next look at the files. */
+  /** Updates the client policy. Open connections are checked against it at the next poll. */
   allow({ certificate, allow }: Pick<ClientPolicy, "certificate" | "allow">): void {
     const before = this.#policy;
     if (certificate === before.certificate && allow.join(" ") === before.allow.join(" ")) return;
@@ -126,12 +151,15 @@ export class TlsServer implements AsyncDisposable {
     this.#policy = this.#makePolicy();
   }
 
-  /** Looks at the files now. Resolves when they are in use, or {@link TlsServer.status} says why not. */
+  /**
+   * Polls the files now. Resolves when they are in use or {@link TlsServer.status} reports a
+   * problem.
+   */
   reload(): Promise<void> {
     return this.#watch.look();
   }
 
-  /** What is shown to clients now. */
+  /** Returns the certificate in use and any problem with the files. */
   status(): TlsServerStatus {
     const { own, material } = this.#inUse;
     const clients = material.ca === undefined ? "none" : this.#options.certificate ?? "require";
@@ -161,7 +189,10 @@ export class TlsServer implements AsyncDisposable {
     return this.#options.wallClock ?? Date.now;
   }
 
-  /** Puts what changed into use, if it is good; what is not may be about to be. */
+  /**
+   * Applies valid changes. Rereads invalid files after a pause, because a rotation may be in
+   * progress.
+   */
   async #look(): Promise<void> {
     const known = this.#broken;
     this.#broken = await this.#refresh();
@@ -173,7 +204,7 @@ export class TlsServer implements AsyncDisposable {
     await this.#clients.review(this.#terms, this.#closing.signal);
   }
 
-  /** Gives what is wrong, if anything is. */
+  /** Loads the files if they changed. Returns the problem if they are unusable. */
   async #refresh(): Promise<TlsProblem | undefined> {
     try {
       const material = await readTlsFiles(this.#options.files);
@@ -189,21 +220,21 @@ export class TlsServer implements AsyncDisposable {
     const { own } = next;
     const fault = this.#datesFault(next);
     if (fault !== undefined && this.#datesFault(this.#inUse) === undefined) {
-      throw new TlsFilesError(`the new files are not used: ${fault}`, KEPT);
+      throw new TlsFilesError(`ignoring the new files: ${fault}`, KEPT);
     }
     if (material.ca === undefined && this.#inUse.material.ca !== undefined) {
       throw new TlsFilesError(
         `${
           tlsPaths(this.#options.files).ca
-        } is gone; clients are still asked for certificates of its authorities`,
-        "put it back, or restart to accept clients without certificates",
+        } is missing; client certificates are still verified against its CAs`,
+        "restore it, or restart to accept clients without certificates",
       );
     }
     this.#inUse = next;
     this.#options.onRotated?.(own);
   }
 
-  /** Says what is wrong, each time that changes. */
+  /** Reports the current problem if it has changed. */
   #tell(): void {
     const problem = this.#broken ?? this.#aging();
     if (JSON.stringify(problem) === JSON.stringify(this.#problem)) return;
@@ -211,7 +242,9 @@ export class TlsServer implements AsyncDisposable {
     this.#options.onProblem?.(problem);
   }
 
-  /** Why nobody can connect at this time with what the files hold. */
+  /**
+   * Returns why the validity dates of these files prevent clients from connecting now, if they do.
+   */
   #datesFault({ material, own: { subject, notBefore, notAfter } }: InUse): string | undefined {
     const now = this.#now();
     if (notAfter < now) return `the certificate ${subject} expired on ${dateOf(notAfter)}`;
@@ -226,7 +259,7 @@ export class TlsServer implements AsyncDisposable {
     const { material, own: { subject, notAfter } } = this.#inUse;
     const fault = this.#datesFault(this.#inUse);
     if (fault !== undefined) {
-      const hint = `${RENEW}; if the dates are right, is the clock of this machine?`;
+      const hint = `${RENEW}; if the dates are correct, check the system clock`;
       return { severity: "error", message: fault, hint };
     }
     if (notAfter - this.#now() <= EXPIRES_SOON) {
@@ -239,15 +272,15 @@ export class TlsServer implements AsyncDisposable {
     return {
       severity: "warning",
       message:
-        `clients may refuse ${subject}: its issuer ${missing} is neither in ${cert} nor in ${ca}`,
-      hint: `add the certificate of ${missing} to ${cert}, unless clients know it as it is`,
+        `clients may reject ${subject}: its issuer ${missing} is in neither ${cert} nor ${ca}`,
+      hint: `add the certificate of ${missing} to ${cert}, unless clients already trust it`,
     };
   }
 }
 
-const RENEW = "renew it; the files are read again when they change";
+const RENEW = "renew it; the files are reloaded when they change";
 
-const KEPT = "the last good ones stay in use; put files there that are valid now";
+const KEPT = "the last good files stay in use; provide files that are currently valid";
 
 async function usable(
   material: TlsMaterial,
@@ -266,8 +299,8 @@ async function usable(
   }
   if (ca === undefined && allow.length > 0) {
     throw new TlsFilesError(
-      "`allow` is of no use without a ca: clients are not asked for certificates",
-      "add ca.crt, the authorities of the clients' certificates",
+      "`allow` requires a ca, because clients are otherwise not asked for certificates",
+      "add ca.crt with the CAs that sign the client certificates",
     );
   }
   return { material: { ...material, cert, key }, own };

@@ -38,7 +38,7 @@ export interface Certificate extends Extensions {
   readonly publicKeyDer: Buffer;
 }
 
-/** Total DER size of the cached certificates. Bytes. */
+/** Maximum total DER size of the cached certificates, in bytes. */
 const CACHE_SIZE = 256 * 1024;
 
 /** Least recently used first. Parsing costs more than the rest of a handshake. */

@@ -106,5 +106,5 @@ function commonFault(certificate: Certificate, { role, now, trusted }: Usage): s
   if (from > now) return `is not valid before ${dateOf(from)}`;
   if (unsupported !== undefined) return `has an unsupported critical extension (${unsupported})`;
   if (allowsRole(certificate, role)) return undefined;
-  return `is none for ${role}s: its extended key usage has no ${role}Auth`;
+  return `is not valid for ${role}s: its extended key usage lacks ${role}Auth`;
 }

@@ -96,7 +96,7 @@ class PathSearch {
 
   #tryIssuer(path: readonly Certificate[], issuer: Certificate): ChainFault | undefined {
     const last = path.at(-1)!;
-    // Checking from the root down means that we never use a stranger's key or constraints.
+    // Checking from the root down means that an untrusted key or constraint is never used.
     const above = this.#extend([...path, issuer]);
     if (above !== undefined) return above;
     const unsigned = signatureFault(last, issuer);
@@ -139,7 +139,7 @@ function hintFor(path: readonly Certificate[], hasNamesake: boolean, role: Role)
   }
   if (hasNamesake) return "; the trusted CA of that name has a different key or serial number";
   if (path.length > 1) return "";
-  return `; if that is an intermediate one, the ${role} must send its certificate too`;
+  return `; if that is an intermediate CA, the ${role} must also send its certificate`;
 }
 
 function invalid(detail: string): ChainFault {
@@ -148,7 +148,7 @@ function invalid(detail: string): ChainFault {
 
 function invalidIssuer({ fields }: Certificate, fault: string): ChainFault {
   return invalid(
-    `does not count: the certificate of its issuer ${displayName(fields.issuer)} ${fault}`,
+    `is invalid: the certificate of its issuer ${displayName(fields.issuer)} ${fault}`,
   );
 }
 
