@@ -257,9 +257,10 @@ class DialledCall {
     if (tls === undefined || this.#filter === undefined || this.#stream !== undefined) {
       return undefined;
     }
+    const closed = "the server closed the connection after the TLS handshake";
     return tls.cert === undefined
-      ? "the server closed the connection after the TLS handshake; it may require a client certificate"
-      : "the server closed the connection after the TLS handshake; it may have rejected the client certificate";
+      ? `${closed}; it may require a client certificate`
+      : `${closed}; it may have rejected the client certificate`;
   }
 
   #shutAfter(ms: number): void {

@@ -146,7 +146,7 @@ export class PushServer implements AsyncDisposable {
    * methods that only return an explanatory error.
    */
   addUnary(path: string, handler: UnaryHandler, { listed = true } = {}): void {
-    const answer = async (request: Uint8Array) => await handler(request); // a throw becomes a rejection
+    const answer = async (request: Uint8Array) => await handler(request); // a throw rejects
     const unary: grpc.handleUnaryCall<Uint8Array, Uint8Array> = (call, callback) => {
       answer(call.request).then(
         (response) => callback(null, response),

@@ -1,7 +1,7 @@
 /**
  * The HTTP client of the webhook, `verify` and the admin commands. It replaces `fetch`, which sends
  * loopback requests to a proxy and does not let us verify the server's chain. It follows no
- * redirects, because they would take a token to a server that nobody configured.
+ * redirects, because they would take a token to a server that was not configured.
  *
  * @module
  */
@@ -79,7 +79,7 @@ export async function readJson({ body }: HttpResponse): Promise<unknown> {
   try {
     return JSON.parse(text);
   } catch {
-    throw new SyntaxError("the response is not JSON"); // the parser's message quotes the peer's text
+    throw new SyntaxError("the response is not JSON"); // the parser's error quotes the body
   }
 }
 
