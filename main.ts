@@ -1,6 +1,6 @@
 /**
- * Pinnace's entry: the command line, or, in a worker, what that is to do. One module serves both, so
- * that one compiled file is the whole program.
+ * Entry point for both the command line and the workers. One module serves both so that the program
+ * compiles to a single file.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { WorkerThread } from "./lib/daemon/worker.ts";
 
 if ("WorkerGlobalScope" in globalThis) {
   const thread = globalThis as unknown as WorkerThread;
-  const early: MessageEvent[] = []; // what is posted before the worker listens would be lost
+  const early: MessageEvent[] = []; // Buffers messages that arrive before the worker is listening.
   const hold = (event: MessageEvent) => void early.push(event);
   thread.addEventListener("message", hold);
   const { workerOf } = await import("./lib/daemon/worker.ts");

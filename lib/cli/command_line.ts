@@ -1,6 +1,6 @@
 /**
- * The command line: which command with which options. Each command has a file of its own and is
- * loaded only when it is called.
+ * Defines the commands and their options. Each command's implementation is imported only when that
+ * command runs.
  *
  * @module
  */
@@ -16,13 +16,13 @@ import { addRenderOptions, type RenderFlags, renderWith } from "./render/flags.t
 import { addSnapshotCommands } from "./snapshots/flags.ts";
 import { VERSION } from "../base/version.ts";
 
-/** What every command gets from the entry. */
+/** Values that the entry point passes to commands. */
 export interface CommandContext {
-  /** The module to start as the loading worker; it is the program itself. */
+  /** URL of the module to start workers from, which is the entry point itself. */
   readonly workerUrl: string;
 }
 
-/** Every option of any command, as the library gives them. */
+/** The options of all commands, as parsed by Commander. */
 interface Options extends AdminTlsFlags {
   readonly config?: string;
   readonly store?: string;
@@ -35,16 +35,16 @@ interface Options extends AdminTlsFlags {
   readonly verbose?: boolean;
 }
 
-/** What has to be said for a command to know what it is about. */
+/** The flags that a command requires. */
 type Needs = "config" | "config or admin";
 
-/** Runs one command with its options; gives the exit code. */
+/** Runs a command and returns its exit code. */
 type Action = (options: Options & { readonly config: string }, names: string[]) => Promise<number>;
 
-/** As {@link Action}, of a command that asks a running Pinnace. */
+/** Like {@link Action}, for a command that calls the admin API and may have no `--config`. */
 type AskingAction = (options: Options, names: string[]) => Promise<number>;
 
-/** Runs the command that `args` names and gives the exit code. Writes to standard output and error. */
+/** Runs the command in `args` and returns its exit code. Writes to stdout and stderr. */
 export async function runCommandLine(
   args: readonly string[],
   context: CommandContext,
@@ -64,9 +64,11 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
   const run: Action = async (options) =>
     await (await import("./run/run.ts")).run({ ...options, ...context });
   const program = new Command("pinnace")
-    .description("Keeps every mesh informed of the services that you write down in one file.")
-    .version(`pinnace ${VERSION}`, "-v, --version", "print the version")
-    .helpOption("-h, --help", "print this help")
+    .description(
+      "Pinnace is an edge control plane that serves services defined in YAML over MCP and xDS.",
+    )
+    .version(`pinnace ${VERSION}`, "-v, --version", "Print the version")
+    .helpOption("-h, --help", "Show this help")
     .helpCommand(false)
     .usage("--config <file|dir> [options]\n       pinnace <command> [options]")
     .enablePositionalOptions()
@@ -81,7 +83,7 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
         : unknownCommand(program, name),
   );
   offer(program.command("run"), run, exit).addOption(STORE).addOption(ADOPT_STORE)
-    .description("serve the services of a configuration (what pinnace does without a command)");
+    .description("Serve a configuration (the default command)");
   offer(
     program.command("validate"),
     async ({ config, format = "text" }) => {
@@ -89,9 +91,9 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
       return await validate({ config, format: format as "text" | "json" | "sarif" });
     },
     exit,
-  ).addOption(new Option("--format <format>", "text (default), json or sarif")
+  ).addOption(new Option("--format <format>", "Output format (default: text)")
     .choices(["text", "json", "sarif"]))
-    .description("check a configuration and print what is wrong with it");
+    .description("Check a configuration for errors and warnings");
   addRenderCommand(program, exit);
   addDiffCommand(program, exit);
   addExplainCommand(program, exit);
@@ -102,26 +104,26 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
   return program;
 }
 
-const SEE_HELP = "(pinnace --help lists commands and options)\n";
+const SEE_HELP = "Run 'pinnace --help' for usage.\n";
 
 const STORE = new Option(
   "--store <dir>",
-  "where snapshots are kept (default: data/ beside the configuration)",
+  "Snapshot store directory (default: data/ next to the configuration)",
 );
 
 const ADOPT_STORE = new Option(
   "--adopt-store",
-  "use the store even if it belongs to another configuration",
+  "Use the store even if it belongs to another configuration",
 );
 
 const ADMIN = new Option(
   "--admin <host:port>",
-  "the running Pinnace, with https:// for TLS (default: `admin` of the configuration)",
+  "Admin API address; prefix with https:// for TLS (default: the `admin` setting)",
 );
 
 const TOKEN_FILE = new Option(
   "--token-file <file>",
-  "the admin token, where reading needs one (default: that in the store)",
+  "File with the admin token (default: the token in the store)",
 );
 
 function addRenderCommand(program: Command, exit: (code: number) => void): void {
@@ -144,7 +146,10 @@ function addDiffCommand(program: Command, exit: (code: number) => void): void {
 
 function addExplainCommand(program: Command, exit: (code: number) => void): void {
   offer(
-    program.command("explain").argument("<service>", "namespace/name, a name, or a host"),
+    program.command("explain").argument(
+      "<service>",
+      "Service to explain: namespace/name, name or host",
+    ),
     async ({ config, as, format = "text" }, [service]) => {
       const [{ explain }, { screenOf }] = await Promise.all([
         import("./explain/explain.ts"),
@@ -156,10 +161,12 @@ function addExplainCommand(program: Command, exit: (code: number) => void): void
     },
     exit,
   ).addOption(
-    new Option("--as <kind>", "speak of such clients alone")
+    new Option("--as <kind>", "Show only this client type")
       .choices(["istio", "envoy", "grpc", "dubbo"]),
-  ).addOption(new Option("--format <format>", "text (default) or json").choices(["text", "json"]))
-    .description("say what each kind of client gets of a service, and why");
+  ).addOption(
+    new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
+  )
+    .description("Explain what each client type receives for a service, and why");
 }
 
 function addStatusCommand(program: Command, exit: (code: number) => void): void {
@@ -171,22 +178,29 @@ function addStatusCommand(program: Command, exit: (code: number) => void): void 
       return await status({ ...where, format: format as "text" | "json", watch, verbose });
     },
     exit,
-  ).addOption(new Option("--format <format>", "text or json").choices(["text", "json"]))
-    .option("-w, --watch", "show it again as it changes, until Ctrl-C")
-    .option("-V, --verbose", "a line for each subscription of a peer")
-    .description("show the peers, sinks and sources of a running Pinnace");
+  ).addOption(
+    new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
+  )
+    .option("-w, --watch", "Watch for changes until interrupted")
+    .option("-V, --verbose", "Show one row per peer subscription")
+    .description("Show the peers, sinks and sources of a running instance");
 }
 
 function addSourceCommands(program: Command, exit: (code: number) => void): void {
   const sources = program.command("sources").helpCommand(false)
-    .description("list or forget the sources of a running Pinnace");
-  const list = sources.command("list").description("list the sources and their state")
-    .addOption(new Option("--format <format>", "text (default) or json").choices(["text", "json"]));
+    .description("Manage the sources of a running instance");
+  const list = sources.command("list").description("List sources and their state")
+    .addOption(
+      new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
+    );
   ask(list, async (options) => await (await import("./sources/sources.ts")).list(options), exit);
-  const forget = sources.command("forget").argument("<name>", "as shown by `pinnace sources list`")
-    .description("remove a disconnected source and its resources");
+  const forget = sources.command("forget").argument(
+    "<name>",
+    "Source name, as shown by `pinnace sources list`",
+  )
+    .description("Remove a disconnected source and its resources");
   ask(forget, async (options, [name]) => {
-    if (!name) return forget.error("error: the name is empty");
+    if (!name) return forget.error("error: the source name must not be empty");
     return await (await import("./sources/sources.ts")).forget(options, name);
   }, exit);
 }
@@ -201,12 +215,12 @@ function addProbeCommand(program: Command, exit: (code: number) => void): void {
   });
 }
 
-/** Gives a command its `--config` and what it does. */
+/** Adds `--config` and the action to a command that reads a configuration. */
 function offer(command: Command, action: Action, exit: (code: number) => void): Command {
   return withAction(withConfig(command), action as AskingAction, { exit, needs: "config" });
 }
 
-/** Gives a command what it takes to find a running Pinnace, and what it does. */
+/** Adds the connection flags and the action to a command that calls the admin API. */
 function ask(command: Command, action: AskingAction, exit: (code: number) => void): Command {
   withAction(withConfig(command), action, { exit, needs: "config or admin" })
     .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE);
@@ -228,7 +242,7 @@ function withAction(command: Command, action: AskingAction, options: ActOptions)
 function withConfig(command: Command): Command {
   return command.option(
     "-c, --config <file|dir>",
-    "the configuration: a file, or a folder of files",
+    "Configuration file or directory",
   );
 }
 
@@ -239,18 +253,18 @@ async function act(
   names: string[],
   { exit, needs }: ActOptions,
 ): Promise<void> {
-  // Checked here and not by the library, which would rather miss an option than see one misspelt.
+  // Commander would report a missing required option instead of a misspelt one, so check here.
   if (options.config === undefined && needs === "config") {
-    return command.error("error: name a configuration: --config services.yaml");
+    return command.error("error: --config is required, for example --config services.yaml");
   }
   if (options.config === undefined && options.admin === undefined) {
     return command.error(
-      "error: name the running Pinnace: --admin host:port, or --config services.yaml",
+      "error: --admin host:port or --config is required",
     );
   }
   for (const [name, value] of Object.entries(options)) {
-    // As a shell writes a variable that is not set; it would mean the folder one happens to be in.
-    if (value === "") return command.error(`error: --${optionName(name)} is empty`);
+    // An unset shell variable expands to "", which as a path would mean the current directory.
+    if (value === "") return command.error(`error: --${optionName(name)} must not be empty`);
   }
   exit(await action(options, names));
 }

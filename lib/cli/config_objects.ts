@@ -1,5 +1,5 @@
 /**
- * Every object of a configuration, wherever it comes from.
+ * Lists the Istio objects of a configuration, both generated from services and read from manifests.
  *
  * @module
  */
@@ -7,24 +7,23 @@ import type { LoadedManifest } from "../config/services/manifests.ts";
 import type { LoadedService } from "../config/services/services.ts";
 import type { Resource } from "../model/resource.ts";
 
-/** One object of Istio, and what it comes of. */
+/** An Istio object and its origin. */
 export interface ConfigObject {
   /** Kubernetes kind. */
   readonly kind: string;
   readonly resource: Resource;
-  /** Name of the file, as in `ServiceRecord`. */
+  /** Name of the source file, as in `ServiceRecord`. */
   readonly file: string;
-  /** The service that it is made of, as `namespace/name`; absent: it is written as it is. */
+  /** `namespace/name` of the service that generated the object. Absent for a manifest. */
   readonly service?: string;
 }
 
-/** What objects are taken from. */
 export interface ObjectSources {
   readonly services: readonly LoadedService[];
   readonly manifests: readonly LoadedManifest[];
 }
 
-/** All objects: those of one service together, in the order of names. */
+/** Returns all objects sorted by owner, so that the objects of a service are adjacent. */
 export function objectsOf({ services, manifests }: ObjectSources): readonly ConfigObject[] {
   const made = services.flatMap(({ name, file, resources }) =>
     resources.map(({ kind, resource }): ConfigObject => ({ kind, resource, file, service: name }))
@@ -37,7 +36,7 @@ export function objectsOf({ services, manifests }: ObjectSources): readonly Conf
   return [...made, ...written].toSorted((a, b) => compare(ownerOf(a), ownerOf(b)));
 }
 
-/** The service that an object is made of; of one that is written as it is, its own name. */
+/** Returns the service that generated an object, or the object's own name for a manifest. */
 export function ownerOf({ service, resource }: ConfigObject): string {
   return service ?? resource.name;
 }

@@ -1,5 +1,5 @@
 /**
- * A configuration as it would be published.
+ * Builds the snapshot that a configuration would publish.
  *
  * @module
  */
@@ -9,14 +9,17 @@ import { NO_REVISION } from "../view/revisions.ts";
 import { Views } from "../view/select.ts";
 import type { ReadConfig } from "./read_config.ts";
 
-/** The snapshot of a configuration; undefined where nothing could be made of it. */
+/** Returns the snapshot of a configuration, or undefined if its settings could not be loaded. */
 export function snapshotOf({ result }: Pick<ReadConfig, "result">): Snapshot | undefined {
   const { changes, settings } = result;
   if (settings === undefined) return undefined;
   return applyChanges(emptySnapshot(settings), changes, settings, { full: true });
 }
 
-/** What of a snapshot is for clients of this revision; without one, what is for all. */
+/**
+ * Filters a snapshot for clients of a revision. Without a revision, keeps only the resources that
+ * apply to all revisions.
+ */
 export function forRevision(snapshot: Snapshot, revision: string = NO_REVISION): Snapshot {
   return new Views().of({ namespaces: [], labels: {}, revision }, snapshot);
 }

@@ -1,2 +1,2 @@
-/** Exit codes of every command: fine; findings or failure; the command line itself is wrong. */
+/** Exit codes shared by all commands. `failure` includes findings with error severity. */
 export const EXIT = { ok: 0, failure: 1, usage: 2 } as const;

@@ -1,5 +1,5 @@
 /**
- * The addresses of DNS names, looked up once.
+ * Resolves a set of DNS names once.
  *
  * @module
  */
@@ -8,26 +8,27 @@ import { errorMessage } from "../base/error_message.ts";
 import { monotonicClock } from "../base/clock.ts";
 import { NameLookUp } from "../net/dns/lookup.ts";
 
-/** Look-ups at once. */
+/** Maximum number of concurrent lookups. */
 const AT_ONCE = 8;
 
-/** What looking names up came to. */
 export interface FoundAddresses {
   readonly addresses: Addresses;
-  /** By name, why it has no address; in the order of names. */
+  /** The error message for each name that did not resolve, sorted by name. */
   readonly failures: ReadonlyMap<string, string>;
 }
 
-/** How names are looked up. */
 export interface FindOptions {
-  /** Looks one name up; rejects where there is no address. */
+  /** Resolves one name. Rejects if it has no address. */
   readonly look: (host: string) => Promise<readonly string[]>;
   readonly signal: AbortSignal;
-  /** Called before each with how many are looked up or waited for already. */
+  /** Called before each lookup with the number of lookups already started, and the total. */
   readonly onNext: (done: number, all: number) => void;
 }
 
-/** Looks each name up, a few at a time, none longer than 10 s. Rejects with the signal's reason alone. */
+/**
+ * Resolves the names concurrently, with a timeout of 10 s each. Rejects only if the signal aborts,
+ * with the signal's reason.
+ */
 export async function findAddresses(
   names: Iterable<string>,
   { look, signal, onNext }: FindOptions,

@@ -1,10 +1,10 @@
 /**
- * Options as they are written on the command line.
+ * Converts option property names to command-line flag names.
  *
  * @module
  */
 
-/** An option's name on the command line, without its dashes: `tokenFile` → `token-file`. */
+/** Returns the flag name without the leading dashes: `tokenFile` → `token-file`. */
 export function optionName(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }

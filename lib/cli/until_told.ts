@@ -1,10 +1,12 @@
 /**
- * Commands that go on until somebody stops them.
+ * Signal handling for commands that run until interrupted.
  *
  * @module
  */
 
-/** Aborts at SIGINT (Ctrl-C) and SIGTERM. Disposing it leaves them to the system again. */
+/**
+ * Returns a signal that aborts on SIGINT or SIGTERM. Disposing it restores the default handlers.
+ */
 export function untilTold(): Disposable & { readonly signal: AbortSignal } {
   const stop = new AbortController();
   const end = () => stop.abort();

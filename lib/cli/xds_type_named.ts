@@ -1,11 +1,14 @@
 /**
- * xDS types as people name them.
+ * Parses xDS type names given on the command line.
  *
  * @module
  */
 import { XDS_TYPES, type XdsType, xdsTypeByUrl } from "../model/xds_type.ts";
 
-/** An xDS type by `EDS` (or `eds`), `ClusterLoadAssignment`, or its type URL with or without what every one begins with. */
+/**
+ * Finds an xDS type by short name (`EDS` or `eds`), message name (`ClusterLoadAssignment`) or type
+ * URL. The `type.googleapis.com/` prefix is optional.
+ */
 export function xdsTypeNamed(name: string): XdsType | undefined {
   const short = name.toUpperCase();
   return XDS_TYPES.find((type) => type.shortName === short || type.name === name) ??

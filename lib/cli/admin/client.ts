@@ -1,5 +1,5 @@
 /**
- * Talks to a running Pinnace over its admin listener.
+ * HTTP client for the admin API of a running instance.
  *
  * @module
  */
@@ -29,36 +29,35 @@ import { describeFindings, readConfig } from "../read_config.ts";
 import { defaultStore, folderOf } from "../../daemon/config/store_place.ts";
 import { visible } from "../output/terminal.ts";
 
-/** Which Pinnace is meant. */
+/** Options that locate a running instance and its credentials. */
 export interface AdminOptions extends AdminTlsFlags {
-  /** May be left out where `admin` is there. */
+  /** Optional if `admin` is set. */
   readonly config?: string;
   readonly store?: string;
-  /** `host:port` or `https://host:port`; absent: as the configuration says. */
+  /** `host:port` or `https://host:port`. Defaults to the `admin` setting. */
   readonly admin?: string;
-  /** Where the admin token is; absent: in the store. */
+  /** Path of the admin token. Defaults to the token file in the store. */
   readonly tokenFile?: string;
 }
 
-/** The running Pinnace cannot be asked, or says no. The message is for the person who asked. */
+/** An admin API request failed or was rejected. The message is shown to the user. */
 export class AdminError extends Error {
   override readonly name = "AdminError";
 }
 
-/** How long an answer may take. Milliseconds. */
+/** Request timeout, in milliseconds. */
 const DEADLINE = 10_000;
 
-/** How long a listing of all resources may take. Milliseconds. */
+/** Timeout for listing all resources, in milliseconds. */
 const LISTING_DEADLINE = 60_000;
 
-/** How something is asked. */
 export interface AskOptions {
   readonly method?: "GET" | "POST";
-  /** Ends the waiting; that there is no answer is an error all the same. */
+  /** Cancels the request, which then rejects with an {@link AdminError}. */
   readonly signal?: AbortSignal;
 }
 
-/** Asks the admin listener for JSON. Throws {@link AdminError}. */
+/** Sends a request to the admin API and returns the JSON response. Throws {@link AdminError}. */
 export async function askAdmin(
   options: AdminOptions,
   path: string,
@@ -71,7 +70,7 @@ export async function askAdmin(
   return await said(target.address, readJson(response));
 }
 
-/** Asks the admin listener for lines, and gives each as it comes. Throws {@link AdminError}. */
+/** Streams an admin API response line by line. Throws {@link AdminError}. */
 export async function* askAdminForLines(
   options: AdminOptions,
   path: string,
@@ -110,16 +109,18 @@ async function request(
   throw new AdminError(remedy ? `${visible(error)} (${remedy})` : visible(error));
 }
 
-/** What is answered; where nothing is, the error says who was asked. */
+/** Awaits a network operation and wraps a failure in an error that names the address. */
 async function said<T>(address: string, answer: Promise<T>): Promise<T> {
   try {
     return await answer;
   } catch (cause) {
-    throw new AdminError(`no Pinnace answers on ${address}: ${visible(explain(cause))}`, { cause });
+    throw new AdminError(`cannot reach Pinnace at ${address}: ${visible(explain(cause))}`, {
+      cause,
+    });
   }
 }
 
-/** Whom to ask, and with what. */
+/** The destination and credentials of a request. */
 interface Target {
   /** `host:port`. */
   readonly address: string;
@@ -134,10 +135,10 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
   const secure = scheme === undefined ? files : scheme.toLowerCase() === "https";
   const url = URL.parse(`${secure ? "https" : "http"}://${address}${path}`);
   if (url === null || parseHostPort(address) === undefined) {
-    throw new AdminError(`${address} is not host:port`);
+    throw new AdminError(`invalid address ${address}: expected host:port`);
   }
   if (files && !secure) {
-    throw new AdminError(`--server-name, --ca, --cert and --key are for https://${address}`);
+    throw new AdminError(`--server-name, --ca, --cert and --key require https://${address}`);
   }
   const found = await findToken(options);
   const choice = requestProxy(url);
@@ -145,7 +146,7 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
   const route = {
     url,
     ...(choice.proxy && { proxy: choice.proxy }),
-    // `ca` may be the CA of clients only, while a public CA has signed the listener's certificate.
+    // `ca` may sign only client certificates, while a public CA signs the listener's.
     ...(secure && { tls: await checkedTls(given), defaultCas: true }),
   };
   return { address, route, found };
@@ -162,18 +163,21 @@ async function checkedTls({ serverName, ...flags }: AdminTlsFlags): Promise<Clie
   }
 }
 
-/** With TLS, the authorities that the listener trusts are trusted to have issued its own certificate. */
+/**
+ * Reads the admin address from the configuration. With TLS, the listener's client CA is also
+ * trusted to verify the listener's own certificate.
+ */
 function configuredAdmin({ config, store }: AdminOptions): Pick<AdminOptions, "admin" | "ca"> {
-  if (config === undefined) throw new AdminError("say --admin host:port, or --config");
+  if (config === undefined) throw new AdminError("--admin host:port or --config is required");
   const { result, findings } = readConfig(config);
   const settings = result.settings ?? storedSettings(store ?? defaultStore(resolve(config)));
   if (settings === undefined) {
     const why = describeFindings(findings).trimEnd();
-    throw new AdminError(`say --admin host:port, since the configuration cannot be read:\n${why}`);
+    throw new AdminError(`cannot read the configuration; use --admin host:port:\n${why}`);
   }
   const { admin, adminAccess } = settings;
   if (admin === undefined) {
-    throw new AdminError("the configuration names no admin listener; say --admin host:port");
+    throw new AdminError("the configuration has no admin listener; use --admin host:port");
   }
   const expansion = expand(admin);
   if (!expansion.ok) throw new AdminError(`${expansion.message}; ${expansion.hint}`);
@@ -181,32 +185,39 @@ function configuredAdmin({ config, store }: AdminOptions): Pick<AdminOptions, "a
   const tls = expandTlsFiles(adminAccess.tls, { folder: folderOf(resolve(config)) });
   if (!tls.ok) throw new AdminError(`${tls.message}; ${tls.hint}`);
   const { ca } = tlsPaths(tls.files);
-  // No certificate names the address that stands for all.
+  // Certificates do not list the wildcard address, so connect to localhost.
   const address = expansion.text.replace(/^(?:0\.0\.0\.0|\[::\]):/, "localhost:");
   return { admin: `https://${address}`, ...(ca !== undefined && existsSync(ca) && { ca }) };
 }
 
-/** What a Pinnace whose configuration is broken runs with: just then a person may want to pin. */
+/**
+ * Returns the settings of the newest stored snapshot. An instance with a broken configuration runs
+ * with these, and that is when an operator is likely to need `snapshots pin`.
+ */
 function storedSettings(store: string): Settings | undefined {
   try {
     const [newest] = storedFiles(store);
     return newest === undefined ? undefined : readSnapshotFile(newest).snapshot.settings;
   } catch {
-    return undefined; // the caller says what is wrong with the configuration, and to use --admin
+    return undefined; // The caller reports the configuration errors and suggests --admin.
   }
 }
 
-/** The token, or why there is none: only the user that runs Pinnace may read it, and reads on loopback need none. */
+/**
+ * Returns the admin token, or the reason that it is unavailable. A missing token is an error only
+ * with `--token-file`: only the user that runs Pinnace can read the default file, and read-only
+ * requests on loopback need no token.
+ */
 async function findToken(
   options: AdminOptions,
 ): Promise<{ readonly token: string } | { readonly missing: string }> {
   const file = tokenFileOf(options);
-  if (file === undefined) return { missing: "say --store or --token-file" };
+  if (file === undefined) return { missing: "use --store or --token-file" };
   try {
     return { token: await readToken(file, { pipes: options.tokenFile !== undefined }) };
   } catch (error) {
     if (!(error instanceof TokenFileError)) throw error;
-    const why = error.missing ? `${file} is not there` : error.message;
+    const why = error.missing ? `${file} does not exist` : error.message;
     if (options.tokenFile !== undefined) throw new AdminError(why, { cause: error });
     const hint = options.store === undefined ? "; pass the --store that Pinnace runs with" : "";
     return { missing: why + hint };

@@ -1,11 +1,11 @@
 /**
- * The options of commands for an admin listener that speaks TLS.
+ * TLS flags for the commands that call the admin API.
  *
  * @module
  */
 import type { Command } from "commander";
 
-/** Paths of PEM files, and the server's name. Any of them means TLS. */
+/** Paths of PEM files and the expected server name. Setting any of them enables TLS. */
 export interface AdminTlsFlags {
   readonly ca?: string;
   readonly cert?: string;
@@ -13,11 +13,11 @@ export interface AdminTlsFlags {
   readonly serverName?: string;
 }
 
-/** Gives a command these options. */
+/** Adds the TLS flags to a command. */
 export function addAdminTlsOptions(command: Command): Command {
   return command
-    .option("--ca <file>", "CAs to trust for the admin listener, besides the system's")
-    .option("--cert <file>", "our certificate, for an admin listener with TLS")
-    .option("--key <file>", "its key")
-    .option("--server-name <name>", "name expected in the listener's certificate");
+    .option("--ca <file>", "Additional CA certificates to trust for the admin API")
+    .option("--cert <file>", "Client certificate for the admin API")
+    .option("--key <file>", "Private key for --cert")
+    .option("--server-name <name>", "Name to verify in the admin API's certificate");
 }

@@ -1,6 +1,5 @@
 /**
- * `pinnace diff`: how what sinks get of one configuration, snapshot or running Pinnace differs from what
- * they get of another.
+ * `pinnace diff`: compares the resources of two configurations, snapshots or running instances.
  *
  * @module
  */
@@ -11,10 +10,9 @@ import { diffLines } from "./text.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { type Screen, visible } from "../output/terminal.ts";
 
-/** Exit codes, as `diff` has them, but that 2 is every command's for a wrong command line. */
+/** Exit codes follow diff(1), except that a failure is 3 because 2 means a usage error. */
 const DIFF_EXIT = { equal: 0, different: 1, failure: 3 } as const;
 
-/** Options of {@link diff}. */
 export interface DiffOptions extends Omit<AdminOptions, "config" | "admin"> {
   readonly old: string;
   readonly new: string;
@@ -26,12 +24,15 @@ interface Screens {
   readonly err: Screen;
 }
 
-/** Prints what differs. Gives one of {@link DIFF_EXIT}. */
+/** Prints the differences and returns one of {@link DIFF_EXIT}. */
 export function diff(options: DiffOptions, screens: Screens): Promise<number> {
   return compare((side) => readSide(options[side], options), options.format, screens);
 }
 
-/** As {@link diff}, of sides that `read` gives; it rejects with a SideError or an AdminError. */
+/**
+ * Like {@link diff}, but loads each side with `read`, which may reject with a SideError or an
+ * AdminError.
+ */
 export async function compare(
   read: (side: "old" | "new") => Promise<DiffSide>,
   format: DiffOptions["format"],

@@ -1,12 +1,11 @@
 /**
- * The options of `pinnace diff` as a person writes them.
+ * Command-line flags of `pinnace diff`.
  *
  * @module
  */
 import { type Command, Option } from "commander";
 import { addAdminTlsOptions, type AdminTlsFlags } from "../admin/tls_flags.ts";
 
-/** Options as they are written. */
 export interface DiffFlags extends AdminTlsFlags {
   readonly admin?: string;
   readonly store?: string;
@@ -14,31 +13,36 @@ export interface DiffFlags extends AdminTlsFlags {
   readonly format?: "text" | "json";
 }
 
-/** Gives a command the arguments and options of comparing. */
+/** Adds the arguments and flags of `pinnace diff` to a command. */
 export function addDiffOptions(command: Command): Command {
   return addAdminTlsOptions(command)
     .argument(
       "<old>",
-      "a configuration, a snapshot, a store, or http://host:port of a running Pinnace",
+      "Configuration, snapshot file, store, or running instance (http://host:port)",
     )
-    .argument("[new]", "another; with --admin the one argument is this one")
-    .option("--admin <host:port>", "the running Pinnace, in place of the old one")
-    .option("--store <dir>", "the store with the admin token, where reading needs one")
-    .option("--token-file <file>", "the admin token, where reading needs one")
-    .addOption(new Option("--format <format>", "text (default) or json").choices(["text", "json"]))
-    .description("show how what sinks get of one differs from what they get of another");
+    .argument("[new]", "The configuration, snapshot file, store or instance to compare with")
+    .option(
+      "--admin <host:port>",
+      "Use this running instance as the old side; pass only the new side",
+    )
+    .option("--store <dir>", "Store directory to read the admin token from")
+    .option("--token-file <file>", "File with the admin token, if the admin API requires one")
+    .addOption(
+      new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
+    )
+    .description("Compare two configurations, snapshots or running instances");
 }
 
-/** Compares as the options say, or gives what is wrong with them. */
+/** Runs the comparison and returns the exit code, or a usage error message. */
 export async function diffWith(
   { admin, format = "text", ...where }: DiffFlags,
   [one, two]: readonly (string | undefined)[],
 ): Promise<number | string> {
   if (admin !== undefined && two !== undefined) {
-    return "--admin is the old one, so only the new one is to be named";
+    return "--admin replaces <old>; pass only one argument";
   }
   if (admin === undefined && two === undefined) {
-    return "name two to compare, or --admin host:port and one";
+    return "expected two arguments, or --admin host:port and one argument";
   }
   const scheme = (where.ca ?? where.cert ?? where.serverName) === undefined ? "http" : "https";
   const sides = admin === undefined

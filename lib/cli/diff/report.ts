@@ -1,6 +1,6 @@
 /**
- * What differs between what sinks get of two sides. The schema is the source; docs/api/diff.schema.json
- * is made of it.
+ * Computes the differences between the resources of two sides. docs/api/diff.schema.json is
+ * generated from the schema in this file.
  *
  * @module
  */
@@ -14,8 +14,8 @@ import type { JsonObject } from "../../wire/proto_json.ts";
 import type { DiffSide, SideObject } from "./side.ts";
 
 const side = z.object({
-  label: z.string().describe("what was compared"),
-  snapshot: z.string().optional().describe("its id, where it is one"),
+  label: z.string().describe("The path or address that was compared."),
+  snapshot: z.string().optional().describe("The snapshot ID. Absent for a configuration."),
 });
 
 const amount = z.object({ objects: z.int(), bytes: z.int() });
@@ -28,15 +28,15 @@ const changed = z.object({
   newBytes: z.int(),
   fields: z.array(z.object({
     path: z.string(),
-    old: z.json().optional().describe("absent: it is new"),
-    new: z.json().optional().describe("absent: it is gone"),
+    old: z.json().optional().describe("Absent if the field was added."),
+    new: z.json().optional().describe("Absent if the field was removed."),
   })),
-  problem: z.string().optional().describe("why its fields cannot be compared"),
+  problem: z.string().optional().describe("The reason that the fields cannot be compared."),
 });
 
 const collection = z.object({
   kind: z.string(),
-  collection: z.string().optional().describe("MCP's name of it"),
+  collection: z.string().optional().describe("The MCP collection name."),
   old: amount,
   new: amount,
   added: z.array(whole),
@@ -44,25 +44,25 @@ const collection = z.object({
   changed: z.array(changed),
 });
 
-/** The schema of a comparison. */
+/** Schema of `pinnace diff --format json`. */
 export const diffSchema = z.object({
   old: side,
   new: side,
   equal: z.boolean(),
-  leftOut: z.int().describe("objects of other sources, where one side is a configuration"),
-  collections: z.array(collection).describe("those of which either side has objects"),
+  leftOut: z.int().describe("Objects from remote sources, ignored if a side is a configuration."),
+  collections: z.array(collection).describe("The collections that have objects on either side."),
   total: z.object({ old: amount, new: amount }),
 });
 
-/** A comparison. */
+/** The result of a comparison. */
 export type DiffReport = z.infer<typeof diffSchema>;
 
-/** What of a collection differs. */
+/** The differences within one collection. */
 export type CollectionDiff = DiffReport["collections"][number];
 
 type ByName = ReadonlyMap<string, Resource>;
 
-/** Compares two sides. Objects of equal versions are equal. */
+/** Compares two sides. Objects with the same version are considered equal. */
 export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
   const ownOnly = before.ownOnly || after.ownOnly;
   const counts = ({ source }: SideObject) => !ownOnly || source === undefined;
@@ -87,7 +87,7 @@ export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
   };
 }
 
-/** Whether nothing of a collection differs. */
+/** Whether a collection is the same on both sides. */
 export function isEqual({ added, removed, changed }: CollectionDiff): boolean {
   return added.length + removed.length + changed.length === 0;
 }
@@ -149,7 +149,7 @@ function diffResource(before: Resource, after: Resource): CollectionDiff["change
     const fields = fieldChanges(shown(before), shown(after)).map(asIs);
     return { ...head, fields };
   } catch (error) {
-    // Of a newer release, for example: that it differs is known all the same.
+    // An object from a newer release may not decode. It is still reported as changed.
     const problem = errorMessage(error);
     return { ...head, fields: [], problem };
   }
@@ -159,7 +159,7 @@ function shown(resource: Resource): JsonObject {
   return renderResource(resource) as unknown as JsonObject;
 }
 
-/** The schema's lists may be written to, ours not; nobody does. */
+/** Casts to the schema's type, whose arrays are mutable. They are never modified. */
 function asIs(change: FieldChange): CollectionDiff["changed"][number]["fields"][number] {
   return change as CollectionDiff["changed"][number]["fields"][number];
 }

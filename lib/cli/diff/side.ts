@@ -1,5 +1,5 @@
 /**
- * What sinks get of a configuration, of a stored snapshot or of a running Pinnace.
+ * Reads one side of a comparison from a configuration, a stored snapshot or a running instance.
  *
  * @module
  */
@@ -13,34 +13,36 @@ import { AdminError, type AdminOptions, askAdminForLines } from "../admin/client
 import { objectsOf } from "../config_objects.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
 
-/** An object, and whose it is. */
+/** An Istio object and its source. */
 export interface SideObject {
   readonly kind: string;
   readonly resource: Resource;
-  /** Which other source gave it; absent: it is of our own files. */
+  /** The remote source of the object. Absent if it comes from local files. */
   readonly source?: string;
 }
 
 /** One side of a comparison. */
 export interface DiffSide {
-  /** What it is, for people. */
+  /** Display name: a path or an address. */
   readonly label: string;
-  /** Id of the snapshot, where it is one. */
+  /** Snapshot ID. Absent for a configuration. */
   readonly snapshot?: string;
   readonly objects: readonly SideObject[];
-  /** Whether only what our own files give is known of it. */
+  /** Whether the side contains only objects from local files. */
   readonly ownOnly: boolean;
 }
 
-/** A side cannot be read. The message is for the person who named it, and may have several lines. */
+/** A side cannot be read. The message is shown to the user and may span several lines. */
 export class SideError extends Error {
   override readonly name = "SideError";
 }
 
 /**
- * Reads a side: `http://host:port` is the admin listener of a running Pinnace; a file that begins as a
- * snapshot does is one, a folder with `snapshots/` in it is a store, of which the newest counts; all
- * else is a configuration. Rejects with a {@link SideError}; so does a configuration with an error.
+ * Reads one side. `http://host:port` is the admin listener of a running instance. A directory that
+ * contains `snapshots/` is a store, and its newest snapshot is used. A file with a snapshot header
+ * is a snapshot. Anything else is a configuration.
+ *
+ * Rejects with a {@link SideError} if the side cannot be read or is a configuration with errors.
  */
 export async function readSide(
   where: string,
@@ -50,7 +52,9 @@ export async function readSide(
     const running = /^(https?:\/\/[^/]+)\/?$/i.exec(where);
     if (running !== null) return await runningSide({ ...options, admin: running[1]! });
     if (/^https?:/i.test(where)) {
-      throw new SideError(`${where} is no address of a running Pinnace, as http://127.0.0.1:15014`);
+      throw new SideError(
+        `invalid admin address ${where}: expected a URL like http://127.0.0.1:15014`,
+      );
     }
     const [stored] = storedFiles(where);
     if (stored !== undefined) return storedSide(stored);
@@ -61,10 +65,10 @@ export async function readSide(
     if (error instanceof SideError) throw error;
     if (error instanceof AdminError) throw new SideError(error.message, { cause: error });
     if (error instanceof Deno.errors.NotFound) {
-      throw new SideError(`${where} is not there`, { cause: error });
+      throw new SideError(`${where} does not exist`, { cause: error });
     }
     if (error instanceof SnapshotFileError || error instanceof Deno.errors.PermissionDenied) {
-      throw new SideError(`${where} cannot be read: ${explain(error)}`, { cause: error });
+      throw new SideError(`cannot read ${where}: ${explain(error)}`, { cause: error });
     }
     throw error;
   }
@@ -73,7 +77,7 @@ export async function readSide(
 function configSide(config: string): DiffSide {
   const read = readConfig(config);
   const errors = read.findings.filter(({ severity }) => severity === "error");
-  // What would be in effect then depends on what was before; a difference would say what is not so.
+  // With errors, what is served depends on the last good state, so a diff would be misleading.
   if (errors.length > 0) throw new SideError(describeFindings(errors).trimEnd());
   return { label: config, objects: objectsOf(read), ownOnly: true };
 }
@@ -92,9 +96,12 @@ function* objectsIn({ collections, origins }: Snapshot): Generator<SideObject, v
   }
 }
 
-/** What a running Pinnace has published, or has in the snapshot whose id begins so. Rejects with a {@link SideError} or an AdminError. */
+/**
+ * Reads the published snapshot of a running instance, or the snapshot whose ID starts with `id`.
+ * Rejects with a {@link SideError} or an AdminError.
+ */
 export async function runningSide(options: AdminOptions, id?: string): Promise<DiffSide> {
-  const label = options.admin ?? "the running Pinnace";
+  const label = options.admin ?? "the running instance";
   const query = id === undefined ? "" : `?snapshot=${encodeURIComponent(id)}`;
   const objects: SideObject[] = [];
   let snapshot: string | undefined;
@@ -102,7 +109,7 @@ export async function runningSide(options: AdminOptions, id?: string): Promise<D
   for await (const line of askAdminForLines(options, `/api/v1/resources${query}`)) {
     const read = resourceLineSchema.safeParse(parsed(line));
     if (!read.success) {
-      throw new SideError(`what answers on ${label} is no Pinnace of this version`);
+      throw new SideError(`unexpected response from ${label}: not a compatible Pinnace version`);
     }
     const { data } = read;
     if ("end" in data) isWhole = true;
@@ -113,7 +120,7 @@ export async function runningSide(options: AdminOptions, id?: string): Promise<D
       objects.push({ kind, resource, ...(source === undefined ? {} : { source }) });
     }
   }
-  if (!isWhole || snapshot === undefined) throw new SideError(`the answer of ${label} was cut off`);
+  if (!isWhole || snapshot === undefined) throw new SideError(`truncated response from ${label}`);
   return { label, snapshot, objects, ownOnly: false };
 }
 
@@ -121,6 +128,6 @@ function parsed(line: string): unknown {
   try {
     return JSON.parse(line);
   } catch {
-    return undefined; // no line of ours, as the schema then says
+    return undefined; // The caller's schema check reports the invalid line.
   }
 }

@@ -1,5 +1,5 @@
 /**
- * A comparison for people.
+ * Formats a comparison as text.
  *
  * @module
  */
@@ -7,15 +7,15 @@ import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
 import { paint, type Style, visible } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
 
-/** Longest value that is shown whole. UTF-16 code units. */
+/** Values longer than this are truncated, in UTF-16 code units. */
 const LONGEST = 160;
 
-/** Fields of one object that are shown; of more, how many there are. */
+/** Maximum number of fields listed per object. The rest are only counted. */
 const MOST_FIELDS = 100;
 
 type Say = (text: string, style: Style) => string;
 
-/** The comparison as lines: each object that differs, then counts and bytes of each collection. */
+/** Lists each object that differs, followed by object and byte counts per collection. */
 export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
   const say: Say = (text, style) => paint({ text: visible(text), style }, colours);
   const { leftOut, collections, equal } = report;
@@ -24,10 +24,10 @@ export function diffLines(report: DiffReport, colours: boolean): readonly string
     say(`+++ ${headOf(report.new)}`, "bold"),
     ...collections.flatMap((one) => objectLines(one, say)),
     "",
-    ...(equal ? ["no difference"] : []),
+    ...(equal ? ["no differences"] : []),
     ...tableOf(report, colours),
     ...(leftOut > 0
-      ? [`${leftOut} of other sources left out: a configuration says nothing of them`]
+      ? [`ignored ${leftOut} from remote sources: a configuration contains only local objects`]
       : []),
   ];
 }
@@ -43,7 +43,7 @@ function objectLines({ kind, added, removed, changed }: CollectionDiff, say: Say
       say(`~ ${kind} ${name}`, "warn") +
       (oldBytes === newBytes ? `  ${newBytes} bytes` : `  ${oldBytes} → ${newBytes} bytes`),
       ...fieldLines(fields, say),
-      ...(problem === undefined ? [] : [`    its fields cannot be compared: ${visible(problem)}`]),
+      ...(problem === undefined ? [] : [`    cannot compare fields: ${visible(problem)}`]),
     ]),
     ...added.map(({ name, bytes }) => say(`+ ${kind} ${name}`, "good") + `  ${bytes} bytes`),
   ];

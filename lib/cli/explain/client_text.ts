@@ -1,5 +1,5 @@
 /**
- * What a kind of client gets of a service, for people.
+ * Formats as text what one client type receives for a service.
  *
  * @module
  */
@@ -9,15 +9,15 @@ import { paint, type Style, visible } from "../output/terminal.ts";
 
 type Given = ClientExplanation["gets"][number];
 
-/** Writes a text in a style, fit for a terminal. */
+/** Escapes text for the terminal and applies a style. */
 export type Say = (text: string, style: Style) => string;
 
-/** A {@link Say} with or without colours. */
+/** Returns a {@link Styler} with or without colours. */
 export function sayWith(colours: boolean): Say {
   return (text, style) => paint({ text: visible(text), style }, colours);
 }
 
-/** Objects of Istio: those of one name in a line; then what sinks are not told. */
+/** Lists Istio objects, one line per name, followed by what sinks do not receive. */
 export function sinkLines(client: ClientExplanation, say: Say): string[] {
   const byName = Map.groupBy(client.gets, ({ name }) => name);
   const lines = Array.from(byName, ([name, objects]) => {
@@ -27,7 +27,9 @@ export function sinkLines(client: ClientExplanation, say: Say): string[] {
   return [...lines, ...lacks(client, say)];
 }
 
-/** Resources type by type, each with what it says of the service; then what such clients do not get. */
+/**
+ * Lists xDS resources by type with a summary of each, followed by what the client does not receive.
+ */
 export function clientLines(client: ClientExplanation, say: Say): string[] {
   const { gets } = client;
   if (gets.length === 0) return ["nothing", ...lacks(client, say)];
@@ -48,9 +50,10 @@ function typeLines(
   const named = new Set(below.map(({ name }) => name));
   const [first] = resources;
   const isAlike = resources.every(({ says }) => says.length === 1 && says[0] === first!.says[0]);
-  // Clusters have the names of their endpoints, and nothing to say but that they have them.
+  // EDS clusters share the names of their load assignments and have identical summaries, so
+  // collapse them into one line.
   if (isAlike && resources.every(({ name }) => named.has(name))) {
-    const count = `${resources.length} of the names below: ${first!.says[0]}`;
+    const count = `${resources.length} with the names below: ${first!.says[0]}`;
     return [`${say("+", "good")} ${visible(type)}  ${say(count, "dim")}`];
   }
   const width = Math.max(...resources.map(({ name }) => widthOf(name)));
@@ -75,6 +78,6 @@ function lacks({ without, lookUps }: ClientExplanation, say: Say): string[] {
     }),
     ...(lookUps.length === 0
       ? []
-      : [visible(`? addresses of ${lookUps.join(", ")}: a running Pinnace looks them up`)]),
+      : [visible(`? addresses of ${lookUps.join(", ")}: resolved through DNS at run time`)]),
   ];
 }

@@ -1,5 +1,5 @@
 /**
- * What each kind of client gets of a service, and what it does not.
+ * Determines what each client type does and does not receive for a service.
  *
  * @module
  */
@@ -19,18 +19,17 @@ import { summarise } from "../probe/summary.ts";
 import { ruleLink } from "../validate/rule_docs.ts";
 import { VIEW_MAKERS } from "../../view/view_makers.ts";
 
-/** What clients are served out of. */
 export interface ClientSources {
   readonly catalogue: Catalogue;
-  /** Objects of Istio that say something of the service. */
+  /** The Istio objects that apply to the service. */
   readonly objects: readonly ConfigObject[];
-  /** Kinds of clients to speak of. */
+  /** The client types to explain. */
   readonly kinds: readonly ClientKind[];
 }
 
 type Without = ClientExplanation["without"][number];
 
-/** What these kinds of clients get of a service. */
+/** Returns an explanation for each requested client type. */
 export function clientsOf(known: KnownService, sources: ClientSources): Explanation["clients"] {
   return Object.fromEntries(
     sources.kinds.map((kind) => [
@@ -50,27 +49,27 @@ function ofIstio({ service }: KnownService, { objects }: ClientSources): ClientE
       says: [],
     })),
     without: [
-      ...otherRevisions(service, "for control planes of another revision"),
+      ...otherRevisions(service, "to control planes of other revisions"),
       ...drained(service),
-      ...said(service.aliases, (texts) => `aliases, for Istio has none: ${texts}`),
+      ...said(service.aliases, (texts) => `aliases (not supported by Istio): ${texts}`),
     ],
     lookUps: [],
   };
 }
 
-/** Who gets nothing of a service that names a revision. */
+/** Returns a note that a service with a revision label is not served to other revisions. */
 function otherRevisions({ labels }: Service, who: string): Without[] {
   const revision = labels[REVISION_LABEL];
   return revision === undefined
     ? []
-    : [{ what: `it is of revision ${revision}: none of this ${who}` }];
+    : [{ what: `the service has revision ${revision} and is not served ${who}` }];
 }
 
-/** Endpoints that clients do not get that know no draining. */
+/** Returns a note on draining endpoints, which are omitted for clients that cannot drain. */
 function drained(service: Service): Without[] {
   const kept = new Set(endpointsInService(service).endpoints);
   const gone = service.endpoints.filter((one) => !kept.has(one)).map(({ address }) => address);
-  return said(gone, (texts) => `endpoints that drain: ${texts}`);
+  return said(gone, (texts) => `draining endpoints: ${texts}`);
 }
 
 function said(texts: readonly string[], say: (texts: string) => string): Without[] {
@@ -83,7 +82,11 @@ function ofView(
   { catalogue }: ClientSources,
 ): ClientExplanation {
   if (!catalogue.services.has(key)) {
-    return { gets: [], without: [{ what: "all its hosts lead to other services" }], lookUps: [] };
+    return {
+      gets: [],
+      without: [{ what: "all of its hosts belong to other services" }],
+      lookUps: [],
+    };
   }
   const makers = VIEW_MAKERS[kind];
   const { resources, findings, lookUps } = shareOf({ key }, catalogue, {
@@ -91,8 +94,8 @@ function ofView(
     addresses: NO_ADDRESSES,
   });
   const without: Without[] = [
-    ...otherRevisions(service, "unless a rule of `peers` gives the client that revision"),
-    ...(isHidden(service) ? [{ what: "`exportTo` shows it to nobody" }] : []),
+    ...otherRevisions(service, "unless a `peers` rule assigns that revision to the client"),
+    ...(isHidden(service) ? [{ what: "`exportTo` hides the service from all namespaces" }] : []),
     ...(kind === "dubbo" ? drained(service) : []),
     ...findings.map(({ rule, message }) => ({ what: message, rule, docs: ruleLink(rule) })),
   ];

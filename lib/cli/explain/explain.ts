@@ -1,5 +1,5 @@
 /**
- * `pinnace explain`: what each kind of client gets of a service, and why.
+ * `pinnace explain`: shows what each client type receives for a service, and why.
  *
  * @module
  */
@@ -15,22 +15,21 @@ import { safeJson } from "../output/safe_json.ts";
 import { folderOf } from "../../daemon/config/store_place.ts";
 import { type Screen, visible } from "../output/terminal.ts";
 
-/** Kinds of clients, in the order in which they are spoken of. */
+/** Client types in output order. */
 const CLIENT_KINDS: readonly ClientKind[] = ["istio", "envoy", "grpc", "dubbo"];
 
-/** Options of {@link explain}. */
 export interface ExplainOptions {
   readonly config: string;
   /** `namespace/name`, a name, or a host. */
   readonly service: string;
-  /** The one kind of client to speak of; absent: all. */
+  /** The client type to explain. Defaults to all. */
   readonly as?: ClientKind;
   readonly format: "text" | "json";
 }
 
 /**
- * Prints the explanation; to standard error errors of the configuration, for what they are about is not
- * served. 1 where there is no such service, or an error; else 0.
+ * Prints the explanation. Configuration errors go to stderr, because the affected objects are not
+ * served. Returns 1 if the service is not found or the configuration has errors, otherwise 0.
  */
 export async function explain(
   { config, service: asked, as, format }: ExplainOptions,

@@ -1,5 +1,5 @@
 /**
- * Which service a person means.
+ * Finds the service that a command-line argument refers to.
  *
  * @module
  */
@@ -9,23 +9,25 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { serviceOfEntry } from "../../view/service_of_entry.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 
-/** A service that can be explained. */
 export interface KnownService {
   /** `namespace/name`. */
   readonly key: string;
   readonly service: Service;
 }
 
-/** Names that are listed where several fit. */
+/** Maximum number of candidates listed for an ambiguous name. */
 const NAMED = 10;
 
-/** Every service of a snapshot, our own as they are written, all else as its ServiceEntry says; by key. */
+/**
+ * Returns every service in a snapshot, sorted by key. Services with a record are returned as
+ * written, and the others are derived from their ServiceEntry.
+ */
 export function knownServices({ collections, services }: Snapshot): readonly KnownService[] {
   const decoder = new TextDecoder();
   return Array.from(collections.get("ServiceEntry")!).flatMap((entry): KnownService[] => {
     const record = services.get(entry.name);
     if (record !== undefined) {
-      // Our own loader's, which checks what it gives.
+      // The loader has already validated the record.
       const { service } = JSON.parse(decoder.decode(record.bytes)) as ServiceRecord;
       return [{ key: entry.name, service }];
     }
@@ -36,8 +38,8 @@ export function knownServices({ collections, services }: Snapshot): readonly Kno
 }
 
 /**
- * The service of this `namespace/name`, of this name where only one has it, or of this host, alias or
- * address; of a host under a wildcard that of the longest one. A text says why there is none.
+ * Finds a service by `namespace/name`, by unique name, or by host, alias or address. Falls back to
+ * the longest matching wildcard host. Returns an error message if there is no single match.
  */
 export function findService(
   asked: string,
@@ -75,14 +77,14 @@ function wildcardFor(host: string, services: readonly KnownService[]): KnownServ
 function severalText(asked: string, found: readonly KnownService[]): string {
   const keys = found.slice(0, NAMED).map(({ key }) => key).join(", ");
   const more = found.length - NAMED;
-  return `${asked} may be ${keys}${more > 0 ? ` or ${more} more` : ""}; say which`;
+  return `${asked} is ambiguous; specify ${keys}${more > 0 ? ` or ${more} more` : ""}`;
 }
 
 function noneText(asked: string, services: readonly KnownService[]): string {
   const names = services.flatMap(({ key, service }) => [key, service.name, ...service.hosts]);
   const near = nearest(asked, names);
   const hint = near === undefined
-    ? "a service is named by namespace/name, by its name, or by a host"
+    ? "use namespace/name, a name or a host"
     : `did you mean ${near}?`;
-  return `there is no service ${asked}; ${hint}`;
+  return `service ${asked} not found; ${hint}`;
 }

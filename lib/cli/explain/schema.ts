@@ -1,6 +1,5 @@
 /**
- * What `pinnace explain` has to say of a service. The schema is the source; docs/api/explain.schema.json
- * is made of it.
+ * Output schema of `pinnace explain`. docs/api/explain.schema.json is generated from it.
  *
  * @module
  */
@@ -22,7 +21,9 @@ const endpoint = z.object({
   network: z.string().optional(),
   weight: z.int().optional(),
   state: z.enum(["in service", "draining"]),
-  why: z.string().optional().describe("what a person may wonder about"),
+  why: z.string().optional().describe(
+    "The reason that the endpoint has this state, if it is not obvious.",
+  ),
 });
 
 const object = z.object({
@@ -31,18 +32,20 @@ const object = z.object({
   bytes: z.int(),
   version: z.string(),
   file: z.string(),
-  madeOf: z.array(z.string()).describe("keys of the service; empty: the whole of it"),
+  madeOf: z.array(z.string()).describe(
+    "The service keys that generate the object. Empty if no specific key does.",
+  ),
 });
 
 const rule = z.object({
   kind: z.enum(["VirtualService", "DestinationRule"]),
   name: z.string(),
   standing: z.enum(["followed", "overruled", "wider"])
-    .describe("wider: it is for a wildcard, and another is for the host"),
+    .describe("`wider` means that a rule for a more specific host takes precedence."),
 });
 
 const audience = z.object({
-  who: z.string().describe("a rule of peers, or a sink"),
+  who: z.string().describe("A `peers` rule or a sink."),
   gets: z.boolean(),
   why: z.string().optional(),
 });
@@ -51,21 +54,23 @@ const given = z.object({
   type: z.string(),
   name: z.string(),
   bytes: z.int(),
-  shared: z.boolean().describe("others have a part in it"),
-  says: z.array(z.string()).describe("the service's part of it, in short"),
+  shared: z.boolean().describe("Whether other services contribute to the resource."),
+  says: z.array(z.string()).describe("A summary of this service's part of the resource."),
 });
 
 const client = z.object({
   gets: z.array(given),
   without: z.array(z.object({
-    what: z.string().describe("what such clients do not get, and why"),
+    what: z.string().describe("What this client type does not receive, and why."),
     rule: z.string().optional(),
     docs: z.string().optional(),
   })),
-  lookUps: z.array(z.string()).describe("names that a running Pinnace looks up for such clients"),
+  lookUps: z.array(z.string()).describe(
+    "DNS names that Pinnace resolves at run time for this client type.",
+  ),
 });
 
-/** The schema of an explanation. */
+/** Schema of `pinnace explain --format json`. */
 export const explanationSchema = z.object({
   service: z.string().describe("namespace/name"),
   file: z.string(),
@@ -73,7 +78,9 @@ export const explanationSchema = z.object({
   column: z.int().optional(),
   hosts: z.array(z.object({
     host: z.string(),
-    takenBy: z.string().optional().describe("for clients of xDS it leads to this service instead"),
+    takenBy: z.string().optional().describe(
+      "The service that xDS clients reach at this host instead.",
+    ),
   })),
   aliases: z.array(z.string()),
   addresses: z.array(z.string()),
@@ -83,7 +90,7 @@ export const explanationSchema = z.object({
   selector: z.record(z.string(), z.string()).optional(),
   endpoints: z.array(endpoint),
   objects: z.array(object),
-  traffic: z.array(rule).describe("what directs its traffic, in the order in which it counts"),
+  traffic: z.array(rule).describe("The traffic rules for the service, in order of precedence."),
   exportTo: z.array(z.string()),
   visibleTo: z.string(),
   audiences: z.array(audience),
@@ -91,8 +98,8 @@ export const explanationSchema = z.object({
   clients: z.partialRecord(z.enum(["istio", "envoy", "grpc", "dubbo"]), client),
 });
 
-/** An explanation. */
+/** The explanation of one service. */
 export type Explanation = z.infer<typeof explanationSchema>;
 
-/** What one kind of client gets. */
+/** What one client type receives for the service. */
 export type ClientExplanation = z.infer<typeof client>;

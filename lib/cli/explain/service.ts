@@ -1,6 +1,6 @@
 /**
- * What there is to say of one service: where it comes from, what it becomes, who gets what of it and why
- * not more.
+ * Builds the explanation of a service: where it is defined, the objects it generates, and which
+ * clients receive them.
  *
  * @module
  */
@@ -24,13 +24,12 @@ import type { Explanation } from "./schema.ts";
 import { findingsReport } from "../validate/findings_report.ts";
 import { type ReadConfig, shortPath, shortPlace } from "../read_config.ts";
 
-/** What an explanation is made of. */
 export interface ExplainSources {
   readonly read: ReadConfig;
   readonly snapshot: Snapshot;
-  /** Folder that names of files are relative to, absolute. */
+  /** Absolute path of the directory that file names are relative to. */
   readonly folder: string;
-  /** Kinds of clients to speak of. */
+  /** The client types to explain. */
   readonly kinds: readonly ClientKind[];
 }
 
@@ -71,7 +70,7 @@ export function explainService(known: KnownService, sources: ExplainSources): Ex
   };
 }
 
-/** Rules name hosts in lower case. */
+/** Lower-cases the hosts, because traffic rules are indexed by lower-case host. */
 function inLowerCase(service: Service): Service {
   return { ...service, hosts: service.hosts.map((host) => host.toLowerCase()) };
 }
@@ -88,7 +87,7 @@ function placeOf(
   return { ...place, file: shortPath(place.file) };
 }
 
-/** Of hosts that several services have, clients of xDS are led to one. */
+/** Marks hosts that belong to another service. xDS clients reach only one service per host. */
 function hostsOf({ key, service }: KnownService, { services }: Catalogue): Explanation["hosts"] {
   const owners = new Map<string, string>();
   for (const { key, service: { hosts } } of services.values()) {
@@ -100,7 +99,7 @@ function hostsOf({ key, service }: KnownService, { services }: Catalogue): Expla
   });
 }
 
-/** Its endpoints as they are written, then those that a selector finds. */
+/** Returns the declared endpoints, followed by those that the workload selector matches. */
 function endpointsOf(service: Service, served: Service | undefined): Explanation["endpoints"] {
   const kept = new Set(endpointsInService(service).endpoints);
   const own = service.endpoints.map((one) => describeEndpoint(one, stateOf(one, service, kept)));
@@ -108,7 +107,7 @@ function endpointsOf(service: Service, served: Service | undefined): Explanation
   const others = service.workloadSelector === undefined
     ? []
     : served?.endpoints.filter(({ address }) => !written.has(address)) ?? [];
-  const selected = { state: "in service", why: "a WorkloadEntry that the selector finds" } as const;
+  const selected = { state: "in service", why: "selected WorkloadEntry" } as const;
   return [...own, ...others.map((one) => describeEndpoint(one, selected))];
 }
 
@@ -117,13 +116,13 @@ type State = Pick<Explanation["endpoints"][number], "state" | "why">;
 function stateOf(endpoint: Endpoint, service: Service, kept: ReadonlySet<Endpoint>): State {
   if (endpoint.drain === true) {
     if (!kept.has(endpoint)) {
-      return { state: "draining", why: "no new requests; Istio is not told of it" };
+      return { state: "draining", why: "receives no new requests; not sent to Istio" };
     }
     return {
       state: "in service",
       why: honoursDrain(service)
-        ? "it drains, but so does all of a subset that `split` sends traffic to"
-        : "it drains, but too few endpoints would be left",
+        ? "drain ignored because all endpoints of a subset in `split` are draining"
+        : "drain ignored because too few endpoints would remain",
     };
   }
   const { split = {}, subsets = {} } = service;
@@ -131,7 +130,7 @@ function stateOf(endpoint: Endpoint, service: Service, kept: ReadonlySet<Endpoin
   const isIdle = Object.keys(split).length > 0 &&
     weighted.every(([name]) => (split[name] ?? 0) === 0);
   return isIdle
-    ? { state: "in service", why: "`split` sends it nothing" }
+    ? { state: "in service", why: "receives no traffic from `split`" }
     : { state: "in service" };
 }
 
@@ -150,7 +149,7 @@ function describeEndpoint(
   };
 }
 
-/** Keys of a service that objects besides its ServiceEntry are made of. */
+/** The service keys that generate each kind of object other than the ServiceEntry. */
 const MADE_OF = {
   VirtualService: ["split"],
   DestinationRule: ["subsets", "split", "failover"],
@@ -169,9 +168,9 @@ function describeObject(
 }
 
 function visibleTo({ exportTo, namespace }: Service): string {
-  if (exportTo.length === 0 || exportTo.includes("*")) return "every namespace";
+  if (exportTo.length === 0 || exportTo.includes("*")) return "all namespaces";
   const named = exportTo.filter((to) => to !== "~").map((to) => to === "." ? namespace : to);
-  return named.length === 0 ? "nobody" : `the namespace ${named.join(", ")}`;
+  return named.length === 0 ? "no namespaces" : `only ${named.join(", ")}`;
 }
 
 function findingsOf(key: string, findings: readonly Finding[]): Explanation["findings"] {

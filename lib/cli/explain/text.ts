@@ -1,5 +1,5 @@
 /**
- * An explanation for people.
+ * Formats an explanation as text.
  *
  * @module
  */
@@ -10,18 +10,21 @@ import { visible } from "../output/terminal.ts";
 import { type Cell, cell, tableLines } from "../output/text_table.ts";
 import { CLIENT_NAMES } from "../../view/view_makers.ts";
 
-/** The explanation as lines: the service, its endpoints, what it becomes, who sees it, and what each kind of client gets. */
+/**
+ * Formats the service, its endpoints, objects, visibility and findings, and what each client type
+ * receives.
+ */
 export function explanationLines(explained: Explanation, colours: boolean): readonly string[] {
   const say = sayWith(colours);
   const layout = { colours };
   const sections: readonly (readonly [string, readonly string[]])[] = [
     ["ENDPOINTS", endpointLines(explained, layout)],
-    ["BECOMES", objectLines(explained, layout)],
-    ["SEEN BY", audienceLines(explained, say)],
+    ["ISTIO OBJECTS", objectLines(explained, layout)],
+    ["VISIBLE TO", audienceLines(explained, say)],
     ["FINDINGS", findingLines(explained, say)],
     ...Object.entries(explained.clients).map(([kind, client]) =>
       [
-        `${titleOf(kind)} GET`,
+        `SERVED TO ${titleOf(kind)}`,
         kind === "istio" ? sinkLines(client, say) : clientLines(client, say),
       ] as const
     ),
@@ -35,7 +38,7 @@ export function explanationLines(explained: Explanation, colours: boolean): read
 }
 
 function titleOf(kind: string): string {
-  return kind === "istio" ? "SINKS OF ISTIO" : CLIENT_NAMES[kind as ViewKind].toUpperCase();
+  return kind === "istio" ? "ISTIO SINKS" : CLIENT_NAMES[kind as ViewKind].toUpperCase();
 }
 
 function headLines(explained: Explanation, say: Say): string[] {
@@ -47,8 +50,8 @@ function headLines(explained: Explanation, say: Say): string[] {
     ["aliases", aliases],
     ["addresses", addresses],
     ["ports", ports.map(portText)],
-    ["selects", Object.entries(selector ?? {}).map(([key, value]) => `${key}=${value}`)],
-    ["kind", [`${location}, resolution ${resolution}`]],
+    ["selector", Object.entries(selector ?? {}).map(([key, value]) => `${key}=${value}`)],
+    ["location", [`${location}, resolution ${resolution}`]],
   ];
   return [
     `${say(service, "bold")}  ${say(place, "dim")}`,
@@ -59,7 +62,7 @@ function headLines(explained: Explanation, say: Say): string[] {
 }
 
 function hostText({ host, takenBy }: Explanation["hosts"][number]): string {
-  return takenBy === undefined ? host : `${host} (for clients of xDS it is ${takenBy}'s)`;
+  return takenBy === undefined ? host : `${host} (xDS clients reach ${takenBy} instead)`;
 }
 
 function portText({ name, number, protocol, targetPort }: Explanation["ports"][number]): string {
@@ -92,7 +95,7 @@ function stateText({ state, why }: Explanation["endpoints"][number]): string {
   return why === undefined ? state : `${state}: ${why}`;
 }
 
-const OBJECT_COLUMNS = ["KIND", "NAME", "BYTES", "FROM", "DIRECTS ITS TRAFFIC"]
+const OBJECT_COLUMNS = ["KIND", "NAME", "BYTES", "FROM", "IN EFFECT"]
   .map((title) => ({ title }));
 
 function objectLines(explained: Explanation, layout: { colours: boolean }): string[] {
@@ -121,9 +124,9 @@ function standingOf(
     case "followed":
       return cell("yes", "good");
     case "overruled":
-      return cell(`no: ${first} goes before it`, "warn");
+      return cell(`no: ${first} takes precedence`, "warn");
     case "wider":
-      return cell(`no: its host is wider than that of ${first}`, "warn");
+      return cell(`no: ${first} has a more specific host`, "warn");
   }
 }
 

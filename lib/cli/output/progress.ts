@@ -1,5 +1,5 @@
 /**
- * One line that says how far something is, on a terminal and nowhere else.
+ * Shows a one-line progress indicator, only if the output is a terminal.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { type Screen, visible } from "./terminal.ts";
 
 const CLEAR_LINE = "\r\x1b[K";
 
-/** A line that is written over. */
+/** A status line that is overwritten in place. */
 export class Progress {
   readonly #screen: Screen;
   #shown = false;
@@ -18,7 +18,7 @@ export class Progress {
     this.#screen = screen;
   }
 
-  /** Shows this in place of what was shown before. */
+  /** Replaces the text of the line. */
   show(text: string): void {
     if (!this.#screen.isTerminal) return;
     this.#shown = true;
@@ -26,7 +26,7 @@ export class Progress {
     this.#last = this.#last.then(() => this.#screen.write(CLEAR_LINE + line));
   }
 
-  /** Takes the line away, so that something else can be written. */
+  /** Erases the line so that other output can follow. */
   async clear(): Promise<void> {
     if (this.#shown) this.#last = this.#last.then(() => this.#screen.write(CLEAR_LINE));
     this.#shown = false;

@@ -1,10 +1,10 @@
 /**
- * JSON for terminals.
+ * Serializes JSON that is safe to print on a terminal.
  *
  * @module
  */
 
-/** JSON that a terminal can be shown: what it would act on is escaped. */
+/** Like `JSON.stringify`, but escapes all control, format and line separator characters. */
 export function safeJson(value: unknown, indent?: number): string {
   return JSON.stringify(value, null, indent).replace(
     /[\x7f-\x9f\p{Cf}\p{Zl}\p{Zp}]/gu,

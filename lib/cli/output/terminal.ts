@@ -4,7 +4,7 @@
  * @module
  */
 
-/** How a piece of text stands out. */
+/** A text style, rendered as an ANSI attribute or colour. */
 export type Style = "plain" | "bold" | "dim" | "good" | "warn" | "bad";
 
 const CODES: Readonly<Record<Style, string>> = {
@@ -16,26 +16,27 @@ const CODES: Readonly<Record<Style, string>> = {
   bad: "31",
 };
 
-/** A piece of text and how it stands out. */
 export interface Piece {
   readonly text: string;
   readonly style: Style;
 }
 
-/** What is written to. */
+/** An output stream, usually stdout or stderr. */
 export interface Screen {
-  /** Whether it is a terminal, on which what was written can be written over. */
+  /** Whether the stream is a terminal, so that output can be overwritten. */
   readonly isTerminal: boolean;
   readonly colours: boolean;
-  /** Characters a line and lines; undefined: unbounded, since it is no terminal. */
+  /** Returns the terminal size, or undefined if the stream is not a terminal. */
   size(): { readonly columns: number; readonly rows: number } | undefined;
-  /** Aborted once a write found that whoever read has gone: nobody will see any more. */
+  /** Aborts when a write fails with a broken pipe. */
   readonly gone: AbortSignal;
-  /** Writes all of it; a reader that went away is no failure. */
+  /** Writes the whole text. A broken pipe is not an error. */
   write(text: string): Promise<void>;
 }
 
-/** Standard output or error as a screen. Colours only on a terminal, and not where NO_COLOR is set. */
+/**
+ * Wraps stdout or stderr. Colours are enabled only on a terminal, and only if NO_COLOR is unset.
+ */
 export function screenOf(to: Pick<typeof Deno.stdout, "isTerminal" | "write">): Screen {
   const isTerminal = to.isTerminal();
   const gone = new AbortController();
@@ -62,11 +63,11 @@ function consoleSize(): { columns: number; rows: number } | undefined {
     const { columns, rows } = Deno.consoleSize();
     return columns > 0 && rows > 0 ? { columns, rows } : undefined;
   } catch {
-    return undefined; // no controlling terminal, whatever standard output says
+    return undefined; // There is no controlling terminal, even if stdout is a TTY.
   }
 }
 
-/** The text with control characters, line ends and what turns text around made visible. */
+/** Escapes control characters, line breaks and format characters such as bidi overrides. */
 export function visible(text: string): string {
   return text.toWellFormed().replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => {
     const code = c.codePointAt(0)!;
@@ -76,13 +77,13 @@ export function visible(text: string): string {
 
 const SHORT: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
-/** The text as it is to be written. */
+/** Wraps the text in the ANSI codes of its style if colours are enabled. */
 export function paint({ text, style }: Piece, colours: boolean): string {
   const code = CODES[style];
   return colours && code !== "" && text !== "" ? `\x1b[${code}m${text}\x1b[0m` : text;
 }
 
-/** A duration for people: `850ms`, `12s`, `5m12s`, `2h10m`, `4d3h`. */
+/** Formats a duration for display: `850ms`, `12s`, `5m12s`, `2h10m`, `4d3h`. */
 export function duration(ms: number): string {
   const whole = Math.max(0, Math.round(ms));
   if (whole < 1000) return `${whole}ms`;

@@ -1,42 +1,40 @@
 /**
- * Tables of text: as wide as they need to be, or as narrow as they have to.
+ * Lays out text tables and shrinks their columns to fit the terminal. Widths are in terminal cells.
  *
  * @module
  */
 import { fit, widthOf } from "./text_width.ts";
 import { paint, type Piece, type Style, visible } from "./terminal.ts";
 
-/** A column. */
 export interface Column {
   readonly title: string;
-  /** Cells that it keeps where there are too few for all; absent: it is never cut. */
+  /** Minimum width when the table must shrink. If absent, the column never shrinks. */
   readonly least?: number;
 }
 
-/** One cell: text as it came, and how it stands out. */
+/** A table cell: plain or styled text, not yet escaped. */
 export type Cell = string | Piece;
 
-/** How lines are laid out. */
 export interface Layout {
-  /** Cells of a line; absent: as many as are needed. */
+  /** Maximum line width. Unlimited if absent. */
   readonly width?: number;
   readonly colours: boolean;
 }
 
-/** A cell that stands out. Its text may be whatever a peer said. */
+/** Creates a styled cell. The text may be untrusted, because it is escaped during layout. */
 export function cell(text: string, style: Style): Piece {
   return { text, style };
 }
 
-/** What a cell says. */
+/** Returns the text of a cell. */
 export function textOf(one: Cell): string {
   return typeof one === "string" ? one : one.text;
 }
 
-/** Cells between columns. */
+/** Number of spaces between columns. */
 const GAP = 2;
 
-/** Cells that the table takes where its columns are as narrow as they may be. */
+/** Returns the width of the table with every column shrunk to its minimum. */
 export function leastWidth(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
@@ -46,7 +44,7 @@ export function leastWidth(
   return least.reduce((sum, one) => sum + one, 0) + GAP * Math.max(0, least.length - 1);
 }
 
-/** The lines of a table, the titles first. Columns that are empty in every row are left out. */
+/** Returns the lines of a table, header first. Omits columns that are empty in every row. */
 export function tableLines(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
@@ -60,7 +58,7 @@ export function tableLines(
   return [head, ...body].map((row) => lineOf(row, widths, layout));
 }
 
-/** One line of pieces, cut where it is too long. */
+/** Joins cells into one line and truncates it to the layout's width. */
 export function textLine(pieces: readonly Cell[], { width, colours }: Layout): string {
   let left = width ?? Infinity;
   const out: string[] = [];
@@ -73,7 +71,7 @@ export function textLine(pieces: readonly Cell[], { width, colours }: Layout): s
   return out.join("");
 }
 
-/** The columns that are not empty in every row, by their index, and how wide they would like to be. */
+/** Returns the indexes and natural widths of the columns that have any content. */
 function measured(columns: readonly Column[], rows: readonly (readonly Piece[])[]) {
   const shown = columns.map((_, at) => at).filter((at) => rows.some((row) => row[at]?.text !== ""));
   const natural = shown.map((at) =>
@@ -93,7 +91,7 @@ function pieceOf(one: Cell): Piece {
 
 function lineOf(row: readonly Piece[], widths: readonly number[], layout: Layout): string {
   const pieces: Piece[] = [];
-  let space = 0; // of what is empty at the end of a line nothing is written
+  let space = 0; // Padding is deferred so that lines have no trailing spaces.
   row.forEach(({ text, style }, at) => {
     const shown = fit(text, widths[at]!);
     if (shown !== "") {
@@ -105,7 +103,7 @@ function lineOf(row: readonly Piece[], widths: readonly number[], layout: Layout
   return textLine(pieces, layout);
 }
 
-/** Takes cells from the widest columns that may give any, until all fits or none may. */
+/** Shrinks the widest shrinkable column until the table fits or all are at their minimum. */
 function narrowed(
   natural: readonly number[],
   least: readonly (number | undefined)[],

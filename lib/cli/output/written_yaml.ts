@@ -1,12 +1,13 @@
 /**
- * Values as YAML that others read as they are: kubectl too, which takes more texts for numbers than YAML 1.2.
+ * Serializes YAML that is also safe for YAML 1.1 parsers such as kubectl's, which read more plain
+ * scalars as numbers than YAML 1.2 does.
  *
  * @module
  */
 import { defineScalarTag, dump, DUMP_SCHEMA, NOT_RESOLVED } from "js-yaml";
 import { isNumberInYaml11 } from "../../config/yaml/plain_scalars.ts";
 
-/** A tag that no value has: it is there so that texts which look like it are put in quotes. */
+/** A tag that matches no value. It forces quotes around strings that YAML 1.1 reads as numbers. */
 const NUMBERS_ELSEWHERE = defineScalarTag<number>("tag:pinnace,2026:number", {
   implicit: true,
   resolve: (text) => (isNumberInYaml11(text) ? 0 : NOT_RESOLVED),
@@ -15,7 +16,7 @@ const NUMBERS_ELSEWHERE = defineScalarTag<number>("tag:pinnace,2026:number", {
 
 const SCHEMA = DUMP_SCHEMA.withTags(NUMBERS_ELSEWHERE);
 
-/** The value as YAML, its lines about 100 characters long. */
+/** Serializes a value as YAML, wrapped at about 100 columns. */
 export function writtenYaml(value: unknown): string {
   return dump(value, { lineWidth: 100, schema: SCHEMA });
 }

@@ -1,5 +1,5 @@
 /**
- * The client of ADS that the probe speaks, state of the world and delta.
+ * The probe's ADS client, for both the state-of-the-world and the delta variant.
  *
  * @module
  */
@@ -21,7 +21,7 @@ import type { ProbeOptions } from "./options.ts";
 import { boundOf, ofMcp, type ProbedPush, type ProbedResource } from "./push.ts";
 import { ProbeWalk } from "./walk.ts";
 
-/** The client's side of an ADS stream; with a walk it asks for what it finds. */
+/** Creates an ADS client. If `walk` is set, it also subscribes to referenced resources. */
 export function adsClient({ node, types, protocol, walk: begin }: ProbeOptions): ProbeClient {
   const variant = protocol === "ads" ? "sotw" : "delta";
   const machine = new AdsClientMachine({
@@ -45,7 +45,7 @@ export function adsClient({ node, types, protocol, walk: begin }: ProbeOptions):
         case "unfit":
           return { kind: "wrong", message: received.message };
         case "unasked":
-          return { kind: "other", message: `${push.type} was sent and not asked for` };
+          return { kind: "other", message: `received ${push.type}, which was not requested` };
         case "response":
           return { kind: "push", push };
       }
@@ -102,7 +102,10 @@ const WRAPPED = "envoy.service.discovery.v3.Resource";
 const WRAPPER = `type.googleapis.com/${WRAPPED}`;
 const NOTHING: Any = { typeUrl: "", value: new Uint8Array() };
 
-/** Istio's kinds come as an MCP resource within, some servers' with a name and a version; of all else the first field is the name. */
+/**
+ * Unwraps a resource. Istio kinds are wrapped in an MCP resource, and some servers use a discovery
+ * `Resource` with a name and version. For all other types, the first field is the name.
+ */
 function ofAny(any: Any): ProbedResource {
   if (any.typeUrl === MCP_RESOURCE_TYPE_URL) return ofMcp(mcpResourceCodec.decode(any.value));
   if (any.typeUrl === WRAPPER) {
@@ -112,7 +115,9 @@ function ofAny(any: Any): ProbedResource {
   return { name: firstText(any.value), version: "", content: { kind: "any", any } };
 }
 
-/** Field 1 as text, where a message begins with it: the name of Envoy's resources. */
+/**
+ * Returns field 1 as a string if the message starts with it. This is the name of an Envoy resource.
+ */
 function firstText(bytes: Uint8Array): string {
   if (bytes[0] !== 0x0a) return "";
   let length = 0;

@@ -7,25 +7,25 @@ import type { Status } from "../../wire/messages.ts";
 import type { Standing } from "./ledger.ts";
 import type { ProbedPush } from "./push.ts";
 
-/** What a message of the server is. */
+/** The classification of a message from the server. */
 export type ProbeReceived =
-  /** {@link ProbeClient.settle} must follow. */
+  /** A push. The caller must then call {@link ProbeClient.settle}. */
   | { readonly kind: "push"; readonly push: ProbedPush }
-  /** Nothing that was asked for; it needs nothing from us. */
+  /** An unsolicited message that needs no response. */
   | { readonly kind: "other"; readonly message: string }
-  /** There is no going on. */
+  /** A protocol violation that ends the stream. */
   | { readonly kind: "wrong"; readonly message: string };
 
-/** One stream's side of a protocol. */
+/** The client side of one MCP or ADS stream. */
 export interface ProbeClient {
-  /** The method to call. */
+  /** The gRPC method path. */
   readonly path: string;
-  /** The next request to write, if one is due. */
+  /** Returns the next request to send, if any. */
   next(): Uint8Array | undefined;
-  /** Takes a message. Throws a WireError where it is none. */
+  /** Decodes a server message. Throws a WireError if it is malformed. */
   receive(bytes: Uint8Array): ProbeReceived;
-  /** Accepts a push or, with an error, refuses it. */
+  /** ACKs a push, or NACKs it if `error` is given. */
   settle(push: ProbedPush, error?: Status): void;
-  /** What of all that was asked for is answered. */
+  /** Returns which of the requested types and resources have been received. */
   standing(): Standing;
 }

@@ -1,29 +1,28 @@
 /**
- * The options of `pinnace probe` as a person writes them. What they come to is read elsewhere, so that
- * other commands do not load what only the probe needs.
+ * Command-line flags of `pinnace probe`. They are validated in `options.ts`, so that other commands
+ * do not load the probe's dependencies.
  *
  * @module
  */
 import { type Command, Option } from "commander";
 import type { ViewKind } from "../../view/client_views.ts";
 
-/** What the probe speaks. */
+/** The protocol that the probe uses. */
 export type ProbeProtocol = "mcp" | "ads" | "ads-delta";
 
-/** How it prints what it gets. */
+/** The output format for resources. */
 export type ProbeFormat = "text" | "names" | "yaml" | "json";
 
-/** Options as they are written. */
 export interface ProbeFlags {
-  /** Absent: `mcp`, or `ads` for what only that has. */
+  /** Defaults to `mcp`, or to `ads` with `--as` or an xDS type. */
   readonly protocol?: ProbeProtocol;
   readonly as?: ViewKind;
   readonly resource?: readonly string[];
   readonly collection?: readonly string[];
-  /** The same as `collection`. */
+  /** Alias of `collection`. */
   readonly type?: readonly string[];
   readonly incremental?: boolean;
-  /** True: without a reason of its own. */
+  /** The NACK message, or `true` to use the default. */
   readonly nack?: string | true;
   readonly follow?: boolean;
   readonly timeout: string;
@@ -44,44 +43,51 @@ export interface ProbeFlags {
 
 const collect = (value: string, before: readonly string[] = []) => [...before, value];
 
-/** Gives a command the argument and options of the probe. */
+/** Adds the argument and flags of `pinnace probe` to a command. */
 export function addProbeOptions(command: Command): Command {
   return command
-    .argument("<address>", "host:port of the server, with or without xds://")
+    .argument("<address>", "Server address: host:port or xds://host:port")
     .addOption(
-      new Option("--protocol <name>", "what to speak (default: mcp; ads with --as or an xDS type)")
+      new Option("--protocol <name>", "Protocol (default: mcp, or ads with --as or an xDS type)")
         .choices(["mcp", "ads", "ads-delta"]),
     )
     .addOption(
-      new Option("--as <kind>", "ask for what such a client asks for, as it does")
+      new Option("--as <kind>", "Subscribe as this client type would")
         .choices(["envoy", "grpc", "dubbo"]),
     )
-    .option("--collection <name>", "only this kind, collection or type URL; repeatable", collect)
-    .option("--type <name>", "the same; also CDS, EDS, LDS, RDS; repeatable", collect)
     .option(
-      "--resource <name>",
-      "only this resource of the type, or what a gRPC program would call; repeatable",
+      "--collection <name>",
+      "Request only this kind, collection or type URL (repeatable)",
       collect,
     )
-    .option("--incremental", "ask for differences (mcp)")
-    .option("--nack [reason]", "refuse the first push of each type")
-    .option("--follow", "stay, and print what changes")
-    .option("--timeout <duration>", "until each type has to be answered", "10s")
-    .option("--node <id>", "who we say we are (default: pinnace-probe, or as such a client would)")
-    .option("--user-agent <name>", "user agent that we name (ads)")
-    .option("--metadata <key=value>", "metadata of our node (ads); repeatable", collect)
-    .option("--header <key=value>", "gRPC metadata to send along; repeatable", collect)
-    .option("--token-file <file>", "file with a token to send as authorization: Bearer")
-    .option("--tls", "use TLS, by the authorities that this system knows unless --ca is given")
-    .option("--ca <file>", "authorities that the server's certificate must be signed by")
-    .option("--cert <file>", "our certificate")
-    .option("--key <file>", "its key")
-    .option("--server-name <name>", "whom the server's certificate must name (default: the host)")
-    .option("--proxy <url>", "HTTP CONNECT proxy, http://[user:password@]host:port, or env")
+    .option("--type <name>", "Alias of --collection; also accepts CDS, EDS, LDS, RDS", collect)
+    .option(
+      "--resource <name>",
+      "Request only this resource, or this target with --as grpc (repeatable)",
+      collect,
+    )
+    .option("--incremental", "Request incremental updates (MCP only)")
+    .option("--nack [reason]", "NACK the first push of each type")
+    .option("--follow", "Keep the stream open and print updates")
+    .option("--timeout <duration>", "Time to wait for all responses", "10s")
+    .option("--node <id>", "Node ID (default: pinnace-probe, or a sidecar ID with --as dubbo)")
+    .option("--user-agent <name>", "User agent name of the node (ADS only)")
+    .option("--metadata <key=value>", "Node metadata (ADS only; repeatable)", collect)
+    .option("--header <key=value>", "gRPC request header (repeatable)", collect)
+    .option("--token-file <file>", "File with a bearer token to send in the authorization header")
+    .option("--tls", "Use TLS; trusts the system CAs unless --ca is set")
+    .option("--ca <file>", "CA certificates to verify the server with")
+    .option("--cert <file>", "Client certificate")
+    .option("--key <file>", "Private key for --cert")
+    .option(
+      "--server-name <name>",
+      "Name to verify in the server's certificate (default: the host)",
+    )
+    .option("--proxy <url>", "HTTP CONNECT proxy: http://[user:password@]host:port, or env")
     .addOption(
-      new Option("--format <format>", "how resources are printed")
+      new Option("--format <format>", "Output format")
         .choices(["text", "names", "yaml", "json"]).default("text"),
     )
-    .option("--max-message <size>", "largest message taken", "64MiB")
-    .description("ask a server what it serves, as a sink of MCP or a client of ADS");
+    .option("--max-message <size>", "Maximum size of a received message", "64MiB")
+    .description("Fetch and print resources from any MCP or ADS server");
 }

@@ -1,5 +1,5 @@
 /**
- * What the probe has asked for, and what of that was answered.
+ * Tracks which of the probe's subscriptions the server has answered.
  *
  * @module
  */
@@ -7,36 +7,36 @@ import { xdsTypeByUrl } from "../../model/xds_type.ts";
 import type { ProbedPush } from "./push.ts";
 import type { Wanted } from "./walk.ts";
 
-/** A type or collection that is asked for. */
+/** A subscription to a type or collection. */
 export interface Asked {
   readonly typeUrl: string;
-  /** Asked for by name; none: not at all, yet. Absent: all there are. */
+  /** The resource names. Empty means not subscribed yet, and absent means wildcard. */
   readonly names?: readonly string[];
 }
 
-/** Where it stands. */
+/** The progress of all subscriptions. */
 export interface Standing {
-  /** Types asked for by now. */
+  /** Number of types requested so far. */
   readonly asked: number;
-  /** Those of them of which nothing is missing. */
+  /** Number of requested types that are complete. */
   readonly answered: number;
-  /** What was asked for and has no answer yet, for a person. */
+  /** Display labels of the types and resources that have no response yet. */
   readonly missing: readonly string[];
-  /** What was asked for by name and is not there, as the server says. */
+  /** Display labels of the named resources that the server reported as nonexistent. */
   readonly absent: readonly string[];
 }
 
 interface Entry {
   names: readonly string[] | undefined;
   answered: boolean;
-  /** Its last push was refused, so that nothing more of it is waited for. */
+  /** Whether the last push was NACKed. If so, the probe stops waiting for this type. */
   refused: boolean;
   readonly has: Set<string>;
-  /** What the server says is not there. */
+  /** Names that the server reported as nonexistent. */
   readonly gone: Set<string>;
 }
 
-/** Keeps account of one stream. */
+/** Tracks the subscriptions of one stream. */
 export class ProbeLedger {
   readonly #entries = new Map<string, Entry>();
 
@@ -47,7 +47,7 @@ export class ProbeLedger {
     }
   }
 
-  /** These names are asked for from now on, by type. */
+  /** Replaces the subscribed names of the given types. */
   rename(wanted: Wanted): void {
     for (const [typeUrl, names] of wanted) {
       const entry = this.#entries.get(typeUrl);
@@ -55,7 +55,7 @@ export class ProbeLedger {
     }
   }
 
-  /** Takes a push that was accepted or refused. */
+  /** Records a push that was ACKed or NACKed. */
   take({ type, incremental, resources, removed }: ProbedPush, refused: boolean): void {
     const entry = this.#entries.get(type);
     if (entry === undefined) return;
@@ -78,7 +78,7 @@ export class ProbeLedger {
     }
   }
 
-  /** Where it stands now. */
+  /** Returns the current progress. */
   standing(): Standing {
     let [asked, answered] = [0, 0];
     const missing: string[] = [];
@@ -100,7 +100,7 @@ export class ProbeLedger {
   }
 }
 
-/** Names without a resource; undefined: all there is was asked for, and nothing was answered. */
+/** Returns the names not yet received, or undefined for an unanswered wildcard subscription. */
 function lackingOf({ names, answered, refused, has }: Entry): readonly string[] | undefined {
   if (names === undefined) return answered ? [] : undefined;
   return refused ? [] : names.filter((name) => !has.has(name));

@@ -1,5 +1,5 @@
 /**
- * The sink of MCP that the probe is.
+ * The probe's MCP client.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { ProbeLedger } from "./ledger.ts";
 import type { ProbeOptions } from "./options.ts";
 import { boundOf, ofMcp } from "./push.ts";
 
-/** The sink's side of an MCP stream. */
+/** Creates the sink side of an MCP stream. */
 export function mcpClient({ node, types, incremental }: ProbeOptions): ProbeClient {
   const collections = types.map(({ typeUrl }) => typeUrl);
   const ledger = new ProbeLedger(types);
@@ -37,9 +37,12 @@ export function mcpClient({ node, types, incremental }: ProbeOptions): ProbeClie
         case "difference":
           return { kind: "wrong", message: `${type}: ${received.message}` };
         case "trigger":
-          return { kind: "other", message: "the server asks us to speak first" };
+          return {
+            kind: "other",
+            message: "received a trigger response: the server expects a request first",
+          };
         case "unasked":
-          return { kind: "other", message: `${type} was sent and not asked for` };
+          return { kind: "other", message: `received ${type}, which was not requested` };
         case "push": {
           const resources = message.resources.map(ofMcp);
           const removed = message.removedResources;

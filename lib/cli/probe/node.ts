@@ -1,42 +1,40 @@
 /**
- * Who the probe says it is.
+ * Builds the xDS node that identifies the probe.
  *
  * @module
  */
 import type { ViewKind } from "../../view/client_views.ts";
 import type { Node, Struct } from "../../wire/messages.ts";
 
-/** What can be said of a client besides its kind. */
 export interface NodeOptions {
-  /** Whom to be like; absent: nobody but the probe. */
+  /** The client type to emulate, if any. */
   readonly as?: ViewKind;
-  /** Node id; absent: one such as clients of this kind have. */
+  /** The node ID. Defaults to one that suits the client type. */
   readonly id?: string;
-  /** Absent: that of clients of this kind. */
+  /** Defaults to the user agent of the client type. */
   readonly userAgent?: string;
-  /** Texts of its metadata, by key. */
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
 const NAME = "pinnace-probe";
 
-/** What clients of each kind say of themselves, without the id. */
+/** The node fields that each client type sends, apart from the ID. */
 const AGENTS: Readonly<Record<ViewKind, Partial<Node>>> = {
   envoy: { userAgentName: "envoy" },
   grpc: {
     userAgentName: "gRPC pinnace-probe",
     clientFeatures: ["envoy.lb.does_not_support_overprovisioning"],
   },
-  // A Dubbo application names no user agent.
+  // Dubbo sends no user agent.
   dubbo: {},
 };
 
-/** The id of a node that names none. */
+/** Returns the default node ID for a client type. */
 function nodeId(as: ViewKind | undefined): string {
   return as === "dubbo" ? `sidecar~127.0.0.1~${NAME}~default.svc.cluster.local` : NAME;
 }
 
-/** The node of the probe. */
+/** Returns the node that the probe sends. */
 export function nodeOf({ as, id, userAgent, metadata = {} }: NodeOptions): Partial<Node> {
   const agent = as === undefined ? { userAgentName: NAME } : AGENTS[as];
   return {

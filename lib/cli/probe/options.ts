@@ -1,5 +1,5 @@
 /**
- * What the options of `pinnace probe` come to.
+ * Validates the flags of `pinnace probe` and converts them to options.
  *
  * @module
  */
@@ -17,46 +17,47 @@ import type { ProbeFlags, ProbeFormat } from "./flags.ts";
 import { nodeOf } from "./node.ts";
 import { type Question, readQuestion } from "./question.ts";
 
-/** What to probe, and how. */
+/** Validated options of `pinnace probe`. */
 export interface ProbeOptions extends Question {
   readonly target: DialTarget;
   readonly incremental: boolean;
-  /** Why the first push of each type is refused; absent: it is not. */
+  /** If set, the first push of each type is NACKed with this message. */
   readonly nack?: string;
   readonly follow: boolean;
-  /** Milliseconds until each type has to be answered. */
+  /** Time to wait for all responses, in milliseconds. */
   readonly timeout: number;
-  /** Who we say we are. */
   readonly node: Partial<Node>;
   readonly format: ProbeFormat;
-  /** Largest message taken. Bytes. */
+  /** Maximum size of a received message, in bytes. */
   readonly maxMessage: number;
 }
 
-/** Longest time that may be waited. Milliseconds. */
+/** Upper bound of `--timeout`, in milliseconds. */
 const LONGEST = 86_400_000;
 
-/** Largest message that may be taken. Bytes. */
+/** Upper bound of `--max-message`, in bytes. */
 const LARGEST = 1024 ** 3;
 
-/** What the options come to, or what is wrong with them. */
+/** Returns the validated options, or a usage error message. */
 export function readProbeOptions(address: string, flags: ProbeFlags): ProbeOptions | string {
   const empty = Object.entries(flags).find(([, value]) => value === "");
-  if (empty !== undefined) return `--${optionName(empty[0])} is empty`;
+  if (empty !== undefined) return `--${optionName(empty[0])} must not be empty`;
   const place = parseHostPort(address.replace(/^(xds|grpc):\/\//, ""));
-  if (place === undefined || place.port === 0) return `${address} is not host:port`;
+  if (place === undefined || place.port === 0) {
+    return `invalid address ${address}: expected host:port`;
+  }
   const timeout = parseDuration(flags.timeout);
   if (timeout === undefined || timeout <= 0 || timeout > LONGEST) {
-    return `--timeout is a duration such as 10s, up to 24h, not ${flags.timeout}`;
+    return `invalid --timeout ${flags.timeout}: expected a duration such as 10s, up to 24h`;
   }
   const maxMessage = parseSize(flags.maxMessage);
   if (maxMessage === undefined || maxMessage <= 0 || maxMessage > LARGEST) {
-    return `--max-message is a size such as 64MiB, up to 1GiB, not ${flags.maxMessage}`;
+    return `invalid --max-message ${flags.maxMessage}: expected a size such as 64MiB, up to 1GiB`;
   }
   const question = readQuestion(flags);
   if (typeof question === "string") return question;
   if (flags.incremental && question.protocol !== "mcp") {
-    return "--incremental is MCP's; the like of it for ADS is --protocol ads-delta";
+    return "--incremental requires MCP; for ADS, use --protocol ads-delta";
   }
   const target = readTarget(place, flags);
   if (typeof target === "string") return target;
@@ -102,15 +103,17 @@ function readHeaders({ header = [] }: ProbeFlags): Record<string, string> | stri
   const headers: Record<string, string> = {};
   for (const one of header) {
     const [, key, value] = /^([^=]+)=(.*)$/s.exec(one) ?? [];
-    if (key === undefined) return `--header is key=value, not ${one}`;
+    if (key === undefined) return `invalid --header ${one}: expected key=value`;
     const name = key.toLowerCase();
     if (!/^[0-9a-z_.-]+$/.test(name)) {
-      return `--header: the name ${key} holds more than letters, digits, _ . and -`;
+      return `--header: invalid name ${key}: use only letters, digits, _ . and -`;
     }
     const reserved = ownHeader(name);
     if (reserved !== undefined) return `--header: ${name} cannot be set; ${reserved}`;
-    // The value may be a secret: it is not repeated.
-    if (!/^[\x20-\x7e]*$/.test(value!)) return `--header: ${name} holds more than printable ASCII`;
+    // Do not echo the value, which may be a secret.
+    if (!/^[\x20-\x7e]*$/.test(value!)) {
+      return `--header: the value of ${name} must be printable ASCII`;
+    }
     headers[name] = value!;
   }
   return headers;
@@ -119,7 +122,7 @@ function readHeaders({ header = [] }: ProbeFlags): Record<string, string> | stri
 function readMetadata({ metadata = [] }: ProbeFlags): Record<string, string> | string {
   const pairs = metadata.map((one) => /^([^=]+)=(.*)$/s.exec(one));
   const wrong = pairs.indexOf(null);
-  if (wrong >= 0) return `--metadata is key=value, not ${metadata[wrong]}`;
+  if (wrong >= 0) return `invalid --metadata ${metadata[wrong]}: expected key=value`;
   return Object.fromEntries(pairs.map((pair) => [pair![1]!, pair![2]!]));
 }
 
@@ -127,7 +130,7 @@ function readTls(flags: ProbeFlags): ClientTlsSettings | string | undefined {
   const { tls = false, ca, cert, key, serverName } = flags;
   const some = [ca, cert, key, serverName].some((value) => value !== undefined);
   if (!tls && !some) return undefined;
-  if ((cert === undefined) !== (key === undefined)) return "--cert and --key go together";
+  if ((cert === undefined) !== (key === undefined)) return "--cert and --key must be used together";
   return {
     files: {
       kind: "files",

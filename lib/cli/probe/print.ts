@@ -1,5 +1,5 @@
 /**
- * What the probe prints of a push.
+ * Formats the pushes that the probe receives.
  *
  * @module
  */
@@ -9,16 +9,15 @@ import type { ProbeFormat } from "./flags.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { duration, paint, type Style, visible } from "../output/terminal.ts";
 
-/** A push as it is to be printed. */
 export interface PrintedPush {
   readonly push: ProbedPush;
-  /** Milliseconds since the probe began. */
+  /** Milliseconds since the probe started. */
   readonly after: number;
-  /** Why it is refused, if it is. */
+  /** The NACK message, if the push was NACKed. */
   readonly refused: string | undefined;
 }
 
-/** The push in this format, with a line end. What the server chose is made fit for a terminal. */
+/** Formats a push as newline-terminated lines. Escapes server-supplied text for the terminal. */
 export function printPush(printed: PrintedPush, format: ProbeFormat, colours: boolean): string {
   switch (format) {
     case "text":
@@ -39,7 +38,7 @@ function textOf({ push, after, refused }: PrintedPush, colours: boolean): string
     say(push.type, "bold"),
     countsOf(push),
     visible(`version=${push.version} nonce=${push.nonce}`),
-    ...(refused === undefined ? [] : [say(`refused: ${refused}`, "warn")]),
+    ...(refused === undefined ? [] : [say(`NACKed: ${refused}`, "warn")]),
   ].join("  ");
   const resources = push.resources.map((resource) => resourceText(resource, colours));
   const removed = push.removed.map((name) => `  ${say("-", "bad")} ${visible(name)}`);
@@ -49,10 +48,10 @@ function textOf({ push, after, refused }: PrintedPush, colours: boolean): string
 function countsOf({ incremental, resources, removed }: ProbedPush): string {
   const count = `${resources.length} resource${resources.length === 1 ? "" : "s"}`;
   if (!incremental) return count;
-  return `difference: ${count}${removed.length === 0 ? "" : `, ${removed.length} removed`}`;
+  return `incremental: ${count}${removed.length === 0 ? "" : `, ${removed.length} removed`}`;
 }
 
-/** `Kind/namespace/name`, with a minus before what is gone. */
+/** Lists resources as `Kind/namespace/name`. Removed resources are prefixed with `-`. */
 function namesOf({ type, resources, removed }: ProbedPush): string {
   const lines = [
     ...resources.map(({ name }) => resourceLabel(type, name)),
@@ -65,7 +64,7 @@ function yamlOf({ push, refused }: PrintedPush): string {
   const { type, version, nonce, removed, resources } = push;
   const comments = [
     `# ${type}, ${countsOf(push)}, version ${version}, nonce ${nonce}`,
-    ...(refused === undefined ? [] : [`# refused: ${refused}`]),
+    ...(refused === undefined ? [] : [`# NACKed: ${refused}`]),
     ...removed.map((name) => `# removed: ${name}`),
   ];
   return [...comments.map((line) => `${visible(line)}\n`), ...resources.map(resourceYaml)].join("");

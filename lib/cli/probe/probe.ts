@@ -1,5 +1,5 @@
 /**
- * `pinnace probe`: asks any server what it serves, and prints what comes.
+ * `pinnace probe`: subscribes to any MCP or ADS server and prints the responses.
  *
  * @module
  */
@@ -18,16 +18,15 @@ import { Progress } from "../output/progress.ts";
 import { duration, type Screen, screenOf, visible } from "../output/terminal.ts";
 import { untilTold } from "../until_told.ts";
 
-/** Where the probe writes. */
 export interface ProbeScreens {
   readonly out: Screen;
   readonly err: Screen;
 }
 
 /**
- * Probes, and prints each push. 0 when every type was answered; with `follow` it stays until SIGINT or
- * SIGTERM. 1, with the reason, where the server is not reached, does not answer in time, or ends the
- * stream. Where nobody reads any more, as behind `head`, it ends, and that is no failure.
+ * Runs the probe and prints each push. Returns 0 once every type is answered. With `follow`, runs
+ * until SIGINT or SIGTERM. Prints the reason and returns 1 if the server is unreachable, times out
+ * or closes the stream. Stops and returns 0 if stdout is closed, as with `| head`.
  */
 export async function probe(
   options: ProbeOptions,
@@ -37,7 +36,7 @@ export async function probe(
   return await probeUntil(options, screens, told.signal);
 }
 
-/** {@link probe}, ended by a signal. */
+/** Like {@link probe}, but stops when `signal` aborts. */
 export async function probeUntil(
   options: ProbeOptions,
   { out, err }: ProbeScreens,
@@ -66,7 +65,7 @@ export async function probeUntil(
   if (end.kind === "answered") {
     if (options.format === "text") {
       const types = `${end.types} type${end.types === 1 ? "" : "s"}`;
-      await err.write(`${types} answered in ${duration(after())}\n`);
+      await err.write(`received ${types} in ${duration(after())}\n`);
     }
     return EXIT.ok;
   }
@@ -75,10 +74,9 @@ export async function probeUntil(
   return EXIT.failure;
 }
 
-/** How a probe ends. */
 type End =
   | { readonly kind: "answered"; readonly types: number }
-  /** We were told to stop, with nothing left to wait for. */
+  /** The probe was interrupted with no responses outstanding. */
   | { readonly kind: "told" }
   | { readonly kind: "failed"; readonly message: string };
 
@@ -92,7 +90,7 @@ async function run(
   const client = options.protocol === "mcp" ? mcpClient(options) : adsClient(options);
   const attempt = new AbortController();
   const late = setTimeout(
-    () => attempt.abort(new DialError(`no connection within ${duration(timeout)}`)),
+    () => attempt.abort(new DialError(`timed out after ${duration(timeout)}`)),
     timeout,
   );
   const began = performance.now();
@@ -109,9 +107,9 @@ async function run(
     const stream = await dialTarget(target, {}, client.path, dialOptions);
     probing = new Probing(stream, client, options, tell);
   } catch (error) {
-    if (signal.aborted) return { kind: "failed", message: "stopped before there was an answer" };
+    if (signal.aborted) return { kind: "failed", message: "interrupted while connecting" };
     const why = errorMessage(error);
-    return { kind: "failed", message: `${at} is not reached: ${why}` };
+    return { kind: "failed", message: `cannot connect to ${at}: ${why}` };
   } finally {
     clearTimeout(late);
   }
@@ -122,7 +120,10 @@ async function run(
   return end.kind === "failed" ? { ...end, message: `${at}: ${end.message}` } : end;
 }
 
-/** Writes one thing after the other, later than now: laying out a large push may take seconds, and its answer goes first. */
+/**
+ * Runs writes in order, each in a later event loop turn. Formatting a large push can take seconds
+ * and must not delay its ACK.
+ */
 class Writer {
   #last: Promise<void> = Promise.resolve();
 

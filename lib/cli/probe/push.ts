@@ -1,39 +1,41 @@
 /**
- * A push as the probe takes it, whatever the protocol.
+ * Protocol-independent representation of the pushes that the probe receives.
  *
  * @module
  */
 import type { Any, McpResource } from "../../wire/messages.ts";
 
-/** One resource of a push. */
 export interface ProbedResource {
   readonly name: string;
-  /** As the server says it; empty where it says none. */
+  /** The version that the server sent, or an empty string. */
   readonly version: string;
-  /** The whole of it, decoded as far as its type is known. */
+  /** The resource body, decoded as far as its type is known. */
   readonly content:
     | { readonly kind: "mcp"; readonly resource: McpResource }
     | { readonly kind: "any"; readonly any: Any };
 }
 
-/** One push. */
+/** An MCP or ADS response. */
 export interface ProbedPush {
   readonly type: string;
   readonly version: string;
   readonly nonce: string;
-  /** Whether it says only what changed. */
+  /** Whether the push contains only changes. */
   readonly incremental: boolean;
   readonly resources: readonly ProbedResource[];
   readonly removed: readonly string[];
 }
 
-/** What a resource of MCP says. */
+/** Converts an MCP resource. */
 export function ofMcp(resource: McpResource): ProbedResource {
   const { name = "", version = "" } = resource.metadata ?? {};
   return { name, version, content: { kind: "mcp", resource } };
 }
 
-/** The message's own size bounds what it may hold: more fields than that would be empty ones. */
+/**
+ * Returns a decoding limit on the number of fields, proportional to the message size. A message can
+ * exceed it only by consisting mostly of empty fields.
+ */
 export function boundOf(bytes: Uint8Array): { readonly fields: number } {
   return { fields: Math.max(1000, Math.ceil(bytes.length / 4)) };
 }

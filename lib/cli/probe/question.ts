@@ -1,5 +1,5 @@
 /**
- * What the probe asks for: read out of its options.
+ * Derives the probe's protocol and subscriptions from its flags.
  *
  * @module
  */
@@ -12,25 +12,25 @@ import type { Asked } from "./ledger.ts";
 import { ProbeWalk, type WalkOptions } from "./walk.ts";
 import { xdsTypeNamed } from "../xds_type_named.ts";
 
-/** What is asked for, and as whom. */
+/** The protocol, client type and subscriptions of a probe. */
 export interface Question {
   readonly protocol: ProbeProtocol;
-  /** Whom the probe is like; absent: nobody but itself. */
+  /** The client type to emulate, if any. */
   readonly as?: ViewKind;
-  /** In the order in which they are asked for; at least one. */
+  /** The subscriptions in request order. Never empty. */
   readonly types: readonly Asked[];
-  /** How further names are found; absent: only the types are asked for. */
+  /** If set, the probe also subscribes to referenced resources. */
   readonly walk?: WalkOptions;
-  /** Type URLs that are printed; absent: all. */
+  /** The type URLs to print. Defaults to all. */
   readonly shown?: ReadonlySet<string>;
-  /** Whether types or a kind of client were named; else all of Istio's kinds are asked for. */
+  /** Whether the user chose types or a client type. If not, all Istio kinds are requested. */
   readonly named: boolean;
 }
 
-/** Options that mean nothing to MCP. */
+/** Flags that do not apply to MCP. */
 const ONLY_ADS = ["as", "resource", "userAgent", "metadata"] as const;
 
-/** What is asked for, or what is wrong with how it was written. */
+/** Returns the query that the flags describe, or a usage error message. */
 export function readQuestion(flags: ProbeFlags): Question | string {
   const { as, collection = [], type = [], resource = [] } = flags;
   const names = [...new Set([...collection, ...type])];
@@ -39,34 +39,34 @@ export function readQuestion(flags: ProbeFlags): Question | string {
   if (protocol === "mcp") {
     const foreign = ONLY_ADS.find((flag) => flags[flag] !== undefined);
     if (foreign !== undefined) {
-      return `--${optionName(foreign)} is for --protocol ads and ads-delta, not mcp`;
+      return `--${optionName(foreign)} requires --protocol ads or ads-delta`;
     }
     const xds = names.find((name) => xdsTypeNamed(name) !== undefined);
-    if (xds !== undefined) return `${xds} is no collection of MCP; --protocol ads asks for it`;
+    if (xds !== undefined) return `${xds} is not an MCP collection; use --protocol ads`;
   }
   if (names.length === 0) return as === undefined ? all(protocol, resource) : walk(flags, as);
   const question = { protocol, ...asked(as, wanted), named: true };
   const urls = [...new Set(names.map((name) => typeOf(name, protocol)))];
   if (resource.length > 0) {
-    if (urls.length > 1) return "--resource goes with one --type: the names are that type's";
+    if (urls.length > 1) return "--resource requires exactly one --type";
     return { ...question, types: [{ typeUrl: urls[0]!, names: resource }] };
   }
   if (as === "grpc" && wanted.length > 0) {
-    return "a gRPC program asks by name: --resource NAME says for what";
+    return "gRPC clients subscribe by name; add --resource NAME";
   }
-  // EDS and RDS are asked for by names that others say: those have to be asked first.
+  // EDS and RDS names come from clusters and listeners, so those must be requested first.
   if (wanted.every(({ wildcard }) => wildcard)) {
     return { ...question, types: urls.map((typeUrl) => ({ typeUrl })) };
   }
   if (wanted.length < urls.length) {
-    return "EDS and RDS are asked for by name: --resource NAME says for what";
+    return "EDS and RDS are requested by name; add --resource NAME";
   }
   return found(protocol, { as: as ?? "envoy", targets: [] }, urls);
 }
 
-/** Every kind of Istio's. */
+/** Returns a query for every Istio kind. */
 function all(protocol: ProbeProtocol, resource: readonly string[]): Question | string {
-  if (resource.length > 0) return "--resource goes with --type, or with --as grpc";
+  if (resource.length > 0) return "--resource requires --type or --as grpc";
   return {
     protocol,
     types: KINDS.map(({ kind }) => ({ typeUrl: typeOf(kind, protocol) })),
@@ -74,13 +74,13 @@ function all(protocol: ProbeProtocol, resource: readonly string[]): Question | s
   };
 }
 
-/** Whatever such a client asks for. */
+/** Returns a query for everything that the client type subscribes to. */
 function walk({ protocol = "ads", resource = [] }: ProbeFlags, as: ViewKind): Question | string {
   if (as === "grpc" && resource.length === 0) {
-    return "--as grpc needs --resource TARGET: what the program would call, the text after xds:///";
+    return "--as grpc requires --resource TARGET, the part of the target URI after xds:///";
   }
   if (as !== "grpc" && resource.length > 0) {
-    return `--resource goes with --type; --as ${as} asks for all there is`;
+    return `--resource requires --type, because --as ${as} subscribes to all resources`;
   }
   return found(protocol, { as, targets: [...new Set(resource)] });
 }
@@ -94,19 +94,22 @@ function found(
   const never = shown?.find((url) => !types.some(({ typeUrl }) => typeUrl === url));
   if (never !== undefined) {
     const { shortName } = xdsTypeByUrl(never)!;
-    return `--as ${options.as} never asks for ${shortName} together with what else was named`;
+    return `--as ${options.as} does not request ${shortName} together with the other types`;
   }
   const only = shown === undefined ? {} : { shown: new Set(shown) };
   return { protocol, as: options.as, types, walk: options, ...only, named: true };
 }
 
-/** Who asks for xDS types and does not say as whom is like an Envoy, to which they belong. */
+/** Returns the client type to emulate. Defaults to Envoy if xDS types are requested. */
 function asked(as: ViewKind | undefined, xds: readonly XdsType[]): { readonly as?: ViewKind } {
   const kind = as ?? (xds.length > 0 ? "envoy" : undefined);
   return kind === undefined ? {} : { as: kind };
 }
 
-/** A kind's name stands for its collection or newest type URL; all else is asked for as it is. */
+/**
+ * Maps a kind to its MCP collection or newest type URL, and an xDS type to its type URL. Returns
+ * any other name unchanged.
+ */
 function typeOf(name: string, protocol: ProbeProtocol): string {
   const kind = kindByName(name);
   if (kind === undefined) return xdsTypeNamed(name)?.typeUrl ?? name;

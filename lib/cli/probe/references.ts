@@ -1,6 +1,5 @@
 /**
- * What xDS resources refer to: by these names the clients of each kind find their way from one type to
- * the next.
+ * Extracts the references between xDS resources, which clients follow from one type to the next.
  *
  * @module
  */
@@ -20,13 +19,13 @@ import type {
   RouteConfiguration,
 } from "../../wire/messages.ts";
 
-/** Names of resources, by their type. */
+/** Referenced resource names by type. */
 export type References = { readonly [Type in XdsTypeName]?: readonly string[] };
 
-/** Where a client looks for routes in a listener: in its filter chains, or where programs without a proxy do. */
+/** The part of a listener that a client reads: filter chains, or the API listener if proxyless. */
 export type ListenerPart = "filter chains" | "api_listener";
 
-/** What a resource refers to; whatever is of no type that refers to another, or is no such message, to nothing. */
+/** Returns the references of a resource. Malformed resources and other types have none. */
 export function referencesOf({ typeUrl, value }: Any, part: ListenerPart): References {
   try {
     switch (typeUrl) {
@@ -40,7 +39,7 @@ export function referencesOf({ typeUrl, value }: Any, part: ListenerPart): Refer
         return {};
     }
   } catch {
-    return {}; // printing it says what is wrong with it
+    return {}; // The decoding error is reported when the resource is printed.
   }
 }
 

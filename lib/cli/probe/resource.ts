@@ -1,5 +1,5 @@
 /**
- * A resource in each form in which it is printed. What a server chose is made fit for a terminal.
+ * Formats a resource in each output format. Server-supplied text is escaped for the terminal.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { summarise } from "./summary.ts";
 import { paint, type Style, visible } from "../output/terminal.ts";
 import { writtenYaml } from "../output/written_yaml.ts";
 
-/** Lines without an end: name and version, and of xDS resources what they say in short. */
+/** Returns the name, the version and, for an xDS resource, a summary. Has no trailing newline. */
 export function resourceText({ name, version, content }: ProbedResource, colours: boolean): string {
   const say = (text: string, style: Style) => paint({ text: visible(text), style }, colours);
   const { text, lines } = content.kind === "any" ? summarise(content.any) : { text: "", lines: [] };
@@ -26,18 +26,18 @@ export function resourceText({ name, version, content }: ProbedResource, colours
   return [head.join(" "), ...lines.map((line) => `      ${visible(line)}`)].join("\n");
 }
 
-/** `Kind/namespace/name`, of a collection or type URL; as the server chose it. */
+/** Returns `Kind/namespace/name`, given a collection or type URL. The result is not escaped. */
 export function resourceLabel(type: string, name: string): string {
   const kind = kindByCollection(type) ?? kindByTypeUrl(type);
   return `${kind?.kind ?? xdsTypeByUrl(type)?.name ?? type}/${nameOf(name)}`;
 }
 
-/** A YAML document, with its `---`. */
+/** Returns a YAML document that starts with `---`. */
 export function resourceYaml(resource: ProbedResource): string {
   return `---\n${escapedYaml(writtenYaml(resourceObject(resource)))}`;
 }
 
-/** What the writer of YAML leaves as it is and a terminal would act on, as YAML's own escapes. */
+/** Replaces the control and format characters that the YAML serializer leaves with YAML escapes. */
 function escapedYaml(text: string): string {
   return text.replace(/[^\P{Cc}\n]|[\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => {
     const code = c.codePointAt(0)!.toString(16);
@@ -45,7 +45,7 @@ function escapedYaml(text: string): string {
   });
 }
 
-/** The resource as people write it; what is of no type that we know by its type and size. */
+/** Returns the resource as a JSON value. An unknown type is reduced to its type URL and size. */
 export function resourceObject({ name, version, content }: ProbedResource): unknown {
   if (content.kind === "any") return anyJson(content.any, boundOf(content.any.value));
   const { resource } = content;

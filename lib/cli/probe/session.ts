@@ -1,5 +1,5 @@
 /**
- * One stream of the probe at work: asks, takes each push, answers it.
+ * Runs one probe stream: sends the requests, receives pushes, and ACKs or NACKs them.
  *
  * @module
  */
@@ -11,41 +11,44 @@ import type { ProbedPush } from "./push.ts";
 import type { ProbeOptions } from "./options.ts";
 import { duration } from "../output/terminal.ts";
 
-/** What there is to say while it goes on. */
+/** An event to display while the probe runs. */
 export type ProbeNews =
   | { readonly kind: "progress"; readonly text: string }
   | { readonly kind: "note"; readonly message: string }
   | { readonly kind: "push"; readonly push: ProbedPush; readonly refused: string | undefined };
 
-/** How a stream of the probe ended. */
+/** The outcome of a probe stream. */
 export type ProbeEnd =
   | { readonly kind: "answered"; readonly types: number }
   | { readonly kind: "told" }
   | { readonly kind: "failed"; readonly message: string };
 
-/** How long the server gets to send again what was refused. Milliseconds. */
+/** Time to wait for the server to resend after a NACK, in milliseconds. */
 const AFTER_NACK = 2000;
 
-/** How long something that is not there may take to come after all, as where it was named while an answer was under way. Milliseconds. */
+/**
+ * Time to wait for a resource reported as nonexistent, in milliseconds. It may still arrive if it
+ * was requested while a response was in flight.
+ */
 const HOPE = 1000;
 
 /** `google.rpc.Code.INVALID_ARGUMENT`. */
 const INVALID_ARGUMENT = 3;
 
-/** What was not answered: so much of it is named. */
+/** Maximum number of outstanding names listed in a message. */
 const NAMED = 5;
 
-/** Asks for every type and answers what comes. Disposing it ends the stream. */
+/** Subscribes to every type and responds to each push. Disposing it closes the stream. */
 export class Probing implements AsyncDisposable {
   readonly #stream: PushStream;
   readonly #client: ProbeClient;
   readonly #options: ProbeOptions;
   readonly #tell: (news: ProbeNews) => void;
-  /** By type, the version refused. */
+  /** The NACKed version of each type. */
   readonly #refused = new Map<string, string>();
   readonly #end = Promise.withResolvers<ProbeEnd>();
   #writing: Promise<void> | undefined;
-  /** Runs while nothing but what is not there is lacking. */
+  /** Runs while the only outstanding resources are those reported as nonexistent. */
   #hoping: ReturnType<typeof setTimeout> | undefined;
   readonly #answered = Promise.withResolvers<void>();
   #closing = false;
@@ -68,7 +71,10 @@ export class Probing implements AsyncDisposable {
     this.#pump();
   }
 
-  /** Goes on until every type is answered and, with `follow`, until told to stop; `ms`: until the answers have to be there. */
+  /**
+   * Runs until every type is answered or, with `follow`, until `signal` aborts. Fails if the
+   * responses take longer than `ms`.
+   */
   async run(ms: number, signal: AbortSignal): Promise<ProbeEnd> {
     this.#progress();
     const stopped = () => this.#stop();
@@ -93,7 +99,7 @@ export class Probing implements AsyncDisposable {
     this.#tell({ kind: "note", message: `the server is not serving yet: ${reason}` });
   }
 
-  /** Takes half a second at most, in which the server can take the last answers. */
+  /** Closes the stream. The server gets at most 500 ms to read the last ACKs. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing = true;
     const { signal } = this.#stream;
@@ -102,11 +108,11 @@ export class Probing implements AsyncDisposable {
     if (!signal.aborted) await once(signal, "abort");
   }
 
-  /** Every answer is written; what was refused gets its chance to come again. */
+  /** Flushes pending requests, gives the server time to react to NACKs, and ends the session. */
   async #conclude(): Promise<void> {
     await this.#writing;
     if (this.#refused.size > 0) {
-      this.#tell({ kind: "progress", text: "refused; waiting for what the server makes of it" });
+      this.#tell({ kind: "progress", text: "sent NACK; waiting for the server to respond" });
       const wait = Promise.withResolvers<void>();
       const timer = setTimeout(wait.resolve, AFTER_NACK);
       await Promise.race([wait.promise, this.#end.promise]);
@@ -122,10 +128,10 @@ export class Probing implements AsyncDisposable {
       const received = this.#client.receive(bytes);
       if (received.kind === "push") this.#take(received.push);
       else if (received.kind === "other") this.#tell({ kind: "note", message: received.message });
-      else this.#fail(`the server breaks the protocol: ${received.message}`);
+      else this.#fail(`protocol violation: ${received.message}`);
     } catch (error) {
       const why = errorMessage(error);
-      this.#fail(`what the server sent is not of this protocol: ${why}`);
+      this.#fail(`cannot decode the response: ${why}`);
     }
     this.#pump();
   }
@@ -137,7 +143,7 @@ export class Probing implements AsyncDisposable {
     const refused = nack !== undefined && again === undefined ? nack : undefined;
     if (this.#options.shown?.has(type) ?? true) this.#tell({ kind: "push", push, refused });
     if (again !== undefined && again === version) {
-      this.#tell({ kind: "note", message: `${type}: the version refused was sent again` });
+      this.#tell({ kind: "note", message: `${type}: the server resent the NACKed version` });
     }
     if (refused === undefined) this.#client.settle(push);
     else {
@@ -148,7 +154,7 @@ export class Probing implements AsyncDisposable {
     this.#judge();
   }
 
-  /** Whether there is an answer to all that was asked for. */
+  /** Whether every requested type and resource has been received. */
   get #complete(): boolean {
     const { missing, absent } = this.#client.standing();
     return missing.length === 0 && absent.length === 0;
@@ -160,14 +166,14 @@ export class Probing implements AsyncDisposable {
     if (missing.length > 0) return;
     if (absent.length === 0) return this.#answered.resolve();
     this.#hoping = setTimeout(() => {
-      const message = `the server does not have ${listed(absent)}`;
+      const message = `not found on the server: ${listed(absent)}`;
       if (!this.#options.follow) return this.#fail(message);
       this.#tell({ kind: "note", message });
       this.#answered.resolve();
     }, HOPE);
   }
 
-  /** Writes what is due, one request after the other. */
+  /** Starts writing pending requests in order, unless a write loop is already running. */
   #pump(): void {
     this.#writing ??= this.#write().finally(() => this.#writing = undefined);
   }
@@ -178,7 +184,7 @@ export class Probing implements AsyncDisposable {
       try {
         await this.#stream.write({ pieces: [bytes], length: bytes.length });
       } catch {
-        return; // the stream is over, which is told elsewhere
+        return; // The stream has closed, which the abort listener reports.
       }
     }
   }
@@ -186,10 +192,10 @@ export class Probing implements AsyncDisposable {
   #progress(): void {
     const { asked, answered } = this.#client.standing();
     const text = !this.#complete
-      ? `${answered} of ${asked} types answered`
+      ? `received ${answered} of ${asked} types`
       : this.#options.follow
-      ? "following; Ctrl-C ends it"
-      : "all answered";
+      ? "watching for updates; press Ctrl-C to stop"
+      : "received all types";
     this.#tell({ kind: "progress", text });
   }
 
@@ -197,29 +203,31 @@ export class Probing implements AsyncDisposable {
     const { missing, absent } = this.#client.standing();
     const lacking = this.#options.follow ? missing : [...missing, ...absent];
     if (lacking.length === 0) this.#end.resolve({ kind: "told" });
-    else this.#fail(`stopped before there was an answer for ${listed(lacking)}`);
+    else this.#fail(`interrupted while waiting for ${listed(lacking)}`);
   }
 
   #late(): void {
     const { timeout, follow } = this.#options;
     if (this.#withheld !== undefined) {
-      if (!follow) this.#fail(`no answer within ${duration(timeout)}: ${this.#withheld}`);
+      if (!follow) this.#fail(`timed out after ${duration(timeout)}: ${this.#withheld}`);
       return;
     }
     const { missing, absent } = this.#client.standing();
-    this.#fail(`no answer within ${duration(timeout)} for ${listed([...missing, ...absent])}`);
+    this.#fail(
+      `timed out after ${duration(timeout)} waiting for ${listed([...missing, ...absent])}`,
+    );
   }
 
   #over(): void {
-    const why = this.#stream.failure ?? "without a reason";
-    this.#fail(`the server ended the stream: ${why}${this.#hintFor(why)}`);
+    const why = this.#stream.failure ?? "no reason given";
+    this.#fail(`the server closed the stream: ${why}${this.#hintFor(why)}`);
   }
 
   #hintFor(why: string): string {
-    if (/larger than max/.test(why)) return "; --max-message says how much is taken";
-    // Some servers end the stream at the first type that they do not serve.
+    if (/larger than max/.test(why)) return "; increase --max-message";
+    // Some servers close the stream at the first type that they do not support.
     const isType = /^(INVALID_ARGUMENT|UNIMPLEMENTED|NOT_FOUND|UNKNOWN)/.test(why);
-    return isType && !this.#options.named ? "; --collection asks only for what you name" : "";
+    return isType && !this.#options.named ? "; use --collection to request specific types" : "";
   }
 
   #fail(message: string): void {

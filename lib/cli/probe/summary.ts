@@ -1,5 +1,5 @@
 /**
- * xDS resources in a few words: what a person looks for first.
+ * Summarises the main fields of xDS resources for text output.
  *
  * @module
  */
@@ -29,21 +29,21 @@ import type {
   VirtualHost,
 } from "../../wire/messages.ts";
 
-/** Of a list so many are named; of more, how many there are. */
+/** Maximum number of list items shown. The rest are only counted. */
 const NAMED = 3;
 
-/** Virtual hosts, routes and filter chains that get a line. */
+/** Maximum number of route or filter chain lines per resource. */
 const LINES = 20;
 
-/** A resource in a few words; the texts are as the server chose them. */
+/** A short description of a resource. The strings are server-supplied and not escaped. */
 export interface Summary {
-  /** Beside its name. */
+  /** Shown next to the resource name. */
   readonly text: string;
-  /** Below it. */
+  /** Shown below the resource name. */
   readonly lines: readonly string[];
 }
 
-/** What a resource says, in short; of a type that is not known here its type and size. */
+/** Summarises a resource. An unknown type is reduced to its type URL and size. */
 export function summarise(any: Any): Summary {
   const write = WRITERS.get(any.typeUrl);
   if (write === undefined) return alone(unknown(any));
@@ -81,9 +81,9 @@ function ofCluster(cluster: Cluster): string {
     cluster;
   const parts = [type === undefined ? clusterType?.name ?? "STATIC" : String(type)];
   const service = edsClusterConfig?.serviceName ?? "";
-  if (service !== "" && service !== cluster.name) parts.push(`endpoints by EDS ${service}`);
+  if (service !== "" && service !== cluster.name) parts.push(`EDS service name ${service}`);
   const children = childrenOf(clusterType?.typedConfig);
-  if (children !== undefined) parts.push(`of ${children}`);
+  if (children !== undefined) parts.push(`aggregates ${children}`);
   if (loadAssignment !== undefined) parts.push(named(addressesOf(loadAssignment)));
   if (lbPolicy !== "ROUND_ROBIN") parts.push(String(lbPolicy));
   if (transportSocket !== undefined) parts.push("TLS");
@@ -124,7 +124,7 @@ function addressText(address: Address | undefined): string {
     return namedPort === undefined ? formatHostPort(host, portValue ?? 0) : `${host}:${namedPort}`;
   }
   if (pipe !== undefined) return `unix://${pipe.path}`;
-  if (envoyInternalAddress !== undefined) return "an Envoy's internal address";
+  if (envoyInternalAddress !== undefined) return "Envoy internal address";
   return "no address";
 }
 
@@ -153,7 +153,7 @@ function matchText({ match }: Route): string {
 
 function targetText({ route, nonForwardingAction }: Route): string {
   if (route === undefined) {
-    return nonForwardingAction === undefined ? "no cluster" : "the program itself";
+    return nonForwardingAction === undefined ? "no cluster" : "non-forwarding action";
   }
   const { cluster, weightedClusters } = route;
   if (weightedClusters !== undefined) {
@@ -188,7 +188,7 @@ function chainText({ filterChainMatch, filters }: FilterChain): string {
 }
 
 function connectionText(match: FilterChainMatch | undefined): string {
-  if (match === undefined) return "all else";
+  if (match === undefined) return "default";
   const { serverNames, prefixRanges, transportProtocol, applicationProtocols, destinationPort } =
     match;
   const ranges = prefixRanges.map(({ addressPrefix, prefixLen }) =>
@@ -201,10 +201,10 @@ function connectionText(match: FilterChainMatch | undefined): string {
     ...(transportProtocol === "" ? [] : [transportProtocol]),
     ...(applicationProtocols.length === 0 ? [] : [named(applicationProtocols)]),
   ];
-  return texts.length === 0 ? "all else" : texts.join(", ");
+  return texts.length === 0 ? "default" : texts.join(", ");
 }
 
-/** What a network filter does with a connection. */
+/** Describes how a network filter routes a connection. */
 function filterText(config: Any | undefined, filter?: NamedExtension): string {
   if (config?.typeUrl === httpConnectionManagerCodec.typeUrl) {
     return managerText(httpConnectionManagerCodec.decode(config.value));
@@ -220,10 +220,10 @@ function filterText(config: Any | undefined, filter?: NamedExtension): string {
 function managerText({ rds, routeConfig }: HttpConnectionManager): string {
   if (rds !== undefined) return `HTTP, routes ${rds.routeConfigName}`;
   if (routeConfig === undefined) return "HTTP, no routes";
-  return `HTTP, ${count(routeConfig.virtualHosts.length, "virtual host")} of its own`;
+  return `HTTP, inline routes with ${count(routeConfig.virtualHosts.length, "virtual host")}`;
 }
 
-/** The first few, and how many more there are. */
+/** Joins the first few items and counts the rest. */
 function named(texts: readonly string[]): string {
   const more = texts.length - NAMED;
   return [...texts.slice(0, NAMED), ...(more > 0 ? [`${more} more`] : [])].join(", ");

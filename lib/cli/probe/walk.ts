@@ -1,6 +1,7 @@
 /**
- * How clients of each kind ask: what they begin with, and which names follow from what they got
- * (protocols.md sections 4 to 6). Pure.
+ * Models how each client type subscribes: its initial requests, and the names that it then derives
+ * from the resources it receives. Does no I/O. See
+ * https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
  *
  * @module
  */
@@ -10,10 +11,10 @@ import type { ViewKind } from "../../view/client_views.ts";
 import type { ProbedPush } from "./push.ts";
 import { type ListenerPart, type References, referencesOf } from "./references.ts";
 
-/** Names that are asked for from now on, by type URL. */
+/** The names to subscribe to, by type URL. */
 export type Wanted = ReadonlyMap<string, readonly string[]>;
 
-/** Which references a client follows, from what to what; in this order. */
+/** The references that each client type follows, in order. */
 const STEPS: Readonly<Record<ViewKind, readonly Step[]>> = {
   envoy: [
     { from: "Cluster", refers: "ClusterLoadAssignment", asks: "ClusterLoadAssignment" },
@@ -26,43 +27,42 @@ const STEPS: Readonly<Record<ViewKind, readonly Step[]>> = {
     { from: "Cluster", refers: "Cluster", asks: "Cluster" },
     { from: "Cluster", refers: "ClusterLoadAssignment", asks: "ClusterLoadAssignment" },
   ],
-  // It knows no clusters: what its routes name it asks for as endpoints.
+  // Dubbo does not use CDS. It requests the clusters in its routes directly through EDS.
   dubbo: [
     { from: "Listener", refers: "RouteConfiguration", asks: "RouteConfiguration" },
     { from: "RouteConfiguration", refers: "Cluster", asks: "ClusterLoadAssignment" },
   ],
 };
 
-/** One way from what a client has to what it asks for. */
+/** A reference that a client follows from a received resource to a new subscription. */
 interface Step {
   readonly from: XdsTypeName;
-  /** Of which type what it refers to says that it is. */
+  /** The type that the reference points to. */
   readonly refers: XdsTypeName;
-  /** As which type that is asked for. */
+  /** The type that the client requests for the referenced name. */
   readonly asks: XdsTypeName;
 }
 
-/** What each kind asks for without knowing a name. */
+/** The types that each client type subscribes to by wildcard. */
 const WILDCARDS: Readonly<Record<ViewKind, readonly XdsTypeName[]>> = {
   envoy: ["Cluster", "Listener"],
   grpc: [],
   dubbo: ["Listener"],
 };
 
-/** How the walk begins. */
 export interface WalkOptions {
   readonly as: ViewKind;
-  /** Listeners to begin with; those of gRPC programs are asked for by name. */
+  /** The initial listener names. gRPC clients request listeners by name. */
   readonly targets: readonly string[];
 }
 
-/** One client's way through what it gets. */
+/** Follows resource references as one client would. */
 export class ProbeWalk {
   readonly #steps: readonly Step[];
   readonly #wildcards: ReadonlySet<XdsTypeName>;
   readonly #targets: readonly string[];
   readonly #part: ListenerPart;
-  /** Of each type, references of each resource held. */
+  /** The references of each received resource, by type and name. */
   readonly #held = new Map<XdsTypeName, Map<string, References>>();
 
   constructor({ as, targets }: WalkOptions) {
@@ -72,7 +72,10 @@ export class ProbeWalk {
     this.#part = as === "grpc" ? "api_listener" : "filter chains";
   }
 
-  /** Every type that such a client asks for, in its order; those whose names are not known yet with none. */
+  /**
+   * Every type that the client subscribes to, in request order. `names` is empty for types whose
+   * names are not known yet.
+   */
   get types(): readonly AdsType[] {
     const first = [...this.#wildcards, ...(this.#targets.length > 0 ? ["Listener" as const] : [])];
     const names = new Set([...first, ...this.#steps.map(({ asks }) => asks)]);
@@ -83,12 +86,12 @@ export class ProbeWalk {
     });
   }
 
-  /** Takes what was accepted; gives the names that are asked for from then on, of every type that is by name. */
+  /** Records an ACKed push and returns the updated names of every non-wildcard type. */
   take({ type, incremental, resources, removed }: ProbedPush): Wanted {
     const known = xdsTypeByUrl(type);
     if (known !== undefined) {
       const { name, wildcard } = known;
-      // A whole answer says by silence what is gone; of types that are asked for by name only it does not.
+      // A state-of-the-world response deletes by omission, but only for wildcard-capable types.
       const held = !incremental && wildcard ? undefined : this.#held.get(name);
       const now = held ?? new Map<string, References>();
       for (const { name: key, content } of resources) {
@@ -119,7 +122,7 @@ export class ProbeWalk {
   #follow({ from, refers, asks }: Step, wanted: ReadonlyMap<XdsTypeName, Set<string>>): void {
     const held = this.#held.get(from) ?? new Map<string, References>();
     const found = wanted.get(asks)!;
-    // A set that grows while it is gone through shows what is added: clusters of clusters of clusters.
+    // Set iteration visits entries added along the way, which covers nested aggregate clusters.
     const sources = this.#wildcards.has(from) || !wanted.has(from)
       ? held.keys()
       : wanted.get(from)!;

@@ -1,6 +1,6 @@
 /**
- * `pinnace render --as`: what an Envoy, a gRPC program or a Dubbo application gets of a configuration,
- * without a server.
+ * `pinnace render --as`: prints the xDS resources that an Envoy, gRPC or Dubbo client would receive
+ * for a configuration, without starting a server.
  *
  * @module
  */
@@ -28,35 +28,35 @@ import { untilTold } from "../until_told.ts";
 import { CLIENT_NAMES, VIEW_MAKERS } from "../../view/view_makers.ts";
 import { xdsTypeNamed } from "../xds_type_named.ts";
 
-/** Options of {@link renderAs}, as they are written. */
+/** Options of {@link renderAs}, not yet validated. */
 export interface RenderAsOptions {
   readonly config: string;
   readonly as: ViewKind;
-  /** Only these types; none: all. */
+  /** The xDS types to print. Empty means all. */
   readonly types: readonly string[];
-  /** Only resources of these names, of whatever type; none: all. */
+  /** The resource names to print, of any type. Empty means all. */
   readonly resources: readonly string[];
   readonly format: ProbeFormat;
-  /** Whether names are looked up for clients that cannot. */
+  /** Whether to resolve DNS endpoints for clients that cannot resolve them. */
   readonly resolve: boolean;
 }
 
-/** Where it writes, and how names are looked up. */
+/** The output streams, DNS resolver and abort signal to render with. */
 export interface RenderAsWith {
   readonly out: Screen;
   readonly err: Screen;
-  /** Rejects where there is no address. */
+  /** Resolves one name. Rejects if it has no address. */
   readonly look: (host: string) => Promise<readonly string[]>;
   readonly signal: AbortSignal;
 }
 
-/** Names that are listed where there are many. */
+/** Maximum number of DNS names listed in a message. */
 const NAMED = 3;
 
 /**
- * Prints each resource, type by type (CDS, EDS, LDS, RDS), in the order of names; findings of the
- * configuration and of the view to standard error. 0; 1 where a finding is an error or a name is
- * unknown; 2 where a type is.
+ * Prints the resources by type (CDS, EDS, LDS, RDS) and name. Findings from the configuration and
+ * the view go to stderr. Returns 2 for an unknown type, 1 for an error finding or an unknown name,
+ * and otherwise 0.
  */
 export async function renderAs(options: RenderAsOptions): Promise<number> {
   using told = untilTold();
@@ -66,12 +66,12 @@ export async function renderAs(options: RenderAsOptions): Promise<number> {
     return await renderAsWith(options, { out, err, look: resolveHost, signal });
   } catch (error) {
     if (!signal.aborted) throw error;
-    await err.write("error: stopped while names were looked up\n");
+    await err.write("error: interrupted while resolving DNS names\n");
     return EXIT.failure;
   }
 }
 
-/** {@link renderAs} with what it needs handed in. Rejects with the signal's reason where it aborts. */
+/** Like {@link renderAs}, with injected dependencies. Rejects with the signal's reason on abort. */
 export async function renderAsWith(
   options: RenderAsOptions,
   means: RenderAsWith,
@@ -95,7 +95,7 @@ export async function renderAsWith(
   const unknown = options.resources.filter((name) => !known.has(name));
   for (const name of unknown) {
     const what = types.length === 1 ? types[0]!.name : "resource";
-    await err.write(`no ${what} for ${CLIENT_NAMES[options.as]} is named ${visible(name)}\n`);
+    await err.write(`${what} ${visible(name)} not found for ${CLIENT_NAMES[options.as]}\n`);
   }
   await err.write(describeElsewhere(read));
   const failed = unknown.length > 0 || read.findings.some(({ severity }) => severity === "error");
@@ -108,12 +108,12 @@ function readTypes(names: readonly string[]): readonly XdsType[] | string {
   const wrong = types.indexOf(undefined);
   if (wrong >= 0) {
     const known = XDS_TYPES.map(({ shortName }) => shortName).join(", ");
-    return `--type is one of ${known}, not ${visible(names[wrong]!)}`;
+    return `invalid --type ${visible(names[wrong]!)}: expected one of ${known}`;
   }
   return XDS_TYPES.filter((type) => types.includes(type));
 }
 
-/** The view, and what there is to say of names that it is made of. */
+/** Builds the client's view, with notes on DNS names that were not resolved. */
 async function viewOf(
   snapshot: Snapshot,
   { as, resolve }: RenderAsOptions,
@@ -130,15 +130,15 @@ async function viewOf(
     const them = lookUps.size === 1 ? "it" : "them";
     return {
       view: unresolved,
-      notes: [`a server would look up ${names} for these clients; --resolve looks ${them} up now`],
+      notes: [`Pinnace resolves ${names} at run time; use --resolve to resolve ${them} now`],
     };
   }
   const progress = new Progress(err);
   const onNext = (done: number, all: number) =>
-    progress.show(`looking names up: ${done} of ${all}`);
+    progress.show(`resolving DNS names: ${done} of ${all}`);
   try {
     const { addresses, failures } = await findAddresses(lookUps, { look, signal, onNext });
-    const notes = Array.from(failures, ([name, why]) => `warning: ${name} is not found: ${why}`);
+    const notes = Array.from(failures, ([name, why]) => `warning: cannot resolve ${name}: ${why}`);
     return { view: make(addresses), notes };
   } finally {
     await progress.clear();

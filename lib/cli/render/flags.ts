@@ -1,5 +1,5 @@
 /**
- * The options of `pinnace render` as a person writes them.
+ * Command-line flags of `pinnace render`.
  *
  * @module
  */
@@ -7,7 +7,6 @@ import { type Command, Option } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
 
-/** Options as they are written. */
 export interface RenderFlags {
   readonly config: string;
   readonly as?: ClientKind;
@@ -21,31 +20,31 @@ export interface RenderFlags {
 
 const collect = (value: string, before: readonly string[] = []) => [...before, value];
 
-/** Options for objects of Istio, and those for the resources of other clients. */
+/** Flags that apply only to Istio objects, and flags that apply only to xDS resources. */
 const OF_ISTIO = ["kind", "collection"] as const;
 const OF_OTHERS = ["type", "resource", "resolve"] as const;
 
-/** Gives a command the argument and options of rendering. */
+/** Adds the argument and flags of `pinnace render` to a command. */
 export function addRenderOptions(command: Command): Command {
   return command
-    .argument("[name...]", "only what these services become, each as namespace/name")
+    .argument("[name...]", "Print only these services or objects (namespace/name)")
     .addOption(
-      new Option("--as <kind>", "what such a client gets (default: istio, what sinks get)")
+      new Option("--as <kind>", "Client type to render for (default: istio)")
         .choices(["envoy", "grpc", "dubbo", "istio"]),
     )
-    .option("--kind <name>", "only objects of this kind, as VirtualService; repeatable", collect)
-    .option("--collection <name>", "only objects of this MCP collection; repeatable", collect)
-    .option("--type <name>", "only CDS, EDS, LDS or RDS (of other clients); repeatable", collect)
-    .option("--resource <name>", "only resources of this name (of others); repeatable", collect)
+    .option("--kind <name>", "Print only this kind, such as VirtualService (repeatable)", collect)
+    .option("--collection <name>", "Print only this MCP collection (repeatable)", collect)
+    .option("--type <name>", "Print only CDS, EDS, LDS or RDS (with --as; repeatable)", collect)
+    .option("--resource <name>", "Print only this xDS resource (with --as; repeatable)", collect)
     .addOption(
-      new Option("--format <format>", "how resources are printed (default: yaml)")
+      new Option("--format <format>", "Output format (default: yaml)")
         .choices(["text", "names", "yaml", "json"]),
     )
-    .option("--resolve", "look names up for clients that cannot (of others)")
-    .description("print the resources that sinks get, or what other clients do, as YAML");
+    .option("--resolve", "Resolve DNS endpoints (with --as)")
+    .description("Print the Istio or xDS resources generated from a configuration");
 }
 
-/** Renders as the options say, or gives what is wrong with them. */
+/** Renders the resources and returns the exit code, or a usage error message. */
 export async function renderWith(
   flags: RenderFlags,
   names: readonly string[],
@@ -53,19 +52,17 @@ export async function renderWith(
   const { config, as = "istio", kind = [], collection = [], format = "yaml" } = flags;
   if (as === "istio") {
     const one = OF_OTHERS.find((name) => flags[name] !== undefined);
-    if (one !== undefined) return `--${one} goes with --as envoy, grpc or dubbo`;
+    if (one !== undefined) return `--${one} requires --as envoy, grpc or dubbo`;
     const { render } = await import("./render.ts");
     return await render({ config, names, kinds: kind, collections: collection, format });
   }
   const { type = [], resource = [], resolve = false } = flags;
   const one = OF_ISTIO.find((name) => flags[name] !== undefined);
   if (one !== undefined) {
-    return `--${one} is about objects of Istio; with --as ${as} there are --type and --resource`;
+    return `--${one} applies only to Istio objects; with --as ${as}, use --type or --resource`;
   }
   if (names.length > 0) {
-    return `with --as ${as} what is wanted is named by --resource, for services share resources; ${
-      names[0]
-    } is not`;
+    return `cannot select ${names[0]} with --as ${as}: services share resources; use --resource`;
   }
   const { renderAs } = await import("./as.ts");
   return await renderAs({ config, as, types: type, resources: resource, format, resolve });

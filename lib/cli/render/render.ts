@@ -1,5 +1,5 @@
 /**
- * `pinnace render`: the resources that sinks get, as Kubernetes would write them.
+ * `pinnace render`: prints the Istio objects that sinks receive as Kubernetes manifests.
  *
  * @module
  */
@@ -14,22 +14,21 @@ import { safeJson } from "../output/safe_json.ts";
 import { visible } from "../output/terminal.ts";
 import { writtenYaml } from "../output/written_yaml.ts";
 
-/** Options of {@link render}. */
 export interface RenderOptions {
   readonly config: string;
-  /** Only what these services (each as `namespace/name`) become, or the objects of these names; none: all. */
+  /** The services or objects to print, as `namespace/name`. Empty means all. */
   readonly names: readonly string[];
-  /** Only objects of these kinds; none: all. */
+  /** The kinds to print. Empty means all. */
   readonly kinds: readonly string[];
-  /** Only objects of these MCP collections; none: all. With `kinds`, those of either. */
+  /** The MCP collections to print, in addition to `kinds`. If both are empty, all are printed. */
   readonly collections: readonly string[];
   readonly format: ProbeFormat;
 }
 
 /**
- * Prints the resources as YAML documents, service by service in the order of their names; to standard
- * error the findings, and that other sources may give more. 1 if any finding is an error (what it is
- * about is left out) or a name is unknown, 2 if a kind or collection is, else 0.
+ * Prints the objects, grouped by service and sorted by name. Findings and a note on remote sources
+ * go to stderr. Objects with errors are omitted. Returns 2 for an unknown kind or collection, 1 for
+ * an error finding or an unknown name, and otherwise 0.
  */
 export async function render(options: RenderOptions): Promise<number> {
   const { config, names, format } = options;
@@ -57,7 +56,7 @@ export async function render(options: RenderOptions): Promise<number> {
   return failed ? EXIT.failure : EXIT.ok;
 }
 
-/** The kinds that are wanted, none where all are; or what is wrong with how they are named. */
+/** Returns the selected kinds (empty means all), or a usage error message. */
 function readKinds(
   { kinds, collections }: RenderOptions,
 ): ReadonlySet<string> | string {
@@ -75,8 +74,8 @@ function readKinds(
 function unknownKind(option: "kind" | "collection", name: string): string {
   const known = KINDS.map((one) => one[option]);
   const near = nearest(name, known);
-  const hint = near === undefined ? `one of ${known.join(", ")}` : `did you mean ${near}?`;
-  return `there is no ${option} ${visible(name)}; ${hint}`;
+  const hint = near === undefined ? `expected one of ${known.join(", ")}` : `did you mean ${near}?`;
+  return `unknown ${option} ${visible(name)}; ${hint}`;
 }
 
 function describeUnknown(
@@ -87,11 +86,11 @@ function describeUnknown(
   const what = kinds.size === 0 ? "resource" : [...kinds].join(" or ");
   const names = new Set(known.flatMap((one) => [ownerOf(one), one.resource.name]));
   const near = nearest(name, names) ?? [...names].find((one) => one.endsWith(`/${name}`));
-  const hint = near === undefined ? "names are namespace/name" : `did you mean ${near}?`;
-  return visible(`no ${what} is named ${name}; ${hint}`) + "\n";
+  const hint = near === undefined ? "use namespace/name" : `did you mean ${near}?`;
+  return visible(`${what} ${name} not found; ${hint}`) + "\n";
 }
 
-/** One object in a format, with the end of its line; `file` says where it is from. */
+/** Formats one object, with a trailing newline. The text format shows `file` as its origin. */
 export function printed(
   { kind, resource, file }: Pick<ConfigObject, "kind" | "resource" | "file">,
   format: ProbeFormat,

@@ -1,5 +1,5 @@
 /**
- * `pinnace run`: serves the services of a configuration until told to stop.
+ * `pinnace run`: serves a configuration until it receives a stop signal.
  *
  * @module
  */
@@ -26,15 +26,14 @@ import { Daemon, NothingToServeError } from "../../daemon/daemon.ts";
 import { EXIT } from "../exit.ts";
 import { chooseStore, type StoreFlags } from "./store_choice.ts";
 
-/** Options of {@link run}. */
 export interface RunOptions extends StoreFlags {
   readonly workerUrl: string;
 }
 
-/** Until a configuration says otherwise. */
+/** Log settings that apply until the configuration is loaded. */
 const FIRST_LOG = { level: "info", format: "text" } as const;
 
-/** Runs until SIGTERM or SIGINT; gives the exit code. SIGHUP loads the configuration again. */
+/** Runs until SIGTERM or SIGINT and returns the exit code. SIGHUP reloads the configuration. */
 export async function run(options: RunOptions): Promise<number> {
   await using sink = new StreamSink(Deno.stderr);
   const colours = Deno.stderr.isTerminal() && !Deno.noColor;
@@ -50,7 +49,7 @@ export async function run(options: RunOptions): Promise<number> {
 }
 
 async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
-  // First of all: a runtime that is out of files when it first wants a signal panics.
+  // Register signals first: Deno panics if it has no file descriptors left for the first listener.
   const running: { app?: Daemon } = {};
   using signals = new Signals(() => void running.app?.reload());
   await using stores = await openStores(options, log);
@@ -60,11 +59,11 @@ async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
   const started = app.start();
   const signal = await Promise.race([signals.stop, started]);
   if (signal === undefined) announce(app, store, log);
-  else started.catch(() => {}); // it is cut short
+  else started.catch(() => {}); // Shutdown interrupts the startup.
   log.logger("pinnace").info("stopping", { signal: await signals.stop });
 }
 
-/** What there was before, and what the program keeps. */
+/** The daemon's persistent stores, and the configuration record from the previous run. */
 interface Stores extends AsyncDisposable {
   readonly snapshots: SnapshotStore;
   readonly sources: SourceStore;
@@ -92,7 +91,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   );
   if (snapshots.abandonedBy !== undefined) {
     const { pid, started } = snapshots.abandonedBy;
-    logger.warn("the last run ended without stopping (killed or crashed)", { pid, started });
+    logger.warn("the previous run did not shut down cleanly (killed or crashed)", { pid, started });
   }
   const { durable } = snapshots.store;
   const mayWrite = () => snapshots.hold.verify();
@@ -116,7 +115,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   };
 }
 
-/** `lockStore` for a disk that need not be waited for. */
+/** Wraps `lockStore` with the file system timeout, so that a hung disk cannot block it. */
 function lockInTime(files: TimeoutFileSystem): typeof lockStore {
   return async (folder, owner) => {
     const lock = await files.inTime(
@@ -128,7 +127,7 @@ function lockInTime(files: TimeoutFileSystem): typeof lockStore {
   };
 }
 
-/** Looks after the store from now on, and says what it finds. */
+/** Starts monitoring the store and logs its problems. */
 function watch(
   place: string,
   { snapshots: { hold, store }, others, log }: {
@@ -145,14 +144,14 @@ function watch(
     ...monotonicClock,
     onTrouble: (trouble) => {
       store.trouble = trouble;
-      if (trouble === undefined) logger.info("the store can be written again");
+      if (trouble === undefined) logger.info("the store is writable again");
       else logger.error(trouble.message, { hint: trouble.hint });
     },
     onRemade: (message) => logger.warn(message),
   });
 }
 
-/** Failures that are a person's to mend; their message says how. */
+/** Whether the operator can fix the error by following its message. */
 function isExpected(error: unknown): error is Error {
   return [NothingToServeError, ListenError, AdminListenError, StoreError].some((type) =>
     error instanceof type
@@ -164,30 +163,34 @@ function announce(app: Daemon, store: SnapshotStore, log: Log): void {
   const { snapshot } = app.publication!;
   const fields = { services: snapshot.services.size, resources: resourceCount(snapshot) };
   if (app.addresses.length === 0) {
-    const why = snapshot.settings.listen.length === 0 ? ": `listen` names none" : " yet";
+    const why = snapshot.settings.listen.length === 0 ? ": `listen` is empty" : " yet";
     logger.info(`no port for sinks and clients is open${why}`, fields);
   } else logger.info("serving MCP and ADS", { listen: app.addresses.join(" "), ...fields });
   if (app.receiving.length > 0) {
-    logger.info("taking from sources that dial", { receive: app.receiving.join(" ") });
+    logger.info("accepting connections from sources", { receive: app.receiving.join(" ") });
   }
   if (app.admin !== undefined) logger.info("status and metrics", { url: app.admin });
-  // That it keeps none was warned of when the store was opened.
-  if (store.durable) logger.info("snapshots are kept", { store: store.place, newest: snapshot.id });
-  for (const { name, address } of app.sinks) logger.info("dialling out", { sink: name, address });
+  // A store that is not durable already logged a warning when it was opened.
+  if (store.durable) {
+    logger.info("snapshots are kept on disk", { store: store.place, newest: snapshot.id });
+  }
+  for (const { name, address } of app.sinks) {
+    logger.info("connecting to sink", { sink: name, address });
+  }
   if (app.addresses.length > 0) {
     logger.info(
-      "an istiod that names us needs k8s:// among its configSources to keep its cluster's own",
+      "keep k8s:// in istiod's configSources, or it ignores in-cluster config",
     );
   }
 }
 
-/** The signals a service gets. Disposing it leaves them to the system again. */
+/** Handles the daemon's signals. Disposing it restores the default handlers. */
 class Signals implements Disposable {
-  /** Resolves with the first signal to stop. */
+  /** Resolves with the first SIGTERM or SIGINT. */
   readonly stop: Promise<Deno.Signal>;
   readonly #listeners: [Deno.Signal, () => void][] = [];
 
-  /** `hangUp` is called at each SIGHUP. */
+  /** `hangUp` is called on each SIGHUP. */
   constructor(hangUp: () => void) {
     this.stop = new Promise((resolve) => {
       for (const signal of ["SIGTERM", "SIGINT"] as const) this.#on(signal, () => resolve(signal));

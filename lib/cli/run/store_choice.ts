@@ -30,13 +30,16 @@ export interface StoreFlags {
   readonly adoptStore?: boolean;
 }
 
-/** A store's folder, and its record if it has a readable one. */
+/** A store's directory, and its configuration record if that is readable. */
 export interface ChosenStore {
   readonly place: string;
   readonly record: StoredConfigRecord | undefined;
 }
 
-/** `config` is absolute. Throws {@link StoreError} if `--store` names the store of another configuration. */
+/**
+ * Chooses the store for `config`, an absolute path. Throws {@link StoreError} if `--store` names
+ * the store of another configuration.
+ */
 export async function chooseStore(
   { config, store, adoptStore = false }: StoreFlags,
   files: FileSystem,
@@ -52,7 +55,7 @@ export async function chooseStore(
   const owner = record ? await recordedOwner(config, place, record) : inferredOwner(config, place);
   if (owner === undefined) return { place, record };
   if (!existsSync(config)) {
-    throw new StoreError(`${config} is not there; check what --config names`);
+    throw new StoreError(`${config} does not exist; check --config`);
   }
   const conflict = `the store ${place} belongs to ${owner}, not to ${config}`;
   if (store !== undefined) {
@@ -63,7 +66,10 @@ export async function chooseStore(
   return { place: separate, record: undefined };
 }
 
-/** The recorded configuration, unless `config` is that one, possibly moved, renamed or redeployed. */
+/**
+ * Returns the configuration that the record names, or undefined if that is `config`, possibly
+ * moved, renamed or redeployed.
+ */
 async function recordedOwner(
   config: string,
   place: string,
@@ -80,14 +86,18 @@ async function recordedOwner(
   const { readConfig } = await import("../read_config.ts");
   const { written } = readConfig(config);
   const instance = written.map(({ settings }) => settings.instance).find(Boolean);
-  // A file name proves little, so it counts only for a file that is readable and names no instance.
+  // A matching file name is weak evidence. Use it only if the file is readable and sets no
+  // `instance`.
   const isSame = instance === undefined
     ? written.length > 0 && existing === undefined && basename(absolute) === basename(config)
     : instance === stored.settings.instance;
   return isSame ? undefined : existing ?? absolute;
 }
 
-/** For a store without a record: the main file of its services, if that is another file beside `config`. */
+/**
+ * Infers the owner of a store that has no record. Returns the main file of the stored services if
+ * that is another file in the directory of `config`.
+ */
 function inferredOwner(config: string, place: string): string | undefined {
   const folder = folderOf(config);
   const stored = folder === config ? undefined : newestSnapshot(place);
@@ -100,7 +110,7 @@ function inferredOwner(config: string, place: string): string | undefined {
     .map((name) => resolve(folder, name)).find((path) => existsSync(path));
 }
 
-/** Errors are ignored here because opening the store reports them. */
+/** Returns the newest readable snapshot. Ignores errors, because opening the store reports them. */
 function newestSnapshot(place: string): Snapshot | undefined {
   for (const path of attempt(() => storedFiles(place)) ?? []) {
     const stored = attempt(() => readSnapshotFile(path));

@@ -1,55 +1,59 @@
 /**
- * The commands under `pinnace snapshots` as a person writes them.
+ * Subcommands and flags of `pinnace snapshots`.
  *
  * @module
  */
 import { type Command, Option } from "commander";
 import type { AdminOptions } from "../admin/client.ts";
 
-/** Options of these commands, as they are written. */
 export interface SnapshotFlags extends AdminOptions {
   readonly format?: string;
   readonly wave?: string;
   readonly force?: boolean;
 }
 
-/** Gives a command what it takes to find a running Pinnace, and what it does. */
+/** Adds the admin API connection flags and the action to a command. */
 type Ask = (
   command: Command,
   action: (flags: SnapshotFlags, ids: string[]) => Promise<number>,
 ) => Command;
 
-const ID = "a snapshot's id, or as much of it as tells it from others";
+const ID = "Snapshot ID or a unique prefix";
 
-/** Adds `snapshots` and all under it. */
+/** Adds `snapshots` and its subcommands. */
 export function addSnapshotCommands(program: Command, ask: Ask): void {
   const snapshots = program.command("snapshots").helpCommand(false)
-    .description("look at the snapshots of a running Pinnace, and steer which peers get which");
+    .description("Manage the snapshots and rollout of a running instance");
   const add = (name: keyof typeof import("./snapshots.ts"), description: string) => {
     const command = snapshots.command(name).description(description);
     return ask(command, async (flags, ids) => {
-      // As a shell writes a variable that is not set; every id begins so.
-      if (ids.includes("")) return command.error("error: the id is empty");
+      // An unset shell variable expands to "", which is a prefix of every ID.
+      if (ids.includes("")) return command.error("error: the snapshot ID must not be empty");
       return await (await import("./snapshots.ts"))[name](flags, ids);
     });
   };
-  add("list", "list the snapshots, newest first, and who is served which").addOption(
+  add("list", "List snapshots, newest first, with their rollout state").addOption(
     format("json"),
   );
-  add("show", "print the resources of a snapshot").argument("<id>", ID)
+  add("show", "Print the resources of a snapshot").argument("<id>", ID)
     .addOption(format("names", "yaml", "json"));
-  add("diff", "show how two snapshots differ, field by field").argument("<old>", ID)
-    .argument("[new]", "another (default: the one that is published)").addOption(format("json"));
-  add("pin", "serve a snapshot to every peer, whatever the files say").argument("<id>", ID);
-  add("unpin", "roll out what the files say again");
-  add("confirm", "publish the snapshot that the guard holds back")
-    .argument("<id>", "its id, as logged and as shown in the status");
-  add("promote", "let the change that a wave has go on to the next wave now")
-    .argument("[id]", "only if it is this snapshot")
-    .option("--wave <number>", "out of this wave (default: the first that has a change)")
-    .option("--force", "also what peers refused or have not answered");
+  add("diff", "Compare two snapshots field by field").argument("<old>", ID)
+    .argument("[new]", "Snapshot to compare with (default: the published one)").addOption(
+      format("json"),
+    );
+  add("pin", "Serve a snapshot to all peers, regardless of the configuration").argument("<id>", ID);
+  add("unpin", "Remove the pin and resume the rollout");
+  add("confirm", "Publish a snapshot held by the mass-deletion guard")
+    .argument("<id>", "Snapshot ID, as shown in the log and by `pinnace status`");
+  add("promote", "Promote a wave's change to the next wave immediately")
+    .argument("[id]", "Promote only if the wave has this snapshot")
+    .option("--wave <number>", "Wave to promote from (default: the first with a change)")
+    .option("--force", "Promote even if peers have NACKed or not responded");
 }
 
 function format(...others: string[]): Option {
-  return new Option("--format <format>", "text by default").choices(["text", ...others]);
+  return new Option("--format <format>", "Output format (default: text)").choices([
+    "text",
+    ...others,
+  ]);
 }

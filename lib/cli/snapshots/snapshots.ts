@@ -1,6 +1,6 @@
 /**
- * `pinnace snapshots`: what a running Pinnace has stored and holds back, and who is served which. A
- * function a command; each gives the exit code.
+ * `pinnace snapshots`: inspects the snapshots of a running instance and controls their rollout.
+ * Each exported function implements one subcommand and returns its exit code.
  *
  * @module
  */
@@ -17,20 +17,20 @@ import { safeJson } from "../output/safe_json.ts";
 import type { SnapshotFlags } from "./flags.ts";
 import { screenOf, visible } from "../output/terminal.ts";
 
-/** What waits to be confirmed. */
+/** A change that the guard holds until it is confirmed. */
 interface Held {
   readonly id: string;
   readonly message: string;
 }
 
-/** What `/api/v1/snapshots` answers. */
+/** The response of `/api/v1/snapshots`. */
 interface Listing extends Pick<Status, "rollout"> {
   readonly snapshots: readonly ListedSnapshot[];
   readonly held?: Held;
   readonly heldSources: readonly (Held & { readonly source: string })[];
 }
 
-/** Prints the stored snapshots, newest first; then others that are served, and what is held back. */
+/** Prints the stored snapshots, newest first, then any other served or held snapshots. */
 export function list(flags: SnapshotFlags): Promise<number> {
   return asking(async () => {
     const listing = await askAdmin(flags, "/api/v1/snapshots") as Listing;
@@ -49,7 +49,7 @@ export function show(flags: SnapshotFlags, [id]: string[]): Promise<number> {
   });
 }
 
-/** Prints how two snapshots differ; the exit code is that of `pinnace diff`. */
+/** Compares two snapshots. Returns the same exit codes as `pinnace diff`. */
 export function diff(flags: SnapshotFlags, [old, newer]: string[]): Promise<number> {
   return compare(
     (side) => runningSide(flags, side === "old" ? old : newer),
@@ -58,23 +58,23 @@ export function diff(flags: SnapshotFlags, [old, newer]: string[]): Promise<numb
   );
 }
 
-/** Has a snapshot served to every peer. */
+/** Pins all peers to a snapshot. */
 export function pin(flags: SnapshotFlags, [id]: string[]): Promise<number> {
   return act(flags, `snapshots/${encodeURIComponent(id!)}/pin`);
 }
 
-/** Has what is published rolled out again. */
+/** Removes the pin, so that the published snapshot is rolled out again. */
 export function unpin(flags: SnapshotFlags): Promise<number> {
   return act(flags, "rollout/unpin");
 }
 
-/** Has the snapshot that the guard holds back published. */
+/** Publishes a snapshot that the guard holds. */
 export function confirm(flags: SnapshotFlags, [id]: string[]): Promise<number> {
-  const done = `${id} is confirmed and will be published`;
+  const done = `confirmed ${id}; it will be published`;
   return act(flags, `snapshots/${encodeURIComponent(id!)}/confirm`, done);
 }
 
-/** Has the change that a wave has passed on. */
+/** Promotes a wave's change to the next wave. */
 export function promote(flags: SnapshotFlags, [id]: string[]): Promise<number> {
   const { wave, force = false } = flags;
   const query = new URLSearchParams({
@@ -100,7 +100,9 @@ function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: List
       `${id}  ${savedAt}  ${resources} resources${published ? "  published" : ""}${marksOf(id)}`
     ),
     ...others.values().map((id) => `${id}  not in the history${marksOf(id)}`),
-    ...(held === undefined ? [] : [`${held.id}  held back: ${held.message}`]),
-    ...heldSources.map(({ id, source, message }) => `${id}  held back, of ${source}: ${message}`),
+    ...(held === undefined ? [] : [`${held.id}  needs confirmation: ${held.message}`]),
+    ...heldSources.map(({ id, source, message }) =>
+      `${id}  needs confirmation (${source}): ${message}`
+    ),
   ];
 }

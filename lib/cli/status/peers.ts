@@ -1,6 +1,6 @@
 /**
- * The part of the status that is about peers: a line each, and a line each subscription where that is
- * asked for. On a narrow terminal what is to be looked at has a line of its own.
+ * Formats the PEERS table of the status, with one row per peer and optionally one per subscription.
+ * On a narrow terminal, problems move to a separate line below the row.
  *
  * @module
  */
@@ -21,10 +21,10 @@ import {
 type Peer = Status["peers"][number];
 type Subscription = Peer["subscriptions"][number];
 
-/** A push that waits longer than this for its answer is shown as something to look at. Milliseconds. */
+/** A push that is unacknowledged for longer than this is highlighted, in milliseconds. */
 const LONG = 10_000;
 
-/** Characters of a version that are shown: enough to tell two apart. */
+/** Number of version characters shown, enough to distinguish versions. */
 const VERSION = 8;
 
 const COLUMNS: readonly Column[] = [
@@ -40,7 +40,10 @@ const COLUMNS: readonly Column[] = [
   { title: "LAST NACK", least: 10 },
 ];
 
-/** Those of {@link COLUMNS} that there is room for: who it proved to be and what it refused gets a line of its own. */
+/**
+ * The {@link COLUMNS} kept on a narrow terminal. The identity and last NACK move to a separate
+ * line.
+ */
 const NARROW: readonly { readonly at: number; readonly least?: number }[] = [
   { at: 0, least: 15 },
   { at: 1, least: 8 },
@@ -51,12 +54,12 @@ const NARROW: readonly { readonly at: number; readonly least?: number }[] = [
   { at: 8 },
 ];
 
-/** Where of a row stands who it proved to be, how long it has been silent, and what it refused. */
+/** Indexes into {@link COLUMNS}. */
 const [IDENTITY, UNACKED, NACK] = [2, 8, 9];
 
 /**
- * The titles of the columns, and the lines of each peer; with `verbose` also one for each of its
- * subscriptions. Those come first that there is something to see to.
+ * Returns the header and the lines of each peer, with peers that need attention first. `verbose`
+ * adds a row per subscription.
  */
 export function peerLines(
   peers: readonly Peer[],
@@ -78,7 +81,7 @@ export function peerLines(
       rows.flatMap((row, at) => {
         const line = lines[next++]!;
         if (!isNarrow) return [line];
-        // With `verbose`, each subscription says itself what it refused.
+        // With `verbose`, NACKs are shown on the subscription rows instead.
         const said = verbose && at === 0 ? row.with(NACK, "") : row;
         const note = noteOf(said, at === 0 && urgency(peer) > 0);
         return note.length === 0 ? [line] : [line, textLine(["  ", ...note], layout)];
@@ -91,18 +94,21 @@ function columnOf({ at, least }: (typeof NARROW)[number]): Column {
   return { title: COLUMNS[at]!.title, ...(least === undefined ? {} : { least }) };
 }
 
-/** What of a row is to be looked at, for a line of its own; `named`: with who it is. */
+/**
+ * Returns the extra line for a row on a narrow terminal. `detailed` adds the unacknowledged time
+ * and the identity to the NACK.
+ */
 function noteOf(row: readonly Cell[], named: boolean): Cell[] {
   const [identity, unacked, nack] = [row[IDENTITY]!, row[UNACKED]!, row[NACK]!];
   const parts = [
     ...(textOf(nack) === "" ? [] : [["last NACK: ", nack]]),
-    ...(named && textOf(unacked) !== "" ? [["no answer for ", unacked]] : []),
+    ...(named && textOf(unacked) !== "" ? [["unacked for ", unacked]] : []),
     ...(named && textOf(identity) !== "" ? [[identity]] : []),
   ];
   return parts.flatMap((part, at) => at === 0 ? part : [", ", ...part]);
 }
 
-/** How much there is to see to: a refusal before a long silence before nothing. */
+/** Ranks a peer for sorting: 2 for a NACK, 1 for an overdue ACK, otherwise 0. */
 function urgency({ subscriptions, oldestUnackedMs = 0 }: Peer): number {
   if (subscriptions.some(isRefusing)) return 2;
   return oldestUnackedMs > LONG ? 1 : 0;
@@ -125,7 +131,7 @@ function nameCells(peer: Peer): Cell[] {
   return [address, name, identity ?? "", protocol, as];
 }
 
-/** Of many subscriptions the one to look at first speaks for all. */
+/** Returns the cells of the subscription in the worst state, which represents the peer. */
 function subscriptionCells({ subscriptions, oldestUnackedMs }: Peer): Cell[] {
   const lead = leading(subscriptions);
   if (lead === undefined) return [cell("none", "dim"), "", "", "", ""];
@@ -145,12 +151,12 @@ function leading(subscriptions: readonly Subscription[]): Subscription | undefin
 
 function cellsOf(one: Subscription): Cell[] {
   const { type, sentVersion, ackedVersion, pending, lastNack, parked } = one;
-  const held = parked > 0 ? `${parked} held back: ` : "";
+  const held = parked > 0 ? `${parked} parked: ` : "";
   return [
     shortType(type),
     short(sentVersion),
     cell(short(ackedVersion), styleOf(one)),
-    pending ? "waits" : "",
+    pending ? "pending" : "",
     lastNack === undefined && parked === 0 ? "" : cell(held + (lastNack ?? ""), "bad"),
   ];
 }
@@ -160,7 +166,7 @@ function styleOf({ sentVersion, ackedVersion }: Subscription): Style {
   return sentVersion === ackedVersion ? "good" : "warn";
 }
 
-/** A kind's name where the type is one's, else its last part. */
+/** Returns the kind of an Istio type, or the last path segment of any other type. */
 function shortType(type: string): string {
   const kind = kindByCollection(type) ?? kindByTypeUrl(type);
   return kind?.kind ?? type.slice(type.lastIndexOf("/") + 1);

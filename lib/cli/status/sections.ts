@@ -1,34 +1,34 @@
 /**
- * Sections of lines on a screen that may be too small for them: each gets its share.
+ * Fits the sections of the status into the height of the terminal.
  *
  * @module
  */
 
-/** A part with a title, of which some may be left out. */
+/** A titled table whose rows can be omitted to save space. */
 export interface Section {
   readonly title: string;
-  /** Titles of columns. */
+  /** The header line. */
   readonly columns: string;
-  /** A row each, with the lines that belong to it. */
+  /** The lines of each row. */
   readonly groups: readonly (readonly string[])[];
 }
 
-/** What there is room for. */
 export interface Room {
-  /** Lines; absent: as many as are needed. */
+  /** Number of lines available. Unlimited if absent. */
   readonly rows?: number;
-  /** Which section comes first where there is no room for all; counts up by itself. */
+  /** A counter that increases over time. Selects the first section if not all of them fit. */
   readonly turn: number;
-  /** Writes the title of a section, with the number of groups left out. */
+  /** Formats the title of a section with the number of omitted rows. */
   readonly titleLine: (title: string, more: number) => string;
 }
 
-/** Lines that a section needs at the least: its title, its columns, a row. */
+/** Minimum height of a section: the title, the header and one row. */
 const LEAST = 3;
 
 /**
- * The head, then the sections. Where there are not rows enough for everything, each section gets an
- * equal share, less those that need less; where not even that is enough, they are shown in turn.
+ * Returns the head followed by the sections. If they do not fit, the sections share the height
+ * equally, and any space that one does not need goes to the others. If even their minimum heights
+ * do not fit, the sections rotate.
  */
 export function sectionLines(
   head: readonly string[],
@@ -50,12 +50,12 @@ export function sectionLines(
   return [...top, ...shown.flatMap((one, at) => sharedLines(one, shares[at]!, titleLine))];
 }
 
-/** How many lines of its groups each section gets. */
+/** Returns the number of row lines allotted to each section. */
 function sharesOf(sections: readonly Section[], lines: number): number[] {
   const needs = sections.map(({ groups }) => groups.flat().length);
   const shares = needs.map(() => 0);
   let left = lines;
-  // The most modest first: what it leaves is shared among the others.
+  // Allot the smallest section first, so that the others share what it does not use.
   const order = needs.map((_, at) => at).sort((a, b) => needs[a]! - needs[b]!);
   order.forEach((at, done) => {
     shares[at] = Math.min(needs[at]!, Math.floor(left / (order.length - done)));

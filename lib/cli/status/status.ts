@@ -1,5 +1,5 @@
 /**
- * `pinnace status`: what a running Pinnace serves to whom, and what there is to see to.
+ * `pinnace status`: shows the peers, sinks, sources and problems of a running instance.
  *
  * @module
  */
@@ -12,29 +12,31 @@ import { type Screen, screenOf, visible } from "../output/terminal.ts";
 import { untilTold } from "../until_told.ts";
 import { watchScreen } from "./watch_screen.ts";
 
-/** Options of {@link status}. */
 export interface StatusOptions extends AdminOptions {
   readonly format: "text" | "json";
-  /** Whether to go on until told to stop. */
+  /** Whether to keep refreshing until interrupted. */
   readonly watch: boolean;
-  /** Whether each subscription gets a line. */
+  /** Whether to show one row per subscription. */
   readonly verbose: boolean;
 }
 
-/** How often a status that is watched is asked for. Milliseconds. */
+/** Polling interval of `--watch`, in milliseconds. */
 const EVERY = 1000;
 
-/** A push that waits longer for its answer is news. Milliseconds. */
+/** A push that is unacknowledged for longer than this counts as a change, in milliseconds. */
 const LATE = 10_000;
 
-/** Prints the status; with `watch` again and again, until SIGINT or SIGTERM. 1 where none can be had. */
+/**
+ * Prints the status or, with `watch`, refreshes it until SIGINT or SIGTERM. Returns 1 if the first
+ * request fails.
+ */
 export async function status(options: StatusOptions): Promise<number> {
   using told = untilTold();
   const screens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) };
   return await statusUntil(options, screens, told.signal);
 }
 
-/** {@link status}, ended by a signal. */
+/** Like {@link status}, but stops when `signal` aborts. */
 export async function statusUntil(
   options: StatusOptions,
   { out, err }: { readonly out: Screen; readonly err: Screen },
@@ -60,7 +62,7 @@ export async function statusUntil(
   return EXIT.ok;
 }
 
-/** What there is to show at each turn. */
+/** Returns a function that produces the next frame for `--watch`. */
 function frames(first: Status, options: StatusOptions, screen: Screen, signal: AbortSignal) {
   let known: Status | undefined = first;
   return async () => {
@@ -93,7 +95,10 @@ function shown(status: Status, options: StatusOptions, screen: Screen): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** What of a status is news when it changes: ages, bytes and attempts pass by themselves. */
+/**
+ * Returns a key for detecting changes. Omits ages, byte counts and retry attempts, which change
+ * constantly.
+ */
 function essenceOf(status: Status): string {
   const peers = status.peers.map(({ bytesSent: _, oldestUnackedMs = 0, ...rest }) => ({
     ...rest,
@@ -111,6 +116,6 @@ async function askStatus(options: AdminOptions, signal: AbortSignal): Promise<St
   if (answer.success) return answer.data;
   const [issue] = answer.error.issues;
   throw new AdminError(
-    `what answers is no Pinnace of this version: its status has no proper ${issue?.path.join(".")}`,
+    `not a compatible Pinnace version: invalid status field ${issue?.path.join(".")}`,
   );
 }

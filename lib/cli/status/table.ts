@@ -1,5 +1,5 @@
 /**
- * The status of a running Pinnace as lines for people. Pure: a status goes in, lines come out.
+ * Formats the status of a running instance as text. Does no I/O.
  *
  * @module
  */
@@ -20,23 +20,22 @@ import {
   textOf,
 } from "../output/text_table.ts";
 
-/** How a status is shown. */
 export interface StatusLayout extends Layout {
-  /** Milliseconds since the epoch: what ages count from. */
+  /** The time that ages are measured against, in milliseconds since the epoch. */
   readonly now: number;
-  /** Whether each subscription gets a line. */
+  /** Whether to show one row per subscription. */
   readonly verbose: boolean;
-  /** Lines that there is room for; absent: as many as are needed. */
+  /** Number of lines available. Unlimited if absent. */
   readonly rows?: number;
 }
 
-/** How long a section comes first that there is not always room for. Milliseconds. */
+/** Interval at which sections rotate if not all of them fit, in milliseconds. */
 const TURN = 4000;
 
-/** A certificate that ends within this is shown at the top. Milliseconds. */
+/** A certificate that expires within this time is shown at the top, in milliseconds. */
 const SOON = 30 * 86_400_000;
 
-/** The lines of a status. None is longer than `width`; of few `rows` each section gets its share. */
+/** Formats the status to fit within the layout's `width` and `rows`. */
 export function statusLines(status: Status, layout: StatusLayout): string[] {
   const sections: readonly Section[] = [
     { title: "WAVES", ...section(WAVE_COLUMNS, waveRows(status.rollout), layout) },
@@ -58,7 +57,7 @@ export function statusLines(status: Status, layout: StatusLayout): string[] {
   );
 }
 
-/** A table as a section. Where it is too wide, what its last column says stands below its row. */
+/** Lays out a table as a section. If it is too wide, the last column moves below each row. */
 function section(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
@@ -81,9 +80,9 @@ function headLines(status: Status, layout: StatusLayout): string[] {
     [
       cell(instance, "bold"),
       `  pinnace ${version}, up ${age(startedAt, layout)}`,
-      listen.length === 0 ? ", no port open" : "",
+      listen.length === 0 ? ", no open ports" : "",
       portsOf(status, "peers", ", listening on "),
-      portsOf(status, "sources", ", taking from sources on "),
+      portsOf(status, "sources", ", accepting sources on "),
     ],
     snapshotLine(status, layout),
     ...(status.withheld ?? []).map(({ message }) => [cell("not serving", "warn"), `: ${message}`]),
@@ -106,13 +105,13 @@ function portsOf({ listen }: Status, use: "peers" | "sources", lead: string): st
 function describePort({ address, tls, alive, problem }: Status["listen"][number]): string {
   const more = [
     ...(tls ? ["TLS"] : []),
-    ...(problem !== undefined ? ["not open yet"] : alive ? [] : ["takes no connections"]),
+    ...(problem !== undefined ? ["not open yet"] : alive ? [] : ["not accepting connections"]),
   ];
   return more.length === 0 ? address : `${address} (${more.join(", ")})`;
 }
 
 function snapshotLine({ snapshot }: Status, layout: StatusLayout): Cell[] {
-  if (snapshot === undefined) return [cell("nothing is published yet", "warn")];
+  if (snapshot === undefined) return [cell("no snapshot published yet", "warn")];
   const { id, publishedAt, saved, services, resources } = snapshot;
   const kinds = Object.entries(resources).filter(([, count]) => count > 0)
     .map(([kind, count]) => `${kind} ${count}`);
@@ -127,7 +126,7 @@ function findingsLine({ reload, findings }: Status, layout: StatusLayout): Cell[
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const warnings = findings.length - errors;
   const when = reload === undefined ? "" : `configuration loaded ${age(reload.at, layout)} ago`;
-  if (findings.length === 0) return when === "" ? [] : [when, ": ", cell("fine", "good")];
+  if (findings.length === 0) return when === "" ? [] : [when, ": ", cell("OK", "good")];
   return [
     when === "" ? "findings" : when,
     ": ",
@@ -142,15 +141,15 @@ function certificateLine(
   { now }: StatusLayout,
 ): Cell[][] {
   if (subject === undefined || notAfter === undefined) {
-    return [[`certificate of ${use}: `, cell(problem ?? "it cannot be read", "bad")]];
+    return [[`certificate for ${use}: `, cell(problem ?? "unreadable", "bad")]];
   }
   const left = Date.parse(notAfter) - now;
   if (problem === undefined && left > SOON) return [];
   const ends = left <= 0
-    ? cell(`ended ${duration(-left)} ago`, "bad")
-    : cell(`ends in ${duration(left)}`, left > SOON ? "plain" : "warn");
+    ? cell(`expired ${duration(-left)} ago`, "bad")
+    : cell(`expires in ${duration(left)}`, left > SOON ? "plain" : "warn");
   const why = problem === undefined ? [] : [": ", cell(problem, "bad")];
-  return [[`certificate of ${use} (${subject}) `, ends, ...why]];
+  return [[`certificate for ${use} (${subject}) `, ends, ...why]];
 }
 
 const SINK_COLUMNS: readonly Column[] = [
@@ -168,7 +167,7 @@ function sinkRows({ sinks }: Status, layout: StatusLayout): Cell[][] {
     const rows: Cell[][] = [];
     if (unresolved !== undefined || links.length === 0) {
       const state = unresolved === undefined
-        ? cell("looking up", "plain")
+        ? cell("resolving", "plain")
         : cell("unresolved", "bad");
       rows.push([name, address, state, "", "", "", unresolved ?? ""]);
     }
@@ -212,7 +211,7 @@ const SOURCE_COLUMNS: readonly Column[] = [
   { title: "PROBLEM", least: 10 },
 ];
 
-/** Returns the table of sources alone. */
+/** Returns only the SOURCES table. */
 export function sourceLines(status: Pick<Status, "sources">, layout: StatusLayout): string[] {
   if (status.sources.length === 0) return ["no sources"];
   return tableLines(SOURCE_COLUMNS, sourceRows(status, layout), layout);
@@ -239,7 +238,7 @@ function sourceRows({ sources }: Pick<Status, "sources">, layout: StatusLayout):
 }
 
 function problemOf({ held, refused, lastError }: Status["sources"][number]): Cell {
-  if (refused !== undefined) return cell(`refused: ${refused.message}`, "bad");
+  if (refused !== undefined) return cell(`rejected: ${refused.message}`, "bad");
   if (held !== undefined) return cell(`held ${held.id}: ${held.message}`, "warn");
   return lastError ?? "";
 }
@@ -249,7 +248,7 @@ const EVENT_COLUMNS: readonly Column[] = [
   { title: "AGE" },
   { title: "SERVICES" },
   { title: "RESOURCES" },
-  { title: "ANSWERS", least: 10 },
+  { title: "RESPONSES", least: 10 },
   { title: "CAUSE", least: 12 },
 ];
 
@@ -304,7 +303,7 @@ function waveRows({ waves }: Status["rollout"]): Cell[][] {
     phase === "stopped" ? cell(phase, "bad") : phase === "manual" ? cell(phase, "warn") : phase,
     [
       ...(holdLeftMs === undefined ? [] : [`${duration(holdLeftMs)} left`]),
-      ...(waitingFor.length === 0 ? [] : [`waits for ${some(waitingFor)}`]),
+      ...(waitingFor.length === 0 ? [] : [`waiting for ${some(waitingFor)}`]),
       ...(parked === undefined ? [] : [`parked: ${some(parked.resources, parked.count)}`]),
     ].join("; "),
   ]);

@@ -1,37 +1,35 @@
 /**
- * Shows something that changes: on a terminal in place, elsewhere again whenever it is another.
+ * Displays changing output. A terminal is redrawn in place, and other streams get a new copy after
+ * each change.
  *
  * @module
  */
 import { systemClock } from "../../base/clock.ts";
 import type { Screen } from "../output/terminal.ts";
 
-/** What there is to show at one moment. */
 export interface Frame {
-  /** Ends with a line end; no line is longer than the screen is wide. */
+  /** Must end with a newline and fit the width of the screen. */
   readonly text: string;
-  /** Equal as long as nothing changed that is worth saying. */
+  /** Changes only when the frame is worth printing again. */
   readonly essence: string;
 }
 
-/** How something is watched. */
 export interface WatchOptions {
-  /** Milliseconds from one look to the next. */
+  /** Interval between frames, in milliseconds. */
   readonly every: number;
-  /** Ends it. */
   readonly signal: AbortSignal;
-  /** Whether a terminal is drawn over; else each change is written below the last. */
+  /** Whether to redraw a terminal in place instead of appending each change. */
   readonly redraw: boolean;
   readonly frames: () => Promise<Frame>;
 }
 
-const ENTER = "\x1b[?1049h\x1b[?25l"; // the alternate screen, without a cursor
+const ENTER = "\x1b[?1049h\x1b[?25l"; // Switches to the alternate screen and hides the cursor.
 const LEAVE = "\x1b[?25h\x1b[?1049l";
 const HOME = "\x1b[H";
 const CLEAR_LINE = "\x1b[K";
 const CLEAR_BELOW = "\x1b[J";
 
-/** Shows frames until told to stop, or nobody reads any more. A terminal is left as it was found. */
+/** Shows frames until the signal aborts or the output is closed, then restores the terminal. */
 export async function watchScreen(screen: Screen, options: WatchOptions): Promise<void> {
   const { every, frames } = options;
   const signal = AbortSignal.any([options.signal, screen.gone]);
@@ -55,12 +53,12 @@ export async function watchScreen(screen: Screen, options: WatchOptions): Promis
   }
 }
 
-/** The text over what was there, cut where the screen ends. */
+/** Returns the output that overwrites the screen with `text`, truncated to `rows` lines. */
 function inPlaceText(text: string, rows: number | undefined): string {
   const lines = text.trimEnd().split("\n");
   const shown = rows !== undefined && lines.length > rows
     ? [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more lines`]
     : lines;
-  // Cleared before it is written: at the end of a full line it would take the last character.
+  // Clear each line before writing it. Clearing after a full line would erase its last character.
   return HOME + shown.map((line) => CLEAR_LINE + line).join("\n") + CLEAR_BELOW;
 }

@@ -1,6 +1,6 @@
 /**
- * Findings for programs: the shape of `pinnace validate --format json`. The schema is the source;
- * docs/api/validate.schema.json is made of it.
+ * Output of `pinnace validate --format json`. docs/api/validate.schema.json is generated from the
+ * schema in this file.
  *
  * @module
  */
@@ -9,22 +9,24 @@ import { findingSchema } from "../../admin/status_schema.ts";
 import type { Finding } from "../../model/finding.ts";
 import { ruleLink } from "./rule_docs.ts";
 
-/** The schema of a report. */
+/** Schema of `pinnace validate --format json`. */
 export const findingsReportSchema = z.object({
-  files: z.int().describe("files read"),
-  services: z.int().describe("services in effect"),
-  manifests: z.int().describe("objects of manifests in effect"),
+  files: z.int().describe("The number of files read."),
+  services: z.int().describe("The number of services in effect."),
+  manifests: z.int().describe("The number of manifest objects in effect."),
   errors: z.int(),
   warnings: z.int(),
   findings: z.array(findingSchema.extend({
-    docs: z.string().describe("paragraph on the rule, in the repository of Pinnace"),
-  })).describe("by file, line and column"),
+    docs: z.string().describe(
+      "A link to the rule's documentation, relative to the Pinnace repository.",
+    ),
+  })).describe("The findings, sorted by file, line and column."),
 });
 
-/** What there is to say of a configuration. */
+/** The result of validating a configuration. */
 export type FindingsReport = z.infer<typeof findingsReportSchema>;
 
-/** The report of these findings, in their order. */
+/** Builds the report, keeping the order of the findings. */
 export function findingsReport(
   findings: readonly Finding[],
   { files, services, manifests }: {

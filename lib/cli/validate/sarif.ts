@@ -1,5 +1,5 @@
 /**
- * Findings in SARIF 2.1.0, the form in which code hosts and editors take what checkers find.
+ * Formats findings as SARIF 2.1.0, for code scanning services and editors.
  *
  * @module
  */
@@ -12,7 +12,10 @@ import { VERSION } from "../../base/version.ts";
 const SCHEMA =
   "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json";
 
-/** A log of one run, with these results in their order. Files are relative to where the command runs, where they are within it. */
+/**
+ * Returns a SARIF log with one run, keeping the order of the findings. Relative file paths stay
+ * relative, and absolute paths become `file:` URLs.
+ */
 export function sarifLog(findings: readonly Finding[]): object {
   const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
   return {
@@ -59,7 +62,7 @@ function located({ position, subject }: Finding) {
   };
 }
 
-/** Characters that are none of a file's name in a URI are escaped. */
+/** Converts a file path to a percent-encoded URI reference. */
 function uriOf(file: string): string {
   return isAbsolute(file)
     ? pathToFileURL(file).href

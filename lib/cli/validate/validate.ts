@@ -1,6 +1,6 @@
 /**
- * `pinnace validate`: what is wrong with a configuration and with the files that it names, by file and
- * line.
+ * `pinnace validate`: checks a configuration and the files that it references, and reports findings
+ * by file and line.
  *
  * @module
  */
@@ -21,14 +21,12 @@ import { safeJson } from "../output/safe_json.ts";
 import { sarifLog } from "./sarif.ts";
 import { folderOf } from "../../daemon/config/store_place.ts";
 
-/** Options of {@link validate}. */
 export interface ValidateOptions {
   readonly config: string;
-  /** How findings are printed. */
   readonly format: "text" | "json" | "sarif";
 }
 
-/** Prints the findings; 1 if any is an error, else 0. */
+/** Prints the findings. Returns 1 if any is an error, otherwise 0. */
 export async function validate({ config, format }: ValidateOptions): Promise<number> {
   const read = readConfig(config);
   const { result, written } = read;
@@ -57,7 +55,7 @@ function shown(
   }
 }
 
-/** A line each rule that found something: where it is explained. */
+/** Lists the documentation link of each rule that has a finding. */
 function describeRules(findings: readonly Finding[]): string {
   const rules = [...new Set(findings.map(({ rule }) => rule))].sort();
   const width = Math.max(...rules.map(({ length }) => length));
@@ -67,9 +65,9 @@ function describeRules(findings: readonly Finding[]): string {
 function describeCounts(report: FindingsReport): string {
   const { files, services, manifests, errors, warnings } = report;
   const counts = `${count(errors, "error")}, ${count(warnings, "warning")}`;
-  const objects = manifests === 0 ? "" : ` and ${count(manifests, "object")} of manifests`;
+  const objects = manifests === 0 ? "" : ` and ${count(manifests, "manifest object")}`;
   const what = `${count(services, "service")}${objects} in ${count(files, "file")}`;
-  return `${what}: ${errors + warnings === 0 ? "fine" : counts}\n`;
+  return `${what}: ${errors + warnings === 0 ? "OK" : counts}\n`;
 }
 
 function count(n: number, what: string): string {
