@@ -20,7 +20,7 @@ export function addDiffOptions(command: Command): Command {
       "<old>",
       "Configuration, snapshot file, store, or running instance (http://host:port)",
     )
-    .argument("[new]", "The configuration, snapshot file, store or instance to compare with")
+    .argument("[new]", "Configuration, snapshot file, store or instance to compare with")
     .option(
       "--admin <host:port>",
       "Use this running instance as the old side; pass only the new side",

@@ -53,7 +53,7 @@ function typeLines(
   // EDS clusters share the names of their load assignments and have identical summaries, so
   // collapse them into one line.
   if (isAlike && resources.every(({ name }) => named.has(name))) {
-    const count = `${resources.length} with the names below: ${first!.says[0]}`;
+    const count = `${resources.length} of type ${first!.says[0]} (names listed below)`;
     return [`${say("+", "good")} ${visible(type)}  ${say(count, "dim")}`];
   }
   const width = Math.max(...resources.map(({ name }) => widthOf(name)));
