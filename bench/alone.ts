@@ -1,5 +1,5 @@
 /**
- * Runs of Pinnace for which no rival has an equal, and what the runtime alone takes of them.
+ * Workloads with no equivalent in other servers, and baselines that measure the runtime's share.
  *
  * @module
  */
@@ -14,7 +14,9 @@ import { ackedAt, recorded } from "./rivals.ts";
 
 const ONE = { services: 10_000, streams: 1, mode: "sotw" } as const;
 
-/** The slowest of health checks, one every 2 ms, while every service changes and is pushed. */
+/**
+ * Measures the slowest health check, polled every 2 ms, while every service changes and is pushed.
+ */
 export async function reloading(stage: Stage): Promise<Figures> {
   await using ours = await Ours.start(stage, ONE);
   await using client = startLoad(ours.address, ONE);
@@ -33,7 +35,7 @@ export async function reloading(stage: Stage): Promise<Figures> {
   return { held, file: (await pushed).at - renamedAt! };
 }
 
-/** From the start of a process to the ACK of what its store had. */
+/** Measures the time from process start to the ACK of the stored snapshot. */
 export async function starting(stage: Stage): Promise<Figures> {
   await using ours = await Ours.start(stage, ONE);
   await calm(ours.process);
@@ -41,7 +43,7 @@ export async function starting(stage: Stage): Promise<Figures> {
   return await untilAnswered(stage, ours.address, () => ours.launch());
 }
 
-/** The same of the floor, which reads one ready response. */
+/** Measures the startup time of the baseline server, which reads one pre-encoded response. */
 export async function floorStarting(stage: Stage): Promise<Figures> {
   const [address, response] = [`127.0.0.1:${freePort()}`, await recorded(stage, ONE)];
   return await untilAnswered(stage, address, () => denoRun([...stage.floor, address, response]));
@@ -57,7 +59,7 @@ async function untilAnswered(stage: Stage, address: string, launch: () => Proces
   return { start, ours: start - empty.start };
 }
 
-/** Memory some seconds after the start. */
+/** Measures memory use a few seconds after startup. */
 export async function idling(stage: Stage): Promise<Figures> {
   await using ours = await Ours.start(stage, { services: 1000 });
   const { memory: empty } = await emptyProgram(stage);
@@ -65,7 +67,7 @@ export async function idling(stage: Stage): Promise<Figures> {
   return { memory: usageOf(ours.process).memory, empty };
 }
 
-/** The same of the floor, with as many workers as we have, which load nothing. */
+/** Measures the idle memory of the baseline server, with as many empty workers as Pinnace runs. */
 export async function floorIdling(stage: Stage): Promise<Figures> {
   const response = await recorded(stage, { ...ONE, services: 1000 });
   await using floor = denoRun([...stage.floor, `127.0.0.1:${freePort()}`, response, "2"]);
@@ -74,12 +76,12 @@ export async function floorIdling(stage: Stage): Promise<Figures> {
   return { memory: usageOf(floor).memory };
 }
 
-/** Memory with clients that ask and never read, while services change. */
+/** Measures memory use while services change and clients subscribe but never read. */
 export async function stalling(stage: Stage): Promise<Figures> {
   await using ours = await Ours.start(stage, ONE);
   await using clients = startLoad(ours.address, { ...ONE, streams: 100 }, "-stall");
   await heard(clients, "asked");
-  // Long enough for the sender to have begun a write to each.
+  // Run long enough for a write to start on every stream.
   for (let change = 0; change < 6; change++) {
     await Promise.all([ours.change().publishedAt(), pause(1000)]);
   }
@@ -87,7 +89,7 @@ export async function stalling(stage: Stage): Promise<Figures> {
   return { memory, peak };
 }
 
-/** What a receiver between an edge and an istiod adds. */
+/** Measures the latency that a receiver adds between an edge and istiod. */
 export async function receiving(stage: Stage): Promise<Figures> {
   const receive = `127.0.0.1:${freePort()}`;
   await using receiver = await Ours.start(stage, { services: 0, settings: { receive } });
@@ -100,7 +102,7 @@ export async function receiving(stage: Stage): Promise<Figures> {
   await using edge = await edgeOf(0);
   await using _other = await edgeOf(5000);
   const hasAll = () => receiver.process.text.some((line) => line.includes("resources=10000"));
-  await receiver.process.expect("it has both", hasAll, PATIENTLY);
+  await receiver.process.expect("the receiver has the resources of both edges", hasAll, PATIENTLY);
   await using istiod = await Istiod.start(receiver.address);
   const [relay, own]: [number[], number[]] = [[], []];
   for (let change = 0; change < 5; change++) {

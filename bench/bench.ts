@@ -1,5 +1,6 @@
 /**
- * `deno task bench`: Pinnace and its rivals in turn, under the same load. docs/performance.md says how.
+ * `deno task bench`: runs Pinnace and the alternatives in turn under the same load. See
+ * docs/performance.md for the method.
  *
  * @module
  */
@@ -29,7 +30,9 @@ interface Flags {
 
 const say = (line: string) => void Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
 
-/** Runs the contenders in turn, A B A B: what the machine does meanwhile falls on all alike. */
+/**
+ * Interleaves the runs of the contenders (A B A B) so that background noise affects them equally.
+ */
 async function measure(name: string, work: Work, stage: Stage, runs: number): Promise<Result> {
   const all = Object.entries(work.contenders).map(([who, run]) => ({
     who,
@@ -47,19 +50,19 @@ async function measure(name: string, work: Work, stage: Stage, runs: number): Pr
   return { machine: MACHINE, measured, verdicts: work.targets.map((one) => judge(one, measured)) };
 }
 
-/** Whether no ratio is worse by half than the committed one, at a second try either. */
+/** Returns false if a ratio is over 1.5 times the committed one, even after retries. */
 async function gate(names: readonly string[], stage: Stage): Promise<boolean> {
   const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
   const counts = { passed: 0, failed: 0 };
   for (const name of names) {
-    // `file` holds the fixed `push.quiet`, so its ratio is the worse the faster the machine is.
+    // `file` includes the fixed `push.quiet` delay, so its ratio is worse on faster machines.
     const verdicts = committedRatios(name, committed[name]).filter(({ figure }) =>
       figure !== "file"
     );
     const run = async () => (await measure(name, WORKS[name]!, stage, 1)).verdicts;
     const tries = [await run()];
     if (compare(verdicts, tries).some(({ ok }) => !ok)) {
-      say(`${name}: a ratio is worse by half; once more, the best of three runs`);
+      say(`${name}: a ratio regressed by more than 50%; retrying with the best of three runs`);
       tries.push(await run(), await run(), await run());
     }
     for (const { figure, ratio, committed, ok } of compare(verdicts, tries)) {
@@ -73,7 +76,7 @@ async function gate(names: readonly string[], stage: Stage): Promise<boolean> {
   return counts.failed === 0;
 }
 
-/** Puts a result in the place of the committed one, as JSON and in the page. */
+/** Replaces a workload's result in results.json and docs/performance.md. */
 async function record(name: string, result: Result): Promise<void> {
   const had: Results = { ...JSON.parse(await Deno.readTextFile(RESULTS)), [name]: result };
   const all = Object.fromEntries(
@@ -109,7 +112,7 @@ async function main(names: readonly string[], flags: Flags): Promise<void> {
     ? []
     : ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`];
   const stage = { folder, program: [V8_FLAGS, ...profiling, bundled], floor: [V8_FLAGS, floor] };
-  // At its first start Deno reads the modules through, which `deno compile` does for a binary.
+  // Warm Deno's cache: the first start analyses the modules, which `deno compile` does in advance.
   await (await Ours.start(stage, { services: 1 }))[Symbol.asyncDispose]();
   if (!flags.quick) await survey(names.length > 0 ? names : Object.keys(WORKS), stage, flags);
   else if (!await gate(names.length > 0 ? names : QUICK, stage)) Deno.exitCode = 1;
@@ -122,7 +125,7 @@ async function bundleInto(folder: string, main?: string): Promise<string> {
 }
 
 function count(text: string): number {
-  if (!/^[1-9]\d?$/.test(text)) throw new InvalidArgumentError("It is a number from 1 to 99.");
+  if (!/^[1-9]\d?$/.test(text)) throw new InvalidArgumentError("Expected an integer from 1 to 99.");
   return Number(text);
 }
 
@@ -130,14 +133,14 @@ await new Command("deno task bench")
   .description("Without options, writes bench/results.json and the tables of docs/performance.md.")
   .addArgument(new Argument("[work...]", "default: all").choices(Object.keys(WORKS)))
   .addOption(
-    new Option("--quick", "hold a few ratios against the committed ones").conflicts([
+    new Option("--quick", "check a few ratios against the committed results").conflicts([
       "runs",
       "alone",
     ]),
   )
   .option("--runs <count>", "runs of each contender (default: 5)", count)
-  .option("--alone", "without rivals")
-  .option("--profile <dir>", "write V8 CPU profiles of Pinnace there")
-  .option("--bundle <file>", "measure the bundle with this entry: that of another commit, say")
+  .option("--alone", "run only Pinnace")
+  .option("--profile <dir>", "write V8 CPU profiles of Pinnace to this directory")
+  .option("--bundle <file>", "measure the bundle with this entry point, e.g. from another commit")
   .action(main)
   .parseAsync(Deno.args, { from: "user" });

@@ -1,6 +1,8 @@
 /**
- * The floor of our runtime: writes one ready response to every client, at first and at each change, as a
- * message of grpc-js, and does nothing else. Usage: deno_floor.ts ADDRESS RESPONSE [IDLE_WORKERS]
+ * Baseline server for Deno and grpc-js. It only sends one pre-encoded response to every client, on
+ * subscription and on each change.
+ *
+ * Usage: deno_floor.ts ADDRESS RESPONSE [IDLE_WORKERS]
  *
  * @module
  */

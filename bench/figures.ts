@@ -1,10 +1,10 @@
 /**
- * What is measured, and the arithmetic on it.
+ * The benchmark's measurements and the statistics computed from them.
  *
  * @module
  */
 
-/** Every figure, as tables name it, with its unit. */
+/** The table title and unit of each figure. */
 export const FIGURES = {
   publish: ["publish → last ACK", "ms"],
   file: ["file → last ACK", "ms"],
@@ -23,13 +23,12 @@ export const FIGURES = {
   istiod: ["receiver publishes → istiod's ACK", "ms"],
 } as const;
 
-/** The name of a figure. */
 export type Figure = keyof typeof FIGURES;
 
-/** What one run gave. */
+/** The figures from one run. */
 export type Figures = { readonly [F in Figure]?: number };
 
-/** One figure over several runs. */
+/** Summary statistics for one figure over several runs. */
 export interface Spread {
   readonly median: number;
   readonly min: number;
@@ -37,21 +36,20 @@ export interface Spread {
   readonly runs: number;
 }
 
-/** What one work gave, by contender. */
+/** The results of one workload, by contender. */
 export type Measured = Readonly<Record<string, { readonly [F in Figure]?: Spread }>>;
 
-/** The middle one, or the mean of the two in the middle. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
 }
 
-/** Three digits: no measurement here has more. */
+/** Rounds to three significant digits. No measurement is more precise than that. */
 export function rounded(value: number): number {
   return Number(value.toPrecision(3));
 }
 
-/** Each figure over these runs. */
+/** Summarizes each figure over the runs. */
 export function spreadsOf(runs: readonly Figures[]): Measured[string] {
   return Object.fromEntries((Object.keys(runs[0]!) as Figure[]).map((figure) => {
     const values = runs.map((run) => run[figure]!);
@@ -62,7 +60,7 @@ export function spreadsOf(runs: readonly Figures[]): Measured[string] {
   }));
 }
 
-/** The `k` for which `y = c · x^k` fits best: 1 is linear, 0 is constant. */
+/** Returns the `k` that best fits `y = c · x^k`: 1 is linear and 0 is constant. */
 export function exponent(points: readonly (readonly [x: number, y: number])[]): number {
   const mean = (of: (x: number, y: number) => number) =>
     points.reduce((sum, [x, y]) => sum + of(Math.log(x), Math.log(y)), 0) / points.length;

@@ -1,22 +1,25 @@
 /**
- * The load generator, and what it is told to ask for.
+ * Starts the xdsload load generator.
  *
  * @module
  */
 import type { Process } from "../tests/interop/lib/process.ts";
 import { start } from "./programs.ts";
 
-/** Clients, and what there is for them. */
+/** The clients and the number of services that they request. */
 export interface Load {
   readonly services: number;
-  /** Each on a connection of its own. */
+  /** Each stream has its own connection. */
   readonly streams: number;
   readonly mode: "sotw" | "delta" | "mcp" | "mcp-incremental" | "tcp";
-  /** Clients of this user agent ask for the endpoints of every service, by name. Absent: for ServiceEntries. */
+  /**
+   * If set, clients use this user agent and request the endpoints of every service by name.
+   * Otherwise they request ServiceEntries.
+   */
   readonly agent?: "envoy" | "gRPC Go";
 }
 
-/** Starts the clients; `more`: further arguments of xdsload. */
+/** Starts the clients. `more` holds extra arguments for xdsload. */
 export function startLoad(address: string, load: Load, ...more: string[]): Process {
   const { services, streams, mode, agent } = load;
   const entries = mode.startsWith("mcp")

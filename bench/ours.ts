@@ -1,6 +1,6 @@
 /**
- * Pinnace as it is measured: the bundle that the binary is made of, with default settings, reading
- * generated files and saving to a real disk.
+ * Runs Pinnace for the benchmark: the bundle that the binary is built from, with default settings,
+ * generated files and a store on disk.
  *
  * @module
  */
@@ -11,30 +11,30 @@ import { Process } from "../tests/interop/lib/process.ts";
 import { PATIENTLY } from "./programs.ts";
 import type { Change, Server } from "./pushing.ts";
 
-/** What all of one benchmark share. */
+/** State shared by all runs of a benchmark. */
 export interface Stage {
-  /** A folder that is removed at the end. */
+  /** A temporary folder that is removed at the end. */
   readonly folder: string;
-  /** Arguments of `deno run`: options, if any, then the bundle. */
+  /** The `deno run` arguments for Pinnace: any options, followed by the bundle. */
   readonly program: readonly string[];
-  /** The same for `deno_floor.ts`. */
+  /** The `deno run` arguments for `deno_floor.ts`. */
   readonly floor: readonly string[];
 }
 
-/** What is configured. */
+/** Describes the configuration to generate. */
 export interface Site {
   readonly services: number;
-  /** Number of the first service. Default: 0. */
+  /** Index of the first service. Default: 0. */
   readonly first?: number;
-  /** Files that they are spread over. Default: 1. */
+  /** Number of files to spread the services over. Default: 1. */
   readonly files?: number;
   readonly settings?: Readonly<Record<string, unknown>>;
 }
 
-/** A Pinnace with files and a store of its own. */
+/** A Pinnace instance with its own files and store. */
 export class Ours implements Server {
   readonly address: string;
-  /** URL of its admin listener. */
+  /** URL of the admin listener. */
   readonly admin: string;
   readonly #stage: Stage;
   readonly #site: Site;
@@ -42,7 +42,7 @@ export class Ours implements Server {
   #process: Process | undefined;
   #revision = 0;
 
-  /** Writes the files; nothing runs yet. */
+  /** Writes the configuration files without starting the process. */
   constructor(stage: Stage, site: Site) {
     const [address, admin] = freePorts(2).map((port) => `127.0.0.1:${port}`);
     this.address = address!;
@@ -56,13 +56,13 @@ export class Ours implements Server {
     for (let file = 0; file < (site.files ?? 1); file++) this.#write(file, true);
   }
 
-  /** One that runs and serves. */
+  /** Starts an instance and waits until it is serving. */
   static async start(stage: Stage, site: Site): Promise<Ours> {
     await using starting = new AsyncDisposableStack();
     const ours = starting.use(new Ours(stage, site));
     const process = ours.launch();
     const isUp = () => process.text.some((line) => line.includes("snapshots are kept"));
-    await process.expect("it serves", isUp, PATIENTLY);
+    await process.expect("Pinnace is serving", isUp, PATIENTLY);
     starting.move();
     return ours;
   }
@@ -77,16 +77,16 @@ export class Ours implements Server {
     return this.#process = denoRun([...this.#stage.program, ...config]);
   }
 
-  /** Gives one endpoint another address, or one of every service in the first file. */
+  /** Changes one endpoint address or, with `every`, one in each service of the first file. */
   change(every = false): Change {
     this.#revision++;
     const renamedAt = this.#write(0, every);
     return { renamedAt, publishedAt: async () => Date.parse((await this.published(renamedAt)).at) };
   }
 
-  /** Waits for a publication after this moment, of which `also` holds. */
+  /** Waits for a publication at or after the time `after` that satisfies `also`. */
   published(after: number, also = (_: ChangeEvent) => true): Promise<ChangeEvent> {
-    return this.process.expect("it publishes", async () => {
+    return this.process.expect("Pinnace publishes", async () => {
       const answer = await fetch(`${this.admin}/api/v1/events?limit=1`);
       const [event]: ChangeEvent[] = (await answer.json()).events;
       return Date.parse(event!.at) >= after && also(event!) && event;
@@ -98,7 +98,7 @@ export class Ours implements Server {
     await Deno.remove(this.#folder, { recursive: true });
   }
 
-  /** Gives the moment of the rename. */
+  /** Replaces a service file atomically and returns the time of the rename. */
   #write(file: number, every: boolean): number {
     const { services, files = 1, first = 0 } = this.#site;
     const length = services / files;
@@ -114,13 +114,13 @@ export class Ours implements Server {
   }
 }
 
-/** Runs a module as the binary would. */
+/** Runs a module with the same permissions as the binary. */
 export function denoRun(args: readonly string[]): Process {
   const all = ["run", "--no-config", "--no-prompt", ...PERMISSIONS, ...args];
   return Process.start({ name: "pinnace", command: Deno.execPath(), args: all });
 }
 
-/** About 300 bytes, here and on the wire. */
+/** Returns the YAML of a service, which is about 300 bytes both as YAML and on the wire. */
 function serviceText(number: number, revision: number): string {
   const name = `svc-${String(number).padStart(5, "0")}`;
   const net = `${number >> 16}.${(number >> 8) & 255}.${number & 255}`;

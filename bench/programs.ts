@@ -1,5 +1,5 @@
 /**
- * The programs of the benchmark: what is built, and how a running one is heard and measured.
+ * Builds, starts and measures the benchmark's programs.
  *
  * @module
  */
@@ -9,12 +9,15 @@ import { MAVEN } from "../tests/interop/lib/installs.ts";
 import { PEERS } from "../tests/interop/lib/peers.ts";
 import { Process } from "../tests/interop/lib/process.ts";
 
-/** How everything is waited for: long, and seldom enough to take nothing from those measured. */
+/** A long deadline and a polling interval that is slow enough not to affect the measurements. */
 export const PATIENTLY = { deadline: 300_000, every: 20 } as const;
 
-/** Builds what is not built yet; `all`: istiod and java-control-plane too. Throws where one cannot be. */
+/**
+ * Builds the missing programs, including istiod and java-control-plane if `all` is set. Throws if a
+ * build fails.
+ */
 export async function buildPrograms(all: boolean, say: (line: string) => void): Promise<void> {
-  const what = "a program of the benchmark";
+  const what = "a benchmark program";
   const built = [
     ...["xdsload", "floor", "go-control-plane"].map((name) => (
       { binary: `bench-${name}`, module: "../../bench/go", package: `./cmd/${name}`, what }
@@ -29,12 +32,14 @@ export async function buildPrograms(all: boolean, say: (line: string) => void): 
   }
 }
 
-/** Starts one of them. */
+/** Starts a benchmark program by name. */
 export function start(name: string, args: readonly string[]): Process {
   return Process.start({ name, command: binary(`bench-${name}`), args });
 }
 
-/** A signal disposes nothing: from now on it ends what was started, and removes this folder. */
+/**
+ * Kills child processes and removes `folder` on SIGINT or SIGTERM, because signals skip disposal.
+ */
 export function tidyAtSignals(folder: string): void {
   for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
     Deno.addSignalListener(signal, () => {
@@ -45,16 +50,22 @@ export function tidyAtSignals(folder: string): void {
   }
 }
 
-/** What a program reports. `at`: milliseconds since the epoch; the others are a round's, over all streams. */
+/**
+ * An event from a program. `at` is in milliseconds since the epoch. The other fields are totals for
+ * one round across all streams.
+ */
 export type Reported = { readonly at: number; readonly resources: number; readonly bytes: number };
 
-/** Waits for the `index`-th event of this name, counted from 0. */
+/** Waits for the event with this name and zero-based index. */
 export function heard(process: Process, event: string, index = 0): Promise<Reported> {
   const find = () => process.objects.filter((one) => one.event === event)[index] as Reported;
   return process.expect(`${event} ${index}`, find, PATIENTLY);
 }
 
-/** CPU time of a process so far, in milliseconds, and its memory now and at its peak, in MB. Linux only. */
+/**
+ * Returns the CPU time of a process in milliseconds, and its current and peak memory in MB. Linux
+ * only.
+ */
 export function usageOf({ pid }: Process): { cpu: number; memory: number; peak: number } {
   const stat = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ");
   const status = Deno.readTextFileSync(`/proc/${pid}/status`);
@@ -66,12 +77,11 @@ export function usageOf({ pid }: Process): { cpu: number; memory: number; peak: 
   };
 }
 
-/** Resolves after so many milliseconds. */
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** Waits, half a minute at most, until a process has done what the last round left it to do. */
+/** Waits up to 30 s for a process to become idle. */
 export async function calm(process: Process): Promise<void> {
   for (let look = 0; look < 500; look++) {
     const { cpu } = usageOf(process);

@@ -1,5 +1,5 @@
 /**
- * One run of any server under load: the first snapshot to all, then one change after another.
+ * Measures one run of a server under load: the initial snapshot, followed by a series of changes.
  *
  * @module
  */
@@ -8,11 +8,11 @@ import { type Figures, median } from "./figures.ts";
 import { type Load, startLoad } from "./load.ts";
 import { calm, heard, usageOf } from "./programs.ts";
 
-/** A change that was begun. Times in milliseconds since the epoch. */
+/** A change in progress. Times are in milliseconds since the epoch. */
 export interface Change {
-  /** Of Pinnace: when its file was renamed. */
+  /** When the configuration file was renamed. Set only for Pinnace. */
   readonly renamedAt?: number;
-  /** Asked once every client has the change, so that asking takes nothing from the push. */
+  /** Call this only after every client has the change, so that the query does not slow the push. */
   readonly publishedAt: () => Promise<number>;
 }
 
@@ -24,15 +24,14 @@ export interface Server extends AsyncDisposable {
   change(): Change | Promise<Change>;
 }
 
-/** How a run goes. */
 export interface Pushing extends Load {
-  /** Its figures are medians of so many. */
+  /** Number of changes. The reported figures are medians over them. */
   readonly changes: number;
-  /** Whether other clients come at the end, to a process that has served before. */
+  /** Whether to connect new clients at the end, to measure a warm server. */
   readonly again?: boolean;
 }
 
-/** Measures a server that has just started. Throws where clients do not get what they should. */
+/** Measures a newly started server. Throws if clients do not receive the expected resources. */
 export async function measurePushes(server: Server, work: Pushing): Promise<Figures> {
   await calm(server.process);
   const unasked = usageOf(server.process).peak;
@@ -53,7 +52,7 @@ async function withClients(
   const { at, resources } = await heard(clients, "round");
   if (load.mode !== "tcp" && resources !== load.services * load.streams) {
     throw new Error(
-      `${load.streams} clients got ${resources} resources, not ${load.services} each`,
+      `${load.streams} clients received ${resources} resources; expected ${load.services} each`,
     );
   }
   await calm(server.process);
@@ -70,7 +69,7 @@ async function measureChanges(server: Server, clients: Process, work: Pushing): 
     const { at, bytes, resources } = await heard(clients, "round", round);
     const published = await publishedAt();
     if (at < published || (work.mode !== "tcp" && resources < least)) {
-      throw new Error(`round ${round} of ${server.process.name} was not the change`);
+      throw new Error(`round ${round} of ${server.process.name} did not deliver the change`);
     }
     publish.push(at - published);
     sent.push(bytes / 1e6);

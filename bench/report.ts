@@ -1,5 +1,5 @@
 /**
- * Results as the tables of docs/performance.md.
+ * Renders results as the tables in docs/performance.md.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { exponent, type Figure, FIGURES, rounded, type Spread } from "./figures.
 import type { Result, Verdict } from "./verdicts.ts";
 import { GROWTH, US, WORKS } from "./works.ts";
 
-/** By the name of the work. */
+/** Results by workload name. */
 export type Results = Readonly<Record<string, Result>>;
 
-/** The page with what stands between each `<!-- bench:NAME -->` and `<!-- /bench -->` made anew. */
+/** Regenerates the content between each `<!-- bench:NAME -->` and `<!-- /bench -->` in `page`. */
 export function withTables(page: string, results: Results): string {
   const parts = { targets: targetTable, growth: growthTables, figures: figureTables };
   return page.replace(
@@ -19,7 +19,7 @@ export function withTables(page: string, results: Results): string {
   );
 }
 
-/** Every target, and whether it is met. */
+/** Renders each target and whether it is met. */
 export function targetTable(results: Results): string {
   const rows = Object.entries(results).flatMap(([name, { verdicts }]) =>
     verdicts.map((
@@ -32,7 +32,7 @@ export function targetTable(results: Results): string {
   return `Measured on ${[...machines].join("; ")}.\n\n${table(head, rows)}`;
 }
 
-/** How figures grow, of the series that were measured whole. */
+/** Renders the scaling tables for the series that have a result for every size. */
 export function growthTables(results: Results): string {
   return Object.entries(GROWTH).flatMap(([of, sizes]) => {
     if (sizes.some((size) => results[`${of}-${size}`] === undefined)) return [];

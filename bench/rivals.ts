@@ -1,5 +1,6 @@
 /**
- * The rivals. Each serves the very resources that Pinnace does: a response of ours is recorded for them.
+ * The servers that Pinnace is compared with. They serve the same resources, taken from a recorded
+ * Pinnace response.
  *
  * @module
  */
@@ -12,10 +13,9 @@ import { denoRun, Ours, type Stage } from "./ours.ts";
 import { heard, PATIENTLY, start } from "./programs.ts";
 import type { Server } from "./pushing.ts";
 
-/** Starts a server for this load. */
 export type Starter = (stage: Stage, load: Load) => Promise<Server>;
 
-/** Everybody but Pinnace, by name. */
+/** Every contender except Pinnace, by name. */
 export const RIVALS = {
   "go-control-plane snapshot": program("go-control-plane", "snapshot"),
   "go-control-plane linear": program("go-control-plane", "linear"),
@@ -27,7 +27,6 @@ export const RIVALS = {
   "floor with grpc-js": serving((args, { floor }) => denoRun([...floor, ...args])),
 } as const satisfies Record<string, Starter>;
 
-/** The name of a rival. */
 export type Rival = keyof typeof RIVALS;
 
 function program(name: string, ...more: string[]): Starter {
@@ -54,7 +53,7 @@ function serving(launch: (args: readonly string[], stage: Stage) => Process): St
   };
 }
 
-/** Path of a file with the full response that Pinnace gives to such clients. */
+/** Records Pinnace's full response for `load`, unless it is cached, and returns the file's path. */
 export async function recorded(stage: Stage, load: Load): Promise<string> {
   const mode = load.mode.startsWith("mcp") ? "mcp" : "sotw";
   const path = `${stage.folder}/${mode}-${load.services}-${load.agent ?? "istio"}.response`;
@@ -65,7 +64,10 @@ export async function recorded(stage: Stage, load: Load): Promise<string> {
   return path;
 }
 
-/** It gets the entries from a Pinnace, and has published when it ACKs them; it neither debounces nor throttles. */
+/**
+ * Starts istiod with Pinnace as its config source and with debouncing and throttling minimized. A
+ * change counts as published when istiod ACKs it.
+ */
 async function istiod(stage: Stage, load: Load): Promise<Server> {
   await using starting = new AsyncDisposableStack();
   const feed = starting.use(await Ours.start(stage, load));
@@ -88,7 +90,10 @@ async function istiod(stage: Stage, load: Load): Promise<Server> {
   };
 }
 
-/** When the one peer of a Pinnace ACKed what was published after a moment. Milliseconds since the epoch. */
+/**
+ * Returns when the instance's only peer ACKed the snapshot published after the time `after`, in
+ * milliseconds since the epoch.
+ */
 export async function ackedAt(ours: Ours, after: number): Promise<number> {
   const { changedAt, answers } = await ours.published(after, ({ answers }) => answers.acks > 0);
   return Date.parse(changedAt) + answers.slowestMs!;

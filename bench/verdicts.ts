@@ -1,35 +1,35 @@
 /**
- * Figures against targets, and against the ratios that are committed.
+ * Checks measurements against their targets and against the committed ratios.
  *
  * @module
  */
 import { type Figure, type Measured, rounded } from "./figures.ts";
 import { type Target, US } from "./works.ts";
 
-/** A ratio that is this many times the committed one fails the gate. */
+/** The regression check fails if a ratio exceeds the committed one by this factor. */
 export const WORSE = 1.5;
 
-/** What became of a target. */
+/** A target and its result. */
 export interface Verdict extends Target {
-  /** Our median. */
+  /** Pinnace's median. */
   readonly ours: number;
-  /** The best of the rivals named, its median, and ours divided by that. */
+  /** The best of the named alternatives, its median, and Pinnace's median divided by it. */
   readonly best?: { readonly rival: string; readonly theirs: number; readonly ratio: number };
   readonly met: boolean;
 }
 
-/** What one work gave, in one benchmark on one machine. */
+/** The result of one workload on one machine. */
 export interface Result {
   readonly machine: string;
   readonly measured: Measured;
   readonly verdicts: readonly Verdict[];
 }
 
-/** Holds a target against what was measured. */
+/** Checks the measurements against a target. */
 export function judge(target: Target, measured: Measured): Verdict {
   const medianOf = (who: string, figure: Figure) => measured[who]![figure]!.median;
   const ours = medianOf(US, target.figure);
-  // No rival reads a file: its clock starts when it publishes, whichever ours is.
+  // The alternatives read no files, so their time always starts at publication.
   const figure = target.figure === "file" ? "publish" : target.figure;
   const [best] = (target.of ?? []).map((rival) => ({ rival, theirs: medianOf(rival, figure) }))
     .sort((a, b) => a.theirs - b.theirs);
@@ -38,16 +38,20 @@ export function judge(target: Target, measured: Measured): Verdict {
   return { ...target, ours, best: { ...best, ratio: rounded(ratio) }, met: ratio <= target.most };
 }
 
-/** The verdicts of a work that are ratios. Throws where there is none: its gate could not fail. */
+/**
+ * Returns the verdicts of a workload that have a ratio. Throws if there are none, because the
+ * regression check could then never fail.
+ */
 export function committedRatios(work: string, result: Result | undefined): Verdict[] {
   const ratios = result?.verdicts.filter(({ best }) => best !== undefined) ?? [];
   if (ratios.length > 0) return ratios;
   throw new Error(
-    `bench/results.json has no ratio of ${work}; --quick takes recorded works that have a rival`,
+    `bench/results.json has no ratio for ${work}; ` +
+      "--quick needs a recorded workload that is compared with another server",
   );
 }
 
-/** A ratio of now beside the committed one. */
+/** A measured ratio and the committed one. */
 export interface Comparison {
   readonly figure: Figure;
   readonly ratio: number;
@@ -55,7 +59,10 @@ export interface Comparison {
   readonly ok: boolean;
 }
 
-/** Each committed ratio of these figures against the best of the tries; one that no try has fails. */
+/**
+ * Compares each committed ratio with the best of the attempts. A ratio that no attempt measured
+ * fails.
+ */
 export function compare(
   committed: readonly Verdict[],
   tries: readonly (readonly Verdict[])[],

@@ -1,5 +1,5 @@
 /**
- * Every work of the benchmark: who runs it, and what Pinnace is to reach.
+ * The benchmark's workloads, with their contenders and targets.
  *
  * @module
  */
@@ -17,10 +17,13 @@ import { Ours, type Site, type Stage } from "./ours.ts";
 import { measurePushes, type Pushing } from "./pushing.ts";
 import { type Rival, RIVALS, type Starter } from "./rivals.ts";
 
-/** Our name among the contenders. */
+/** Pinnace's name among the contenders. */
 export const US = "Pinnace";
 
-/** A figure of ours is to be at most so much, or, with `of`, at most that share of the best of those. */
+/**
+ * An upper bound on one of Pinnace's figures. `most` is absolute or, if `of` is set, a ratio to the
+ * best of those alternatives.
+ */
 export interface Target {
   readonly figure: Figure;
   readonly most: number;
@@ -29,16 +32,18 @@ export interface Target {
 
 type Run = (stage: Stage) => Promise<Figures>;
 
-/** One work. */
 export interface Work {
   readonly title: string;
-  /** One run of each, in a process of its own. */
+  /** Functions that each run one contender once, in a new process. */
   readonly contenders: Readonly<Record<string, Run>>;
   readonly targets: readonly Target[];
 }
 
 const LINEAR: readonly Rival[] = ["go-control-plane linear"];
-/** Of a type that it does not know the linear cache sends only what changed: an istiod would delete the rest. */
+/**
+ * For an unknown type the linear cache sends only the changed resources, so istiod would delete the
+ * rest.
+ */
 const SNAPSHOT: readonly Rival[] = ["go-control-plane snapshot"];
 const SOURCE: readonly Rival[] = ["Istio's MCP source"];
 const DENO: Rival = "floor with grpc-js";
@@ -47,13 +52,13 @@ const SOTW = { services: 10_000, streams: 100, mode: "sotw", changes: 3 } as con
 const DELTA = { ...SOTW, mode: "delta", changes: 5 } as const;
 const MCP = { services: 1000, streams: 200, mode: "mcp", changes: 9 } as const;
 
-/** The sizes over which growth is fitted; each is a work, `services-1000` and so on. */
+/** The sizes used to fit scaling exponents. Each is a workload, such as `services-1000`. */
 export const GROWTH = {
   services: [1000, 10_000, 100_000],
   streams: [10, 100, 1000, 5000],
 } as const;
 
-/** By name. */
+/** The workloads by name. */
 export const WORKS: Readonly<Record<string, Work>> = {
   "sotw": pushes("10,000 entries, 100 SotW streams", { ...SOTW, again: true }, [
     ...atMost(
@@ -129,7 +134,7 @@ export const WORKS: Readonly<Record<string, Work>> = {
   ]),
 };
 
-/** The works of `--quick`: those of a few milliseconds on either side vary by more than half. */
+/** The workloads for `--quick`. Those that take only a few milliseconds vary by more than 50%. */
 export const QUICK = ["sotw", "delta"];
 
 function atMost(bounds: Figures, of?: readonly Rival[]): Target[] {

@@ -1,33 +1,36 @@
 /**
- * The audit of dependencies: each is locked by hash and has a licence that we may pass on, and, where
- * the registry's list of known vulnerabilities can be asked, none is on it. Usage: deno task audit
- * [--strict]; with --strict a list that cannot be asked is a failure too.
+ * Audits the dependencies. Each must be locked by hash, have a licence that permits redistribution,
+ * and have no known vulnerability in the registry's advisory database.
+ *
+ * Usage: deno task audit [--strict]
+ *
+ * With --strict, the audit also fails if the database is unreachable.
  *
  * @module
  */
 import { type LockedPackage, lockedPackages, programRoots } from "./locked_packages.ts";
 
-/** Licences that ask for no more than to be named; by SPDX's identifiers. */
+/** SPDX identifiers of the licences that require at most attribution. */
 const FINE = new Set([
   ...["0BSD", "Apache-2.0", "BlueOak-1.0.0", "BSD-2-Clause", "BSD-3-Clause", "CC0-1.0", "ISC"],
   ...["MIT", "MIT-0", "PSF-2.0", "Python-2.0", "Unlicense", "Zlib"],
 ]);
 
-/** What the list of known vulnerabilities has to say. */
+/** The result of querying the advisory database. */
 export type Advice =
-  /** None is known. */
+  /** No vulnerabilities are known. */
   | { readonly kind: "none" }
-  /** Some are; `text` names them. */
+  /** Vulnerabilities were found; `text` lists them. */
   | { readonly kind: "some"; readonly text: string }
-  /** The list cannot be asked. */
+  /** The database could not be queried. */
   | { readonly kind: "unasked"; readonly why: string };
 
-/** What is wrong with how packages are locked and licensed, a line each. */
+/** Returns one message for each hash or licence problem. */
 export function faultsOf(packages: readonly LockedPackage[]): string[] {
   return packages.flatMap(({ key, integrity, manifest }) => {
     const faults: string[] = [];
     if (!/^sha512-[A-Za-z0-9+/]{86}==$/.test(integrity)) {
-      faults.push(`${key}: deno.lock has no SHA-512 of it`);
+      faults.push(`${key}: no SHA-512 hash in deno.lock`);
     }
     if (manifest === undefined) {
       faults.push(
@@ -35,27 +38,30 @@ export function faultsOf(packages: readonly LockedPackage[]): string[] {
       );
     } else if (!isFine(manifest.license)) {
       faults.push(
-        `${key}: the licence ${JSON.stringify(manifest.license)} is not among those known`,
+        `${key}: licence ${JSON.stringify(manifest.license)} is not on the allowlist`,
       );
     }
     return faults;
   });
 }
 
-/** Whether a licence, or one of those to choose from, is fine; of several that all count, each has to be. */
+/** Evaluates an SPDX expression: one side of an OR and both sides of an AND must be allowed. */
 function isFine(license: unknown): boolean {
   if (typeof license !== "string") return false;
   const choices = license.replaceAll(/[()]/g, "").split(/ OR /);
   return choices.some((choice) => choice.split(/ AND /).every((one) => FINE.has(one.trim())));
 }
 
-/** What `deno audit` came to: its exit code is the same for a vulnerability and for a list that it could not ask. */
+/**
+ * Parses the output of `deno audit`, which uses the same exit code for a vulnerability and for an
+ * unreachable database.
+ */
 export function adviceOf(code: number, stdout: string, stderr: string): Advice {
   if (/\bFound \d+ vulnerabilit/.test(stdout)) return { kind: "some", text: stdout.trim() };
   if (code === 0 && /No known vulnerabilities/.test(stdout)) return { kind: "none" };
   const why = stderr.split("\n").map((line) => line.replace(/^\s*error: /, "").trim())
     .find((line) => line !== "");
-  return { kind: "unasked", why: why ?? `deno audit ended with exit code ${code}` };
+  return { kind: "unasked", why: why ?? `deno audit exited with code ${code}` };
 }
 
 async function askList(): Promise<Advice> {
@@ -76,12 +82,12 @@ async function main(strict: boolean): Promise<number> {
   const faults = faultsOf(packages);
   for (const fault of faults) say(fault);
   if (faults.length === 0) {
-    say(`${packages.length} packages: each locked by SHA-512, licences fine`);
+    say(`${packages.length} packages: all locked by SHA-512, all licences allowed`);
   }
   const advice = await askList();
   if (advice.kind === "none") say("no known vulnerabilities");
   else if (advice.kind === "some") say(advice.text);
-  else say(`NOT ASKED whether vulnerabilities are known: ${advice.why}`);
+  else say(`vulnerability check SKIPPED: ${advice.why}`);
   const bad = advice.kind === "some" || (strict && advice.kind === "unasked");
   return faults.length > 0 || bad ? 1 : 0;
 }

@@ -1,16 +1,18 @@
 /**
- * Makes the binary: bundles the program, so that only what is used goes in, and
- * compiles that with the least permissions. Usage: deno task compile [--target TRIPLE]
+ * Builds the binary. Bundles the program to drop unused code, then compiles the bundle with minimal
+ * permissions.
  *
- * Compiling needs `denort`, the runtime without the tools, which Deno fetches; where it cannot, the
- * environment variable DENORT_BIN names a local one of the same version.
+ * Usage: deno task compile [--target TRIPLE]
+ *
+ * Compiling needs `denort`, the runtime without the tooling, which Deno downloads. If it cannot,
+ * set DENORT_BIN to a local `denort` of the same version.
  *
  * @module
  */
 import { rm } from "node:fs/promises";
 import { VERSION } from "../lib/base/version.ts";
 
-/** What the program may do: nothing is run, no native library is loaded, no code is fetched. */
+/** The binary's permissions. They exclude subprocesses, native libraries and remote imports. */
 export const PERMISSIONS = [
   "--allow-net",
   "--allow-read",
@@ -20,32 +22,35 @@ export const PERMISSIONS = [
   "--deny-import",
 ] as const;
 
-/** On a large machine V8 gives each thread tens of megabytes for young objects, and lets a heap grow fourfold between collections. */
+/**
+ * Limits memory use. On a large machine V8 otherwise gives each thread a young generation of tens
+ * of megabytes and lets a heap grow fourfold between collections.
+ */
 export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=40";
 
-/** The module of a bundle that is started. */
+/** The bundle's entry point. */
 export const ENTRY = "main.js";
 
-/** How a step went. */
+/** The result of a build step. */
 export interface Outcome {
   readonly ok: boolean;
-  /** For the person who asked; one line wherever it is known what is wrong. */
+  /** The output to display. Known failures are reduced to one line. */
   readonly output: string;
 }
 
-/** How to compile. */
 export interface CompileOptions {
-  /** Further arguments of `deno compile`. */
+  /** Extra arguments for `deno compile`. */
   readonly options?: readonly string[];
-  /** The environment; default: that of this process. */
+  /** Default: the environment of this process. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
 const ROOT = new URL("../", import.meta.url);
 
 /**
- * Bundles the program into `folder` (absolute, made anew): {@link ENTRY}, and beside it the parts that each
- * command and worker loads for itself. The entry of another `main` is named after that.
+ * Bundles the program into `folder`, an absolute path that is recreated. The output is
+ * {@link ENTRY} plus the chunks that commands and workers load on demand. With a different `main`,
+ * the entry point is named after that file.
  */
 export async function bundle(folder: string, main = "main.ts"): Promise<Outcome> {
   await rm(folder, { recursive: true, force: true });
@@ -58,7 +63,7 @@ export async function bundle(folder: string, main = "main.ts"): Promise<Outcome>
   return outcome;
 }
 
-/** Compiles a bundle, by its entry, into the binary `to` (both absolute). */
+/** Compiles the bundle with entry point `bundled` into the binary `to`. Both paths are absolute. */
 export async function compile(
   bundled: string,
   to: string,
@@ -70,12 +75,17 @@ export async function compile(
   return { ok: false, output: explain(outcome.output, env["DENORT_BIN"]) };
 }
 
-/** Packages by name and version, not by where this machine keeps them: the bundle is the same everywhere. */
+/**
+ * Replaces local npm cache paths with package names and versions, so the bundle is reproducible.
+ */
 function namePackages(text: string): string {
   return text.replaceAll(/(?:\.\.\/)*[^\s"'`]*\/npm\/[^\s"'`/]+\/(?=[^\s"'`/])/g, "npm:");
 }
 
-/** What a person is told of a failure: one line where the runtime to embed is missing or no such thing. */
+/**
+ * Reduces a failure caused by a missing or invalid `denort` to one line. Returns other output
+ * unchanged.
+ */
 function explain(output: string, denort: string | undefined): string {
   if (!/base binary|denort|Writing binary bytes/.test(output)) return output;
   const wanted = `denort ${Deno.version.deno}`;
@@ -83,15 +93,15 @@ function explain(output: string, denort: string | undefined): string {
     .filter((text) => !/^<unknown>|base binary|Writing binary bytes|Could not find/.test(text))
     .at(-1) ?? "no reason given";
   return denort === undefined
-    ? `${wanted} cannot be fetched (${cause}); set DENORT_BIN to a local ${wanted} and try again\n`
-    : `DENORT_BIN is ${denort}, which is not usable (${cause}); it has to name a ${wanted}\n`;
+    ? `cannot download ${wanted} (${cause}); set DENORT_BIN to a local ${wanted} and try again\n`
+    : `cannot use DENORT_BIN=${denort} (${cause}); it must point to ${wanted}\n`;
 }
 
 function ownDenort(): string | undefined {
   return Deno.env.get("DENORT_BIN");
 }
 
-/** Runs deno in the repository. */
+/** Runs `deno` in the repository root. */
 async function deno(
   args: readonly string[],
   env: Readonly<Record<string, string>> = Deno.env.toObject(),
@@ -116,19 +126,21 @@ async function output(
   return { ok: success, output: text.decode(stdout) + text.decode(stderr) };
 }
 
-/** What is wrong with a binary for this machine, if anything is. */
+/**
+ * Runs a native binary with `--version`. Returns an error message, or an empty string on success.
+ */
 async function tryOut(binary: string): Promise<string> {
   const { output: said } = await output(binary, ["--version"], Deno.env.toObject());
   if (said.trim() === `pinnace ${VERSION}`) return "";
-  return `it does not start as pinnace: ${ownDenort()} is no denort ${Deno.version.deno}\n`;
+  return `cannot start the binary: ${ownDenort()} is not denort ${Deno.version.deno}\n`;
 }
 
-/** Makes `dist/pinnace`; gives the exit code. */
+/** Builds `dist/pinnace` and returns the exit code. */
 async function main(options: readonly string[]): Promise<number> {
   const say = (text: string) => Deno.stderr.write(new TextEncoder().encode(text));
   const denort = ownDenort();
   if (denort !== undefined && !(await Deno.stat(denort).catch(() => undefined))?.isFile) {
-    await say(explain("denort\n  it is not a file\n", denort)); // known before anything is made
+    await say(explain("denort\n  it is not a file\n", denort)); // fail before building anything
     return 1;
   }
   const folder = new URL("dist/", ROOT).pathname;

@@ -1,33 +1,32 @@
 /**
- * The npm packages of deno.lock, with what their own package.json says of them.
+ * Lists the npm packages in deno.lock together with their package.json metadata.
  *
  * @module
  */
 
-/** What is read of a package.json; its own shape is npm's. */
+/** The fields of package.json that are used. */
 export interface PackageJson {
   readonly name: string;
   readonly version: string;
   readonly license?: unknown;
 }
 
-/** A package as it is locked. */
 export interface LockedPackage {
-  /** Its key in deno.lock: name, version, and the peers that it was resolved with. */
+  /** The key in deno.lock: name, version and resolved peer dependencies. */
   readonly key: string;
   readonly name: string;
   readonly version: string;
-  /** As in deno.lock: the algorithm, `-`, the hash in base64. */
+  /** The hash from deno.lock, as `<algorithm>-<base64>`. */
   readonly integrity: string;
-  /** Keys of what it needs. */
+  /** Keys of the package's dependencies. */
   readonly dependencies: readonly string[];
-  /** Whether the program needs it; else only tests and scripts do. */
+  /** Whether this is a runtime dependency. Otherwise only tests and scripts use it. */
   readonly inProgram: boolean;
-  /** Absent where the package is not in Deno's cache. */
+  /** Absent if the package is not in Deno's cache. */
   readonly manifest?: PackageJson;
 }
 
-/** deno.lock, as far as it is read. */
+/** The fields of deno.lock that are used. */
 export interface LockFile {
   readonly specifiers: Readonly<Record<string, string>>;
   readonly npm: Readonly<Record<string, LockEntry>>;
@@ -45,7 +44,7 @@ export interface LockEntry {
 
 const ROOT = new URL("../", import.meta.url);
 
-/** Reads deno.lock and Deno's cache. `roots` are the packages that the program itself imports, by name. */
+/** Reads deno.lock and Deno's cache. `roots` names the program's direct dependencies. */
 export async function lockedPackages(roots: readonly string[]): Promise<LockedPackage[]> {
   const lock: LockFile = JSON.parse(await Deno.readTextFile(new URL("deno.lock", ROOT)));
   const caches = await cacheFolders();
@@ -56,7 +55,10 @@ export async function lockedPackages(roots: readonly string[]): Promise<LockedPa
   }));
 }
 
-/** The packages of a lock file, sorted, each with the keys of what it needs. Throws where a key is none. */
+/**
+ * Returns the sorted packages of a lock file with their dependencies resolved to keys. Throws if a
+ * key is invalid or does not resolve.
+ */
 export function resolveLock(lock: LockFile, roots: readonly string[]): LockedPackage[] {
   const keys = Object.keys(lock.npm);
   const dependencies = (key: string) =>
@@ -76,20 +78,20 @@ export function resolveLock(lock: LockFile, roots: readonly string[]): LockedPac
   });
 }
 
-/** Name and version of a key such as `@a/b@1.0.0_c@2.0.0`. */
+/** Splits a key such as `@a/b@1.0.0_c@2.0.0` into name and version. */
 export function splitKey(key: string): { readonly name: string; readonly version: string } {
   const match = /^(@?[^@]+)@([^_]+)/.exec(key);
-  if (match === null) throw new Error(`${key} in deno.lock is no package`);
+  if (match === null) throw new Error(`invalid package key ${key} in deno.lock`);
   return { name: match[1]!, version: match[2]! };
 }
 
-/** The key that a dependency stands for: a key, or a name where there is one version only. */
+/** Resolves a dependency to its key. deno.lock uses the bare name if only one version is locked. */
 function keyOf(need: string, keys: readonly string[]): string {
   const found = keys.includes(need)
     ? [need]
     : keys.filter((key) => key.startsWith(`${need}@`) || key.startsWith(`${need}_`));
   if (found.length !== 1) {
-    throw new Error(`${need} in deno.lock stands for ${found.length} packages`);
+    throw new Error(`${need} matches ${found.length} packages in deno.lock`);
   }
   return found[0]!;
 }
@@ -101,7 +103,7 @@ function rootKey(name: string, { specifiers }: LockFile, keys: readonly string[]
   throw new Error(`${name} is not in deno.lock`);
 }
 
-/** Folders of Deno's cache that hold packages, one a registry. */
+/** Returns the npm folders in Deno's cache, one per registry. */
 async function cacheFolders(): Promise<string[]> {
   const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["info", "--json"] }).output();
   const { npmCache } = JSON.parse(new TextDecoder().decode(stdout));
@@ -123,7 +125,10 @@ async function readManifest(
   return undefined;
 }
 
-/** Packages that the program imports, by name: those that docs/dependencies.md lists, and what a linked one needs. */
+/**
+ * Returns the names of the program's direct dependencies, as listed in docs/dependencies.md. A
+ * linked package is replaced by its own dependencies.
+ */
 export async function programRoots(): Promise<string[]> {
   const lock: LockFile = JSON.parse(await Deno.readTextFile(new URL("deno.lock", ROOT)));
   const docs = await Deno.readTextFile(new URL("docs/dependencies.md", ROOT));

@@ -1,10 +1,14 @@
 /**
- * Writes lib/cli/validate/rule_summaries.ts: each rule in one sentence, out of docs/rules.md.
+ * Generates lib/cli/validate/rule_summaries.ts, a one-sentence summary of each rule, from
+ * docs/rules.md.
  *
  * @module
  */
 
-/** The first sentence on each rule of a text like docs/rules.md: of sections and of rows of tables that are named by a rule. */
+/**
+ * Extracts a summary for each rule from Markdown in the format of docs/rules.md: the first sentence
+ * of the rule's section, or the text of its table row.
+ */
 export function ruleSummaries(markdown: string): Readonly<Record<string, string>> {
   const sections = markdown.split(/^### /m).slice(1).map((section) => {
     const [id = "", ...lines] = section.split("\n");
@@ -20,7 +24,7 @@ function firstSentence(paragraph: string): string {
   return /^.*?[^.]\.(?= [A-Z_`]|$)/.exec(text)?.[0].slice(0, -1) ?? text;
 }
 
-/** The text without what only a page can show. */
+/** Strips Markdown links and backticks, and collapses whitespace. */
 function plain(text: string): string {
   return text.replace(/\s+/g, " ").replace(/\[([^\]]+)\]\([^)]*\)/g, "$1").replaceAll("`", "")
     .trim();
@@ -30,12 +34,12 @@ if (import.meta.main) {
   const root = new URL("../", import.meta.url);
   const summaries = ruleSummaries(await Deno.readTextFile(new URL("docs/rules.md", root)));
   const text = `/**
- * Each rule in one sentence. Made of docs/rules.md by \`deno task schema\`.
+ * One-sentence rule summaries. Generated from docs/rules.md by \`deno task schema\`.
  *
  * @module
  */
 
-/** The first sentence of docs/rules.md on each rule, by its name. */
+/** The first sentence of each rule's documentation, by rule ID. */
 export const RULE_SUMMARIES: Readonly<Record<string, string>> = ${
     JSON.stringify(summaries, null, 2)
   };

@@ -1,7 +1,8 @@
 /**
- * The bill of materials: what the program is made of, as CycloneDX 1.6, out of deno.lock and what each
- * package says of itself. The same lock file gives the same bill, to the byte. Usage: deno task sbom
- * writes dist/pinnace.cdx.json.
+ * Generates a reproducible CycloneDX 1.6 software bill of materials from deno.lock and each
+ * package's package.json.
+ *
+ * Usage: deno task sbom (writes dist/pinnace.cdx.json)
  *
  * @module
  */
@@ -19,7 +20,7 @@ const fromPackage = new Contrib.FromNodePackageJson.Builders.ComponentBuilder(
   licenses,
 );
 
-/** The bill as JSON. `deno` is the version of the runtime that the binary holds. */
+/** Returns the SBOM as JSON. `deno` is the version of the runtime embedded in the binary. */
 export function billOfMaterials(packages: readonly LockedPackage[], deno: string): string {
   const bom = new Models.Bom();
   const program = new Models.Component(Enums.ComponentType.Application, "pinnace", {
@@ -49,10 +50,12 @@ export function billOfMaterials(packages: readonly LockedPackage[], deno: string
   return `${serializer.serialize(bom, { sortLists: true, space: 2 })}\n`;
 }
 
-/** Throws where a text is no expression of SPDX identifiers; it is then taken for a licence's name. */
+/** Throws if `text` is not an SPDX expression. The library then treats it as a licence name. */
 function checkExpression(text: string): void {
   const plain = text.replaceAll(/[()]/g, "");
-  if (!/^[\w.+-]+( (AND|OR|WITH) [\w.+-]+)*$/.test(plain)) throw new RangeError(`${text} is none`);
+  if (!/^[\w.+-]+( (AND|OR|WITH) [\w.+-]+)*$/.test(plain)) {
+    throw new RangeError(`invalid SPDX expression: ${text}`);
+  }
 }
 
 function componentOf(one: LockedPackage): Models.Component {
@@ -79,9 +82,9 @@ async function main(): Promise<number> {
   const held = packages.filter(({ inProgram }) => inProgram).length;
   const unread = packages.filter(({ manifest }) => manifest === undefined);
   const told = `dist/pinnace.cdx.json: ${held} packages in the program, ` +
-    `${packages.length - held} for tests and scripts alone\n`;
+    `${packages.length - held} for tests and scripts only\n`;
   const left = unread.map(({ key }) =>
-    `${key} is not in Deno's cache: nothing but its hash is told\n`
+    `${key} is not in Deno's cache; listing its hash without package metadata\n`
   );
   await Deno.stderr.write(new TextEncoder().encode(told + left.join("")));
   return 0;

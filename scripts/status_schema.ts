@@ -1,5 +1,5 @@
 /**
- * Writes docs/api/*.schema.json out of the schemas in lib/admin and lib/cli.
+ * Generates docs/api/*.schema.json from the zod schemas in lib/admin and lib/cli.
  *
  * @module
  */
@@ -11,34 +11,34 @@ import { findingsReportSchema } from "../lib/cli/validate/findings_report.ts";
 import { resourceLineSchema } from "../lib/admin/resource_schema.ts";
 import { statusSchema } from "../lib/admin/status_schema.ts";
 
-/** The JSON schema of `/api/v1/status`, as committed. */
+/** Returns the JSON Schema of `/api/v1/status`. */
 export function statusJsonSchema(): string {
-  return jsonSchema("Status of a running Pinnace", statusSchema);
+  return jsonSchema("Status of a running Pinnace instance", statusSchema);
 }
 
-/** The JSON schema of `/api/v1/events`, as committed. */
+/** Returns the JSON Schema of `/api/v1/events`. */
 export function eventsJsonSchema(): string {
-  return jsonSchema("What a running Pinnace published", eventsSchema);
+  return jsonSchema("Changes published by a running Pinnace instance", eventsSchema);
 }
 
-/** The JSON schema of a line of `/api/v1/resources`, as committed. */
+/** Returns the JSON Schema of one line of `/api/v1/resources`. */
 export function resourcesJsonSchema(): string {
-  return jsonSchema("A line of what a running Pinnace has published", resourceLineSchema);
+  return jsonSchema("One line of a resource listing", resourceLineSchema);
 }
 
-/** The JSON schema of `pinnace diff --format json`, as committed. */
+/** Returns the JSON Schema of `pinnace diff --format json`. */
 export function diffJsonSchema(): string {
-  return jsonSchema("What differs between what sinks get of two", diffSchema);
+  return jsonSchema("Differences between two configurations, snapshots or instances", diffSchema);
 }
 
-/** The JSON schema of `pinnace explain --format json`, as committed. */
+/** Returns the JSON Schema of `pinnace explain --format json`. */
 export function explainJsonSchema(): string {
-  return jsonSchema("What clients get of a service", explanationSchema);
+  return jsonSchema("Configuration that clients receive for a service", explanationSchema);
 }
 
-/** The JSON schema of `pinnace validate --format json`, as committed. */
+/** Returns the JSON Schema of `pinnace validate --format json`. */
 export function validateJsonSchema(): string {
-  return jsonSchema("What pinnace validate found", findingsReportSchema);
+  return jsonSchema("Findings of pinnace validate", findingsReportSchema);
 }
 
 function jsonSchema(title: string, schema: z.ZodType): string {

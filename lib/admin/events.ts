@@ -1,6 +1,6 @@
 /**
- * The history of what was published: which files and sources caused it, what it changed, and how peers
- * answered. Nothing of it is kept over a restart.
+ * In-memory history of publications: the files and sources that caused each one, the resources it
+ * changed and the responses of peers. The history is lost on restart.
  *
  * @module
  */
@@ -13,32 +13,30 @@ import type { ChangeEvent } from "./event_schema.ts";
 
 export type { ChangeEvent } from "./event_schema.ts";
 
-/** Events that are remembered unless another number is said. */
+/** Default number of events to keep. */
 export const EVENTS_KEPT = 200;
 
-/** Names listed of what was added, changed or removed, each. */
+/** Maximum names in each of the added, changed and removed lists. */
 const NAMES = 50;
 
-/** Longest name that is shown whole. UTF-16 code units. */
+/** Longer names are truncated. In UTF-16 code units. */
 const LONGEST = 512;
 
-/** How a log of events is made. */
 export interface EventLogOptions {
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   readonly now: () => number;
-  /** Events remembered; beyond them the oldest is forgotten. Default: {@link EVENTS_KEPT}. */
+  /** Maximum events to keep; the oldest is evicted first. Default: {@link DEFAULT_EVENT_LIMIT}. */
   readonly limit?: number;
 }
 
-/** Which events are wanted. */
 export interface EventQuery {
-  /** Only those with a greater `seq`. Default: 0, all. */
+  /** Selects events with a greater `seq`. Default: 0, which selects all. */
   readonly after?: number;
-  /** So many of the newest. Default: all. */
+  /** Selects at most this many of the newest events. Default: all. */
   readonly limit?: number;
 }
 
-/** What became of a push. */
+/** The outcome of a push. `lost` means that the stream closed before the peer responded. */
 export type Answer = "ack" | "nack" | "lost";
 
 const COUNTS = { ack: "acks", nack: "nacks", lost: "lost" } as const;
@@ -48,7 +46,6 @@ interface Names {
   readonly names: string[];
 }
 
-/** What came, became another and went. */
 interface Difference {
   readonly added: Names;
   readonly changed: Names;
@@ -58,17 +55,17 @@ interface Difference {
 interface Entry {
   readonly event: Omit<ChangeEvent, "answers">;
   readonly changedAt: number;
-  /** Kinds of which resources changed. */
+  /** The kinds that have changed resources. */
   readonly kinds: ReadonlySet<string>;
   readonly answers: { acks: number; nacks: number; lost: number; pending: number };
   slowest: number | undefined;
 }
 
-/** Remembers the newest publications and counts how they are answered. */
+/** Records recent publications and counts the ACKs and NACKs for each. */
 export class EventLog {
   readonly #now: () => number;
   readonly #limit: number;
-  /** Oldest first; their numbers follow one another. */
+  /** Oldest first, with consecutive sequence numbers. */
   readonly #entries: Entry[] = [];
   #newest = 0;
   #published: Snapshot | undefined;
@@ -78,17 +75,17 @@ export class EventLog {
     this.#limit = limit;
   }
 
-  /** Number of the newest event; 0 before the first. */
+  /** Sequence number of the newest event, or 0 if there is none. */
   get newest(): number {
     return this.#newest;
   }
 
   /**
-   * Takes what was just published; gives the event. To be told before any peer is sent to, else the
-   * first answers count for the event before.
+   * Records a publication and returns its event. Call this before pushing to any peer, or the first
+   * responses are attributed to the previous event.
    */
   published({ snapshot, changedAt, causes = [] }: Publication): ChangeEvent {
-    const at = iso(this.#now()); // before comparing, which is work of the push: it reuses the differences
+    const at = iso(this.#now()); // taken first: the diff counts as push time, as the push reuses it
     const [services, resources] = [nothing(), nothing()];
     const before = this.#published;
     this.#published = snapshot;
@@ -115,8 +112,9 @@ export class EventLog {
   }
 
   /**
-   * Numbers of the events after `seq` that are remembered and changed resources of this kind
-   * (undefined: of any): what a push carries whose peer was last sent to at `seq`.
+   * Returns the sequence numbers of retained events after `seq` that changed resources of `kind`,
+   * or of all such events if `kind` is undefined. These are the events in a push to a peer that was
+   * last updated at `seq`.
    */
   since(seq: number, kind?: string): readonly number[] {
     const first = this.#newest - this.#entries.length + 1;
@@ -125,17 +123,20 @@ export class EventLog {
       .map(({ event }) => event.seq);
   }
 
-  /** Number of the last event that published this snapshot; of the newest, where none that is remembered did. */
+  /**
+   * Returns the sequence number of the last event that published snapshot `id`. Falls back to the
+   * newest event if no retained event matches.
+   */
   seqOf(id: string | undefined): number {
     return this.#entries.findLast(({ event }) => event.id === id)?.event.seq ?? this.#newest;
   }
 
-  /** A push that carries these events is on its way. */
+  /** Records that a push containing these events was sent. */
   sent(seqs: readonly number[]): void {
     for (const entry of this.#of(seqs)) entry.answers.pending++;
   }
 
-  /** A push that carries these events, {@link EventLog.sent} before, was answered or lost. */
+  /** Records the outcome of a push that was reported to {@link EventLog.sent}. */
   answered(seqs: readonly number[], answer: Answer): void {
     const now = this.#now();
     for (const entry of this.#of(seqs)) {
@@ -147,20 +148,20 @@ export class EventLog {
     }
   }
 
-  /** Events, newest first. */
+  /** Returns the matching events, newest first. */
   list({ after = 0, limit = this.#limit }: EventQuery = {}): readonly ChangeEvent[] {
     const wanted = this.#entries.filter(({ event }) => event.seq > after);
     return wanted.slice(Math.max(0, wanted.length - limit)).reverse().map(shown);
   }
 
-  /** Those still remembered. */
+  /** Returns the entries for `seqs`, skipping evicted ones. */
   #of(seqs: readonly number[]): Entry[] {
     const first = this.#newest - this.#entries.length + 1;
     return seqs.map((seq) => this.#entries[seq - first]).filter((entry) => entry !== undefined);
   }
 }
 
-/** Adds what makes `after` out of `before`; whether that is anything. */
+/** Adds the differences between `before` and `after` to `sum`. Returns whether there were any. */
 function compare(
   sum: Difference,
   before: Collection | undefined,
@@ -193,7 +194,7 @@ function shown({ event, answers, slowest }: Entry): ChangeEvent {
   return { ...event, answers: { ...answers, ...slowestMs } };
 }
 
-/** Names of sources are theirs to choose. */
+/** Truncates file and source names. A source can choose a name of any length. */
 function presentable(cause: Cause): Cause {
   return cause.kind === "source" || cause.kind === "file"
     ? { ...cause, name: cut(cause.name) }

@@ -1,5 +1,5 @@
 /**
- * What is read at each scrape, as opposed to counted as it happens.
+ * Gauges, which are read from the current state on each scrape.
  *
  * @module
  */
@@ -12,26 +12,26 @@ import type { Meters, Reading } from "./meters.ts";
 import type { StatusCertificate, StatusSource } from "./status.ts";
 import { labelOf } from "./tallies.ts";
 
-/** A stream, as far as metrics look at it. */
+/** The stream fields that metrics read. */
 export interface MeteredStream {
   readonly protocol: string;
-  /** When the oldest push without ACK was written. Milliseconds since the epoch. */
+  /** When the oldest unacknowledged push was written, in milliseconds since the epoch. */
   readonly oldestUnacked: number | undefined;
 }
 
-/** A dial-out, as far as metrics look at it. */
+/** The sink fields that metrics read. */
 export interface MeteredSink {
   readonly name: string;
-  /** Why the name does not resolve, while it does not. */
+  /** The DNS error, while the sink's name does not resolve. */
   readonly unresolved?: string;
   readonly behind?: { readonly since: number };
   readonly links: readonly { readonly state: { readonly kind: string } }[];
 }
 
-/** A source of resources, as far as metrics look at it. */
+/** The source fields that metrics read. */
 export type MeteredSource = Pick<StatusSource, "name" | "state" | "resources" | "held">;
 
-/** How the last load went. Times in milliseconds. */
+/** The result of the last configuration load. Times are in milliseconds. */
 export interface MeteredReload {
   readonly at: number;
   readonly ok: boolean;
@@ -39,22 +39,22 @@ export interface MeteredReload {
   readonly findings: readonly Finding[];
 }
 
-/** What is read at each scrape. */
+/** Accessors for the state that is read on each scrape. */
 export interface MetricSources {
   readonly version: string;
-  /** Milliseconds since the epoch. */
+  /** In milliseconds since the epoch. */
   readonly startedAt: number;
   readonly now: () => number;
   readonly snapshot: () => Snapshot | undefined;
   readonly publisher: () => PublisherStatus;
   readonly rollout: () => RolloutStatus;
-  /** Findings about names and hosts that several sources claim. */
+  /** Returns the findings for names and hosts that more than one source claims. */
   readonly conflicts: () => readonly Finding[];
-  /** Whether responses and pushes are withheld. */
+  /** Returns whether responses and pushes are withheld. */
   readonly withholding: () => boolean;
-  /** All that are firing. */
+  /** Returns the firing alerts. */
   readonly alerts: () => readonly Alert[];
-  /** What came of notices to the webhook, counted. */
+  /** Returns the number of webhook notifications by result. */
   readonly notices: () => Readonly<Record<string, number>>;
   readonly reload: () => MeteredReload | undefined;
   readonly streams: () => readonly MeteredStream[];
@@ -62,11 +62,11 @@ export interface MetricSources {
   readonly connections: () => number;
   readonly sources: () => readonly MeteredSource[];
   readonly certificates: () => readonly Pick<StatusCertificate, "use" | "subject" | "notAfter">[];
-  /** How late the event loop is. Seconds. */
+  /** Returns the event loop delay in seconds. */
   readonly loopDelay: () => number;
 }
 
-/** The wire protocols; those without a stream show 0. */
+/** Values of the `protocol` label. A protocol with no streams reports 0. */
 export const PROTOCOL_NAMES = [
   "ads",
   "ads-delta",
@@ -76,13 +76,13 @@ export const PROTOCOL_NAMES = [
   "mesh-config-incremental",
 ];
 
-/** States of a dial-out; those that no link is in show 0. */
+/** States of a sink connection. A state with no connections reports 0. */
 const LINK_STATES = ["dialling", "up", "waiting"];
 
-/** States of a source; those that none is in show 0. */
+/** States of a source. A state with no sources reports 0. */
 const SOURCE_STATES = ["connected", "stale", "waiting"];
 
-/** Adds every gauge. */
+/** Registers the process, peer, source, snapshot and configuration gauges. */
 export function addGauges(meters: Meters, sources: MetricSources): void {
   addProcess(meters, sources);
   addPeers(meters, sources);
@@ -93,38 +93,42 @@ export function addGauges(meters: Meters, sources: MetricSources): void {
 
 function addProcess(meters: Meters, { version, startedAt, loopDelay }: MetricSources): void {
   const build = { version, runtime: `deno ${Deno.version.deno}` };
-  meters.gauge("pinnace_build_info", "Always 1; the version is a label.", () => [
-    { value: 1, labels: build },
-  ]);
+  meters.gauge(
+    "pinnace_build_info",
+    "Always 1, labelled with the Pinnace and runtime versions.",
+    () => [
+      { value: 1, labels: build },
+    ],
+  );
   meters.gauge(
     "process_start_time_seconds",
-    "When the process started.",
+    "Start time of the process, in seconds since the epoch.",
     () => only(seconds(startedAt)),
   );
   meters.gauge(
     "process_resident_memory_bytes",
-    "Memory of the process.",
+    "Resident memory size in bytes.",
     () => only(Deno.memoryUsage().rss),
   );
   meters.gauge(
     "pinnace_event_loop_delay_seconds",
-    "How late the event loop was at worst in the last minute.",
+    "Maximum event loop delay in the last minute.",
     () => only(loopDelay()),
   );
 }
 
 function addPeers(meters: Meters, { streams, sinks, connections, now }: MetricSources): void {
-  meters.gauge("pinnace_connections", "Connections of peers that dialled.", () => [
+  meters.gauge("pinnace_connections", "Open inbound connections from peers.", () => [
     { value: connections() },
   ]);
   meters.gauge(
     "pinnace_streams",
-    "Live streams, by protocol.",
+    "Open streams, by protocol.",
     () => countBy(streams().map(({ protocol }) => protocol), "protocol", PROTOCOL_NAMES),
   );
   meters.gauge(
     "pinnace_unacked_age_seconds",
-    "Age of the oldest push that its peer has not answered; 0 if none.",
+    "Age of the oldest push still waiting for an ACK or NACK, or 0 if there is none.",
     () => {
       let oldest = Infinity;
       for (const { oldestUnacked } of streams()) oldest = Math.min(oldest, oldestUnacked ?? oldest);
@@ -133,7 +137,7 @@ function addPeers(meters: Meters, { streams, sinks, connections, now }: MetricSo
   );
   meters.gauge(
     "pinnace_sink_links",
-    "Dial-outs by sink and state.",
+    "Outbound sink connections, by sink and state.",
     () =>
       sinks().flatMap(({ name, links }) => {
         const states = links.map(({ state }) => state.kind);
@@ -143,7 +147,7 @@ function addPeers(meters: Meters, { streams, sinks, connections, now }: MetricSo
   );
   meters.gauge(
     "pinnace_sink_behind_seconds",
-    "How long a sink has lacked the current data; 0 if it has it.",
+    "How long a sink has been out of date, or 0 if it is up to date.",
     () =>
       sinks().map(({ name, behind }) => ({
         value: behind === undefined ? 0 : Math.max(0, now() - behind.since) / 1000,
@@ -152,7 +156,7 @@ function addPeers(meters: Meters, { streams, sinks, connections, now }: MetricSo
   );
   meters.gauge(
     "pinnace_sink_unresolved",
-    "Whether the name of a sink does not resolve.",
+    "Whether DNS resolution of the sink's name is failing.",
     () =>
       sinks().map(({ name, unresolved }) => ({
         value: Number(unresolved !== undefined),
@@ -166,7 +170,7 @@ function addSources(meters: Meters, { sources, certificates }: MetricSources): v
     sources().map((one) => ({ value: value(one), labels: { source: labelOf(one.name) } }));
   meters.gauge(
     "pinnace_sources",
-    "Sources of resources, by state.",
+    "Number of sources, by state.",
     () => countBy(sources().map(({ state }) => state), "state", SOURCE_STATES),
   );
   meters.gauge(
@@ -176,17 +180,17 @@ function addSources(meters: Meters, { sources, certificates }: MetricSources): v
   );
   meters.gauge(
     "pinnace_source_resources",
-    "Resources that a source gives.",
+    "Number of resources provided by a source.",
     each(({ resources }) => Object.values(resources).reduce((sum, count) => sum + count, 0)),
   );
   meters.gauge(
     "pinnace_source_held",
-    "Whether what a source gave waits to be confirmed.",
+    "Whether an update from the source is held for confirmation.",
     each(({ held }) => Number(held !== undefined)),
   );
   meters.gauge(
     "pinnace_certificate_not_after_seconds",
-    "When a certificate of ours ends.",
+    "Expiry time of a certificate that Pinnace presents, in seconds since the epoch.",
     () =>
       certificates().flatMap(({ use, subject = "", notAfter }) =>
         notAfter === undefined ? [] : [{ value: notAfter / 1000, labels: { use, subject } }]
@@ -205,31 +209,31 @@ function addSnapshot(meters: Meters, { snapshot, publisher, withholding }: Metri
       value: collection[measure],
       labels: { kind },
     }));
-  meters.gauge("pinnace_resources", "Resources published, by kind.", byKind("size"));
+  meters.gauge("pinnace_resources", "Published resources, by kind.", byKind("size"));
   meters.gauge(
     "pinnace_largest_response_bytes",
     "Size of a full response, by kind.",
     byKind("byteLength"),
   );
-  meters.gauge("pinnace_services", "Services published.", () => only(snapshot()?.services.size));
+  meters.gauge("pinnace_services", "Published services.", () => only(snapshot()?.services.size));
   meters.gauge(
     "pinnace_snapshot_published_time_seconds",
-    "When the snapshot served was published.",
+    "When the current snapshot was published, in seconds since the epoch.",
     () => only(instant(publisher().published?.publishedAt)),
   );
   meters.gauge(
     "pinnace_snapshot_saved",
-    "Whether the snapshot served is in the store.",
+    "Whether the current snapshot is saved in the store.",
     () => only(flag(publisher().published?.saved)),
   );
   meters.gauge(
     "pinnace_store_writable",
-    "Whether snapshots can be saved to be found after a restart.",
+    "Whether snapshots can be saved durably.",
     () => only(flag(publisher().store.writable)),
   );
   meters.gauge(
     "pinnace_snapshot_held",
-    "Whether a snapshot waits to be confirmed.",
+    "Whether a snapshot is held for confirmation.",
     () => only(flag(publisher().held !== undefined)),
   );
 }
@@ -237,22 +241,22 @@ function addSnapshot(meters: Meters, { snapshot, publisher, withholding }: Metri
 function addConfig(meters: Meters, { reload, conflicts }: MetricSources): void {
   meters.gauge(
     "pinnace_config_reload_success",
-    "Whether the last load was free of errors.",
+    "Whether the last configuration load had no errors.",
     () => only(flag(reload()?.ok)),
   );
   meters.gauge(
     "pinnace_config_reload_time_seconds",
-    "When the configuration was last loaded.",
+    "When the configuration was last loaded, in seconds since the epoch.",
     () => only(instant(reload()?.at)),
   );
   meters.gauge(
     "pinnace_config_reload_duration_seconds",
-    "How long the last load took.",
+    "Duration of the last configuration load.",
     () => only(seconds(reload()?.durationMs)),
   );
   meters.gauge(
     "pinnace_findings",
-    "Findings of the last load and source conflicts, by severity.",
+    "Findings from the last configuration load and from source conflicts, by severity.",
     () => {
       const findings = reload()?.findings;
       if (findings === undefined) return [];
@@ -268,7 +272,7 @@ function only(value: number | undefined): Reading[] {
   return value === undefined ? [] : [{ value }];
 }
 
-/** Seconds since the epoch, by the machine's clock. */
+/** Converts a monotonic timestamp to wall-clock seconds since the epoch. */
 function instant(steady: number | undefined): number | undefined {
   return steady === undefined ? undefined : wallTimeOf(steady) / 1000;
 }
@@ -281,7 +285,7 @@ function flag(value: boolean | undefined): number | undefined {
   return value === undefined ? undefined : Number(value);
 }
 
-/** How often each value occurs, 0 for those of `known` that do not. */
+/** Counts the occurrences of each value. Values in `known` that do not occur report 0. */
 export function countBy(
   values: readonly string[],
   label: string,

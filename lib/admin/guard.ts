@@ -1,6 +1,6 @@
 /**
- * Who may do what on the admin listener. It goes by the method, so that no route can be forgotten:
- * GET and HEAD read, every other method acts.
+ * Authorization for the admin listener. It is based on the HTTP method so that no route can be
+ * missed: GET and HEAD are reads, and every other method is an action.
  *
  * @module
  */
@@ -9,25 +9,26 @@ import { type Denial, type Grant, isLimited, type Rights } from "../model/access
 import { isLoopback } from "../base/loopback.ts";
 import { type AdminToken, bears, TOKEN_FILE } from "./token.ts";
 
-/** What `admin.allow` says. */
+/** The access rules from `admin.allow`. */
 export interface AdminRules {
-  /** Decides on whoever sent a request; undefined where there is no `allow`. */
+  /** Authenticates and authorizes the caller. Resolves to undefined if `allow` is not set. */
   decide(request: Request): Promise<Grant | Denial | undefined>;
-  /** Told of each request that is refused by these rules. Must not throw. */
+  /** Called for each request that these rules deny. Must not throw. */
   refused(request: Request, message: string): void;
 }
 
-/** The one route that leaves out what a caller may not read. All others tell of everything. */
+/** The only route that filters its response by the caller's permissions. */
 const LIMITED_PATH = "/api/v1/resources";
 
-/** What the caller may read; undefined: everything. */
+/** Returns the caller's read permissions, or undefined if they are unrestricted. */
 export function rightsOf(context: Context): Rights | undefined {
   return context.get("rights");
 }
 
 /**
- * The token in the store may do everything. Others may what `allow` says; where there is none, reads
- * on loopback are free to whoever speaks to loopback by its name.
+ * Returns the authorization middleware. The admin token grants full access, and other callers are
+ * checked against `allow`. Without `allow`, a loopback listener permits unauthenticated reads if
+ * the Host header also names a loopback host.
  */
 export function guard(onLoopback: boolean, token: AdminToken, rules?: AdminRules) {
   return async (context: Context, next: Next): Promise<Response | void> => {
@@ -49,19 +50,21 @@ export function guard(onLoopback: boolean, token: AdminToken, rules?: AdminRules
   };
 }
 
-/** Why a request goes beyond what is granted, if it does. */
+/** Returns an error message if the request exceeds the caller's permissions. */
 function beyond({ rule, bearer }: Grant, { req }: Context): string | undefined {
   if (isRead(req.method)) {
     if (!isLimited(rule) || req.path === LIMITED_PATH) return undefined;
-    return `this tells of all namespaces and kinds, and you may read only some: ask ${LIMITED_PATH}`;
+    return `this route needs read access to all namespaces and kinds; use ${LIMITED_PATH}`;
   }
-  if (rule?.act !== true) return "you may read, but actions need `act: true` in `admin.allow`";
-  // A browser shows its certificate whichever page makes it ask.
+  if (rule?.act !== true) {
+    return "your access is read-only; actions require `act: true` in `admin.allow`";
+  }
+  // Prevent CSRF: a browser presents its client certificate for requests from any page.
   const origin = req.header("origin");
   if (bearer !== undefined || origin === undefined || origin === new URL(req.url).origin) {
     return undefined;
   }
-  return "a page of another origin may take no action";
+  return "cross-origin actions are not allowed";
 }
 
 function withoutRules(
@@ -71,15 +74,18 @@ function withoutRules(
 ): Response | undefined {
   const reads = isRead(context.req.method);
   const named = hostOf(context.req.header("host") ?? new URL(context.req.url).host);
-  // A page in somebody's browser can reach loopback under a name of its own (DNS rebinding).
+  // A web page can reach loopback through its own host name (DNS rebinding).
   const isForeign = onLoopback && !isLoopback(named);
   if (onLoopback && reads && !isForeign) return undefined;
   if (token.kind === "none") {
-    return context.json({ error: `this needs the admin token: ${token.reason}` }, 403);
+    return context.json(
+      { error: `the admin token is required but unavailable: ${token.reason}` },
+      403,
+    );
   }
-  const way = isForeign && reads ? ", or a loopback address or localhost as the host asked" : "";
+  const way = isForeign && reads ? ", or use localhost or a loopback address as the Host" : "";
   const error =
-    `this needs \`authorization: Bearer\` with the token in <store>/${TOKEN_FILE}${way}`;
+    `unauthorized; send \`authorization: Bearer\` with the token in <store>/${TOKEN_FILE}${way}`;
   return context.json({ error }, 401);
 }
 

@@ -1,31 +1,30 @@
 /**
- * Whether the process still turns. A process can be up and dead: what has to be seen is that the event
- * loop turns and that pushes get on their way.
+ * Liveness check. A running process can still be stuck, so this checks that both the event loop and
+ * the push loop make progress.
  *
  * @module
  */
 
-/** How often the event loop shows that it turns. Milliseconds. */
+/** Interval between heartbeats, in milliseconds. */
 const BEAT = 500;
 
-/** Beats that {@link Heartbeat.delay} looks back on: a minute of them. */
+/** Number of samples behind {@link Heartbeat.delay}, which covers one minute. */
 const REMEMBERED = 120;
 
-/** An event loop this late, or a push loop this still, is no longer healthy. Milliseconds. */
+/** The process is unhealthy if either loop stalls for longer than this many milliseconds. */
 const DEAD = 15_000;
 
-/** What the push loop says of itself. */
+/** Progress of the push loop. */
 export interface PushLoop {
-  /** Whether something waits for its turn. */
+  /** Whether any push is queued. */
   readonly waiting: boolean;
-  /** When a write last began, ended or got on. Milliseconds of the clock. */
+  /** When a write last started, progressed or finished, in milliseconds. */
   readonly progressedAt: number;
 }
 
-/** Whether the process is well; the reason where it is not. */
 export type Health = { readonly ok: true } | { readonly ok: false; readonly reason: string };
 
-/** Watches the loops. Disposing it stops the beat. */
+/** Monitors the event loop and the push loop. Disposal stops the timer. */
 export class Heartbeat implements Disposable {
   readonly #now: () => number;
   readonly #pushLoop: () => PushLoop;
@@ -33,7 +32,7 @@ export class Heartbeat implements Disposable {
   readonly #delays: number[] = [];
   #beatAt: number;
 
-  /** `now`: milliseconds, only differences count. `every` calls its second argument every so many milliseconds. */
+  /** `now` returns milliseconds from any origin. `every` starts a repeating timer. */
   constructor(
     now: () => number,
     pushLoop: () => PushLoop,
@@ -45,19 +44,19 @@ export class Heartbeat implements Disposable {
     this.#beats = every(BEAT, () => this.#beat());
   }
 
-  /** How late the event loop was at worst in its last 120 turns, a minute of them, or is now. Seconds. */
+  /** The maximum event loop delay over the last minute, including the current delay, in seconds. */
   get delay(): number {
     return Math.max(...this.#delays, this.#late()) / 1000;
   }
 
-  /** Whether both loops turn. */
+  /** Checks that both loops are making progress. */
   check(): Health {
-    // Whoever asks is answered by the very loop in question: what counts is how late it just was.
+    // This check runs on the event loop itself, so it also considers the last recorded delay.
     const late = Math.max(this.#delays.at(-1) ?? 0, this.#late());
-    if (late > DEAD) return { ok: false, reason: "the event loop stands still" };
+    if (late > DEAD) return { ok: false, reason: "the event loop is stalled" };
     const { waiting, progressedAt } = this.#pushLoop();
     if (waiting && this.#now() - progressedAt > DEAD) {
-      return { ok: false, reason: "pushes wait and none gets on its way" };
+      return { ok: false, reason: "queued pushes are making no progress" };
     }
     return { ok: true };
   }
@@ -66,7 +65,7 @@ export class Heartbeat implements Disposable {
     this.#beats[Symbol.dispose]();
   }
 
-  /** How overdue the next beat is. Milliseconds. */
+  /** Returns how many milliseconds the next heartbeat is overdue. */
   #late(): number {
     return Math.max(0, this.#now() - this.#beatAt - BEAT);
   }
@@ -78,9 +77,9 @@ export class Heartbeat implements Disposable {
   }
 }
 
-/** The system's timer; it alone keeps no process alive. */
+/** Starts an interval timer that does not keep the process alive. */
 function everySystem(ms: number, beat: () => void): Disposable {
-  const timer = setInterval(beat, ms) as unknown as number; // number with Deno's types, not with Node's
+  const timer = setInterval(beat, ms) as unknown as number; // Node's types return a Timeout
   Deno.unrefTimer(timer);
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }

@@ -1,5 +1,5 @@
 /**
- * The admin listener: health, metrics, status, and the few actions that a person has to take.
+ * HTTP routes of the admin listener: health checks, metrics, status and operator actions.
  *
  * @module
  */
@@ -15,25 +15,27 @@ import { addRolloutRoutes, answer, ROLLOUT_PATHS, type Steering } from "./rollou
 import type { Status } from "./status.ts";
 import type { AdminToken } from "./token.ts";
 
-/** A stored snapshot, as listed. */
+/** An entry in the response of `/api/v1/snapshots`. */
 export interface ListedSnapshot {
   readonly id: string;
-  /** RFC 3339. */
+  /** An RFC 3339 timestamp. */
   readonly savedAt: string;
   readonly sequence: number;
   readonly resources: number;
   readonly published: boolean;
 }
 
-/** What the listener shows and does. */
+/** The state and actions that the admin routes expose. */
 export interface AdminSources {
   readonly health: () => Health;
   readonly ready: () => Health;
   readonly metrics: () => Promise<string>;
   readonly status: () => Status;
-  /** What was published, newest first. */
+  /** Returns the published changes, newest first. */
   readonly events: (query: EventQuery) => readonly ChangeEvent[];
-  /** What is published, and our name; undefined: nothing is yet. */
+  /**
+   * Returns the current snapshot and the instance name, or undefined before the first publication.
+   */
   readonly published: () => Pick<Listed, "snapshot" | "instance"> | undefined;
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
   readonly rollout: Steering;
@@ -44,25 +46,24 @@ export interface AdminSources {
   ) => { readonly ok: true } | { readonly ok: false; readonly message: string };
 }
 
-/** How the listener is opened. */
 export interface AdminOptions {
   readonly host: string;
-  /** 0: any free port. */
+  /** 0 picks a free port. */
   readonly port: number;
-  /** Where there is none, whatever needs it is refused, with the reason. */
+  /** If there is no token, requests that need one are denied with the reason. */
   readonly token: AdminToken;
-  /** Absent: there is no `allow`. */
+  /** Absent if `admin.allow` is not set. */
   readonly rules?: AdminRules;
   readonly sources: AdminSources;
 }
 
 /** An open admin listener. */
 export interface AdminServer extends AsyncDisposable {
-  /** `host:port`, as bound. */
+  /** The bound `host:port`. */
   readonly address: string;
 }
 
-/** The admin listener cannot be opened. `cause` is the system's error. */
+/** Thrown if the admin listener cannot be opened. `cause` is the system error. */
 export class AdminListenError extends Error {
   override readonly name = "AdminListenError";
 }
@@ -83,7 +84,10 @@ const PATHS = [
   "POST /api/v1/sources/NAME/forget",
 ];
 
-/** The application alone. No request's body is ever read, so none needs a bound. */
+/**
+ * Creates the Hono app without binding a port. No route reads a request body, so there is no body
+ * size limit.
+ */
 export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   const app = new Hono();
   const report = (context: Context, health: Health) =>
@@ -125,12 +129,14 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
     "/api/v1/sources/:name/forget",
     async (context) => answer(context, await sources.forget(context.req.param("name"))),
   );
-  app.notFound((context) => context.json({ error: `there is only ${PATHS.join(", ")}` }, 404));
+  app.notFound((context) =>
+    context.json({ error: `not found; available routes: ${PATHS.join(", ")}` }, 404)
+  );
   app.onError((error, context) => context.json({ error: error.message }, 500));
   return app;
 }
 
-/** A line of JSON each resource that is published, or that another snapshot has. */
+/** Streams the resources of the published or the requested snapshot as NDJSON. */
 async function listResources(
   context: Context,
   { published, rollout }: AdminSources,
@@ -139,7 +145,7 @@ async function listResources(
   const kind = context.req.query("kind");
   if (kind !== undefined && kindByName(kind) === undefined) {
     const known = KINDS.map((one) => one.kind).join(", ");
-    return context.json({ error: `kind is one of ${known}` }, 400);
+    return context.json({ error: `unknown kind; expected one of ${known}` }, 400);
   }
   const now = published();
   if (now === undefined) return context.json({ error: "there is nothing to serve yet" }, 503);
@@ -154,17 +160,21 @@ async function listResources(
     ...(kind !== undefined && { kind }),
   });
   if (body === undefined) {
-    return context.json({ error: "resources are being listed too often just now" }, 503);
+    return context.json({ error: "too many concurrent resource listings; try again later" }, 503);
   }
   return context.body(body, 200, { "content-type": "application/x-ndjson" });
 }
 
-/** What is asked for, or what is wrong with the question. */
+/** Parses the query of `/api/v1/events`. Returns an error message if it is invalid. */
 function readQuery(given: Readonly<Record<string, string>>): EventQuery | string {
   const query: { after?: number; limit?: number } = {};
   for (const [key, text] of Object.entries(given)) {
-    if (key !== "after" && key !== "limit") return `there is no ${key}; there are after and limit`;
-    if (!/^\d{1,15}$/.test(text)) return `${key} is a whole number, for example ${key}=10`;
+    if (key !== "after" && key !== "limit") {
+      return `unknown parameter ${key}; expected after or limit`;
+    }
+    if (!/^\d{1,15}$/.test(text)) {
+      return `${key} must be a non-negative integer, for example ${key}=10`;
+    }
     query[key] = Number(text);
   }
   return query;

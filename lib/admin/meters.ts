@@ -1,6 +1,6 @@
 /**
- * Counters, gauges and histograms, rendered as Prometheus reads them. OpenTelemetry collects; its
- * exporter's serializer writes; no server of theirs runs.
+ * Counters, gauges and histograms in the Prometheus text format. Uses the OpenTelemetry SDK and the
+ * serializer of its Prometheus exporter, but not the exporter's HTTP server.
  *
  * @module
  */
@@ -9,19 +9,18 @@ import type { Attributes, Histogram, Meter, Observable } from "@opentelemetry/ap
 import { PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
 import { type CollectionResult, MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
 
-/** Labels of a sample. */
 export type Labels = Readonly<Record<string, string>>;
 
-/** One value of a counter or gauge, read when asked for. */
+/** One sample of a counter or gauge. */
 export interface Reading {
   readonly value: number;
   readonly labels?: Labels;
 }
 
-/** Gives every value of one metric. */
+/** Returns all samples of one metric. */
 export type Read = () => readonly Reading[];
 
-/** Makes and renders metrics. */
+/** Registers and renders metrics. */
 export class Meters implements AsyncDisposable {
   readonly #reader = new ReaderOnDemand();
   readonly #provider = new MeterProvider({ readers: [this.#reader] });
@@ -29,27 +28,30 @@ export class Meters implements AsyncDisposable {
   readonly #serializer = new PrometheusSerializer("", false, undefined, true, true);
   readonly #gauges: ((meter: Meter) => void)[] = [];
 
-  /** A value that only grows, read at each scrape: what happens often is counted in plain numbers. Names end in `_total`. */
+  /**
+   * Registers a counter that is read on each scrape, so that hot paths only increment a number. The
+   * name must end in `_total`.
+   */
   counter(name: string, description: string, read: Read): void {
     observe(name, this.#meter.createObservableCounter(name, { description }), read);
   }
 
-  /** A value that comes and goes, read at each scrape. */
+  /** Registers a gauge that is read on each scrape. */
   gauge(name: string, description: string, read: Read): void {
     this.#gauges.push((meter) =>
       observe(name, meter.createObservableGauge(name, { description }), read)
     );
   }
 
-  /** A distribution, with these upper bounds. Names end in their unit. */
+  /** Registers a histogram with the given upper bucket bounds. The name must end in its unit. */
   histogram(name: string, description: string, bounds: readonly number[]): Histogram<Attributes> {
     const advice = { explicitBucketBoundaries: [...bounds] };
     return this.#meter.createHistogram(name, { description, advice });
   }
 
   /**
-   * Everything, in Prometheus's text format. Rejects with an AggregateError where a metric could not
-   * be read: one that is missing without a word would pass for one with nothing to say.
+   * Renders all metrics in the Prometheus text format. Rejects with an AggregateError if a metric
+   * cannot be read, because an omitted metric would look like one that has no samples.
    */
   async render(): Promise<string> {
     const results = await Promise.all([this.#reader.collect(), this.#collectGauges()]);
@@ -68,8 +70,9 @@ export class Meters implements AsyncDisposable {
   }
 
   /**
-   * By a provider that remembers nothing. One that does keeps labels that are gone, and of two values
-   * the later by the machine's clock: once that is set back, every gauge would stand still.
+   * Collects the gauges with a new provider. A long-lived provider keeps stale label sets. It also
+   * keeps the value with the later wall-clock time, so gauges would freeze if the clock were set
+   * back.
    */
   async #collectGauges(): Promise<CollectionResult> {
     const reader = new ReaderOnDemand();
@@ -100,7 +103,7 @@ function observe(name: string, instrument: Observable, read: Read): void {
     try {
       for (const { value, labels } of read()) result.observe(value, labels);
     } catch (cause) {
-      throw new Error(`${name} cannot be read: ${messageOf(cause)}`, { cause });
+      throw new Error(`cannot read ${name}: ${messageOf(cause)}`, { cause });
     }
   });
 }
@@ -109,11 +112,11 @@ function messageOf(error: unknown): string {
   return errorMessage(error);
 }
 
-/** Collects when asked, and never by itself. */
+/** A reader that collects only on demand. */
 class ReaderOnDemand extends MetricReader {
   constructor() {
-    // Whoever counts bounds its labels; sinks are as many as the configuration names. Beyond the
-    // library's own limit, 2000, values would be mixed up under one label.
+    // Callers bound their own labels, and the configuration can name any number of sinks. Above the
+    // SDK's default limit of 2,000, series would be merged under one overflow label.
     super({ cardinalitySelector: () => 100_000 });
   }
 

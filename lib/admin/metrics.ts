@@ -1,5 +1,6 @@
 /**
- * Everything that Pinnace counts. docs/metrics.md explains each; a test holds the two together.
+ * The metrics that Pinnace exports. docs/metrics.md describes each one, and a test keeps the two in
+ * sync.
  *
  * @module
  */
@@ -17,27 +18,29 @@ export type {
   MetricSources,
 } from "./gauges.ts";
 
-/** Nodes that NACKs are counted for by name; further ones are counted together. */
+/** Maximum distinct `node` labels for NACKs. Further nodes are counted as `other`. */
 const NODES = 200;
 
-/** Sinks that failures are counted for by name. A configuration may have had many over time. */
+/** Maximum distinct `sink` labels. Names accumulate as the configuration changes. */
 const SINKS = 10_000;
 
-/** Sources that are counted by name; there are never more at one time, but over time there may be. */
+/** Maximum distinct `source` labels. Only names that accumulate over time can exceed it. */
 const SOURCES = 2000;
 
-/** Why something is published, by sort. */
+/** Values of the `cause` label. */
 const CAUSES = ["file", "source", "settings", "confirmed", "start"];
 
-/** Values of labels that only our own code chooses. */
+/** Maximum distinct values of a label that only Pinnace sets. */
 const FEW = 50;
 
-/** Upper bounds of latencies. Seconds. */
+/** Upper bounds of the latency buckets, in seconds. */
 const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 
 const RESULTS = { known: ["ok", "error"], max: FEW };
 
-/** Counts what happens, reads what is, renders both. Counting is cheap; nothing but rendering allocates. */
+/**
+ * Records events and renders them with the gauges. Recording is cheap; only rendering allocates.
+ */
 export class Metrics implements AsyncDisposable {
   readonly #meters = new Meters();
   readonly #sources: MetricSources;
@@ -58,12 +61,12 @@ export class Metrics implements AsyncDisposable {
   readonly #writes = new Tally("result", RESULTS);
   readonly #latency = this.#meters.histogram(
     "pinnace_ack_latency_seconds",
-    "From a change of a file to the ACK of a peer.",
+    "Time from a file change to the peer's ACK.",
     LATENCIES,
   );
   readonly #writeTime = this.#meters.histogram(
     "pinnace_store_write_seconds",
-    "How long a snapshot took to be safe on disk.",
+    "Time taken to write a snapshot durably to disk.",
     LATENCIES,
   );
   #cut = 0;
@@ -72,7 +75,7 @@ export class Metrics implements AsyncDisposable {
   #denied = 0;
   #published = 0;
   #held = 0;
-  /** The sources, while a scrape is under way: several metrics read them, and they are put together anew each time. */
+  /** Caches the source list during a scrape. Several metrics read it, and each read rebuilds it. */
   #scraped: readonly MeteredSource[] | undefined;
 
   constructor(given: MetricSources) {
@@ -86,126 +89,129 @@ export class Metrics implements AsyncDisposable {
     addRolloutGauges(this.#meters, sources);
   }
 
-  /** A response was written. */
+  /** Records a response that was written. */
   pushed(protocol: string, type: string, bytes: number): void {
     const counts = this.#types.of(protocol, type);
     counts.pushes++;
     counts.bytes += bytes;
   }
 
-  /** A peer accepted a response; `latency` in milliseconds where it carried a change. */
+  /** Records an ACK. `latency` is in milliseconds and is set if the response contained a change. */
   acked(protocol: string, type: string, latency: number | undefined): void {
     const counts = this.#types.of(protocol, type);
     counts.acks++;
     if (latency !== undefined) this.#latency.record(Math.max(0, latency) / 1000, counts.labels);
   }
 
-  /** A peer refused a response. `node`: its id as it gave it, empty if it gave none. */
+  /** Records a NACK. `node` is the node ID that the peer sent, or empty if it sent none. */
   nacked(protocol: string, type: string, node: string): void {
     this.#types.of(protocol, type).nacks++;
     this.#nodes.add(node === "" ? "unknown" : node);
   }
 
-  /** A stream opened. */
+  /** Records a new stream. */
   opened(protocol: string): void {
     this.#opened.add(protocol);
   }
 
-  /** A stream was cut since its peer took nothing. */
+  /** Records a stream that was closed because its peer stopped reading. */
   cut(): void {
     this.#cut++;
   }
 
-  /** Answers to a peer wait since it asks in a tight loop. */
+  /** Records that responses were delayed because a peer sends requests in a tight loop. */
   paced(): void {
     this.#paced++;
   }
 
-  /** A client did not follow from one set of clusters to the next in time. */
+  /** Records a client that did not switch to a new set of clusters in time. */
   overdue(): void {
     this.#overdue++;
   }
 
-  /** A connection was turned away. */
+  /** Records a refused connection. */
   refused(reason: string): void {
     this.#refused.add(reason);
   }
 
-  /** A connection was ended since its peer broke the rules of HTTP/2. */
+  /** Records a connection that was closed for an HTTP/2 protocol violation. */
   violated(reason: string): void {
     this.#violations.add(reason);
   }
 
-  /** A peer reached this key of `limits`. */
+  /** Records that a peer reached a limit. `limit` is a key of the `limits` setting. */
   limited(limit: LimitName): void {
     this.#limits.add(limit);
   }
 
-  /** A dial-out failed or ended. */
+  /** Records a sink connection that failed or closed. */
   dialFailed(sink: string): void {
     this.#dials.add(sink);
   }
 
-  /** A source's push changed something, or was refused. */
+  /** Records a push from a source that changed resources or was rejected. */
   sourcePushed(source: string): void {
     this.#pushes.add(source);
   }
 
-  /** A push came on a stream that a source dialled. */
+  /** Records the size of a push on an inbound source stream. */
   sourceReceived(source: string, bytes: number): void {
     this.#received.add(source, bytes);
   }
 
-  /** A source's push was refused. */
+  /** Records a rejected push from a source. */
   sourceRefused(source: string): void {
     this.#refusals.add(source);
   }
 
-  /** What a source gave could not be saved. */
+  /** Records a failure to save a source's resources. */
   sourceSaveFailed(source: string): void {
     this.#unsaved.add(source);
   }
 
-  /** Someone who dialled as a source was not let in. */
+  /** Records an inbound source stream that was denied access. */
   sourceDenied(): void {
     this.#denied++;
   }
 
-  /** A server that we pull from was not reached, or its stream ended. */
+  /** Records an xDS pull that failed to connect or whose stream closed. */
   pullFailed(source: string): void {
     this.#pulls.add(source);
   }
 
-  /** A configuration was loaded. */
+  /** Records a configuration load. */
   reloaded(ok: boolean): void {
     this.#reloads.add(ok ? "ok" : "error");
   }
 
-  /** A snapshot was published, for causes of these sorts; each counts once. */
+  /** Records a published snapshot. Each distinct kind of cause is counted once. */
   published(causes: Iterable<string> = []): void {
     this.#published++;
     for (const cause of new Set(causes)) this.#causes.add(cause);
   }
 
-  /** The guard held a snapshot back. */
+  /** Records a snapshot that the guard held. */
   held(): void {
     this.#held++;
   }
 
-  /** A snapshot is safe on disk. Milliseconds. */
+  /** Records a durable snapshot write that took `ms` milliseconds. */
   saved(ms: number): void {
     this.#writes.add("ok");
     this.#writeTime.record(ms / 1000);
   }
 
-  /** A snapshot could not be written. */
+  /** Records a failed snapshot write. */
   saveFailed(): void {
     this.#writes.add("error");
   }
 
-  /** All of it, in Prometheus's text format. Rejects with an AggregateError that names what could not be read. */
+  /**
+   * Renders all metrics in the Prometheus text format. Rejects with an AggregateError that names
+   * the metrics that could not be read.
+   */
   async render(): Promise<string> {
-    this.#scraped = undefined; // of a scrape before this one, if that is still under way
+    this.#scraped = undefined; // an overlapping scrape may have set it
     this.#scraped = this.#sources.sources();
     try {
       this.#know();
@@ -219,9 +225,9 @@ export class Metrics implements AsyncDisposable {
     await this.#meters[Symbol.asyncDispose]();
   }
 
-  /** Makes a 0 of what is there and has not happened yet. */
+  /** Initializes the counters of known kinds, sinks and sources to 0. */
   #know(): void {
-    // An alert on an increase sees the first refusal only if there was a 0 before it.
+    // An alert on increase() detects the first NACK only if the series was already 0.
     for (const [kind, { size }] of this.#sources.snapshot()?.collections ?? []) {
       if (size > 0) this.#types.know({ kind });
     }
@@ -240,22 +246,26 @@ export class Metrics implements AsyncDisposable {
     count("pinnace_pushes_total", "Responses sent.", () => types.readings("pushes"));
     count("pinnace_sent_bytes_total", "Bytes of responses sent.", () => types.readings("bytes"));
     count("pinnace_acks_total", "Responses that peers accepted.", () => types.readings("acks"));
-    count("pinnace_nacks_total", "Responses that peers refused.", () => types.readings("nacks"));
-    count("pinnace_node_nacks_total", "Refusals by node id.", () => this.#nodes.readings());
+    count("pinnace_nacks_total", "Responses that peers rejected.", () => types.readings("nacks"));
+    count(
+      "pinnace_node_nacks_total",
+      "Rejected responses, by node ID.",
+      () => this.#nodes.readings(),
+    );
     count("pinnace_streams_opened_total", "Streams opened.", () => this.#opened.readings());
     count(
       "pinnace_streams_cut_total",
-      "Streams ended since they took nothing.",
+      "Streams closed because the peer stopped reading.",
       () => [{ value: this.#cut }],
     );
     count(
       "pinnace_streams_paced_total",
-      "Times that answers waited for a peer that asks in a tight loop.",
+      "Times that responses were delayed because a peer sent requests in a tight loop.",
       () => [{ value: this.#paced }],
     );
     count(
       "pinnace_transitions_overdue_total",
-      "Times that a client did not follow from one set of clusters to the next in time.",
+      "Times that a client did not switch to a new set of clusters in time.",
       () => [{ value: this.#overdue }],
     );
   }
@@ -263,28 +273,36 @@ export class Metrics implements AsyncDisposable {
   #addConnections(): void {
     const count = (name: string, description: string, tally: Tally) =>
       this.#meters.counter(name, description, () => tally.readings());
-    count("pinnace_connections_refused_total", "Connections turned away.", this.#refused);
-    count("pinnace_violations_total", "Connections that broke HTTP/2's rules.", this.#violations);
+    count("pinnace_connections_refused_total", "Connections refused, by reason.", this.#refused);
+    count(
+      "pinnace_violations_total",
+      "Connections closed for HTTP/2 protocol violations.",
+      this.#violations,
+    );
     count("pinnace_limits_reached_total", "Times that a peer reached a limit.", this.#limits);
-    count("pinnace_sink_failures_total", "Dial-outs that failed or ended.", this.#dials);
+    count("pinnace_sink_failures_total", "Sink connections that failed or closed.", this.#dials);
   }
 
   #addSources(): void {
     const count = (name: string, description: string, tally: Tally) =>
       this.#meters.counter(name, description, () => tally.readings());
-    const changes = "Pushes of sources that changed something, or were refused.";
+    const changes = "Pushes from sources that changed resources or were rejected.";
     count("pinnace_source_pushes_total", changes, this.#pushes);
-    count("pinnace_source_save_failures_total", "Sets of sources not saved.", this.#unsaved);
+    count(
+      "pinnace_source_save_failures_total",
+      "Failures to save a source's resources.",
+      this.#unsaved,
+    );
     count(
       "pinnace_source_bytes_total",
-      "Bytes of pushes on streams that sources dialled.",
+      "Bytes of pushes received on inbound source streams.",
       this.#received,
     );
-    count("pinnace_source_refusals_total", "Pushes of sources that were refused.", this.#refusals);
-    count("pinnace_source_failures_total", "Pulls that failed or ended.", this.#pulls);
+    count("pinnace_source_refusals_total", "Rejected pushes from sources.", this.#refusals);
+    count("pinnace_source_failures_total", "xDS pulls that failed or closed.", this.#pulls);
     this.#meters.counter(
       "pinnace_sources_denied_total",
-      "Streams of sources that were not let in.",
+      "Source streams that were denied access.",
       () => [{ value: this.#denied }],
     );
   }
@@ -294,7 +312,7 @@ export class Metrics implements AsyncDisposable {
       this.#meters.counter(name, description, read);
     count(
       "pinnace_config_reloads_total",
-      "Loads of the configuration, by result.",
+      "Configuration loads, by result.",
       () => this.#reloads.readings(),
     );
     count(
@@ -304,12 +322,12 @@ export class Metrics implements AsyncDisposable {
     );
     count(
       "pinnace_publish_causes_total",
-      "Snapshots published, by sort of cause.",
+      "Snapshots published, by cause.",
       () => this.#causes.readings(),
     );
     count(
       "pinnace_snapshots_held_total",
-      "Snapshots that the guard held back.",
+      "Snapshots that the guard held for confirmation.",
       () => [{ value: this.#held }],
     );
     count(

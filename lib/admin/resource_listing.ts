@@ -1,6 +1,6 @@
 /**
- * `/api/v1/resources`: every resource of a snapshot, a line of JSON each, told in pieces: however many
- * there are, neither memory nor the event loop is taken up by more than a piece at a time.
+ * Streams the resources of a snapshot as NDJSON for `/api/v1/resources`. The response is built one
+ * chunk at a time, which bounds memory use and event loop delay.
  *
  * @module
  */
@@ -12,33 +12,33 @@ import { runs } from "../store/sections.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ResourceLine } from "./resource_schema.ts";
 
-/** What is listed. */
+/** Selects the resources to list. */
 export interface Listed {
   readonly snapshot: Snapshot;
   readonly instance: string;
-  /** Only resources of this kind; absent: all. */
+  /** Lists only this kind. Default: all kinds. */
   readonly kind?: string;
-  /** Only what these cover; absent: all. */
+  /** Lists only the resources that these permissions cover. Default: all resources. */
   readonly rights?: Rights;
 }
 
-/** Listings that are told at one time: each keeps a snapshot from being forgotten. */
+/** Maximum concurrent listings. Each one keeps a snapshot in memory. */
 const MOST = 4;
 
-/** How long a listing may take, or a reader that takes nothing would keep its snapshot for ever. Milliseconds. */
+/** Time limit for a listing, in milliseconds, so that a stalled reader cannot retain a snapshot. */
 const PATIENCE = 60_000;
 
-/** Tells listings, a few at a time. */
+/** Streams resource listings and limits their concurrency. */
 export class ResourceListings {
   readonly #patience: number;
   #open = 0;
 
-  /** `patience`: how long each may take, in milliseconds. */
+  /** `timeout` is the time limit for each listing, in milliseconds. */
   constructor(patience = PATIENCE) {
     this.#patience = patience;
   }
 
-  /** The listing as lines of JSON; undefined where too many are being told already. */
+  /** Returns an NDJSON stream, or undefined if too many listings are in progress. */
   tell(listed: Listed): ReadableStream<Uint8Array> | undefined {
     if (this.#open >= MOST) return undefined;
     this.#open++;
@@ -54,11 +54,12 @@ export class ResourceListings {
       start: (controller) => {
         late = setTimeout(() => {
           end();
-          controller.error(new Error("the reader took too long"));
+          controller.error(new Error("timed out waiting for the client to read the listing"));
         }, this.#patience);
       },
       pull: async (controller) => {
-        // A reader on the same machine may take pieces as fast as they are made; others are to have their turn.
+        // Yield to other tasks, because a local reader can consume chunks as fast as they are
+        // built.
         await new Promise((next) => setTimeout(next, 0));
         if (over) return;
         const piece = pieces.next();

@@ -1,32 +1,31 @@
 /**
- * The lines of `/api/v1/resources`. The schema is the source; docs/api/resources.schema.json is made of
- * it.
+ * Schema of the lines of `/api/v1/resources`. docs/api/resources.schema.json is generated from it.
  *
  * @module
  */
 import * as z from "zod";
 
-/** The first line: what is listed. */
+/** The first line, which identifies the snapshot. */
 const head = z.object({
-  snapshot: z.string().describe("id of the snapshot whose resources follow"),
+  snapshot: z.string().describe("ID of the listed snapshot."),
   instance: z.string(),
-  resources: z.int().describe("how many lines follow before the last"),
+  resources: z.int().describe("Number of resource lines that follow."),
 });
 
-/** A line each resource, kind by kind, by name. */
+/** One line per resource, grouped by kind and sorted by name. */
 const one = z.object({
   kind: z.string(),
-  name: z.string().describe("namespace/name"),
-  version: z.string().describe("hash of its content"),
-  source: z.string().optional().describe("which other source gave it; absent: it is our own"),
-  bytes: z.base64().describe("an istio.mcp.v1alpha1.Resource, as sinks get it"),
+  name: z.string().describe("Resource name, as namespace/name."),
+  version: z.string().describe("Hash of the resource's content."),
+  source: z.string().optional().describe(
+    "The source that provided the resource. Absent for local resources.",
+  ),
+  bytes: z.base64().describe("The encoded istio.mcp.v1alpha1.Resource, as sent to sinks."),
 });
 
-/** The last line: without it the answer was cut off. */
+/** The last line. A response without it was truncated. */
 const end = z.object({ end: z.literal(true) });
 
-/** The schema of a line. */
 export const resourceLineSchema = z.union([head, one, end]);
 
-/** A line. */
 export type ResourceLine = z.infer<typeof resourceLineSchema>;

@@ -1,5 +1,5 @@
 /**
- * Metrics of the rollout and of alerts.
+ * Metrics for rollouts and alerts.
  *
  * @module
  */
@@ -8,19 +8,19 @@ import { PHASES } from "../rollout/wave.ts";
 import { countBy, type MetricSources } from "./gauges.ts";
 import type { Meters } from "./meters.ts";
 
-/** Adds them. */
+/** Registers the alert, wave and webhook metrics. */
 export function addRolloutGauges(
   meters: Meters,
   { rollout, alerts, notices }: MetricSources,
 ): void {
   meters.gauge(
     "pinnace_alerts",
-    "Alerts that are firing, by kind.",
+    "Firing alerts, by kind.",
     () => countBy(alerts().map(({ kind }) => kind), "kind", ALERT_KINDS),
   );
   meters.gauge(
     "pinnace_wave_phase",
-    "1 for what a wave is at.",
+    "1 for the current phase of a wave, 0 for the other phases.",
     () =>
       rollout().waves.flatMap(({ wave, phase: at }) =>
         PHASES.map((phase) => ({ value: Number(phase === at), labels: { wave: `${wave}`, phase } }))
@@ -28,7 +28,7 @@ export function addRolloutGauges(
   );
   meters.gauge(
     "pinnace_wave_parked_resources",
-    "Resources that a wave keeps from later ones, since they were refused.",
+    "Resources that a wave has parked because a peer rejected them.",
     () =>
       rollout().waves.map(({ wave, parked }) => ({
         value: parked?.count ?? 0,
@@ -37,7 +37,7 @@ export function addRolloutGauges(
   );
   meters.counter(
     "pinnace_webhook_notices_total",
-    "Notices that the webhook took, attempts that failed, notices given up.",
+    "Webhook notifications delivered or dropped, and failed attempts, by result.",
     () => Object.entries(notices()).map(([result, value]) => ({ value, labels: { result } })),
   );
 }

@@ -1,5 +1,5 @@
 /**
- * The actions of the admin listener that steer a rollout.
+ * Admin routes that control a rollout.
  *
  * @module
  */
@@ -8,17 +8,17 @@ import type { Outcome } from "../publish/publishing.ts";
 import type { Promotion } from "../rollout/plan.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 
-/** What the listener asks of the rollout. */
+/** The rollout operations that the admin routes use. */
 export type Steering = Pick<Rollout, "find" | "pin" | "unpin" | "promote">;
 
-/** The routes, for the list of what there is. */
+/** The rollout entries of the route index. */
 export const ROLLOUT_PATHS = [
   "POST /api/v1/snapshots/ID/pin",
   "POST /api/v1/rollout/unpin",
   "POST /api/v1/rollout/promote?wave=N&id=ID&force=true",
 ];
 
-/** Adds the routes; each answers `{ok, message}`, or 409 with `{error}`. */
+/** Registers the routes. Each responds with `{ok, message}`, or with 409 and `{error}`. */
 export function addRolloutRoutes(app: Hono, rollout: Steering): void {
   app.post(
     "/api/v1/snapshots/:id/pin",
@@ -37,13 +37,15 @@ export function answer(context: Context, outcome: Outcome): Response {
   return outcome.ok ? context.json(outcome) : context.json({ error: outcome.message }, 409);
 }
 
-/** What is asked for, or what is wrong with the question. */
+/** Parses the query of a promote request. Returns an error message if it is invalid. */
 function readPromotion(
   { wave, id, force = "false", ...others }: Readonly<Record<string, string>>,
 ): Promotion | string {
   const [other] = Object.keys(others);
-  if (other !== undefined) return `there is no ${other}; there are wave, id and force`;
-  if (wave !== undefined && !/^[1-9]\d{0,3}$/.test(wave)) return "wave is a number from 1 on";
-  if (force !== "true" && force !== "false") return "force is true or false";
+  if (other !== undefined) return `unknown parameter ${other}; expected wave, id or force`;
+  if (wave !== undefined && !/^[1-9]\d{0,3}$/.test(wave)) {
+    return "wave must be an integer from 1 to 9999";
+  }
+  if (force !== "true" && force !== "false") return "force must be true or false";
   return { id, force: force === "true", wave: wave === undefined ? undefined : Number(wave) };
 }

@@ -1,5 +1,5 @@
 /**
- * `/api/v1/status`: everything that a person or a program may want to know of a running Pinnace.
+ * Builds the response of `/api/v1/status`.
  *
  * @module
  */
@@ -15,28 +15,28 @@ import type { Status } from "./status_schema.ts";
 
 export type { Status } from "./status_schema.ts";
 
-/** Longest text of a peer that is shown whole. UTF-16 code units. */
+/** Longer strings from peers are truncated. In UTF-16 code units. */
 const BRIEF = 256;
 
-/** Longest reason of a source that is shown whole. UTF-16 code units. */
+/** Longer error messages of sources and sinks are truncated. In UTF-16 code units. */
 const REASON = 2000;
 
-/** Events shown along with the rest. */
+/** Number of recent events included in the status. */
 const EVENTS = 5;
 
-/** A stream, as far as the status looks at it. */
+/** The stream fields that the status reads. */
 export interface StatusPeer {
   readonly key: number;
   readonly protocol: Status["peers"][number]["protocol"];
   readonly address: string;
   readonly peer: { readonly id: string; readonly userAgent?: string } | undefined;
   readonly sink: string | undefined;
-  /** Who its certificate says it is. */
+  /** The identity in the peer's certificate. */
   readonly identity?: string | undefined;
-  /** `listen` address that it dialled, as configured. */
+  /** The `listen` address that the peer connected to, as configured. */
   readonly listener?: string | undefined;
   readonly kind: ClientKind;
-  /** Which of the rules of `peers` it matched, counted from 1. */
+  /** The 1-based index of the matching rule in `peers`. */
   readonly rule?: number | undefined;
   readonly wave: number;
   readonly openedAt: number;
@@ -45,7 +45,7 @@ export interface StatusPeer {
   subscriptions(): readonly SubscriptionStatus[];
 }
 
-/** A dial-out, as far as the status looks at it. */
+/** The sink fields that the status reads. */
 export interface StatusSink {
   readonly name: string;
   readonly address: string;
@@ -62,31 +62,37 @@ export interface StatusSink {
   }[];
 }
 
-/** A source of resources, as far as the status looks at it. Times in milliseconds since the epoch. */
+/** The source fields that the status reads. Times are in milliseconds since the epoch. */
 export interface StatusSource {
-  /** Identity, token's name, instance or address of one that dials us; `xds://host:port` of one that we pull from. */
+  /**
+   * The identity, token name, instance or address of an inbound source, or `xds://host:port` for a
+   * pulled source.
+   */
   readonly name: string;
   readonly via: "receive" | "pull";
-  /** `host:port` of its newest stream; of one that we pull from, the address dialled. */
+  /** The remote `host:port` of the newest stream, or the dialled address for a pulled source. */
   readonly address?: string | undefined;
-  /** What it calls itself. */
+  /** The instance name that the source reports. */
   readonly instance?: string | undefined;
-  /** The site that it is a member of. */
+  /** The site that the source belongs to. */
   readonly site?: string;
-  /** For a site, the member whose set it follows. */
+  /** For a site, the member whose resources are in use. */
   readonly activeMember?: string;
-  /** `stale`: away, its last set stays. `waiting`: it has given nothing yet. */
+  /**
+   * A `stale` source is disconnected, and its last resources are still served. A `waiting` source
+   * has not provided any yet.
+   */
   readonly state: "connected" | "stale" | "waiting";
-  /** Since when it is in this state, as far as that is known. */
+  /** When the source entered this state, if known. */
   readonly since?: number | undefined;
-  /** How many resources it has given, by kind; kinds of none may be left out. */
+  /** Resource counts by kind. Kinds with no resources may be omitted. */
   readonly resources: Readonly<Record<string, number>>;
   readonly lastPushAt?: number | undefined;
-  /** The last push that was refused, until one is accepted. */
+  /** The last rejected push. Cleared when a push is accepted. */
   readonly refused?: { readonly at: number; readonly message: string } | undefined;
-  /** A set of its that waits to be confirmed. */
+  /** An update that is held for confirmation. */
   readonly held?: { readonly id: string; readonly message: string } | undefined;
-  /** Why it cannot be reached, or why its last stream ended. */
+  /** The last connection error, or the reason that the last stream closed. */
   readonly lastError?: string | undefined;
   readonly streams: readonly {
     readonly address: string;
@@ -96,32 +102,32 @@ export interface StatusSource {
   }[];
 }
 
-/** A port that is open or is to be, as far as the status looks at it. */
+/** The status of a configured listener, which may not be open yet. */
 export interface StatusListen {
-  /** `host:port`, as bound; as configured where it is not open yet. */
+  /** The bound `host:port`, or the configured one if the listener is not open yet. */
   readonly address: string;
-  /** Who is to dial it: sinks and clients, or sources. */
+  /** Whether the listener serves peers (sinks and clients) or accepts sources. */
   readonly use: "peers" | "sources";
   readonly tls: boolean;
-  /** Whether it takes connections. */
+  /** Whether the listener accepts connections. */
   readonly alive: boolean;
-  /** Why it is not open yet. */
+  /** The reason that the listener is not open yet. */
   readonly problem?: string | undefined;
 }
 
-/** A certificate of ours, as far as the status looks at it. */
+/** The status of a certificate that Pinnace presents. */
 export interface StatusCertificate {
-  /** Where it is used: `listen ADDRESS`, `receive ADDRESS`, `sink NAME`, `pull URL`. */
+  /** One of `listen ADDRESS`, `receive ADDRESS`, `sink NAME` or `pull URL`. */
   readonly use: string;
-  /** Absent: it could never be read. */
+  /** Absent if the certificate has never been loaded. */
   readonly subject?: string | undefined;
-  /** Milliseconds since the epoch. */
+  /** In milliseconds since the epoch. */
   readonly notAfter?: number | undefined;
-  /** Why the files do not give another by now. */
+  /** The reason that the certificate files cannot currently be loaded. */
   readonly problem?: string | undefined;
 }
 
-/** What the status is made of. Times in milliseconds since the epoch. */
+/** The inputs of {@link buildStatus}. Times are in milliseconds since the epoch. */
 export interface StatusSources {
   readonly instance: string;
   readonly version: string;
@@ -131,9 +137,9 @@ export interface StatusSources {
   readonly snapshot: Snapshot | undefined;
   readonly publisher: PublisherStatus;
   readonly rollout: RolloutStatus;
-  /** Why discovery responses and pushes are withheld. */
+  /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld?: Readonly<Status["withheld"]>;
-  /** All that are firing. */
+  /** The firing alerts. */
   readonly alerts: readonly Alert[];
   readonly reload:
     | { readonly at: number; readonly ok: boolean; readonly durationMs: number }
@@ -143,11 +149,10 @@ export interface StatusSources {
   readonly sinks: readonly StatusSink[];
   readonly sources: readonly StatusSource[];
   readonly certificates: readonly StatusCertificate[];
-  /** Newest first; only the first few are shown. */
+  /** Newest first. Only the first few are included. */
   readonly events: readonly ChangeEvent[];
 }
 
-/** Puts the status together. */
 export function buildStatus(sources: StatusSources): Status {
   const { instance, version, startedAt, now, listen, publisher, findings, events } = sources;
   const { store } = publisher;
@@ -296,7 +301,7 @@ function describeCertificate(
   };
 }
 
-/** What is there of these: a field without a value is left out. */
+/** Returns a copy of `fields` without the undefined values. */
 function given<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
   const there = Object.entries(fields).filter(([, value]) => value !== undefined);
   return Object.fromEntries(there) as { [K in keyof T]?: Exclude<T[K], undefined> };
@@ -306,7 +311,7 @@ function optionally<T, R>(value: T | undefined, use: (value: T) => R): R | undef
   return value === undefined ? undefined : use(value);
 }
 
-/** What a peer says of itself may be as long as a message; thousands of those are no status. */
+/** Truncates a peer-supplied string, which can otherwise be as large as a gRPC message. */
 function brief(text: string): string {
   return shortened(text, BRIEF);
 }

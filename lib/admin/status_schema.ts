@@ -1,5 +1,5 @@
 /**
- * The shape of `/api/v1/status`. The schema is the source; docs/api/status.schema.json is made of it.
+ * Schema of `/api/v1/status`. docs/api/status.schema.json is generated from it.
  *
  * @module
  */
@@ -7,30 +7,31 @@ import * as z from "zod";
 import { eventSchema } from "./event_schema.ts";
 import { rolloutSchema } from "./rollout_schema.ts";
 
-const time = z.iso.datetime().describe("RFC 3339, UTC");
+const time = z.iso.datetime().describe("RFC 3339 timestamp in UTC.");
 
-/** The schema of a finding. */
 export const findingSchema = z.object({
   severity: z.enum(["error", "warning"]),
   rule: z.string(),
   message: z.string(),
   hint: z.string().optional(),
-  subject: z.string().optional().describe("namespace/name"),
+  subject: z.string().optional().describe("The affected object, as namespace/name."),
   file: z.string().optional(),
   line: z.int().optional(),
   column: z.int().optional(),
 });
 
 const subscription = z.object({
-  type: z.string().describe("type URL or collection"),
-  names: z.int().optional().describe("names asked for; absent: all"),
+  type: z.string().describe("Type URL or MCP collection."),
+  names: z.int().optional().describe(
+    "Number of subscribed names. Absent for a wildcard subscription.",
+  ),
   sentVersion: z.string().optional(),
   ackedVersion: z.string().optional(),
-  pending: z.boolean().describe("a response waits for its ACK"),
+  pending: z.boolean().describe("Whether a response is waiting for an ACK."),
   acks: z.int(),
   nacks: z.int(),
   lastNack: z.string().optional(),
-  parked: z.int().describe("resources held back since the peer refused them"),
+  parked: z.int().describe("Number of resources parked because the peer rejected them."),
 });
 
 const peer = z.object({
@@ -44,13 +45,19 @@ const peer = z.object({
     "mesh-config-incremental",
   ]),
   address: z.string(),
-  identity: z.string().optional().describe("SPIFFE URI or DNS name of its certificate"),
-  listener: z.string().optional().describe("listen address that it dialled, as configured"),
+  identity: z.string().optional().describe("SPIFFE URI or DNS name in the peer's certificate."),
+  listener: z.string().optional().describe(
+    "The listen address that the peer connected to, as configured.",
+  ),
   node: z.string().optional(),
   userAgent: z.string().optional(),
-  sink: z.string().optional().describe("name of the sink, where Pinnace dialled"),
-  kind: z.enum(["istio", "envoy", "grpc", "dubbo"]).describe("what it is served as"),
-  rule: z.int().optional().describe("which of `peers` it matched, counted from 1; absent: none"),
+  sink: z.string().optional().describe("Name of the sink, if Pinnace opened the connection."),
+  kind: z.enum(["istio", "envoy", "grpc", "dubbo"]).describe(
+    "The kind of client that the peer is served as.",
+  ),
+  rule: z.int().optional().describe(
+    "1-based index of the matching rule in `peers`. Absent if no rule matches.",
+  ),
   wave: z.int(),
   openedAt: time,
   bytesSent: z.int(),
@@ -63,29 +70,40 @@ const link = z.object({
   state: z.enum(["dialling", "up", "waiting"]),
   since: time.optional(),
   retryAt: time.optional(),
-  attempts: z.int().describe("failures since a stream last stayed up; 0 while it is up"),
+  attempts: z.int().describe("Failures since the last stable stream. 0 while the link is up."),
   standbyFor: z.string().optional().describe(
-    "the address through which the same receiver is connected",
+    "The address through which the same receiver is already connected.",
   ),
   lastError: z.string().optional(),
 });
 
 const source = z.object({
-  name: z.string().describe("identity, token, instance or address of who dialled; xds://… pulled"),
-  via: z.enum(["receive", "pull"]).describe("it dials us, or we dial it"),
+  name: z.string().describe(
+    "Identity, token name, instance or address of an inbound source, or the xds:// URL of a pull.",
+  ),
+  via: z.enum(["receive", "pull"]).describe(
+    "Whether the source connects to Pinnace (receive) or Pinnace connects to it (pull).",
+  ),
   address: z.string().optional(),
-  instance: z.string().optional().describe("what it calls itself"),
-  site: z.string().optional().describe("the site that it is a member of, listed as site://NAME"),
-  activeMember: z.string().optional().describe("for a site, the member whose set it follows"),
+  instance: z.string().optional().describe("The instance name that the source reports."),
+  site: z.string().optional().describe(
+    "The site that the source belongs to, which is listed as site://NAME.",
+  ),
+  activeMember: z.string().optional().describe(
+    "For a site, the member whose resources are in use.",
+  ),
   state: z.enum(["connected", "stale", "waiting"])
-    .describe("stale: away, its last set stays; waiting: it has given nothing yet"),
+    .describe(
+      "A stale source is disconnected, and its last resources are still served. " +
+        "A waiting source has not provided any yet.",
+    ),
   since: time.optional(),
-  resources: z.record(z.string(), z.int()).describe("by kind"),
+  resources: z.record(z.string(), z.int()).describe("Resource counts by kind."),
   lastPushAt: time.optional(),
   refused: z.object({ at: time, message: z.string() }).optional()
-    .describe("the last push that was refused, until one is accepted"),
+    .describe("The last rejected push. Cleared when a push is accepted."),
   held: z.object({ id: z.string(), message: z.string() }).optional()
-    .describe("waits to be confirmed"),
+    .describe("An update that is held for confirmation."),
   lastError: z.string().optional(),
   streams: z.array(z.object({
     address: z.string(),
@@ -96,30 +114,35 @@ const source = z.object({
 });
 
 const certificate = z.object({
-  use: z.string().describe("where: listen ADDRESS, receive ADDRESS, sink NAME, pull URL"),
-  subject: z.string().optional().describe("absent: it could never be read; problem says why"),
+  use: z.string().describe("One of listen ADDRESS, receive ADDRESS, sink NAME or pull URL."),
+  subject: z.string().optional().describe(
+    "Absent if the certificate has never been loaded; see `problem`.",
+  ),
   notAfter: time.optional(),
   problem: z.string().optional(),
 });
 
-/** The schema of the status. */
 export const statusSchema = z.object({
   instance: z.string(),
   version: z.string(),
   startedAt: time,
   listen: z.array(z.object({
     address: z.string(),
-    use: z.enum(["peers", "sources"]).describe("who is to dial it: sinks and clients, or sources"),
+    use: z.enum(["peers", "sources"]).describe(
+      "Whether the listener serves peers (sinks and clients) or accepts sources.",
+    ),
     tls: z.boolean(),
-    alive: z.boolean().describe("it takes connections"),
-    problem: z.string().optional().describe("why it is not open yet; it waits for its TLS files"),
+    alive: z.boolean().describe("Whether the listener accepts connections."),
+    problem: z.string().optional().describe(
+      "The reason that the listener is still waiting for its TLS files.",
+    ),
   })),
   snapshot: z.object({
     id: z.string(),
     publishedAt: time,
     saved: z.boolean(),
     services: z.int(),
-    resources: z.record(z.string(), z.int()).describe("by kind"),
+    resources: z.record(z.string(), z.int()).describe("Resource counts by kind."),
   }).optional(),
   held: z.object({
     id: z.string(),
@@ -127,9 +150,11 @@ export const statusSchema = z.object({
     removes: z.int(),
     of: z.int(),
     message: z.string(),
-  }).optional().describe("waits for pinnace snapshots confirm"),
+  }).optional().describe("A snapshot that is held until `pinnace snapshots confirm` is run."),
   withheld: z.array(z.object({ key: z.string(), message: z.string() })).optional()
-    .describe("why discovery responses and pushes are withheld; absent: peers are served"),
+    .describe(
+      "Reasons for withholding discovery responses and pushes. Absent while peers are served.",
+    ),
   rollout: rolloutSchema,
   alerts: z.array(
     z.object({
@@ -153,15 +178,15 @@ export const statusSchema = z.object({
     address: z.string(),
     unresolved: z.string().optional(),
     behind: z.object({ since: time, reason: z.string() }).optional().describe(
-      "it has not confirmed the current data",
+      "Present while the sink has not acknowledged the current data.",
     ),
     links: z.array(link),
   })),
   sources: z.array(source),
   certificates: z.array(certificate),
-  events: z.array(eventSchema).describe("the newest 5; /api/v1/events has more"),
+  events: z.array(eventSchema).describe("The 5 newest events. See /api/v1/events for more."),
   store: z.object({ place: z.string(), durable: z.boolean() }),
 });
 
-/** The status of a running Pinnace. */
+/** The response body of `/api/v1/status`. */
 export type Status = z.infer<typeof statusSchema>;

@@ -1,35 +1,34 @@
 /**
- * Counts in plain numbers: what happens once for each of thousands of streams must cost next to
- * nothing. Whatever peers choose (node ids, types) is bounded in number and length.
+ * Plain numeric counters, cheap enough to update for each of thousands of streams. Label values
+ * that peers choose (node IDs and types) are limited in number and length.
  *
  * @module
  */
 import { type Kind, KINDS, MESH_CONFIG_TYPE_URL, TRIGGER_COLLECTION } from "../model/kind.ts";
 import type { Labels, Reading } from "./meters.ts";
 
-/** What is counted under when there are too many names. */
+/** The label value used once the cardinality limit is reached. */
 const OTHER = "other";
 
-/** Longest label that a peer can choose. UTF-16 code units. */
+/** Maximum length of a peer-supplied label value, in UTF-16 code units. */
 const LONGEST = 200;
 
-/** Types besides those in the table of kinds that are counted apart, over all protocols. */
+/** Maximum unknown types that get their own series, across all protocols. */
 const FURTHER_TYPES = 100;
 
-/** A name that others chose, as a label. */
+/** Truncates an untrusted name for use as a label value. */
 export function labelOf(name: string): string {
   return name.slice(0, LONGEST);
 }
 
-/** How a {@link Tally} is made. */
 export interface TallyOptions {
-  /** Names of which at least 0 is shown, so that the first one counts as an increase. */
+  /** Label values that start at 0, so that their first occurrence shows as an increase. */
   readonly known?: readonly string[];
-  /** Names that are counted apart; whatever comes later is counted as `other`. */
+  /** Maximum distinct label values. Further values are counted as `other`. */
   readonly max: number;
 }
 
-/** Counts by one label. */
+/** A counter with one label. */
 export class Tally {
   readonly #label: string;
   readonly #max: number;
@@ -41,13 +40,12 @@ export class Tally {
     for (const name of known) this.add(name, 0);
   }
 
-  /** Counts one, or `by`. */
+  /** Increments the count for `name`. */
   add(name: string, by = 1): void {
     const count = this.#counts.get(name) ?? this.#make(name);
     count.value += by;
   }
 
-  /** Every count. */
   readings(): readonly Reading[] {
     return [...this.#counts.values()];
   }
@@ -61,7 +59,7 @@ export class Tally {
   }
 }
 
-/** What is counted of pushes of one type under one protocol. */
+/** Push counters for one protocol and type. */
 export interface TypeCounts {
   readonly labels: Labels;
   pushes: number;
@@ -70,7 +68,7 @@ export interface TypeCounts {
   nacks: number;
 }
 
-/** Names under which a kind is asked for, by protocol. */
+/** Maps each protocol to the type names that a peer can use to request a kind. */
 const PROTOCOLS: Readonly<Record<string, (kind: Kind) => readonly string[]>> = {
   "ads": typeUrls,
   "ads-delta": typeUrls,
@@ -86,17 +84,17 @@ const KNOWN_TYPES: ReadonlySet<string> = new Set([
   TRIGGER_COLLECTION,
 ]);
 
-/** Counts pushes and their answers by protocol and type. */
+/** Counts pushes, ACKs and NACKs by protocol and type. */
 export class TypeTallies {
   readonly #byProtocol = new Map<string, Map<string, TypeCounts>>();
   #further = 0;
 
-  /** The counts of this pair: always the same object, which its caller adds to. */
+  /** Returns the counters for a protocol and type. The caller increments them in place. */
   of(protocol: string, type: string): TypeCounts {
     return this.#byProtocol.get(protocol)?.get(type) ?? this.#make(protocol, type);
   }
 
-  /** Shows at least 0 for everything that a kind can be asked for as. */
+  /** Initializes the counters to 0 for every protocol and type name of a kind. */
   know({ kind }: Pick<Kind, "kind">): void {
     const known = KINDS.find((one) => one.kind === kind);
     if (known === undefined) return;
@@ -105,7 +103,7 @@ export class TypeTallies {
     }
   }
 
-  /** One of the counts, for every pair. */
+  /** Returns the samples of one counter for every protocol and type. */
   readings(count: "pushes" | "bytes" | "acks" | "nacks"): readonly Reading[] {
     return [...this.#byProtocol.values()].flatMap((byType) =>
       [...byType.values()].map((counts) => ({ value: counts[count], labels: counts.labels }))

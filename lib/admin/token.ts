@@ -1,6 +1,7 @@
 /**
- * The token that actions, and everything off loopback, need. It is in the store, readable to the user
- * that runs Pinnace; whoever can read the store may do what Pinnace does.
+ * The admin token, which authorizes actions and non-loopback requests. It is kept in the store and
+ * is readable only by the user that runs Pinnace, so read access to the store grants full admin
+ * access.
  *
  * @module
  */
@@ -16,21 +17,24 @@ import type { WatchedStore } from "../store/store_watch.ts";
 /** Name of the file in the store. */
 export const TOKEN_FILE = "admin.token";
 
-/** The token, or why there is none. A reason is said to whoever would need the token. */
+/** The token, or the reason that it is unavailable. Callers that need the token see the reason. */
 export type AdminToken =
   | { readonly kind: "token"; readonly text: string }
   | { readonly kind: "none"; readonly reason: string };
 
-/** Bytes of randomness in a token that is made here. */
+/** Random bytes in a generated token. */
 const STRENGTH = 32;
 
-/** A token shorter than this is taken for a file that was cut off. Characters. */
+/** A token with fewer characters is treated as a truncated file. */
 const SHORTEST = 32;
 
-/** More than any token. Bytes. */
+/** Maximum size of the token file, in bytes. */
 const LONGEST = 4096;
 
-/** The admin token of this folder, made if there is none yet. What stands in the way is the reason why there is none. */
+/**
+ * Reads the admin token from `folder`, creating it if necessary. On failure, returns the reason
+ * instead of throwing.
+ */
 export async function loadToken(folder: string): Promise<AdminToken> {
   const path = join(folder, TOKEN_FILE);
   try {
@@ -38,28 +42,28 @@ export async function loadToken(folder: string): Promise<AdminToken> {
     return { kind: "token", text };
   } catch (error) {
     const why = errorMessage(error);
-    return { kind: "none", reason: `${path} can be neither read nor made: ${why}` };
+    return { kind: "none", reason: `cannot read or create ${path}: ${why}` };
   }
 }
 
-/** Sees to it that the file of a token stays: whoever removed the store has not revoked the token. */
+/** Restores the token file if it disappears. Deleting the store does not revoke the token. */
 export class TokenKeeper implements WatchedStore {
   readonly #path: string;
   #token: string | undefined;
 
-  /** `folder` is the store's. */
+  /** `folder` is the store directory. */
   constructor(folder: string) {
     this.#path = join(folder, TOKEN_FILE);
   }
 
-  /** Whether the file is there, if ever it was. */
+  /** Returns false if a token file that was seen earlier is missing. */
   async check(): Promise<boolean> {
     const found = await readToken(this.#path);
     this.#token ??= found;
     return found !== undefined || this.#token === undefined;
   }
 
-  /** Writes the token that was there, if it is gone. */
+  /** Rewrites the known token if its file is missing. */
   async reopen(): Promise<void> {
     if (this.#token === undefined || await readToken(this.#path) !== undefined) return;
     await writeToken(this.#path, this.#token);
@@ -87,7 +91,7 @@ async function writeToken(path: string, token: string): Promise<void> {
   await folder.write(TOKEN_FILE, [encoder.encode(`${token}\n`)], { temporary });
 }
 
-/** Whether an `Authorization` header bears this token. Takes equally long for every wrong one. */
+/** Checks in constant time whether an `Authorization` header contains `token`. */
 export function bears(header: string | undefined, token: string): boolean {
   const given = encoder.encode(bearerToken(header) ?? "");
   const wanted = encoder.encode(token);

@@ -1,39 +1,39 @@
 /**
- * Fields of a log line: flat, bounded, and without secrets, whatever was handed over.
+ * Flattens, truncates and redacts the fields of a log line.
  *
  * @module
  */
 
-/** What a line says beside its message, by name. */
+/** Structured fields that accompany a log message. */
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** A field's value as it is written. */
+/** A field value after flattening. */
 export type FieldValue = string | number | boolean | null | readonly (string | number | boolean)[];
 
-/** What stands in place of a secret. */
 const REDACTED = "[redacted]";
 
-/** Characters of one value that are written. */
+/** Maximum characters per value. */
 const LONGEST = 2_000;
-/** Elements of one list that are written. */
+/** Maximum elements per list. */
 const ELEMENTS = 20;
-/** Fields of one line that are written. */
+/** Maximum fields per line. */
 const PAIRS = 64;
-/** Objects inside objects that are followed, and causes of errors. */
+/** Maximum depth of nested objects and of error causes. */
 const DEPTH = 4;
 
 const SECRET =
   /authorization|authentication|^auth$|token(?!file)|secret|passw|cookie|credential|private|api[-_]?key|^key$/i;
 const SCHEME = /^(bearer|basic|digest|negotiate|token)\s/i;
 
-/** Whether what bears this name is not for logs: headers, settings and fields alike. */
+/** Returns whether a header, setting or field with this name must be redacted. */
 function isSecretName(name: string): boolean {
   return SECRET.test(name);
 }
 
 /**
- * The fields as flat pairs: objects become `outer.inner`, errors the chain of their messages, secrets
- * {@link REDACTED}. Long values, lists and deep objects are cut and say so; undefined is left out.
+ * Flattens fields into name-value pairs. Nested objects become `outer.inner`, errors become their
+ * chain of messages, and secrets become {@link REDACTED}. Long strings, long lists and deep objects
+ * are truncated with a marker. Undefined values are omitted.
  */
 export function flatten(fields: Fields): [string, FieldValue][] {
   const pairs: [string, FieldValue][] = [];
@@ -63,7 +63,7 @@ function written(value: unknown): FieldValue {
   if (typeof value === "number") return Number.isFinite(value) ? value : String(value);
   if (typeof value === "string") return SCHEME.test(value) ? REDACTED : cut(value);
   if (value instanceof Error) return cut(explain(value));
-  if (value instanceof Date) return isNaN(value.getTime()) ? "no date" : value.toISOString();
+  if (value instanceof Date) return isNaN(value.getTime()) ? "invalid date" : value.toISOString();
   if (value instanceof Uint8Array) return `${value.length} bytes`;
   if (Array.isArray(value) || value instanceof Set) return list([...value]);
   return cut(isPlain(value) ? "…" : String(value));
@@ -83,14 +83,14 @@ function cut(text: string): string {
     : text;
 }
 
-/** An error in one line: its message, then why, then why that. */
+/** Formats an error and its chain of causes as one line. */
 export function explain(error: unknown): string {
   const parts: string[] = [];
   let one: unknown = error;
-  // Counted by depth, not by parts: a cause may lead back to where it came from.
+  // Limit the depth, not the number of parts, because causes can form a cycle.
   for (let depth = 0; one !== undefined && one !== null && depth < DEPTH; depth++) {
     const text = one instanceof Error ? one.message || one.name : String(one);
-    // Whoever wraps an error often repeats what it says.
+    // A wrapping error often repeats the message of its cause.
     if (!parts.some((part) => part.includes(text))) parts.push(text);
     one = one instanceof Error ? one.cause : undefined;
   }

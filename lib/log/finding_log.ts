@@ -1,5 +1,5 @@
 /**
- * What the log says of findings.
+ * Logs findings without repeating them on every load.
  *
  * @module
  */
@@ -12,15 +12,14 @@ interface Waiting {
   readonly over: () => void;
 }
 
-/** How findings are said. */
 export interface FindingLogOptions {
-  /** How long findings wait for their lines and columns. Milliseconds; default 10 s. */
+  /** Milliseconds to wait for line and column numbers. Default: 10 s. */
   readonly patience?: number;
-  /** Category of the lines. Default: `config`. */
+  /** The log category. Default: `config`. */
   readonly category?: string;
 }
 
-/** Says each finding as a line, unless it was said before and still holds. */
+/** Logs each finding once for as long as it persists. */
 export class FindingLog implements Disposable {
   readonly #logger: Logger;
   readonly #patience: number;
@@ -34,8 +33,8 @@ export class FindingLog implements Disposable {
   }
 
   /**
-   * Takes the findings of a load. Where some have no line and column yet, none is said before
-   * {@link FindingLog.say} brings them or patience is over; then they are said as they are.
+   * Logs the findings of a load. If any lacks its line and column, all are deferred until
+   * {@link FindingLog.logNow} supplies the positions or the timeout expires.
    */
   take(findings: readonly Finding[]): void {
     if (findings.every(isPlaced)) return this.say(findings);
@@ -45,7 +44,7 @@ export class FindingLog implements Disposable {
     this.#waiting = { findings, over, timer: setTimeout(() => this.say(findings), this.#patience) };
   }
 
-  /** Says the findings as they are now, those that were not said before. */
+  /** Logs the new findings immediately, with or without positions. */
   say(findings: readonly Finding[]): void {
     this.#forget();
     const now = new Set<string>();
@@ -60,12 +59,12 @@ export class FindingLog implements Disposable {
     this.#said = now;
   }
 
-  /** Resolves once all that was taken is said: at once, or when lines and columns are there. */
+  /** Resolves once no findings are deferred. */
   settled(): Promise<void> {
     return this.#settled;
   }
 
-  /** Nothing is said any more. */
+  /** Discards any deferred findings. */
   [Symbol.dispose](): void {
     this.#forget();
   }
@@ -77,7 +76,7 @@ export class FindingLog implements Disposable {
   }
 }
 
-/** Whether it has all of its place that it will ever have. */
+/** Returns whether the finding has a line number or can never have one. */
 function isPlaced({ path, position }: Finding): boolean {
   return path === undefined || position?.line !== undefined;
 }

@@ -1,16 +1,15 @@
 /**
- * The two forms of a log line: text for people, JSON for machines.
+ * The text and JSON log formats.
  *
  * @module
  */
 import type { LogLevel } from "../model/settings.ts";
 import { type Fields, type FieldValue, flatten } from "./fields.ts";
 
-/** What one line says. */
 export interface Line {
   readonly time: Date;
   readonly level: LogLevel;
-  /** Dotted, from the large to the small: `transport.gate`. */
+  /** A dotted path from general to specific, such as `parent.child`. */
   readonly category: string;
   readonly message: string;
   readonly fields: Fields;
@@ -20,9 +19,11 @@ const COLOURS: Readonly<Record<LogLevel, number>> = { debug: 90, info: 32, warn:
 const DIM = 2;
 
 /**
- * `2026-01-31T09:26:53.589Z WARN  sink  refused what was sent  peer=10.0.0.7:9901 nonce=3`: time in
- * UTC, level, category, message, fields. Always one line; what a peer sent can't break out of it or
- * reach a terminal.
+ * Formats a record as UTC time, level, category, message and fields:
+ *
+ *   2026-01-31T09:26:53.589Z WARN  sink  push rejected  peer=10.0.0.7:9901 nonce=3
+ *
+ * Control characters are escaped, so peer input cannot add lines or send terminal escape sequences.
  */
 export function formatText(line: Line, colours: boolean): string {
   const paint = (code: number, text: string) => colours ? `\x1b[${code}m${text}\x1b[0m` : text;
@@ -37,8 +38,8 @@ export function formatText(line: Line, colours: boolean): string {
 }
 
 /**
- * One JSON object: `time` (RFC 3339, UTC), `level`, `category`, `msg`, and the fields beside them. A
- * field that bears one of those names gets an underscore before it.
+ * Formats a record as one JSON object with `time` (RFC 3339, UTC), `level`, `category`, `msg` and
+ * the fields. A field whose name is already taken is prefixed with an underscore.
  */
 export function formatJson(line: Line): string {
   const out: Record<string, FieldValue> = {
@@ -61,7 +62,7 @@ function textValue(value: FieldValue): string {
     : value;
 }
 
-/** Control characters made visible, those that turn text around included. */
+/** Escapes control characters, including bidirectional text controls. */
 function escape(text: string): string {
   return text.replace(
     /[\p{Cc}\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu,

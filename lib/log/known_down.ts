@@ -1,24 +1,29 @@
 /**
- * Which of those whom we dial are known not to be reached, so that each is said once.
+ * Tracks unreachable dial targets so that each outage is logged once.
  *
  * @module
  */
 
-/** Who fails no more, and is not up either, is dialled no more: after this long beyond its next attempt. Milliseconds. */
+/**
+ * A target that has neither failed nor connected this many milliseconds after its retry was due is
+ * assumed to be no longer dialled.
+ */
 const FORGET_AFTER = 600_000;
 
-/** Those that are down. Those that nobody dials any more, as replicas that went, are forgotten. */
+/** The set of targets that are down. Entries expire for targets such as removed replicas. */
 export class KnownDown {
   readonly #now: () => number;
-  /** Until when each is remembered, in the order of their last failures. */
+  /** Expiry time by target, ordered by last failure. */
   readonly #until = new Map<string, number>();
 
-  /** `now`: milliseconds, only differences count. */
+  /** `now` returns milliseconds from any origin. */
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
   }
 
-  /** Notes that it was not reached, to be dialled again after `retryInMs`; whether that was known. */
+  /**
+   * Records a failure to be retried in `retryInMs`. Returns whether the target was already down.
+   */
   failed(who: string, retryInMs: number): boolean {
     const now = this.#now();
     for (const [one, until] of this.#until) {
@@ -30,12 +35,12 @@ export class KnownDown {
     return known;
   }
 
-  /** It is reached. */
+  /** Records a successful connection. */
   up(who: string): void {
     this.#until.delete(who);
   }
 
-  /** How many are remembered. */
+  /** Number of tracked targets. */
   get size(): number {
     return this.#until.size;
   }

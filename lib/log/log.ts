@@ -1,6 +1,6 @@
 /**
- * The log. Whoever logs is handed a {@link Logger} or something of its shape; nobody reaches for one.
- * The calls below are those of `@std/log`, so that its handlers and any replacement fit.
+ * Structured logging. A {@link Logger} is always injected; there is no global logger. The methods
+ * match those of `@std/log`, so its handlers or a replacement can be used.
  *
  * @module
  */
@@ -32,15 +32,13 @@ const LEVELS: Readonly<Record<LogLevel, LevelName>> = {
   error: "ERROR",
 };
 
-/** What a log is opened with. */
 export interface LogOptions extends LogSettings {
-  /** Where lines go. */
   readonly sink: LogSink;
-  /** Whether text may be coloured: only a terminal wants that. Default false. */
+  /** Whether to colour text output. Enable this only for a terminal. Default: false. */
   readonly colours?: boolean;
 }
 
-/** One place to which all loggers of a program write, with one level and one format. */
+/** The shared output of all loggers in a process, with one level and one format. */
 export class Log {
   readonly #handler: LineHandler;
   readonly #loggers = new Map<string, StdLogger>();
@@ -49,25 +47,25 @@ export class Log {
     this.#handler = new LineHandler(options);
   }
 
-  /** Takes a new level and format, at once and for every logger. */
+  /** Applies a new level and format to every logger immediately. */
   configure(settings: LogSettings): void {
     this.#handler.configure(settings);
   }
 
   /**
-   * A logger that says its lines under this category: dotted, from the large to the small. Categories
-   * are few and fixed; what varies, such as a peer, is a field.
+   * Returns a logger for `category`, a dotted path from general to specific. Use a small, fixed set
+   * of categories, and put variable data such as the peer in fields.
    */
   logger(category: string, fields: Fields = {}): Logger {
     return new Logger(this, category, fields);
   }
 
-  /** Whether lines of this level are written. */
+  /** Returns whether `level` is enabled. */
   enabled(level: LogLevel): boolean {
     return this.#handler.enabled(level);
   }
 
-  /** Writes a line; what loggers call. */
+  /** Writes a line. Called by {@link Logger}. */
   write(level: LogLevel, category: string, message: string, fields: Fields): void {
     let logger = this.#loggers.get(category);
     if (logger === undefined) {
@@ -78,50 +76,50 @@ export class Log {
   }
 }
 
-/** Says things under a category, with fields that each of its lines bears. */
+/** Logs messages under a category and adds its fields to every line. */
 export class Logger {
   readonly category: string;
   readonly #log: Log;
   readonly #fields: Fields;
 
-  /** Made by {@link Log.logger}. */
+  /** Use {@link Log.logger} to create a logger. */
   constructor(log: Log, category: string, fields: Fields) {
     this.#log = log;
     this.category = category;
     this.#fields = fields;
   }
 
-  /** A logger for a part of this one's category, with further fields. */
+  /** Returns a logger for a subcategory, with additional fields. */
   child(category: string, fields: Fields = {}): Logger {
     return new Logger(this.#log, `${this.category}.${category}`, { ...this.#fields, ...fields });
   }
 
-  /** This logger with further fields, for example the peer that it speaks of. */
+  /** Returns a logger for the same category with additional fields, such as the peer. */
   with(fields: Fields): Logger {
     return new Logger(this.#log, this.category, { ...this.#fields, ...fields });
   }
 
-  /** Whether lines of this level are written: asked before fields are made that cost something. */
+  /** Returns whether `level` is enabled. Check this before computing expensive fields. */
   enabled(level: LogLevel): boolean {
     return this.#log.enabled(level);
   }
 
-  /** What only someone looking for a fault wants to see. */
+  /** Logs detail that is useful only for troubleshooting. */
   debug(message: string, fields?: Fields): void {
     this.#say("debug", message, fields);
   }
 
-  /** What an operator wants to know on a good day. */
+  /** Logs normal operation. */
   info(message: string, fields?: Fields): void {
     this.#say("info", message, fields);
   }
 
-  /** What someone should look at, while the program goes on. */
+  /** Logs a problem that needs attention but does not stop the process from working. */
   warn(message: string, fields?: Fields): void {
     this.#say("warn", message, fields);
   }
 
-  /** What does not work. */
+  /** Logs a failure. */
   error(message: string, fields?: Fields): void {
     this.#say("error", message, fields);
   }
@@ -133,7 +131,7 @@ export class Logger {
   }
 }
 
-/** Turns records into lines and hands them to the sink. */
+/** Formats records and passes them to the sink. */
 class LineHandler extends BaseHandler {
   readonly #sink: LogSink;
   readonly #colours: boolean;

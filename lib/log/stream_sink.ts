@@ -1,28 +1,27 @@
 /**
- * Where log lines go when nobody says otherwise: a stream, written behind the program's back, since a
- * reader that stalls must never stall the program.
+ * The default log sink. It writes to a stream asynchronously, so that a stalled reader cannot block
+ * the process.
  *
  * @module
  */
 
-/** Takes one line, without its line end. Must not throw. */
+/** Receives one line without its trailing newline. Must not throw. */
 export type LogSink = (line: string) => void;
 
-/** The part of `Deno.stderr` that is needed. */
+/** The subset of `Deno.stderr` that the sink uses. */
 export interface ByteWriter {
   write(bytes: Uint8Array): Promise<number>;
 }
 
-/** Bounds of a stream sink. */
 export interface StreamSinkOptions {
-  /** Lines wait up to this size in all; further ones are dropped and counted. Default 1 MiB. */
+  /** Maximum bytes to buffer. Further lines are dropped and counted. Default: 1 MiB. */
   readonly buffer?: number;
 }
 
-/** Bytes written at once. */
+/** Target size of one write, in bytes. */
 const BATCH = 64 * 1024;
 
-/** Writes lines to a stream in order, without ever waiting for it. */
+/** Writes lines to a stream in order, without blocking the caller. */
 export class StreamSink implements AsyncDisposable {
   readonly #writer: ByteWriter;
   readonly #buffer: number;
@@ -37,7 +36,7 @@ export class StreamSink implements AsyncDisposable {
     this.#buffer = options.buffer ?? 1024 * 1024;
   }
 
-  /** Takes one line. */
+  /** Queues a line, or drops it if the buffer is full. */
   readonly write: LogSink = (line) => {
     const bytes = this.#encoder.encode(`${line}\n`);
     if (this.#waiting + bytes.length > this.#buffer) {
@@ -48,7 +47,7 @@ export class StreamSink implements AsyncDisposable {
     this.#writing ??= this.#drain();
   };
 
-  /** Waits until all lines are written, at most this long. Milliseconds. */
+  /** Waits up to `deadline` milliseconds for all queued lines to be written. */
   async flush(deadline: number): Promise<void> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const late = new Promise<void>((resolve) => timer = setTimeout(resolve, deadline));
@@ -56,7 +55,7 @@ export class StreamSink implements AsyncDisposable {
     clearTimeout(timer);
   }
 
-  /** Waits a second for the last lines. */
+  /** Waits up to one second for the remaining lines. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.flush(1_000);
   }
@@ -67,13 +66,13 @@ export class StreamSink implements AsyncDisposable {
   }
 
   async #drain(): Promise<void> {
-    await Promise.resolve(); // lines said in one go are written in one go
+    await Promise.resolve(); // batch the lines logged in the same tick
     while (this.#lines.length > 0) {
       const batch = this.#take();
       try {
         await this.#writeAll(batch);
       } catch {
-        // Nobody reads any more, and there is nowhere left to say so: what waits is lost.
+        // The reader is gone and the error cannot be reported anywhere, so drop the queue.
         this.#lines = [];
         this.#waiting = 0;
         break;
@@ -87,7 +86,7 @@ export class StreamSink implements AsyncDisposable {
     this.#writing = undefined;
   }
 
-  /** The next lines, joined. They count as waiting until written. */
+  /** Dequeues and concatenates the next batch. It counts as buffered until it is written. */
   #take(): Uint8Array {
     let size = 0;
     let count = 0;

@@ -1,19 +1,23 @@
 /**
- * Mass-deletion protection. A change that loses much of what is published is more often a mistake (an
- * emptied folder, a failed generator) than a decision, so it waits for confirmation.
+ * Mass-deletion protection. A change that removes a large share of the published resources is
+ * usually a mistake, such as an emptied folder or a failed generator, so it is held for
+ * confirmation.
  *
  * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 
-/** The share applies from this many resources on: a small configuration changes in large steps. */
+/** Minimum resource count for the limit to apply. Small configurations change in large steps. */
 export const GUARD_FROM = 20;
 
 /** Kinds that are also checked alone, so that many traffic rules cannot hide the loss of services. */
 const BACKEND_KINDS = ["ServiceEntry", "WorkloadEntry"];
 
-/** Losses share a baseline for this long (ms) unless the set grew by this factor, which bounds their number. */
+/**
+ * Losses share a baseline for `age` milliseconds unless the set grows by more than the factor
+ * `growth`. This bounds the number of baselines.
+ */
 const SHARED_BASELINE = { age: 10_000, growth: 1.1 };
 
 /** The result of checking a change. */
@@ -23,17 +27,16 @@ export interface Verdict {
   readonly removed: number;
   /** Resources before those losses. */
   readonly of: number;
-  /** Share (0 to 1) from which a loss needs confirmation. */
+  /** The share (0 to 1) at which a loss needs confirmation. */
   readonly limit: number;
 }
 
-/** Options of {@link Guard.check}. */
 export interface GuardOptions {
-  /** `push.guard`; 1 lets everything pass. */
+  /** The value of `push.guard`. 1 disables the guard. */
   readonly limit: number;
   /** Milliseconds on a monotonic clock. */
   readonly now: number;
-  /** Hold any loss, from now until a change passes or is confirmed. */
+  /** Holds any loss until a change passes or is confirmed. */
   readonly strict?: boolean;
 }
 
@@ -57,7 +60,7 @@ export class Guard {
     const { limit, now, strict = false } = options;
     this.#strict ||= strict;
     if (limit >= 1) this.reset();
-    // The window stands still during a hold, or a later edit would release the loss.
+    // The window does not advance while a change is held, or a later edit would release the loss.
     if (!this.#holding) {
       this.#baselines = this.#baselines.filter(({ lastLoss }) => now - lastLoss < LOSS_WINDOW);
     }
@@ -73,7 +76,7 @@ export class Guard {
     return step;
   }
 
-  /** Forgets recent losses; called when an operator has confirmed them. */
+  /** Clears recent losses. Called when an operator confirms them. */
   reset(): void {
     this.#baselines = [];
     this.#holding = this.#strict = false;
@@ -88,7 +91,7 @@ export class Guard {
   }
 }
 
-/** The predicate of a sentence about a held change: its loss, and the command that confirms it. */
+/** Describes a held change and how to confirm it. The caller prepends the sentence's subject. */
 export function describeHold(id: string, verdict: Verdict): string {
   const { removed, of, limit } = verdict;
   const why = isExcessive(verdict)

@@ -1,6 +1,6 @@
 /**
- * Our own configuration as it is loaded: what is in effect of it, and what the guard holds back until
- * a person lets it pass. Settings are never held.
+ * Tracks the local configuration: the snapshot in effect and any snapshot that the guard holds for
+ * confirmation. Settings are never held.
  *
  * @module
  */
@@ -11,14 +11,14 @@ import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, type Verdict } from "./guard.ts";
 import type { HeldCandidate, Load, TakeOptions } from "./publishing.ts";
 
-/** A change that is in effect and not published yet. */
+/** A change that is in effect but not yet published. */
 export interface Due {
-  /** Milliseconds since the epoch. */
+  /** In milliseconds since the epoch. */
   readonly changedAt: number;
   readonly causes: readonly Cause[];
 }
 
-/** What a load came to, and when and why it changed. */
+/** A loaded snapshot with the time and causes of the change. */
 interface Candidate extends Due {
   readonly snapshot: Snapshot;
 }
@@ -28,21 +28,21 @@ interface Held extends HeldCandidate {
   readonly causes: readonly Cause[];
 }
 
-/** One step: a candidate was judged, or one that a person let pass was put into effect. */
+/** The result of checking a candidate or applying a confirmed one. */
 export interface Step {
   readonly due: Due;
-  /** What is in effect from now on; absent where that stays as it was. */
+  /** The snapshot now in effect. Absent if the candidate is held. */
   readonly adopted?: Snapshot;
   readonly confirmed: boolean;
 }
 
-/** Told what is held and let go. Must not throw. */
+/** Called when a snapshot is held or released. Must not throw. */
 export interface OwnPartHooks {
   held(id: string, verdict: Verdict): void;
   released(id: string, why: "confirmed" | "replaced"): void;
 }
 
-/** Two changes that go out as one. */
+/** Merges two changes that are published together. */
 export function mergeDue(a: Due | undefined, { changedAt, causes }: Due): Due {
   return {
     changedAt: Math.min(changedAt, a?.changedAt ?? changedAt),
@@ -50,30 +50,33 @@ export function mergeDue(a: Due | undefined, { changedAt, causes }: Due): Due {
   };
 }
 
-/** Our own configuration. Snapshots here hold nothing of other sources. */
+/** The state of the local configuration. Its snapshots contain no resources from other sources. */
 export class LocalConfigState {
   readonly #now: () => number;
   readonly #hooks: OwnPartHooks;
-  /** What all loads so far add up to, in effect or not. */
+  /** The cumulative result of all loads, whether or not it is in effect. */
   #loaded: Snapshot | undefined;
   #inEffect: Snapshot | undefined;
   #settings: Settings | undefined;
-  /** Newest of what is to be judged. */
+  /** The newest snapshot that the guard has not checked yet. */
   #candidate: Candidate | undefined;
-  /** What a person let pass; goes before any candidate. */
+  /** A snapshot that an operator confirmed. It is applied before any candidate. */
   #confirmed: Candidate | undefined;
   #held: Held | undefined;
   readonly #guard = new Guard();
   /** Whether the next candidate is held for any loss. */
   #strict = false;
 
-  /** `now`: milliseconds since the epoch. */
+  /** `now` returns milliseconds since the epoch. */
   constructor(now: () => number, hooks: OwnPartHooks) {
     this.#now = now;
     this.#hooks = hooks;
   }
 
-  /** What is in effect, or will be as soon as it is saved; its settings may be older than {@link settings}. */
+  /**
+   * The accepted snapshot, which may still be waiting to be saved. Its settings can be older than
+   * {@link settings}.
+   */
   get inEffect(): Snapshot | undefined {
     return this.#inEffect;
   }
@@ -83,25 +86,26 @@ export class LocalConfigState {
     return this.#settings;
   }
 
-  /** What waits for a person. */
+  /** The snapshot that is held for confirmation. */
   get held(): HeldCandidate | undefined {
     return this.#held;
   }
 
-  /** Makes this what is in effect, unasked. */
+  /** Puts `snapshot` into effect without consulting the guard. */
   adopt(snapshot: Snapshot): void {
     this.#inEffect = snapshot;
     this.#settings = snapshot.settings;
   }
 
-  /** Holds the next load if it loses anything. */
+  /** Holds the next load if it removes anything. */
   holdAnyLoss(): void {
     this.#strict = true;
   }
 
   /**
-   * Takes a load, one at a time and in slices, to be judged in the next {@link step}. Throws RangeError or TypeError on changes that
-   * do not fit together, and is then as it was.
+   * Applies a load in time slices; the next {@link step} checks it against the guard. Only one load
+   * may run at a time. Throws RangeError or TypeError if the changes are inconsistent, leaving the
+   * state unchanged.
    */
   *taking(
     { settings, changes, vanished }: Load,
@@ -116,12 +120,12 @@ export class LocalConfigState {
     this.#candidate = { snapshot, ...mergeDue(this.#candidate, { changedAt, causes: why }) };
   }
 
-  /** Lets what is held under this id pass; false where nothing is. */
+  /** Confirms the held snapshot. Returns false if no snapshot with this ID is held. */
   confirm(id: string): boolean {
     const held = this.#held;
     if (held?.id !== id) return false;
     const { snapshot } = held;
-    // Its latency counts from here: what came before was a person's time.
+    // Measure latency from now, to exclude the wait for the operator.
     const causes = mergeCauses(held.causes, [{ kind: "confirmed", id }]);
     this.#confirmed = { snapshot, changedAt: this.#now(), causes };
     this.#guard.reset();
@@ -129,7 +133,7 @@ export class LocalConfigState {
     return true;
   }
 
-  /** Puts into effect, or holds, what comes next; undefined where nothing does. */
+  /** Applies or holds the next pending snapshot. Returns undefined if there is none. */
   step(): Step | undefined {
     const confirmed = this.#confirmed;
     this.#confirmed = undefined;
@@ -143,7 +147,9 @@ export class LocalConfigState {
     return { ...step, adopted: snapshot };
   }
 
-  /** Whether a candidate may take effect; if only the guard is against it, it is held, but for its settings. */
+  /**
+   * Returns whether the guard accepts a candidate. If not, holds it and applies only its settings.
+   */
   #judge({ snapshot, causes }: Candidate): boolean {
     const options = { limit: snapshot.settings.push.guard, now: this.#now(), strict: this.#strict };
     this.#strict = false;
@@ -160,7 +166,7 @@ export class LocalConfigState {
 
   #hold(snapshot: Snapshot, verdict: Verdict, causes: readonly Cause[]): void {
     const { id } = snapshot;
-    const message = `the snapshot ${id} ${describeHold(id, verdict)}`;
+    const message = `snapshot ${id} ${describeHold(id, verdict)}`;
     this.#held = { id, snapshot, verdict, since: this.#now(), message, causes };
     this.#hooks.held(id, verdict);
   }

@@ -1,7 +1,7 @@
 /**
- * The publisher: takes what loads change and what other sources give, holds back what the guard does
- * not let pass, saves, then publishes. While a save runs, further changes merge: the newest is next.
- * Settings are never held back, and each source is judged by itself.
+ * Combines the local configuration with the resources of other sources, then saves and publishes
+ * the result. The guard checks each source separately and never holds settings. Changes that arrive
+ * during a save are merged into the next publication.
  *
  * @module
  */
@@ -44,18 +44,20 @@ export type {
   TakeOptions,
 } from "./publishing.ts";
 
-/** What a {@link Publisher} is made of. */
 export interface PublisherOptions {
   readonly cache: SnapshotCache;
   readonly store: SnapshotStore;
   readonly clock: Clock;
-  /** Makes what unites our own resources with those of other sources; `stored` is what the store gave, if anything. Default: there are no other sources. */
+  /**
+   * Creates the merger for local and remote resources. `stored` is the restored snapshot, if any.
+   * The default supports local resources only.
+   */
   readonly unite?: (stored: Snapshot | undefined) => Merger;
-  /** Told what happens. Must not throw. */
+  /** Called for each event. Must not throw. */
   readonly onEvent?: (event: PublisherEvent) => void;
 }
 
-/** Turns loads into publications. The only one to publish on its hub. */
+/** Turns loads into publications. Nothing else may publish to its cache. */
 export class Publisher implements AsyncDisposable {
   readonly #cache: SnapshotCache;
   readonly #store: SnapshotStore;
@@ -66,7 +68,7 @@ export class Publisher implements AsyncDisposable {
   readonly #unite: (stored: Snapshot | undefined) => Merger;
   #uniter: Merger | undefined;
   readonly #own: LocalConfigState;
-  /** What has changed since the last publication. */
+  /** The changes since the last publication. */
   #due: Due | undefined;
   readonly #created: number;
   #publishedAt = 0;
@@ -101,9 +103,10 @@ export class Publisher implements AsyncDisposable {
   }
 
   /**
-   * Publishes the newest snapshot of the store, before any load; gives it back. A store that cannot
-   * be read gives nothing, with an event and an alert: the configuration may still serve. `held`: the last
-   * process was holding a change of the configuration, so any loss in the first load is held again.
+   * Publishes and returns the newest stored snapshot. Call this before the first load. If the store
+   * cannot be read, emits an event, raises an alert and returns undefined, because the
+   * configuration can still be served. Set `held` if the previous process was holding a
+   * configuration change; any loss in the first load is then held again.
    */
   async restore(
     { held = false }: { readonly held?: boolean } = {},
@@ -131,14 +134,18 @@ export class Publisher implements AsyncDisposable {
   }
 
   /**
-   * Takes a load; what comes of it is published or held soon after. Throws RangeError or TypeError on
-   * changes that do not fit together, and is then as it was: ask for a full load.
+   * Applies a load, which is then published or held asynchronously. Throws RangeError or TypeError
+   * if the changes are inconsistent. The state is then unchanged, and the caller should request a
+   * full load.
    */
   take(load: Load, options: TakeOptions): void {
     runThrough(this.taking(load, options));
   }
 
-  /** {@link take} in steps, between which anything but another load may come; nothing changes before the last. */
+  /**
+   * Runs {@link take} in slices. Any call except another load may run between slices. Nothing
+   * changes before the last slice.
+   */
   *taking(load: Load, options: TakeOptions): Generator<void, void> {
     if (!load.usable || load.settings === undefined || this.#closed) return;
     yield* this.#own.taking(load, options);
@@ -146,9 +153,9 @@ export class Publisher implements AsyncDisposable {
   }
 
   /**
-   * Takes all that another source has to give, by kind; undefined: it is gone. It is published soon
-   * after, with whatever else has changed, unless the guard holds it. Nothing is published before there
-   * are settings.
+   * Replaces all resources of a source, or removes the source if `collections` is undefined. Unless
+   * the guard holds the update, it is published asynchronously with any other changes. Nothing is
+   * published until settings are available.
    */
   offer(
     part: string,
@@ -166,7 +173,7 @@ export class Publisher implements AsyncDisposable {
     return offered;
   }
 
-  /** Lets the held candidate with this id pass. */
+  /** Confirms the held change with this ID. */
   confirm(id: string): Confirmation {
     if (this.#own.confirm(id)) {
       this.#start();
@@ -176,28 +183,30 @@ export class Publisher implements AsyncDisposable {
     if (part !== undefined) {
       const { name, collections } = part;
       const causes: readonly Cause[] = [{ kind: "source", name }, { kind: "confirmed", id }];
-      // Its latency counts from here: what came before was a person's time.
+      // Measure latency from now, to exclude the wait for the operator.
       this.#change(name, collections, { causes, changedAt: this.#clock.now() });
       return { ok: true };
     }
     const { held } = this.#own;
     const waiting = [...(held === undefined ? [] : [held]), ...this.#parts.held];
     const message = waiting.length === 0
-      ? `no snapshot waits to be confirmed`
-      : `the snapshot that waits to be confirmed is ${
-        waiting.map((one) => one.id).join(", ")
-      }, not ${id}`;
+      ? "no snapshot is waiting for confirmation"
+      : `snapshot ${id} is not held; waiting for confirmation: ` +
+        waiting.map((one) => one.id).join(", ");
     return { ok: false, message };
   }
 
-  /** Our own resources and those of other sources are put together in another way from now on. */
+  /** Schedules a publication after the merge settings have changed. */
   reunited(): void {
     const changedAt = this.#clock.now();
     this.#due = mergeDue(this.#due, { changedAt, causes: [{ kind: "settings" }] });
     this.#start();
   }
 
-  /** Publishes nothing until disposed, so that several offers go out as one. */
+  /**
+   * Suspends publishing until the result is disposed, so that several offers are published
+   * together.
+   */
   pause(): Disposable {
     this.#pauses++;
     let over = false;
@@ -211,7 +220,7 @@ export class Publisher implements AsyncDisposable {
     };
   }
 
-  /** Resolves when everything taken so far is published, held, or replaced by something newer. */
+  /** Resolves once every change so far is published, held or superseded. */
   async idle(): Promise<void> {
     while (this.#pumping) await this.#pump;
   }
@@ -224,7 +233,6 @@ export class Publisher implements AsyncDisposable {
     return flushed;
   }
 
-  /** How publishing stands. */
   status(): PublisherStatus {
     return describePublishing({
       current: this.#cache.current,
@@ -261,22 +269,22 @@ export class Publisher implements AsyncDisposable {
     }
   }
 
-  /** The next to be published, if any; what may not be is held. */
+  /** Returns the next publication, if any, holding the changes that the guard blocks. */
   #next(): Publication | undefined {
-    // Again after each: who is told that something is held may confirm it, or load anew, then and there.
+    // Loop, because an event handler may synchronously confirm a held change or apply another load.
     while (this.#pauses === 0) {
       const step = this.#own.step();
       if (step === undefined) return this.#compose();
       const { due, adopted, confirmed } = step;
       if (adopted !== undefined) this.#union.set(OWN_PART, adopted.collections);
       this.#due = mergeDue(this.#due, due);
-      // What a person let pass goes out as it is, whatever has come since.
+      // Publish a confirmed snapshot exactly as it was held, before any later load.
       if (confirmed) return this.#compose();
     }
     return undefined;
   }
 
-  /** Everything that is in effect now, where that is news. */
+  /** Builds a publication from the current state. Returns undefined if nothing has changed. */
   #compose(): Publication | undefined {
     const due = this.#due;
     this.#due = undefined;
@@ -294,7 +302,7 @@ export class Publisher implements AsyncDisposable {
     return this.#uniter ??= this.#unite(undefined);
   }
 
-  /** Puts what another source gives into effect. */
+  /** Applies an accepted update from a source. */
   #change(part: string, collections: Collections | undefined, due: Due): void {
     this.#union.set(part, collections);
     this.#due = mergeDue(this.#due, due);
@@ -309,7 +317,7 @@ export class Publisher implements AsyncDisposable {
     this.#onEvent({ kind: "published", publication, save, ...(before && { before }) });
   }
 
-  /** Publishes nothing more; what is published and not yet saved gets one more try, for 2 s at most. */
+  /** Stops publishing. Makes one last attempt, for up to 2 s, to save an unsaved snapshot. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
     await this.#saver[Symbol.asyncDispose]();

@@ -1,5 +1,5 @@
 /**
- * How publishing stands, for people: what is published, what is held, what they should see to.
+ * Reports the status of the publisher: the published snapshot, held changes and alerts.
  *
  * @module
  */
@@ -9,10 +9,10 @@ import type { SnapshotStore } from "../store/store.ts";
 import type { Alert, HeldCandidate, PublisherStatus } from "./publishing.ts";
 import type { SaverStatus } from "../store/saver.ts";
 
-/** Publishing waits no longer than this for a save. Milliseconds. */
+/** Maximum milliseconds that a publication waits for its save. */
 export const SAVE_BUDGET = 250;
 
-/** What the status is made of. Times in milliseconds since the epoch. */
+/** The inputs to the status. Times are in milliseconds since the epoch. */
 export interface PublishingFacts {
   readonly current: Publication | undefined;
   readonly publishedAt: number;
@@ -20,13 +20,12 @@ export interface PublishingFacts {
   readonly heldParts: readonly HeldCandidate[];
   readonly save: SaverStatus;
   readonly store: SnapshotStore;
-  /** When the publisher was made. */
+  /** When the publisher was created. */
   readonly created: number;
   readonly restoreFailed: Alert | undefined;
   readonly now: number;
 }
 
-/** Puts the status together. */
 export function describePublishing(facts: PublishingFacts): PublisherStatus {
   const { current, publishedAt, held, heldParts, save, store } = facts;
   return {
@@ -56,7 +55,7 @@ function alertsOf(facts: PublishingFacts): Alert[] {
   const { held, heldParts, save: { failing, running }, store, now } = facts;
   const alerts: Alert[] = [];
   if (!store.durable) {
-    const message = "snapshots are kept in memory only: a restart will not find them; " +
+    const message = "snapshots are kept in memory only and will be lost on restart; " +
       "use --store with a writable directory";
     alerts.push({ kind: "notDurable", since: facts.created, message });
   }
@@ -70,17 +69,17 @@ function alertsOf(facts: PublishingFacts): Alert[] {
   }
   if (failing !== undefined) {
     const message = `${failing.message} (tried ${failing.failures} times; a restart would ` +
-      `serve what was saved last)`;
+      "serve the last saved snapshot)";
     alerts.push({ kind: "saveFailed", since: failing.since, message });
   }
   if (running !== undefined && now - running.since >= SAVE_BUDGET) {
-    const message = `saving the snapshot ${running.id} takes long; it may be served already`;
+    const message = `saving snapshot ${running.id} is slow; peers may already have it`;
     alerts.push({ kind: "saveSlow", since: running.since, message });
   }
   return alerts;
 }
 
-/** Without what it would publish. */
+/** Copies a held candidate without its resources. */
 function plain({ id, part, verdict, since, message }: HeldCandidate): HeldCandidate {
   return { id, ...(part === undefined ? {} : { part }), verdict, since, message };
 }

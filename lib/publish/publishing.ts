@@ -1,5 +1,5 @@
 /**
- * What goes into a publisher and what it has to say, as data.
+ * Input, event and status types of the publisher.
  *
  * @module
  */
@@ -13,30 +13,30 @@ import type { SaveReport, StoredSnapshot } from "../store/store.ts";
 import type { Verdict } from "./guard.ts";
 import type { SaveOutcome, SaverStatus } from "../store/saver.ts";
 
-/** What the publisher reads of a load; `LoadResult` is one. */
+/** The fields of `LoadResult` that the publisher reads. */
 export interface Load {
-  /** False: nothing could be made of the configuration, what is published stays. */
+  /** False if the configuration could not be loaded. The published snapshot then stays in place. */
   readonly usable: boolean;
   readonly settings?: Settings;
   readonly changes: readonly CollectionChange[];
-  /** A start found nothing where the store had services: the loss is held at any size. */
+  /**
+   * Whether startup found no services although the store had some. The loss is held at any size.
+   */
   readonly vanished?: boolean;
 }
 
-/** Options of `Publisher.take`. */
 export interface TakeOptions {
-  /** When the change was noticed. Milliseconds since the epoch. */
+  /** When the change was detected, in milliseconds since the epoch. */
   readonly changedAt: number;
-  /** The load holds everything, nothing sent before counts; the first load always does. */
+  /** Whether the load replaces all earlier loads. The first load always does. */
   readonly full?: boolean;
   readonly causes?: readonly Cause[];
 }
 
-/** Options of `Publisher.offer`. */
 export interface OfferOptions {
-  /** When the change was noticed. Milliseconds since the epoch. */
+  /** When the change was detected, in milliseconds since the epoch. */
   readonly changedAt: number;
-  /** Whether the guard is not asked. Default: false. */
+  /** Whether to skip the guard. Default: false. */
   readonly trusted?: boolean;
   /** Restores a stored hold: any loss is held, unless `push.guard` is 1. Default: false. */
   readonly held?: boolean;
@@ -44,16 +44,16 @@ export interface OfferOptions {
   readonly causes?: readonly Cause[];
 }
 
-/** Something that happened, for logs and metrics. */
+/** An event for logs and metrics. */
 export type PublisherEvent =
   | { readonly kind: "restored"; readonly stored: StoredSnapshot }
   | { readonly kind: "restoreFailed"; readonly error: unknown }
   | {
     readonly kind: "published";
     readonly publication: Publication;
-    /** What was published before it, if anything. */
+    /** The previously published snapshot, if any. */
     readonly before?: Snapshot;
-    /** Whether it was in the store by then; `memory`: the store is not on a disk. */
+    /** The state of the save at publication, or `memory` if the store is not durable. */
     readonly save: SaveOutcome | "memory";
   }
   | {
@@ -72,7 +72,7 @@ export type PublisherEvent =
     readonly kind: "saved";
     readonly id: string;
     readonly report: SaveReport;
-    /** Milliseconds. */
+    /** Duration of the save, in milliseconds. */
     readonly ms: number;
   }
   | {
@@ -82,71 +82,71 @@ export type PublisherEvent =
     readonly failing: NonNullable<SaverStatus["failing"]>;
   };
 
-/** A candidate that waits for a person. */
+/** A change that is held for confirmation. */
 export interface HeldCandidate {
   readonly id: string;
-  /** Name of the source whose set it is; absent: our own configuration. */
+  /** The name of the source. Absent for the local configuration. */
   readonly part?: string;
   readonly verdict: Verdict;
-  /** Milliseconds since the epoch. */
+  /** In milliseconds since the epoch. */
   readonly since: number;
-  /** Why it waits and what to do, for people. */
+  /** Explains why the change is held and how to confirm it. */
   readonly message: string;
 }
 
-/** Alerts that are logged when they begin and end. The others are logged where they arise. */
+/** Alerts that are logged when they fire and resolve. The others are logged at their origin. */
 export const LOGGED_ALERTS = [
   ...["pinned", "refused", "rolloutLost", "rolloutUnsaved", "verifyFailed"],
   ...["waveStalled", "waveStopped", "waveWaiting"],
   ...["configIncomplete", "sinkBehind", "staleSource", "warmupExpired"],
 ] as const;
 
-/** Every kind of alert; docs/rollout.md explains each. */
+/** All alert kinds, described in docs/rollout.md. */
 export const ALERT_KINDS = [
   ...["held", "notDurable", "restoreFailed", "saveFailed", "saveSlow", "storeUnwritable"],
   ...LOGGED_ALERTS,
 ] as const;
 
-/** Something that a person should see to. */
+/** A condition that needs an operator's attention. */
 export interface Alert {
   readonly kind: typeof ALERT_KINDS[number];
-  /** Tells it from others of its kind: a wave, a source, a snapshot. */
+  /** The wave, source or snapshot that distinguishes this alert from others of its kind. */
   readonly subject?: string;
-  /** Milliseconds since the epoch. */
+  /** In milliseconds since the epoch. */
   readonly since: number;
   readonly message: string;
 }
 
-/** How publishing stands. Times in milliseconds since the epoch. */
+/** Times are in milliseconds since the epoch. */
 export interface PublisherStatus {
   readonly published?: {
     readonly id: string;
     readonly changedAt: number;
     readonly publishedAt: number;
     readonly resources: number;
-    /** Whether it is the newest in the store, and the store is on a disk. */
+    /** Whether this is the newest snapshot in a durable store. */
     readonly saved: boolean;
   };
   readonly held?: HeldCandidate;
-  /** Sets of other sources that wait for a person. */
+  /** Updates from other sources that are held for confirmation. */
   readonly heldParts?: readonly HeldCandidate[];
   readonly save: SaverStatus;
   readonly store: {
     readonly place: string;
     readonly durable: boolean;
-    /** Whether more can be saved, as far as is known. */
+    /** Whether the store was writable when last checked. */
     readonly writable: boolean;
     readonly findings: readonly Finding[];
   };
   readonly alerts: readonly Alert[];
 }
 
-/** What `Publisher.confirm` came to. */
+/** The result of `Publisher.confirm`. */
 export type Confirmation =
   | { readonly ok: true }
   | { readonly ok: false; readonly message: string };
 
-/** What came of a person's action, in words for that person. */
+/** The result of an operator action, with a message to display. */
 export interface Outcome {
   readonly ok: boolean;
   readonly message: string;

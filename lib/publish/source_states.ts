@@ -1,6 +1,6 @@
 /**
- * What other sources contribute to what is published, besides our own configuration: each guarded on
- * its own, so that a source that goes wrong holds up nobody else.
+ * Tracks the accepted and held resources of each remote source. Each source has its own guard, so a
+ * faulty source does not block the others.
  *
  * @module
  */
@@ -12,30 +12,30 @@ import type { HeldCandidate } from "./publishing.ts";
 /** Collections by Kubernetes kind. */
 export type Collections = ReadonlyMap<string, Collection>;
 
-/** Name of the part that is our own configuration. */
+/** The part name that stands for the local configuration. */
 export const OWN_PART = "";
 
-/** Makes one set of collections of what several parts give. */
+/** Merges the collections of several parts. A part is a source or the local configuration. */
 export interface Merger {
-  /** Makes these a part's collections; undefined: the part is gone. {@link OWN_PART} is our own. */
+  /** Replaces the collections of a part, or removes the part if `collections` is undefined. */
   set(part: string, collections: Collections | undefined): void;
-  /** Everything together, by kind; the same objects as long as nothing changes. */
+  /** The merged collections. The objects keep their identity until something changes. */
   readonly collections: Collections;
-  /** Which source gives each resource that is not our own, by kind: the `version` of an entry. */
+  /** The source of each remote resource, by kind. An entry's `version` holds the source name. */
   readonly origins?: Collections;
 }
 
-/** Of one source: what is in effect, and what waits for a person. */
+/** The accepted resources of one source, and its held update if there is one. */
 interface Part {
   readonly accepted: Collections;
   readonly guard: Guard;
   readonly held?: HeldCandidate & { readonly collections: Collections };
 }
 
-/** What became of an offer: `same` is news to nobody. */
+/** The result of an offer. `same` means that nothing changed. */
 export type Offered = "accepted" | "held" | "same";
 
-/** Told what is held and let go. Must not throw. */
+/** Called when an update is held or released. Must not throw. */
 export interface PartHooks {
   held(candidate: HeldCandidate): void;
   released(candidate: HeldCandidate, why: "confirmed" | "replaced"): void;
@@ -43,7 +43,6 @@ export interface PartHooks {
 
 const NONE: Collections = new Map();
 
-/** The parts of other sources. */
 export class SourceStates {
   readonly #hooks: PartHooks;
   readonly #parts = new Map<string, Part>();
@@ -52,12 +51,12 @@ export class SourceStates {
     this.#hooks = hooks;
   }
 
-  /** What waits for a person, in the order of sources. */
+  /** The updates that are held for confirmation, in source order. */
   get held(): readonly HeldCandidate[] {
     return [...this.#parts.values()].flatMap(({ held }) => held === undefined ? [] : [held]);
   }
 
-  /** Takes what a source gives, unless its guard holds it. */
+  /** Accepts an update from a source unless its guard holds it. */
   offer(
     name: string,
     collections: Collections | undefined,
@@ -77,7 +76,7 @@ export class SourceStates {
       this.#accept(name, collections, guard);
       return "accepted";
     }
-    const what = collections ? `the source ${name}` : `${name} is no longer configured, which`;
+    const what = collections ? `source ${name}` : `${name} is no longer configured, which`;
     const message = `${what} ${describeHold(id, verdict)}`;
     const held = { id, part: name, verdict, since: options.now, message, collections: after };
     this.#parts.set(name, { accepted: before, guard, held });
@@ -85,7 +84,7 @@ export class SourceStates {
     return "held";
   }
 
-  /** Lets what is held under this id pass; gives the source, and what it has from now on. */
+  /** Confirms the held update with this ID. Returns the source's name and new collections. */
   confirm(
     id: string,
   ): { readonly name: string; readonly collections: Collections | undefined } | undefined {
@@ -112,12 +111,14 @@ export class SourceStates {
   }
 }
 
-/** Without other sources, everything is our own. */
+/** Returns a merger that supports only the local configuration. */
 export function ownOnly(): Merger {
   let own: Collections = NONE;
   return {
     set(part, collections) {
-      if (part !== OWN_PART) throw new TypeError(`nothing unites ${part} with our own resources`);
+      if (part !== OWN_PART) {
+        throw new TypeError(`cannot merge source ${part}: no merger is configured`);
+      }
       own = collections ?? NONE;
     },
     get collections() {

@@ -1,31 +1,34 @@
 /**
- * What a rollout knows of a peer.
+ * The state of a peer as seen by a rollout.
  *
  * @module
  */
 
-/** That a peer does not hold what it was sent. */
+/** Records that a peer rejected or did not apply a push. */
 export interface Nack {
-  /** The step of its wave of which this is known. */
+  /** The wave step that the NACK applies to. */
   readonly step: number;
-  /** Grows with each refusal of something new; 0: of what the peer was given when it came. */
+  /** Increases with each rejection of new content. 0 means that the initial push was rejected. */
   readonly count: number;
-  /** Whether it has accepted nothing of a type, so that its answers say nothing of later changes. */
+  /**
+   * Whether the peer has accepted nothing of some type. Its responses then say nothing about later
+   * changes.
+   */
   readonly total: boolean;
-  /** Whether it is served nothing that is parked, so that this is about something else. */
+  /** Whether the peer is served without the parked changes, so that they cannot be the cause. */
   readonly spared?: boolean;
-  /** What the peer said, or what reading back found. */
+  /** The peer's error message, or the difference that read-back found. */
   readonly message: string;
 }
 
-/** One stream, at one moment. */
+/** A point-in-time view of one stream. */
 export interface Member {
-  /** No other stream of the process has it. */
+  /** Unique among the streams of this process. */
   readonly key: number;
-  /** For people: the sink's name, the node id or the address. */
+  /** Display name: the sink name, node ID or address. */
   readonly name: string;
   readonly wave: number;
-  /** The newest step of its wave of which it has answered everything; 0: none. */
+  /** The latest wave step for which the peer has ACKed or NACKed every push, or 0 if none. */
   readonly answered: number;
   readonly refusal?: Nack | undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * The plan: all waves in a row, each fed by the one before it, the first by what is published or pinned.
- * Pure: members and the time, in milliseconds, are handed in.
+ * The rollout plan: a pipeline of waves. The first wave receives the published or pinned snapshot,
+ * and each later wave receives what the previous one passed. The plan does no I/O; callers supply
+ * the members and the time in milliseconds.
  *
  * @module
  */
@@ -10,31 +11,33 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";
 import { Wave, type WavePolicy, type WaveState } from "./wave.ts";
 
-/** A snapshot that is served whatever is published; `S` is a snapshot, or its id. */
+/** A snapshot that is served instead of the published one. `S` is a snapshot or its ID. */
 export interface Pin<S = Snapshot> {
   readonly snapshot: S;
-  /** Milliseconds since the epoch. */
+  /** In milliseconds since the epoch. */
   readonly since: number;
 }
 
-/** What a rollout needs to go on after a restart. */
+/** The state needed to resume a rollout after a restart. */
 export interface RolloutState<S = Snapshot> {
   readonly pin?: Pin<S> | undefined;
-  /** In their order; none where every peer simply gets the newest. */
+  /** In wave order. Empty if the rollout is not staged. */
   readonly waves: readonly WaveState<S>[];
 }
 
-/** What is to be promoted. */
+/** Selects the change to promote. */
 export interface Promotion {
-  /** Out of which wave; absent: the first that has something to pass on. */
+  /** The wave to promote from. Default: the first wave with a pending change. */
   readonly wave?: number | undefined;
-  /** Only a snapshot whose id begins so: the one that a person has looked at. */
+  /**
+   * A snapshot ID prefix, which ensures that only the snapshot the operator reviewed is promoted.
+   */
   readonly id?: string | undefined;
-  /** Also what members have refused or not answered. */
+  /** Promotes the change even if members have rejected it or have not responded. */
   readonly force?: boolean | undefined;
 }
 
-/** Which wave is served what. */
+/** Decides which snapshot each wave is served. */
 export class Plan {
   #newest: Snapshot;
   #pin: Pin | undefined;
@@ -42,7 +45,10 @@ export class Plan {
   /** While true, every wave follows the newest or pinned snapshot and no wave state is stored. */
   bypassed = false;
 
-  /** Waves of which nothing is stored begin with what the one before has passed; the first with `newest`. */
+  /**
+   * A wave with no stored state starts with the snapshot that the previous wave passed. The first
+   * wave starts with `newest`.
+   */
   constructor(newest: Snapshot, stored: RolloutState, now: number) {
     this.#newest = newest;
     this.#pin = stored.pin;
@@ -50,32 +56,31 @@ export class Plan {
     this.take(newest, now);
   }
 
-  /** In their order; wave 1 is always there. */
+  /** The waves in order. Wave 1 always exists. */
   get waves(): readonly Wave[] {
     return this.#waves;
   }
 
-  /** What is pinned. */
   get pinned(): Pin | undefined {
     return this.#pin;
   }
 
-  /** Whether answers of peers decide anything. If not, a rollout costs nothing and stores nothing. */
+  /** Whether peer responses affect the rollout. If not, no wave state is tracked or stored. */
   get isStaged(): boolean {
     if (this.bypassed) return false;
     return this.#waves.length > 1 || this.#newest.settings.push.rollback === "auto";
   }
 
-  /** What is to be stored. */
+  /** The state to persist. */
   get state(): RolloutState {
     return { pin: this.#pin, waves: this.isStaged ? this.#waves.map(({ state }) => state) : [] };
   }
 
-  /** Takes what was published; its settings say which waves there are. */
+  /** Applies a published snapshot, whose settings define the waves. */
   take(newest: Snapshot, now: number): void {
     this.#newest = newest;
     const known = new Map(this.#waves.map((wave) => [wave.number, wave]));
-    // A wave that is given another number must not get what it was kept from until now.
+    // A renumbered wave must not receive changes that had not reached it under its old number.
     let passed = this.#pin?.snapshot ?? newest;
     this.#waves = waveNumbers(newest.settings).map((wave) => {
       passed = this.#waves.findLast(({ number }) => number < wave)?.passed ?? passed;
@@ -85,35 +90,37 @@ export class Plan {
     this.#feed(now);
   }
 
-  /** Acts on a refusal at once: the peer may be gone by the next look. */
+  /** Handles a NACK immediately, because the peer may disconnect before the next poll. */
   hear(member: Member, now: number): void {
     this.#waves.find(({ number }) => number === member.wave)?.hear(member, now);
   }
 
-  /** Looks at all members, and lets pass what is due. */
+  /** Evaluates all members and advances the changes that are ready. */
   look(members: readonly Member[], now: number): void {
     const byWave = Map.groupBy(members, ({ wave }) => wave);
     for (const wave of this.#waves) wave.look(byWave.get(wave.number) ?? [], now);
     this.#feed(now);
   }
 
-  /** Serves this to every wave at once, until {@link unpin}. */
+  /** Serves `snapshot` to every wave immediately, until {@link unpin} is called. */
   pin(snapshot: Snapshot, now: number): Outcome {
     this.#pin = { snapshot, since: now };
     for (const wave of this.#waves) wave.settle(now, snapshot);
-    return yes(`${snapshot.id} is pinned: every peer gets it until \`pinnace snapshots unpin\``);
+    return yes(
+      `${snapshot.id} is pinned for every peer until you run \`pinnace snapshots unpin\``,
+    );
   }
 
-  /** Lets the newest snapshot go through the waves. */
+  /** Removes the pin and rolls out the newest snapshot wave by wave. */
   unpin(now: number): Outcome {
     if (this.#pin === undefined) return no("no snapshot is pinned");
     const { id } = this.#pin.snapshot;
     this.#pin = undefined;
     this.#feed(now);
-    return yes(`${id} is no longer pinned; ${this.#newest.id} is rolled out`);
+    return yes(`unpinned ${id}; rolling out ${this.#newest.id}`);
   }
 
-  /** Lets what one wave has pass on now. */
+  /** Passes a wave's pending change to the next wave immediately. */
   promote({ wave: number, id = "", force = false }: Promotion, now: number): Outcome {
     if (this.#pin !== undefined) return no(`${this.#pin.snapshot.id} is pinned; unpin it first`);
     const offer = (wave: Wave) => (force ? wave.state.stop?.input : undefined) ?? wave.candidate;
@@ -125,15 +132,15 @@ export class Plan {
     const wave = meant.find(({ trial }) => force || trial !== undefined) ?? meant[0];
     if (wave === undefined) {
       const there = busy.map((one) => `${offer(one).id} in wave ${one.number}`).join(", ");
-      return no(there === "" ? "nothing waits to be promoted" : `what waits is ${there}`);
+      return no(there === "" ? "nothing to promote" : `no matching change; pending: ${there}`);
     }
     const objection = force ? undefined : objectionOf(wave);
-    if (objection !== undefined) return no(`${objection}; --force promotes it all the same`);
+    if (objection !== undefined) return no(`${objection}; use --force to promote it anyway`);
     if (force) wave.settle(now);
     else wave.promote(now);
     this.#feed(now);
     const next = this.#waves[this.#waves.indexOf(wave) + 1];
-    const onward = next === undefined ? ", the last" : ` and goes to wave ${next.number}`;
+    const onward = next === undefined ? ", the last wave" : ` and advances to wave ${next.number}`;
     return yes(`${wave.passed.id} has passed wave ${wave.number}${onward}`);
   }
 
@@ -146,7 +153,9 @@ export class Plan {
     }
   }
 
-  /** After the last wave there is nobody to be protected by waiting. */
+  /**
+   * Returns a wave's policy. The last wave has no hold because there is no later wave to protect.
+   */
   #policy(isLast: boolean): WavePolicy {
     const { waves = DEFAULT_WAVES, rollback } = this.#newest.settings.push;
     return { ...(isLast ? { advance: "auto", hold: 0 } : waves), rollback: rollback === "auto" };
@@ -154,10 +163,14 @@ export class Plan {
 }
 
 function objectionOf({ number, phase, stop, isAcked, awaited }: Wave): string | undefined {
-  if (phase === "stopped") return `${stop!.peer} of wave ${number} refused it: ${stop!.message}`;
-  if (phase === "returning") return `peers of wave ${number} are not back since the restart`;
+  if (phase === "stopped") {
+    return `${stop!.peer} in wave ${number} rejected the change: ${stop!.message}`;
+  }
+  if (phase === "returning") {
+    return `peers in wave ${number} have not reconnected since the restart`;
+  }
   if (isAcked) return undefined;
-  return `${awaited[0]?.name ?? "a peer"} of wave ${number} has not accepted it yet`;
+  return `${awaited[0]?.name ?? "a peer"} in wave ${number} has not accepted the change yet`;
 }
 
 function waveNumbers({ peers, sinks }: Settings): number[] {

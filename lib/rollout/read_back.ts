@@ -1,6 +1,7 @@
 /**
- * Reading back: what a peer that never NACKs holds, against what it was sent. A difference that lasts
- * is a refusal. Pure: what was read and the time are handed in.
+ * Read-back verification for peers that never NACK. Compares the objects that a peer has with those
+ * it was sent, and treats a persistent difference as a NACK. Does no I/O; callers supply the
+ * objects and the time.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import type { Collection } from "../snapshot/collection.ts";
 import type { Member, Nack } from "./member.ts";
 import { some } from "./rollout_status.ts";
 
-/** An object that the peer holds. */
+/** An object read back from the peer. */
 export interface HeldObject {
   readonly kind: string;
   /** `namespace/name`. */
@@ -16,43 +17,51 @@ export interface HeldObject {
   readonly version: string;
 }
 
-/** What the peer has ACKed, at a step of its wave: the kinds that it asks for. */
+/** The collections that the peer subscribes to, as it ACKed them at one wave step. */
 export interface Acked {
   readonly step: number;
   readonly collections: ReadonlyMap<string, Collection>;
 }
 
-/** What is found out about one peer, reading after reading. */
+/** Tracks the verification of one peer across successive reads. */
 export class ReadBack {
   readonly #within: number;
-  /** Versions that it was seen to have from us, by label: what else it holds is other sources'. */
+  /**
+   * Versions from Pinnace that the peer was seen to have, by label. Its other objects come from
+   * other sources.
+   */
   #ours = new Map<string, string>();
   /** When each difference was first seen. */
   #seen = new Map<string, number>();
-  /** Differences of the last verdict. */
+  /** The differences in the last conclusive result. */
   #told = new Set<string>();
   #count = 0;
   #answered = 0;
   #refusal: Nack | undefined;
   #isOpen = true;
 
-  /** `within`: how long a difference may last before it counts. Milliseconds. */
+  /** `within` is the grace period, in milliseconds, before a difference counts as a NACK. */
   constructor(within: number) {
     this.#within = within;
   }
 
-  /** Whether there is no verdict on this step yet. */
+  /** Returns whether verification of `step` is still pending. */
   isOpen(step: number): boolean {
     return this.#isOpen || this.#answered !== step;
   }
 
-  /** The member as a rollout is to see it: it has answered only what was read back. */
+  /**
+   * Returns `member` as the rollout should see it, with only verified steps counted as answered.
+   */
   of(member: Member): Member {
     const answered = Math.min(member.answered, this.#answered);
     return { ...member, answered, refusal: member.refusal ?? this.#refusal };
   }
 
-  /** Takes a reading; gives the refusal where it is news. `now`: milliseconds of a clock that nobody sets. */
+  /**
+   * Processes one read and returns a NACK if it confirms a new difference. `now` is in milliseconds
+   * on a monotonic clock.
+   */
   take(
     { step, collections }: Acked,
     held: readonly HeldObject[],
@@ -74,9 +83,9 @@ export class ReadBack {
     return isNews ? this.#refusal : undefined;
   }
 
-  /** In words, by what was sent. */
+  /** Returns a description of each difference, keyed by the label and version that were sent. */
   #compare(collections: Acked["collections"], held: readonly HeldObject[]): Map<string, string> {
-    // Several of its sources may give one name.
+    // The peer can have the same name from several sources.
     const byLabel = Map.groupBy(held, ({ kind, name }) => `${kind} ${name}`);
     const holds = (label: string, version: string) =>
       byLabel.get(label)?.some((one) => one.version === version) ?? false;
@@ -87,7 +96,7 @@ export class ReadBack {
       for (const { name, version } of collection) {
         const label = `${kind} ${name}`;
         left.delete(label);
-        const how = byLabel.has(label) ? "has another version of" : "lacks";
+        const how = byLabel.has(label) ? "has a different version of" : "lacks";
         if (holds(label, version)) ours.set(label, version);
         else differences.set(`${label} ${version}`, `${how} ${label}`);
       }

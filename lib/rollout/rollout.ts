@@ -1,6 +1,6 @@
 /**
- * The rollout at work: follows what is published, looks at the members, saves each step of the plan and
- * then serves it. {@link Rollout.of} is all that transport asks.
+ * Runs a rollout: follows publications, polls the members, and saves each step of the plan before
+ * serving it. Sessions get their snapshot from {@link Rollout.of}.
  *
  * @module
  */
@@ -19,24 +19,23 @@ import type { RolloutStore } from "./rollout_store.ts";
 import { Saver } from "../store/saver.ts";
 import { NO_STATE, recordOf, type StateRecord } from "./state_file.ts";
 
-/** How often members are looked at: while a change is on its way, and otherwise. Milliseconds. */
+/** Member polling intervals in milliseconds, during a trial and otherwise. */
 const LOOK = { busy: 100, idle: 1000 };
 
-/** How long a person waits to hear that an action was saved. Milliseconds. */
+/** Milliseconds that an operator action waits for its state to be saved. */
 const ACTION_BUDGET = 5000;
 
-/** What a {@link Rollout} works with. */
 export interface RolloutOptions {
   readonly cache: SnapshotCache;
   readonly store: RolloutStore;
   readonly history: Pick<SnapshotStore, "list" | "read">;
   readonly clock: Clock;
   readonly members: () => readonly Member[];
-  /** Told when a wave gets other content, where there are waves or rollbacks. Must not throw. */
+  /** Called when a wave's content changes in a staged rollout. Must not throw. */
   readonly onServed?: (wave: number, id: string) => void;
 }
 
-/** What one wave is to be served. */
+/** The snapshots to serve to one wave. */
 interface Aim {
   readonly number: number;
   readonly target: Snapshot;
@@ -44,7 +43,7 @@ interface Aim {
   readonly step: number;
 }
 
-/** Says which wave gets what. To be made, and restored, before anything is published. */
+/** Assigns a snapshot to each wave. Create and restore it before the first publication. */
 export class Rollout implements AsyncDisposable {
   readonly #options: RolloutOptions;
   readonly #saver: Saver<StateRecord>;
@@ -56,16 +55,16 @@ export class Rollout implements AsyncDisposable {
   #isIdle = true;
   #closed = false;
   #bypassed = false;
-  /** Counts snapshots served during a bypass. They supersede aims that are still being saved. */
+  /** Counts snapshots served during a bypass. They supersede targets that are still being saved. */
   #bypasses = 0;
   #stored: RolloutState = NO_STATE;
   #lost: Alert | undefined;
   #plan: Plan | undefined;
-  /** Id of the record that the saver was given last. */
+  /** ID of the last record passed to the saver. */
   #recorded = recordOf(NO_STATE).id;
   #saving: Promise<void> | undefined;
   #served: readonly (Aim & { readonly publication: Publication })[] = [];
-  /** Whose settings those have. */
+  /** The publication whose settings were applied to `#served`. */
   #newest: Publication | undefined;
 
   constructor(options: RolloutOptions) {
@@ -75,7 +74,10 @@ export class Rollout implements AsyncDisposable {
     this.#loop = this.#run();
   }
 
-  /** Reads where the last process was. Where that cannot be had every wave begins at the newest, with an alert. */
+  /**
+   * Loads the stored rollout state. If that fails, raises an alert and starts every wave at the
+   * newest snapshot.
+   */
   async restore(): Promise<void> {
     const { store, history, clock } = this.#options;
     try {
@@ -83,19 +85,25 @@ export class Rollout implements AsyncDisposable {
       this.#recorded = recordOf(this.#stored).id;
     } catch (error) {
       const message =
-        `the rollout cannot be resumed (${errorMessage(error)}): every wave got the ` +
-        "newest snapshot and nothing is pinned; `pinnace snapshots pin ID` goes back to another";
+        `cannot resume the rollout (${errorMessage(error)}): every wave was given the ` +
+        "newest snapshot and nothing is pinned; to roll back, run `pinnace snapshots pin ID`";
       this.#lost = { kind: "rolloutLost", since: clock.now(), message };
-      this.#recorded = ""; // or the next start might go back to it
+      this.#recorded = ""; // force a save, or the next start could restore the stale state
     }
   }
 
-  /** What the peers of a wave are to get; undefined before the first publication, and of a wave that is gone. */
+  /**
+   * Returns the publication for a wave, or undefined before the first publication or if the wave
+   * does not exist.
+   */
   of(wave: number): Publication | undefined {
     return this.#served.find(({ number }) => number === wave)?.publication;
   }
 
-  /** Calls `changed`, which must not throw, whenever {@link of} may give something else, until disposed. */
+  /**
+   * Calls `changed` whenever {@link of} may return a new value, until the result is
+   * disposed. `changed` must not throw.
+   */
   subscribe(changed: () => void): Disposable {
     this.#subscribers.add(changed);
     return { [Symbol.dispose]: () => void this.#subscribers.delete(changed) };
@@ -112,15 +120,15 @@ export class Rollout implements AsyncDisposable {
     }
   }
 
-  /** A member has just refused something. */
+  /** Handles a NACK that a member has just sent. */
   refused(member: Member): void {
     if (this.#closed || this.#plan?.isStaged !== true) return;
     this.#plan.hear(member, this.#now);
-    // Not from within the request that brought it.
+    // Commit outside the handler of the request that carried the NACK.
     queueMicrotask(() => this.#commit());
   }
 
-  /** Every snapshot that is served, or that a wave may go back to, by id. */
+  /** Returns every snapshot that is served or that a wave may roll back to, by ID. */
   inUse(): ReadonlyMap<string, Snapshot> {
     const plan = this.#plan;
     if (plan === undefined) return new Map();
@@ -129,37 +137,43 @@ export class Rollout implements AsyncDisposable {
     return new Map([...snapshots, ...others.map((one) => [one.id, one] as const)]);
   }
 
-  /** The snapshot whose id begins so, or why there is not exactly one. Throws `StoreError`. */
+  /**
+   * Returns the snapshot with this ID prefix, or an error message unless exactly one matches.
+   * Throws `StoreError`.
+   */
   async find(prefix: string): Promise<Snapshot | string> {
     const { history } = this.#options;
     const inUse = this.inUse();
     const all = new Set([...inUse.keys(), ...(await history.list()).map(({ id }) => id)]);
     const [id, ...more] = all.values().filter((one) => one.startsWith(prefix));
-    if (more.length > 0) return `several snapshots begin so: ${[id, ...more].join(", ")}`;
+    if (more.length > 0) return `ambiguous snapshot ID; it matches ${[id, ...more].join(", ")}`;
     const found = id && (inUse.get(id) ?? (await history.read(id))?.snapshot);
     return found ||
-      `there is no snapshot ${prefix}; \`pinnace snapshots list\` shows which there are`;
+      `snapshot ${prefix} not found; run \`pinnace snapshots list\` to see the available IDs`;
   }
 
-  /** Serves the snapshot whose id begins so to every peer, whatever is published. Throws `StoreError`. */
+  /** Pins the snapshot with this ID prefix for every peer. Throws `StoreError`. */
   async pin(prefix: string): Promise<Outcome> {
     const found = await this.find(prefix);
     if (typeof found === "string") return { ok: false, message: found };
     return await this.#act((plan) => plan.pin(found, this.#now));
   }
 
-  /** Lets what is published be rolled out again. */
+  /** Removes the pin and resumes rolling out published snapshots. */
   unpin(): Promise<Outcome> {
     return this.#act((plan) => plan.unpin(this.#now));
   }
 
-  /** Lets what one wave has pass on now. */
+  /** Passes a wave's pending change to the next wave immediately. */
   promote(promotion: Promotion): Promise<Outcome> {
     this.#look();
     return this.#act((plan) => plan.promote(promotion, this.#now));
   }
 
-  /** How the waves stand, and what a person should see to. For alerts, the members that may refuse something will do. */
+  /**
+   * Returns the status of the waves and the firing alerts. A caller that needs only alerts can pass
+   * just the members that may have a NACK.
+   */
   status(members: readonly Member[] = this.#options.members()): RolloutStatus {
     if (this.#plan === undefined) return { waves: [], alerts: [] };
     return this.#report.of(this.#plan, {
@@ -171,7 +185,10 @@ export class Rollout implements AsyncDisposable {
     });
   }
 
-  /** Stands still from the call on, so that peers that are sent away are not taken for gone; saves for 2 s at most. */
+  /**
+   * Freezes the rollout immediately, so that peers disconnected by the shutdown do not count as
+   * having left their wave. Waits up to 2 s for the final save.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
     this.#subscription[Symbol.dispose]();
@@ -197,7 +214,7 @@ export class Rollout implements AsyncDisposable {
       this.#bypasses++;
       return this.#serve(aimsOf(this.#plan));
     }
-    // Which waves there are, and who may have what, does not wait for a disk.
+    // Apply changes to the set of waves and to permissions without waiting for the save.
     const served = new Map(this.#served.map((one) => [one.number, one]));
     this.#serve(aimsOf(this.#plan).map((aim) => served.get(aim.number) ?? aim));
   }
@@ -211,10 +228,13 @@ export class Rollout implements AsyncDisposable {
     this.#lost = undefined;
     this.#commit();
     await this.#saving;
-    await this.#saving; // the first may have been of the state before
+    await this.#saving; // the first save may have been for the previous state
     if (await this.#saver.settled(ACTION_BUDGET)) return outcome;
     const why = this.#saver.status.failing?.message ?? "the disk is slow";
-    return { ok: true, message: `${outcome.message}; a restart would not know it yet: ${why}` };
+    return {
+      ok: true,
+      message: `${outcome.message}; this is not saved yet and would be lost on restart: ${why}`,
+    };
   }
 
   async #run(): Promise<void> {
@@ -236,7 +256,10 @@ export class Rollout implements AsyncDisposable {
     this.#commit();
   }
 
-  /** Saves, then serves: no restart is to take from a wave what it had. A disk is waited for as long as by the publisher. */
+  /**
+   * Saves the plan and then serves it, so that a restart cannot move a wave backwards. Waits for
+   * the save as long as the publisher does.
+   */
   #commit(): void {
     if (this.#isIdle && this.#isBusy) this.#wake.abort();
     if (this.#saving !== undefined) return;
@@ -263,7 +286,7 @@ export class Rollout implements AsyncDisposable {
       if (isSame && this.#newest === newest) return had;
       const isNews = had?.step !== step;
       if (isNews && this.#plan!.isStaged) onServed?.(number, target.id);
-      // Time in earlier waves, or under a pin, is no latency of ours.
+      // Push latency excludes time spent in earlier waves or under a pin.
       const isFresh = number === 1 && this.#newest !== newest;
       const changedAt = isFresh
         ? newest.changedAt
@@ -288,7 +311,9 @@ function aimsOf({ waves }: Plan): Aim[] {
   return waves.map(({ number, target, candidate, step }) => ({ number, target, candidate, step }));
 }
 
-/** Content under the rules and rights that are in force, which no wave or pin holds back. */
+/**
+ * Returns `content` with the newest peer rules and permissions, which waves and pins never delay.
+ */
 function under(newest: Snapshot, content: Snapshot): Snapshot {
   if (content.id === newest.id) return newest;
   return { ...content, settings: { ...newest.settings, ...viewSettings(content.settings) } };

@@ -1,5 +1,5 @@
 /**
- * How a rollout stands, for people: each wave, the pin, and what they should see to.
+ * Reports the status of a rollout: its waves, pin and alerts.
  *
  * @module
  */
@@ -11,26 +11,25 @@ import type { Alert } from "../publish/publishing.ts";
 import type { SaverStatus } from "../store/saver.ts";
 import type { Phase, Stop, Wave } from "./wave.ts";
 
-/** A wave that has waited this long for answers is an alert. Milliseconds. */
+/** Milliseconds that a wave can wait for responses before it raises an alert. */
 export const STALLED_AFTER = 60_000;
 
-/** Names listed of peers and of resources. */
+/** Maximum peer or resource names in a list. */
 const SHOWN = 20;
 
-/** How one wave stands. */
 export interface WaveStatus {
   readonly wave: number;
   readonly phase: Phase;
-  /** Id of what its peers are served. */
+  /** ID of the snapshot served to this wave. */
   readonly snapshot: string;
-  /** Id of what the next wave gets. */
+  /** ID of the snapshot passed to the next wave. */
   readonly passed: string;
   readonly streams: number;
-  /** The first few peers whose answer is missing. */
+  /** The first few peers that have not responded yet. */
   readonly waitingFor: readonly string[];
-  /** Milliseconds, while it is holding. */
+  /** Remaining hold time. Set only in the `holding` phase. */
   readonly holdLeftMs?: number;
-  /** What is kept from later waves: how much, and the first few by name. */
+  /** The rejected change that later waves do not receive. `resources` lists the first few names. */
   readonly parked?: Stop & {
     readonly count: number;
     readonly resources: readonly string[];
@@ -38,28 +37,26 @@ export interface WaveStatus {
   };
 }
 
-/** How a rollout stands. */
 export interface RolloutStatus {
   readonly pin?: Pin<string>;
   readonly waves: readonly WaveStatus[];
   readonly alerts: readonly Alert[];
 }
 
-/** What is known besides the plan. */
+/** The inputs to the status other than the plan. */
 export interface RolloutFacts {
   readonly newest: Snapshot;
   readonly members: readonly Member[];
   readonly save: SaverStatus;
-  /** That the stored state could not be read. */
+  /** Set if the stored state could not be read. */
   readonly lost: Alert | undefined;
   readonly now: number;
 }
 
-/** Puts the status together, and remembers since when what it finds has been so. */
+/** Builds the status and tracks when each alert condition began. */
 export class RolloutReport {
   #seen = new Map<string, number>();
 
-  /** The status now. */
   of(plan: Plan, facts: RolloutFacts): RolloutStatus {
     const { now } = facts;
     const before = this.#seen;
@@ -104,11 +101,11 @@ function* generalAlerts(
 ): Iterable<Alert> {
   if (lost !== undefined) yield lost;
   if (failing !== undefined) {
-    const message = `${failing.message}; a restart would resume where it was saved last`;
+    const message = `${failing.message}; a restart would resume from the last saved state`;
     yield { kind: "rolloutUnsaved", since: failing.since, message };
   }
   if (pin !== undefined) {
-    const message = `${pin.snapshot} is pinned: no change reaches a peer until ` +
+    const message = `${pin.snapshot} is pinned; peers receive no changes until you run ` +
       "`pinnace snapshots unpin`";
     yield { kind: "pinned", subject: pin.snapshot, since: pin.since, message };
   }
@@ -123,28 +120,28 @@ function* waveAlerts(
   const promote = `pinnace snapshots promote --wave ${wave}`;
   const refusing = members.filter(({ refusal }) => refusal !== undefined);
   if (parked !== undefined) {
-    const message = `${parked.peer} of ${subject} refused a change: ${parked.message}; ` +
+    const message = `${parked.peer} in ${subject} rejected a change: ${parked.message}; ` +
       `${parked.rolledBack ? "rolled back" : "parked"}: ${some(parked.resources, parked.count)}; ` +
-      `correct or undo it, or run: ${promote} --force`;
+      `fix or revert the change, or run: ${promote} --force`;
     yield { kind: "waveStopped", subject, since: parked.since, message };
   } else if (refusing.length > 0) {
-    const message = `refused by ${some(refusing.map(({ name }) => name))}: ` +
+    const message = `rejected by ${some(refusing.map(({ name }) => name))}: ` +
       refusing[0]!.refusal!.message;
     yield { kind: "refused", subject, since: since(`refused ${wave}`), message };
   }
   if (phase === "manual") {
-    const message = `${subject} has accepted a change; to let it go on, run: ${promote}`;
+    const message = `${subject} has accepted a change; to promote it, run: ${promote}`;
     yield { kind: "waveWaiting", subject, since: since(`manual ${wave}`), message };
   }
   if (phase !== "pushing") return;
   const begun = since(`pushing ${wave} ${passed}`);
   if (now - begun < STALLED_AFTER) return;
-  const message = `${subject} waits for ${some(waitingFor)}; to go on without, run: ` +
+  const message = `${subject} is waiting for ${some(waitingFor)}; to promote anyway, run: ` +
     `${promote} --force`;
   yield { kind: "waveStalled", subject, since: begun, message };
 }
 
-/** The first three names, and how many more of `count` there are. */
+/** Formats the first three names, followed by "and N more" if `count` is larger. */
 export function some(names: readonly string[], count = names.length): string {
   return names.slice(0, 3).join(", ") + (count > 3 ? ` and ${count - 3} more` : "");
 }

@@ -1,7 +1,8 @@
 /**
- * Where a rollout is kept: `rollout/state`, and beside it `<id>.snapshot` for each snapshot that it
- * names. They are copies, since the history is pruned, and what a wave passes around parked content was
- * never in it. Snapshots are on the disk before the state that names them, and go only after it.
+ * Persists a rollout as `rollout/state` plus one `rollout/<id>.snapshot` for each snapshot that the
+ * state references. These are copies because the history is pruned and never contains the snapshots
+ * that a wave builds without parked changes. Snapshots are written before the state that references
+ * them and deleted only after it is replaced.
  *
  * @module
  */
@@ -25,50 +26,49 @@ import {
 
 const STATE = "state";
 
-/** Options of {@link RolloutStore}. */
 export interface RolloutStoreOptions {
   readonly files: FileSystem;
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   readonly now: () => number;
-  /** Asked before anything is written; rejects where the store is not ours. */
+  /** Called before each write. Rejects unless this process holds the store's lock. */
   readonly mayWrite?: () => Promise<void>;
-  /** Told of each finding as it is made. Must not throw. */
+  /** Called for each new finding. Must not throw. */
   readonly onFinding?: (finding: Finding) => void;
 }
 
-/** Keeps the state of a rollout. Makes no file before the first save. */
+/** Stores the state of a rollout. Creates no files before the first save. */
 export class RolloutStore implements WatchedStore {
   readonly #folder: StoreFolder;
   readonly #options: RolloutStoreOptions;
-  /** What has to be here. */
+  /** The record that should be on disk. */
   #last: StateRecord | undefined;
-  /** Names of files that were verified or written by us. */
+  /** Names of the files that this process has verified or written. */
   #sound = new Set<string>();
 
-  /** `place`: the store's folder. */
+  /** `place` is the store directory. */
   constructor(place: string, options: RolloutStoreOptions) {
     this.#options = options;
     this.#folder = new StoreFolder(join(place, "rollout"), {
       ...options,
-      what: "a file of the rollout",
+      what: "a rollout file",
       isAside: (name) => name.endsWith(".damaged"),
     });
   }
 
   /**
-   * The state that was saved last. `spare` is asked for a snapshot whose copy gives nothing. Throws
-   * {@link StoreError} where there is a state that cannot be had whole.
+   * Loads the last saved state. Calls `fallback` for a snapshot whose copy is missing or
+   * unreadable. Throws {@link StoreError} if a state exists but cannot be loaded completely.
    */
   async load(spare: (id: string) => Promise<Snapshot | undefined>): Promise<RolloutState> {
     if (!(await this.#names()).includes(STATE)) return NO_STATE;
     const named = await this.#read(STATE, decodeState);
-    if (named === undefined) throw new StoreError(`${this.#folder.at(STATE)} cannot be read`);
+    if (named === undefined) throw new StoreError(`cannot read ${this.#folder.at(STATE)}`);
     const ids = new Set<string>();
     mapState(named, (id) => ids.add(id));
     const snapshots = new Map<string, Snapshot>();
     for (const id of ids) {
       const snapshot = (await this.#read(fileOf(id), decodeSnapshot))?.snapshot ?? await spare(id);
-      if (snapshot === undefined) throw new StoreError(`its snapshot ${id} cannot be read`);
+      if (snapshot === undefined) throw new StoreError(`cannot read snapshot ${id}`);
       snapshots.set(id, snapshot);
     }
     const state = mapState(named, (id) => snapshots.get(id)!);
@@ -76,20 +76,20 @@ export class RolloutStore implements WatchedStore {
     return state;
   }
 
-  /** Resolves when the state will be there after a loss of power. Throws {@link StoreError}. */
+  /** Resolves once the state is durable. Rejects with {@link StoreError}. */
   save(record: StateRecord, { signal }: SaveOptions): Promise<SaveReport> {
     this.#last = record;
     return this.#folder.inTurn(async () => {
       try {
         return { written: true, bytes: await this.#save(record, signal) };
       } catch (cause) {
-        throw storeError(`the rollout cannot be saved in ${this.#folder.path}`, cause);
+        throw storeError(`cannot save the rollout in ${this.#folder.path}`, cause);
       }
     });
   }
 
   check(): Promise<boolean> {
-    const last = this.#last; // a save that comes later has its turn later
+    const last = this.#last; // read now: a later save is queued behind this check
     return this.#folder.inTurn(async () =>
       last === undefined || filesOf(last).isSubsetOf(new Set(await this.#names()))
     );
@@ -99,7 +99,7 @@ export class RolloutStore implements WatchedStore {
     if (this.#last !== undefined) await this.save(this.#last, options);
   }
 
-  /** What a person should know of its files. */
+  /** Returns the findings about the stored files. */
   findings(): readonly Finding[] {
     return this.#folder.findings.list();
   }

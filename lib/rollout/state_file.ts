@@ -1,7 +1,7 @@
 /**
- * The state of a rollout as a file, with snapshots named by their ids:
+ * File format of the rollout state. Snapshots are referenced by ID.
  *
- *     pinnace-rollout 1 <hash of what follows>\n
+ *     pinnace-rollout 1 <hash of the JSON>
  *     {"pin":…,"waves":[…]}
  *
  * @module
@@ -13,18 +13,18 @@ import type { RolloutState } from "./plan.ts";
 const NAME = "pinnace-rollout";
 const FORMAT = 1;
 
-/** A state, ready to be saved. */
+/** A rollout state prepared for saving. */
 export interface StateRecord {
-  /** Its JSON: equal for states that are stored alike. */
+  /** The state as JSON, which also serves as its identity. */
   readonly id: string;
-  /** Every snapshot that it names, by id. */
+  /** The snapshots that the state references, by ID. */
   readonly snapshots: ReadonlyMap<string, Snapshot>;
 }
 
-/** Where every peer gets the newest. */
+/** The state of a rollout with no pin and no staging. */
 export const NO_STATE: RolloutState<never> = { waves: [] };
 
-/** The same state with something else in the place of each snapshot. */
+/** Returns a copy of the state with `to` applied to each snapshot. */
 export function mapState<A, B>({ pin, waves }: RolloutState<A>, to: (a: A) => B): RolloutState<B> {
   return {
     pin: pin && { ...pin, snapshot: to(pin.snapshot) },
@@ -38,7 +38,7 @@ export function mapState<A, B>({ pin, waves }: RolloutState<A>, to: (a: A) => B)
   };
 }
 
-/** What is saved of a state. */
+/** Serializes a state and collects the snapshots that it references. */
 export function recordOf(state: RolloutState): StateRecord {
   const snapshots = new Map<string, Snapshot>();
   const named = mapState(state, (snapshot) => {
@@ -48,12 +48,12 @@ export function recordOf(state: RolloutState): StateRecord {
   return { id: JSON.stringify(named), snapshots };
 }
 
-/** The file's bytes, in pieces. */
+/** Encodes a record as the chunks of a state file. */
 export function encodeState({ id: json }: StateRecord): Uint8Array[] {
   return encodeJsonFile(NAME, FORMAT, json);
 }
 
-/** The state in a file, verified. Throws `StoredFileError`. */
+/** Verifies and decodes a state file. Throws `StoredFileError`. */
 export function decodeState(bytes: Uint8Array): RolloutState<string> {
   return decodeJsonFile(NAME, FORMAT, bytes);
 }

@@ -1,39 +1,41 @@
 /**
- * A trial: changes on their way through one wave, which pass it together or not at all. Changes of other
- * resources wait for the next trial. An edit of what is on trial begins it anew, so that a mistake that
- * is corrected within the hold never reaches the next wave.
+ * A trial is a set of changes that passes a wave together or not at all. Changes to other resources
+ * wait for the next trial. Editing a resource under trial restarts the trial, so a mistake that is
+ * fixed during the hold never reaches the next wave.
  *
  * @module
  */
 import { Difference } from "../snapshot/difference.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
-/** After so many holds of edit upon edit a trial is seen through: one restless resource must not starve later waves. */
+/**
+ * After this many hold periods of continuous edits, the trial runs to completion. Otherwise one
+ * frequently edited resource could starve later waves.
+ */
 const RESTLESS_HOLDS = 3;
 
-/** Shorter holds count as this long in that. Milliseconds. */
+/** Minimum hold period for that calculation, in milliseconds. */
 const LEAST_HOLD = 1000;
 
-/** What is tried. */
 export interface Tried {
   readonly snapshot: Snapshot;
-  /** What the wave passed last. */
+  /** The last snapshot that the wave passed. */
   readonly base: Snapshot;
-  /** The step of the wave that members have to answer. */
+  /** The wave step that members must respond to. */
   readonly step: number;
 }
 
-/** One trial. Times in milliseconds of a clock that nobody sets. */
+/** Times are in milliseconds on a monotonic clock. */
 export class Trial {
   readonly snapshot: Snapshot;
   readonly step: number;
-  /** When the last member answered: the hold counts from here. */
+  /** When the last member responded. The hold starts at this time. */
   answeredAt: number | undefined;
   readonly #base: Snapshot;
   readonly #begunAt: number;
-  /** Since when trials have followed each other within a hold. */
+  /** When the current run of back-to-back restarts began. */
   readonly #restlessSince: number;
-  /** The newest snapshot in which its changes were found to stand. */
+  /** The newest snapshot known to contain this trial's changes unmodified. */
   #standsIn: Snapshot;
 
   constructor({ snapshot, base, step }: Tried, now: number, restlessSince = now) {
@@ -44,7 +46,7 @@ export class Trial {
     this.#restlessSince = restlessSince;
   }
 
-  /** The trial that runs once the wave has `next`: this one, or one of that. */
+  /** Returns the trial to run once the wave has `next`: either this one or a new one for `next`. */
   after(next: Tried, hold: number, now: number): Trial {
     const { snapshot } = next;
     if (snapshot === this.#standsIn) return this;

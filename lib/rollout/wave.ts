@@ -1,8 +1,9 @@
 /**
- * One wave: takes what the wave before it passed, and passes on what its members accepted. Pure: members
- * and the time, in milliseconds, are handed in. docs/rollout.md says the same for people.
+ * The state machine of one wave. A wave receives the snapshot that the previous wave passed and
+ * passes on the changes that its members accept. It does no I/O; callers supply the members and the
+ * time in milliseconds. See docs/rollout.md.
  *
- *     input ──(less what is parked)──► candidate ──(all answered)──► acked ──(hold)──► passed
+ *     input ──(minus parked changes)──► candidate ──(all answered)──► acked ──(hold)──► passed
  *
  * @module
  */
@@ -12,51 +13,51 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member, Nack } from "./member.ts";
 import { Trial } from "./trial.ts";
 
-/** How long members are waited for after a restart: istiod's longest pause between two attempts. Milliseconds. */
+/**
+ * Milliseconds to wait for members to reconnect after a restart. Matches istiod's maximum reconnect
+ * backoff.
+ */
 export const RETURN_WITHIN = 60_000;
 
-/** How many steps late a NACK may be and still park at once. */
+/** A NACK can be this many steps late and still park its change immediately. */
 const STEPS_KEPT = 16;
 
-/** How a wave behaves. */
 export interface WavePolicy extends WaveSettings {
-  /** Whether what one member refused is taken back from all. */
+  /** Whether a change that one member rejects is rolled back for the whole wave. */
   readonly rollback: boolean;
 }
 
-/** Why content is parked. */
+/** The rejection that caused changes to be parked. */
 export interface Stop {
   readonly peer: string;
   readonly message: string;
-  /** Milliseconds since the epoch. */
+  /** In milliseconds since the epoch. */
   readonly since: number;
 }
 
-/** What a wave needs to go on after a restart; `S` is a snapshot, or its id. */
+/** The state needed to resume a wave after a restart. `S` is a snapshot or its ID. */
 export interface WaveState<S = Snapshot> {
   readonly wave: number;
-  /** Streams that it had. */
+  /** The number of streams in the wave. */
   readonly members: number;
   readonly passed: S;
   readonly acked: S;
   readonly stop?: (Stop & { readonly input: S; readonly candidate: S }) | undefined;
 }
 
-/** What a wave can be at; docs/rollout.md explains each. */
+/** The phases of a wave, described in docs/rollout.md. */
 export const PHASES = ["settled", "returning", "pushing", "holding", "manual", "stopped"] as const;
 
-/** One of {@link PHASES}. */
 export type Phase = typeof PHASES[number];
 
-/** A refusal that was acted on. */
+/** A NACK that the wave has already handled. */
 interface Known extends Nack {
-  /** Whether what it is about may be among what is parked. */
+  /** Whether the rejected content may be among the parked changes. */
   readonly parked: boolean;
-  /** Whether it is of what the wave had passed already: then no change is to blame. */
+  /** Whether the NACK is for content that the wave had already passed, so no change caused it. */
   readonly hopeless: boolean;
 }
 
-/** One wave. */
 export class Wave {
   readonly number: number;
   #policy: WavePolicy;
@@ -68,12 +69,12 @@ export class Wave {
   #target: Snapshot;
   #step = 1;
   #trial: Trial | undefined;
-  /** By member. */
+  /** Keyed by {@link Member.key}. */
   readonly #known = new Map<number, Known>();
-  /** The candidates of recent steps that some member may yet answer. */
+  /** Candidates of recent steps that a member may still respond to, by step. */
   readonly #unanswered = new Map<number, Snapshot>();
   #members: number;
-  /** Until when those of before the restart are waited for. */
+  /** Deadline for members to reconnect after a restart. */
   #returnBy: number | undefined;
   #awaited: readonly Member[] = [];
 
@@ -91,42 +92,42 @@ export class Wave {
     this.#aim(now);
   }
 
-  /** What its members are served. */
+  /** The snapshot served to the members. */
   get target(): Snapshot {
     return this.#target;
   }
 
-  /** Counts what its members had to answer; see {@link Member.answered}. */
+  /** Increases whenever members have new content to respond to. See {@link Member.answered}. */
   get step(): number {
     return this.#step;
   }
 
-  /** What it would pass on. */
+  /** The input without the parked changes. */
   get candidate(): Snapshot {
     return this.#candidate;
   }
 
-  /** What the next wave gets. */
+  /** The snapshot passed to the next wave. */
   get passed(): Snapshot {
     return this.#passed;
   }
 
-  /** Why something is parked, as long as it is. */
+  /** Set while changes are parked. */
   get stop(): Stop | undefined {
     return this.#stop;
   }
 
-  /** What is kept from later waves. */
+  /** The rejected changes, which later waves do not receive. */
   get parked(): Difference {
     return new Difference(this.#candidate, this.#input);
   }
 
-  /** The changes that are on their way through it. */
+  /** The changes under trial, if any. */
   get trial(): Trial | undefined {
     return this.#trial;
   }
 
-  /** Members that those changes waited for at the last look. */
+  /** The members that the trial was waiting for at the last evaluation. */
   get awaited(): readonly Member[] {
     return this.#trial === undefined ? [] : this.#awaited;
   }
@@ -136,7 +137,7 @@ export class Wave {
     return this.#awaited.length === 0 && sameContent(this.#acked, this.#candidate);
   }
 
-  /** What it is at. Other changes may be on their way while something is parked. */
+  /** The current phase. A trial of other changes can run while some are parked. */
   get phase(): Phase {
     if (this.#trial === undefined) return this.#stop === undefined ? "settled" : "stopped";
     if (this.#returnBy !== undefined) return "returning";
@@ -144,14 +145,17 @@ export class Wave {
     return this.#trial.answeredAt === undefined || this.#awaited.length > 0 ? "pushing" : "holding";
   }
 
-  /** What is to be stored. */
+  /** The state to persist. */
   get state(): WaveState {
     const stop = this.#stop && { ...this.#stop, input: this.#input, candidate: this.#candidate };
     const { number: wave } = this;
     return { wave, members: this.#members, passed: this.#passed, acked: this.#acked, stop };
   }
 
-  /** Takes what the wave before has passed. What is parked is tried again as soon as any of it changes. */
+  /**
+   * Applies the snapshot that the previous wave passed. If any parked resource has changed, all
+   * parked changes are retried.
+   */
   take(input: Snapshot, policy: WavePolicy, now: number): void {
     this.#policy = policy;
     if (input !== this.#input) {
@@ -164,37 +168,38 @@ export class Wave {
     this.#aim(now);
   }
 
-  /** Parks what a member refuses, unless that is known or has been changed since. */
+  /** Parks the changes that a member rejected, unless the NACK is already handled or outdated. */
   hear({ key, name, refusal }: Member, now: number): void {
     if (refusal === undefined || this.#knows(key, refusal)) return;
     const { step, count, message } = refusal;
     if (!this.#stands(step)) {
-      // The ACK of a correction must not count for a trial of what was refused.
+      // An ACK of the fix must not complete the trial of the rejected content.
       if (this.#trial !== undefined && this.#trial.step <= step) {
         this.#trial = undefined;
         this.#aim(now);
       }
       return;
     }
-    // Who comes while refused content is served refuses that, and no other change is to blame.
+    // A peer that joins while rejected content is served rejects it too; no other change is at
+    // fault.
     const isExplained = count === 0 && !refusal.spared && this.#target !== this.#candidate;
     const bases = count === 0 ? [this.#passed] : [this.#acked, this.#passed];
     const base = bases.find((one) => !sameContent(one, this.#candidate));
-    // Others refuse the same push a moment later.
+    // Other members reject the same push shortly afterwards.
     const isSame = this.#stop !== undefined && base !== this.#acked && count > 0;
     if (base !== undefined && !isExplained && !isSame) {
       this.#candidate = this.#acked = base;
       this.#stop = { peer: name, message, since: this.#stop?.since ?? now };
       if (sameContent(base, this.#input)) this.#stop = undefined;
       this.#trial = undefined;
-      if (refusal.spared) this.#step++; // it is served something else, though the others are not
+      if (refusal.spared) this.#step++; // this member's content changes even if the target does not
       this.#aim(now);
     }
     const hopeless = base === undefined && !isExplained;
     this.#known.set(key, { ...refusal, hopeless, parked: this.#stop !== undefined });
   }
 
-  /** Looks at all its members, and passes on what is due. */
+  /** Evaluates the members and passes the trial if it is ready. */
   look(members: readonly Member[], now: number): void {
     for (const member of members) this.hear(member, now);
     const refusing = new Set(members.filter(({ refusal }) => refusal).map(({ key }) => key));
@@ -217,12 +222,15 @@ export class Wave {
     }
   }
 
-  /** Passes the candidate on now. */
+  /** Passes the candidate to the next wave immediately. */
   promote(now: number): void {
     this.#pass(this.#candidate, now);
   }
 
-  /** Is at this snapshot from now on, whatever members said of it: nothing is parked or on its way. */
+  /**
+   * Moves the wave to `snapshot` regardless of member responses, clearing parked changes and the
+   * trial.
+   */
   settle(now: number, snapshot: Snapshot = this.#input): void {
     this.#input = this.#candidate = this.#acked = snapshot;
     this.#stop = undefined;
@@ -237,7 +245,7 @@ export class Wave {
     this.#aim(now);
   }
 
-  /** Who refuses what was parked still, when it has answered, stops the wave anew. */
+  /** Unparks the changes. A member that still rejects them stops the wave again. */
   #retry(): void {
     this.#stop = undefined;
     for (const [key, { parked }] of this.#known) if (parked) this.#known.delete(key);
@@ -246,12 +254,13 @@ export class Wave {
   #knows(key: number, { count, total, spared, step }: Nack): boolean {
     const known = this.#known.get(key);
     if (known?.count !== count) return false;
-    // Who has accepted nothing counts no refusals; that it refuses without what is parked is news.
+    // A peer that has accepted nothing never increments its count. Its NACK is new if it also
+    // rejects the content without the parked changes.
     const isWithout = total && known.parked && (spared || this.#target === this.#candidate);
     return !isWithout || known.hopeless || (known.step === step && known.spared === spared);
   }
 
-  /** Whether what was new at a step is in the candidate still. */
+  /** Returns whether the candidate still contains the changes of `step`. */
   #stands(step: number): boolean {
     if (step === this.#step) return true;
     const then = this.#unanswered.get(step);
@@ -259,7 +268,7 @@ export class Wave {
       new Difference(this.#acked, then).standsIn(this.#candidate);
   }
 
-  /** Members whose word on a step is missing. */
+  /** Returns the members whose response to `step` is still outstanding. */
   #behind(members: readonly Member[], step: number): readonly Member[] {
     if (members.every(({ refusal }) => refusal?.total)) return members;
     return members.filter(({ key, answered, refusal }) =>
@@ -267,7 +276,7 @@ export class Wave {
     );
   }
 
-  /** Brings target and trial in step with input and candidate. */
+  /** Updates the target and the trial to match the input and the candidate. */
   #aim(now: number): void {
     const candidate = this.#candidate;
     const target = this.#policy.rollback ? candidate : this.#input;
