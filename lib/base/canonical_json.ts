@@ -1,10 +1,10 @@
 /**
- * JSON that is the same text for the same value.
+ * Deterministic JSON serialization.
  *
  * @module
  */
 
-/** JSON with sorted keys, so that equal values give equal text. */
+/** Serializes a value with sorted keys, so that equal values produce equal strings. */
 export function canonicalJson(value: unknown): string {
   return JSON.stringify(
     value,

@@ -1,19 +1,18 @@
 /**
- * Time, handed in, so that a test can hold it.
+ * An injectable clock, so that tests can control time.
  *
  * @module
  */
 import { monotonicNow } from "./monotonic_time.ts";
 
-/** A clock that can also be waited on. */
 export interface Clock {
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   now(): number;
-  /** Resolves after `ms` milliseconds, or at once when the signal is aborted; never rejects. */
+  /** Resolves after `ms` milliseconds, or as soon as the signal is aborted. Never rejects. */
   sleep(ms: number, signal: AbortSignal): Promise<void>;
 }
 
-/** The clock of the machine. */
+/** The system's wall clock. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   sleep: (ms, signal) =>
@@ -29,5 +28,8 @@ export const systemClock: Clock = {
     }),
 };
 
-/** For all that measures how long something takes: goes on evenly when the machine's clock is set. Its times are shown through `wallTimeOf`. */
+/**
+ * The clock for measuring durations, unaffected by changes to the wall clock. Convert its times
+ * with `wallTimeOf` for display.
+ */
 export const monotonicClock: Clock = { ...systemClock, now: monotonicNow };

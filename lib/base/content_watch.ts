@@ -1,19 +1,18 @@
 /**
- * Looks at files again and again. Events of the file system would come sooner, but a FIFO that appears
- * in a watched folder can hold up whoever ends the watch, and certificates and tokens are in no hurry.
+ * Polls files for changes. File system events would be faster, but a FIFO in a watched folder can
+ * block closing the watch, and certificates and tokens tolerate the delay.
  *
  * @module
  */
 
-/** What is watched. */
 export interface ContentWatchOptions {
-  /** How often it is looked. Milliseconds. */
+  /** Polling interval, in milliseconds. */
   readonly poll: number;
-  /** Compares contents. Calls do not overlap. Must not reject. */
+  /** Checks the files for changed content. Calls do not overlap. Must not reject. */
   readonly look: () => Promise<void>;
 }
 
-/** Watches until it is disposed of, which waits for a look under way. */
+/** Polls until disposed. Disposal waits for a check in progress. */
 export class ContentWatch implements AsyncDisposable {
   readonly #options: ContentWatchOptions;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -26,7 +25,10 @@ export class ContentWatch implements AsyncDisposable {
     this.#schedule();
   }
 
-  /** Looks now, or once more where it is being looked. Resolves when that is done. */
+  /**
+   * Checks immediately, or again after the check in progress. Resolves when that check has
+   * finished.
+   */
   look(): Promise<void> {
     if (this.#closed) return Promise.resolve();
     if (this.#looking !== undefined) this.#again = true;

@@ -1,10 +1,10 @@
 /**
- * `host:port`, as addresses are shown and dialled.
+ * Formats `host:port` addresses for display and dialling.
  *
  * @module
  */
 
-/** The address as one text; an IPv6 host gets its brackets. */
+/** Returns `host:port`, with brackets around an IPv6 host. */
 export function formatHostPort(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

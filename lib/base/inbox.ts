@@ -1,37 +1,40 @@
 /**
- * Messages that wait to be worked on one after the other, bounded in number and bytes.
+ * Queues of incoming messages that are processed in order, limited by message count and bytes.
  *
  * @module
  */
 
-/** Bounds of an inbox. */
 export interface InboxLimits {
-  /** Messages, the one that is worked on included. */
+  /** Maximum number of messages, including the one being processed. */
   readonly messages: number;
-  /** Bytes of these together. A single message may be larger. */
+  /** Maximum total size of these messages, in bytes. A single message may be larger. */
   readonly bytes: number;
 }
 
 /**
- * What the inboxes of many streams may hold together. Where it is too much, the fullest is given up,
- * which is nobody's who waits for answers: those hold one message a collection.
+ * A byte limit shared by the inboxes of many streams. When it is exceeded, the fullest inbox is
+ * evicted. That spares peers that wait for responses, since they queue only one message per
+ * collection.
  */
 export class InboxRoom {
   readonly #most: number;
   readonly #inboxes = new Set<Inbox>();
   #bytes = 0;
 
-  /** `most`: bytes, of all inboxes together. */
+  /** `maxBytes` applies to all inboxes together. */
   constructor(most: number) {
     this.#most = most;
   }
 
-  /** Bytes that are held. */
+  /** Total bytes in all inboxes. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** An inbox in here. `givenUp` is called at most once, and then it is closed. */
+  /**
+   * Opens an inbox under this limit. `onEvicted` is called at most once, after the inbox has been
+   * closed.
+   */
   open(limits: InboxLimits, givenUp: () => void): Inbox {
     const inbox: Inbox = new Inbox(limits, {
       changed: (by) => {
@@ -57,7 +60,7 @@ export class InboxRoom {
   }
 }
 
-/** Told of an inbox. */
+/** Callbacks from an inbox to its pool. */
 interface InboxHooks {
   readonly changed: (by: number) => void;
   readonly givenUp: () => void;
@@ -65,7 +68,7 @@ interface InboxHooks {
 
 const NO_HOOKS: InboxHooks = { changed: () => {}, givenUp: () => {} };
 
-/** A bounded queue with one reader, who works on each message before taking the next. */
+/** A bounded queue with a single consumer, which finishes each message before taking the next. */
 export class Inbox {
   readonly #limits: InboxLimits;
   readonly #hooks: InboxHooks;
@@ -80,22 +83,21 @@ export class Inbox {
     this.#hooks = hooks;
   }
 
-  /** Bytes of the messages in it, the one that is worked on included. */
+  /** Total size of the messages, including the one being processed. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Whether it takes nothing any more. */
   get closed(): boolean {
     return this.#closed;
   }
 
-  /** Tells whoever opened it that there is no room for it. */
+  /** Notifies the inbox's owner that it has been evicted. */
   giveUp(): void {
     this.#hooks.givenUp();
   }
 
-  /** Puts a message in; false if it is full. */
+  /** Adds a message. Returns false if the inbox is full. */
   put(message: Uint8Array): boolean {
     const { messages, bytes } = this.#limits;
     if (this.#closed) return true;
@@ -108,7 +110,10 @@ export class Inbox {
     return true;
   }
 
-  /** Works on each message in turn; resolves when the inbox is closed and that which is worked on is done. */
+  /**
+   * Processes messages in order. Resolves once the inbox is closed and the current message is
+   * finished.
+   */
   async each(work: (message: Uint8Array) => Promise<void>): Promise<void> {
     while (!this.#closed) {
       const message = this.#waiting.shift();
@@ -116,14 +121,14 @@ export class Inbox {
         await new Promise<void>((resolve) => this.#arrived = resolve);
         continue;
       }
-      const { length } = message; // whoever works on it may give its memory away
+      const { length } = message; // `work` may transfer the buffer, which zeroes its length
       await work(message);
       this.#count--;
       this.#hold(-length);
     }
   }
 
-  /** Drops what waits, and ends {@link each}. */
+  /** Discards queued messages and ends {@link consume}. */
   close(): void {
     this.#closed = true;
     const dropped = this.#waiting.splice(0);

@@ -1,10 +1,10 @@
 /**
- * What a document in YAML or JSON is made of.
+ * A type guard for parsed YAML and JSON.
  *
  * @module
  */
 
-/** Whether a value is a mapping (not a list, not null). */
+/** Returns whether a value is a mapping: an object that is not an array or null. */
 export function isMapping(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,13 +1,13 @@
 /**
- * Whether what is sent to a host stays on this machine.
+ * Detects loopback hosts.
  *
  * @module
  */
 import ipaddr from "ipaddr.js";
 
 /**
- * Whether `host` (IPv6 without brackets) is loopback: `localhost`, 127.0.0.0/8 or ::1. Any other name
- * counts as off loopback, whatever it resolves to now.
+ * Returns whether `host` (IPv6 without brackets) is `localhost`, in 127.0.0.0/8, or ::1. Any other
+ * name is treated as non-loopback, whatever it resolves to.
  */
 export function isLoopback(host: string): boolean {
   if (host.toLowerCase() === "localhost") return true;

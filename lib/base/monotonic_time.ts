@@ -1,7 +1,7 @@
 /**
- * Time that does not jump. The machine's clock may be set at any moment, by years on a device without
- * a battery; waits, ages and expiries must not notice. So times are kept as steady times, and turned
- * into the machine's only to be shown.
+ * Monotonic time. The wall clock can jump at any moment, by years on a device without a clock
+ * battery, and that must not affect delays, ages or expiry. Times are therefore kept as monotonic
+ * times and converted to wall-clock time only for display.
  *
  * @module
  */
@@ -9,15 +9,18 @@
 const ORIGIN = Date.now() - performance.now();
 
 /**
- * Milliseconds since the epoch by the machine's clock as it was set when this thread began. Not for
- * certificates and tokens, nor to be compared with a time of another thread or process.
+ * Returns milliseconds since the epoch, based on the wall clock as it was when this thread started.
+ * Do not use it to validate certificates or tokens, or compare it across threads or processes.
  */
 export function monotonicNow(): number {
   return Math.floor(ORIGIN + performance.now());
 }
 
-/** A steady time by the machine's clock as it is set now, to half a second. Milliseconds since the epoch. */
+/**
+ * Converts a monotonic time to the current wall clock, to within half a second. Both are in
+ * milliseconds since the epoch.
+ */
 export function wallTimeOf(steady: number): number {
-  // In whole seconds, so that one time is shown alike each time.
+  // Round the offset to whole seconds, so that the same time is always displayed the same way.
   return steady + 1000 * Math.round((Date.now() - monotonicNow()) / 1000);
 }

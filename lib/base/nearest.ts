@@ -1,11 +1,11 @@
 /**
- * The known word that a mistyped one was most likely meant to be.
+ * Suggests the known word that a typo most likely stands for.
  *
  * @module
  */
 import levenshtein from "damerau-levenshtein";
 
-/** The candidate nearest to `word`, where one is near enough to be worth naming. */
+/** Returns the candidate closest to `word`, or undefined if none is close enough to suggest. */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   const plain = simplify(word);
   let best: string | undefined;
@@ -17,12 +17,15 @@ export function nearest(word: string, candidates: Iterable<string>): string | un
   return best;
 }
 
-/** Case and separators are what people get wrong most; they do not count. */
+/** Removes case and separators, which are the most common mistakes. */
 function simplify(word: string): string {
   return word.slice(0, 64).toLowerCase().replace(/[-_. ]/g, "");
 }
 
-/** What only goes on where the other ends (warn, warning) is as near as one slip. */
+/**
+ * Returns the edit distance. A prefix of four or more characters (warn, warning) counts as one
+ * edit.
+ */
 function distanceBetween(a: string, b: string, limit: number): number {
   const [short, long] = a.length < b.length ? [a, b] : [b, a];
   if (short.length >= 4 && long.startsWith(short) && a !== b) return 1;

@@ -1,11 +1,11 @@
 /**
- * Keeps two sides from spinning: of what happens again and again, each next time comes later.
+ * Exponential delays for repeated events, which keep two peers out of a tight loop.
  *
  * @module
  */
 import { type Backoff, backoffDelay } from "./backoff.ts";
 
-/** Paces one thing that should not happen often. The clock is the caller's. */
+/** Spaces out an event that should be rare. The caller supplies the time. */
 export class Pace {
   readonly #bounds: Backoff;
   #times = 0;
@@ -16,8 +16,8 @@ export class Pace {
   }
 
   /**
-   * How long to wait before it may happen now, in milliseconds: the first time not at all, and from
-   * then on ever longer after the time before. After a quiet time it is the first time again.
+   * Records an occurrence and returns how long to delay it, in milliseconds. The first is not
+   * delayed, and the gap between later ones grows exponentially. A quiet period resets the delay.
    */
   delay(now: number): number {
     const { most } = this.#bounds;
@@ -29,13 +29,13 @@ export class Pace {
     return at - now;
   }
 
-  /** The next time is the first. */
+  /** Treats the next occurrence as the first. */
   reset(): void {
     this.#times = 0;
   }
 }
 
-/** Counts attempts that failed, each of which makes the pause before the next longer. The clock is the caller's. */
+/** Computes retry delays that grow with each failed attempt. The caller supplies the time. */
 export class Retries {
   readonly #bounds: Backoff;
   #failed = 0;
@@ -45,7 +45,10 @@ export class Retries {
     this.#bounds = bounds;
   }
 
-  /** An attempt failed now; gives the pause before the next, in milliseconds. After a quiet time it is the first again. */
+  /**
+   * Records a failure and returns the delay before the next attempt, in milliseconds. A quiet
+   * period resets the delay.
+   */
   fail(now: number): number {
     if (now - this.#last > 2 * this.#bounds.most) this.#failed = 0;
     this.#last = now;

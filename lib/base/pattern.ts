@@ -1,10 +1,14 @@
 /**
- * Patterns of names: `*` stands for any text, be it empty; everything else for itself.
+ * Wildcard patterns for names. `*` matches any string, including the empty one, and every other
+ * character matches itself.
  *
  * @module
  */
 
-/** Whether the whole text fits the pattern. Takes time in proportion to their lengths' product at worst. */
+/**
+ * Returns whether the whole of `text` matches the pattern. The worst-case time is proportional to
+ * the product of their lengths.
+ */
 export function matchesPattern(pattern: string, text: string): boolean {
   const [first, ...rest] = pattern.split("*");
   if (rest.length === 0) return text === pattern;
@@ -19,7 +23,6 @@ export function matchesPattern(pattern: string, text: string): boolean {
   return text.length - at >= last.length && text.endsWith(last);
 }
 
-/** Whether the text fits any of the patterns. */
 export function matchesAny(patterns: readonly string[], text: string): boolean {
   return patterns.some((pattern) => matchesPattern(pattern, text));
 }

@@ -1,10 +1,10 @@
 /**
- * Work that yields, done without a pause.
+ * Runs generator-based work synchronously.
  *
  * @module
  */
 
-/** What the work comes to. */
+/** Runs `work` to completion without pausing, and returns its result. */
 export function runThrough<Result>(work: Generator<void, Result>): Result {
   while (true) {
     const step = work.next();

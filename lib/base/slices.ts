@@ -1,29 +1,28 @@
 /**
- * Work that takes long, done in slices, so that it holds up nothing else.
+ * Runs long computations in time slices, so that they do not block the event loop.
  *
  * @module
  */
 import type { Clock } from "./clock.ts";
 
-/** How slices are cut. */
 export interface SlicesOptions {
-  /** Longest slice. Milliseconds; Infinity: all at once. */
+  /** Maximum duration of a slice, in milliseconds. Infinity runs the work in one slice. */
   readonly longest: number;
-  /** Milliseconds; only differences count. */
+  /** Returns a time in milliseconds, with any origin. */
   readonly now: () => number;
-  /** Calls back soon, after whatever else waits. */
+  /** Schedules a callback to run after other pending tasks. */
   readonly defer: (next: () => void) => void;
 }
 
-/** Work that was begun. */
+/** A handle to work that has started. */
 export interface Sliced {
-  /** Whether it was finished or stopped. */
+  /** Whether the work has finished or was stopped. */
   readonly over: boolean;
-  /** Goes on no further. */
+  /** Cancels the remaining steps. */
   stop(): void;
 }
 
-/** Does work in slices. */
+/** Runs generators in time slices. */
 export class Slices {
   readonly #options: SlicesOptions;
 
@@ -31,7 +30,10 @@ export class Slices {
     this.#options = options;
   }
 
-  /** Begins work at once; `done` is called with its result, before this returns if one slice is enough. Neither may throw. */
+  /**
+   * Starts `work` immediately and calls `done` with its result, synchronously if one slice is
+   * enough. Neither may throw.
+   */
   run<Result>(work: Generator<void, Result>, done: (result: Result) => void): Sliced {
     const { longest, now, defer } = this.#options;
     let over = false;
@@ -56,7 +58,7 @@ export class Slices {
     };
   }
 
-  /** Runs work to its end. Rejects if the work throws. */
+  /** Runs `work` to completion. Rejects if it throws. */
   finish<Result>(work: Generator<void, Result>): Promise<Result> {
     return new Promise((resolve, reject) => {
       function* guarded() {
@@ -71,12 +73,12 @@ export class Slices {
   }
 }
 
-/** Returns slices of `longest` milliseconds. With 0, each step is a slice. */
+/** Returns a scheduler with slices of `longest` milliseconds. With 0, each step is a slice. */
 export function systemSlices(longest = 15): Slices {
   return new Slices({
     longest,
     now: () => performance.now(),
-    // A timer, because the runtime may not poll sockets before a `setImmediate` callback.
+    // Use a timer, because the runtime may not poll sockets before a `setImmediate` callback.
     defer: (next) => void setTimeout(next, 0),
   });
 }

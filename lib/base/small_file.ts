@@ -1,10 +1,13 @@
 /**
- * Small files of text that somebody else writes: certificates, keys, tokens.
+ * Reads small, externally managed text files such as certificates, keys and tokens.
  *
  * @module
  */
 
-/** What became of reading a file. `reason` goes on after the file's name: `does not exist`. */
+/**
+ * The result of reading a file. `reason` is a phrase that follows the file name, such as `does not
+ * exist`.
+ */
 export type SmallFile =
   | { readonly ok: true; readonly text: string }
   | { readonly ok: false; readonly missing: boolean; readonly reason: string };
@@ -14,7 +17,9 @@ export interface ReadOptions {
   readonly pipes?: boolean;
 }
 
-/** Reads a file of at most `most` bytes. Does not reject; the reason never quotes the content. */
+/**
+ * Reads a file of at most `maxBytes` bytes. Never rejects, and the reason never quotes the content.
+ */
 export async function readSmallFile(
   path: string,
   most: number,
@@ -32,14 +37,17 @@ export async function readSmallFile(
   }
 }
 
-/** Reads a file that was of this size; undefined where it is larger than `most` by now. */
+/**
+ * Reads a file whose expected length is `size`. Returns undefined if it has grown beyond
+ * `maxBytes`.
+ */
 async function readUpTo(
   path: string,
   size: number,
   most: number,
 ): Promise<Uint8Array | undefined> {
   using file = await Deno.open(path, { read: true });
-  let buffer = new Uint8Array(size + 1); // what comes after the size known is noticed
+  let buffer = new Uint8Array(size + 1); // the extra byte detects growth
   let length = 0;
   while (true) {
     const count = await file.read(buffer.subarray(length));
@@ -47,7 +55,7 @@ async function readUpTo(
     length += count;
     if (length > most) return undefined;
     if (length < buffer.length) continue;
-    const larger = new Uint8Array(Math.min(2 * length, most) + 1); // it grew meanwhile
+    const larger = new Uint8Array(Math.min(2 * length, most) + 1); // the file has grown
     larger.set(buffer);
     buffer = larger;
   }
@@ -58,9 +66,9 @@ function whyNot(error: unknown): SmallFile {
     return { ok: false, missing: true, reason: "does not exist" };
   }
   if (error instanceof Deno.errors.PermissionDenied || error instanceof Deno.errors.NotCapable) {
-    return failed("may not be read by this user");
+    return failed("is not readable by this user");
   }
-  if (error instanceof TypeError) return failed("is not text");
+  if (error instanceof TypeError) return failed("is not valid UTF-8");
   return failed("cannot be read");
 }
 

@@ -1,28 +1,28 @@
 /**
- * A token bucket: how many of something a peer may do at once and per second.
+ * A token bucket rate limiter.
  *
  * @module
  */
 
-/** How many at once, and how many a second after that. */
+/** A burst size and a sustained rate. */
 export interface Rate {
   readonly burst: number;
   readonly perSecond: number;
 }
 
-/** A bucket of tokens that fills again with time. The clock is the caller's. */
+/** A bucket of tokens that refills over time. The caller supplies the time. */
 export class TokenBucket {
   readonly #rate: Rate;
   #tokens: number;
   #at: number | undefined;
 
-  /** `tokens`: what it holds at first. */
+  /** `tokens` is the initial number of tokens. */
   constructor(rate: Rate, tokens: number = rate.burst) {
     this.#rate = rate;
     this.#tokens = tokens;
   }
 
-  /** Takes one token; false where there is none. `now` in milliseconds. */
+  /** Takes one token, or returns false if there is none. `now` is in milliseconds. */
   spend(now: number): boolean {
     this.#fill(now);
     if (this.#tokens < 1) return false;
@@ -30,19 +30,22 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes tokens whether they are there or not; gives how long until none is owed. Milliseconds. */
+  /**
+   * Takes tokens even if the balance goes negative. Returns the milliseconds until the debt is
+   * repaid.
+   */
   borrow(tokens: number, now: number): number {
     this.#fill(now);
     this.#tokens -= tokens;
     return Math.max(0, -this.#tokens * 1000 / this.#rate.perSecond);
   }
 
-  /** Gives back a token that was taken. */
+  /** Puts back a token that was taken. */
   refund(): void {
     this.#tokens++;
   }
 
-  /** Fills the bucket. */
+  /** Resets the bucket to its burst size. */
   refill(): void {
     this.#tokens = this.#rate.burst;
   }

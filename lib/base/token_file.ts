@@ -1,11 +1,13 @@
 /**
- * Files that hold a bearer token.
+ * Reads bearer tokens from files.
  *
  * @module
  */
 import { type ReadOptions, readSmallFile } from "./small_file.ts";
 
-/** A token file is not as it should be. The message names the file, never what it holds. */
+/**
+ * A token file is unreadable or invalid. The message names the file, but never quotes its content.
+ */
 export class TokenFileError extends Error {
   override readonly name = "TokenFileError";
 
@@ -15,17 +17,24 @@ export class TokenFileError extends Error {
   }
 }
 
-/** The largest token that is sent. Bytes; HTTP/2 servers take 8 to 16 KiB of headers in all. */
+/**
+ * Maximum size of a token file, in bytes. HTTP/2 servers accept 8 to 16 KiB of headers in total.
+ */
 const LARGEST = 8192;
 
-/** The token in a file, without white space around it. Rejects with a {@link TokenFileError}. */
+/**
+ * Reads the token in a file, without surrounding whitespace. Rejects with {@link TokenFileError}.
+ */
 export async function readToken(path: string, options?: ReadOptions): Promise<string> {
-  return (await readLines(path, 1, "one line; it must hold the token alone", options))[0]!;
+  return (await readLines(path, 1, "one line; it must contain only the token", options))[0]!;
 }
 
-/** The tokens that count as one holder's: one, or during a rotation two. Rejects with a {@link TokenFileError}. */
+/**
+ * Reads the tokens accepted for one identity: one, or two during a rotation. Rejects with
+ * {@link TokenFileError}.
+ */
 export function readAcceptedTokens(path: string): Promise<string[]> {
-  return readLines(path, 2, "two lines; it must hold one token, or the old and the new one");
+  return readLines(path, 2, "two lines; it must contain one token, or the old and the new one");
 }
 
 async function readLines(
@@ -43,7 +52,7 @@ async function readLines(
   }
   if (!tokens.every((token) => /^[\x21-\x7e]+$/.test(token))) {
     throw new TokenFileError(
-      `the token file ${path} holds spaces or characters that a header cannot carry`,
+      `the token file ${path} contains spaces or characters that are invalid in a header`,
     );
   }
   return tokens;

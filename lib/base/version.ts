@@ -1,2 +1,2 @@
-/** The version of the program, as released. A test holds it to that of deno.json. */
+/** The release version. A test checks that it matches deno.json. */
 export const VERSION = "0.1.0";

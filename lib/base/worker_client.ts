@@ -65,7 +65,10 @@ export class WorkerClient {
       this.#terminate(worker);
       reject(new WorkerError(message));
     };
-    const timer = setTimeout(() => fail(`no answer within ${deadline / 1000} s`), deadline);
+    const timer = setTimeout(
+      () => fail(`no reply from the worker within ${deadline / 1000} s`),
+      deadline,
+    );
     const ended = new AbortController();
     const until = { signal: ended.signal };
     for (const cause of [this.closed, signal]) {
@@ -77,7 +80,11 @@ export class WorkerClient {
       else resolve(data);
     }, until);
     worker.addEventListener("error", (event) => fail(event.message), until);
-    worker.addEventListener("messageerror", () => fail("its answer cannot be read"), until);
+    worker.addEventListener(
+      "messageerror",
+      () => fail("cannot deserialize the worker's reply"),
+      until,
+    );
     try {
       worker.postMessage({ ...request, id }, transfer);
       return await promise;

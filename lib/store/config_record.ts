@@ -1,6 +1,6 @@
 /**
- * `config.state` in a store: the configuration that the store belongs to, and the state of that
- * configuration that must survive a restart. `json_file.ts` has the layout.
+ * The store's `config.state` file. It records which configuration the store belongs to, and the
+ * state of that configuration that must survive a restart. See `json_file.ts` for the layout.
  *
  * @module
  */
@@ -11,36 +11,46 @@ import type { SaveOptions, SaveReport } from "./store.ts";
 import { StoreFolder } from "./store_folder.ts";
 import type { WatchedStore } from "./store_watch.ts";
 
-/** Name of the file in the store. */
 export const CONFIG_RECORD = "config.state";
 
 const NAME = "pinnace-config";
 const FORMAT = 1;
 const MAX_BYTES = 64 * 1024;
 
-/** The content of the file. */
+/** The content of `config.state`. */
 export interface ConfigRecord {
-  /** `--config`, absolute and relative to the store. */
+  /** The `--config` path, both absolute and relative to the store. */
   readonly config: { readonly absolute: string; readonly relative: string };
-  /** The default of `instance`. */
+  /** The default value of the `instance` setting. */
   readonly instance: string;
-  /** The stored snapshot may lack files that were broken from the first start. */
+  /** Whether the stored snapshot may lack files that have been broken since the first start. */
   readonly incomplete: boolean;
-  /** The store is a copy or lost its newest snapshot, and no load without errors has updated it yet. */
+  /**
+   * Whether the store is a copy or lost its newest snapshot, and no error-free load has updated it
+   * yet.
+   */
   readonly outdated: boolean;
-  /** The guard is holding a change of the configuration. */
+  /** Whether the guard is holding a configuration change. */
   readonly held: boolean;
-  /** Hashes of the last load without errors: of the main files, all files, and what was then published. */
+  /**
+   * Hashes from the last error-free load: of the main files, of all files, and of the published
+   * result.
+   */
   readonly loaded?: { readonly main: string; readonly all: string; readonly published: string };
 }
 
-/** A record as it was read. */
 export interface StoredConfigRecord extends ConfigRecord {
-  /** The file is not the one that was written: the store was copied or restored. */
+  /**
+   * Whether the file's identity changed since it was written, which means that the store was copied
+   * or restored.
+   */
   readonly copied: boolean;
 }
 
-/** The record of the store at `place`, if any. Throws `StoredFileError` or the file system's error. */
+/**
+ * Reads the record of the store at `place`, if there is one. Throws `StoredFileError` or the file
+ * system's error.
+ */
 export async function readConfigRecord(
   place: string,
   files: FileSystem,
@@ -61,7 +71,7 @@ export async function readConfigRecord(
   }
 }
 
-/** Writes the record, and again if the file disappears. */
+/** Writes the record, and rewrites it if the file disappears. */
 export class ConfigRecordStore implements WatchedStore {
   readonly #folder: StoreFolder;
   readonly #files: FileSystem;
@@ -75,7 +85,10 @@ export class ConfigRecordStore implements WatchedStore {
     this.#mayWrite = mayWrite;
   }
 
-  /** `id` is the record as JSON. Resolves when it is durable; throws the file system's error. */
+  /**
+   * Saves the record, which `id` holds as JSON. Resolves once it is durable; rejects with the file
+   * system's error.
+   */
   save({ id }: { readonly id: string }, { signal }: SaveOptions): Promise<SaveReport> {
     this.#last = id;
     const mayWrite = this.#mayWrite;
@@ -100,7 +113,7 @@ export class ConfigRecordStore implements WatchedStore {
   }
 }
 
-/** A generator, because the file at `path` exists only once its content is asked for. */
+/** Encodes the record lazily, because the file at `path` exists only once writing has started. */
 function* encode(json: string, path: string): Generator<Uint8Array, void, void> {
   yield* encodeJsonFile(
     NAME,
@@ -109,7 +122,7 @@ function* encode(json: string, path: string): Generator<Uint8Array, void, void> 
   );
 }
 
-/** Survives renames and remounts, but not a copy. */
+/** Returns a file identity that survives renames and remounts, but not a copy. */
 function identityOf(path: string): string {
   const { ino, birthtime } = Deno.statSync(path);
   return `${ino} ${birthtime?.getTime()}`;

@@ -60,7 +60,7 @@ export abstract class FallbackStore<S extends Store> implements WatchedStore, As
       await write(disk, options);
       if (this.pending.get(key) === write) this.pending.delete(key);
     }
-    // A write that was replaced during its replay postpones the switch to the next attempt.
+    // If a write was replaced during its replay, the switch waits for the next attempt.
     if (this.pending.size > 0) return;
     opening.move();
     this.#disk = disk;

@@ -1,10 +1,10 @@
 /**
- * A store in a folder, one file a snapshot: `snapshots/<sequence>-<id>.snapshot`. Of a large snapshot
- * in which little changed it is a patch (`lineage.ts`).
+ * The on-disk snapshot store, with one file per snapshot: `snapshots/<sequence>-<id>.snapshot`. A
+ * small change to a large snapshot is saved as a patch (see `lineage.ts`).
  *
- * A save writes under a temporary name, flushes the file, renames it and flushes the folder, and only
- * then removes what is too old: at each moment a loss of power leaves the snapshot before or this one.
- * The order of snapshots is that of their sequence numbers; the clock is not asked.
+ * A save writes a temporary file, fsyncs it, renames it and fsyncs the folder. Only then does it
+ * prune old files, so a power loss at any point leaves either the previous snapshot or the new one.
+ * Snapshots are ordered by sequence number, never by time.
  *
  * @module
  */
@@ -36,52 +36,51 @@ import {
 import { StoreFolder } from "./store_folder.ts";
 import type { WatchedStore } from "./store_watch.ts";
 
-/** Snapshots kept unless said otherwise. */
+/** Default number of snapshots to keep. */
 export const KEEP = 20;
 
-/** Options of {@link FileStore.open}. */
 export interface FileStoreOptions {
   readonly files: FileSystem;
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   readonly now: () => number;
-  /** Number of snapshots kept; default {@link KEEP}. */
+  /** Number of snapshots to keep. Default: {@link DEFAULT_KEEP}. */
   readonly keep?: number;
-  /** Told of each finding as it is made. Must not throw. */
+  /** Called for each new finding. Must not throw. */
   readonly onFinding?: (finding: Finding) => void;
-  /** Asked before anything takes its place in the store; rejects where the store is not ours (any more). */
+  /** Called before a file is renamed into place. Rejects unless this process owns the store. */
   readonly mayWrite?: () => Promise<void>;
 }
 
 interface Entry extends SnapshotHead {
   readonly name: string;
-  /** Its length, where this process wrote it. */
+  /** File size. Set only if this process wrote the file. */
   readonly bytes?: number;
 }
 
-/** Keeps snapshots in a folder. The folder must be held by this process (`store_lock.ts`). */
+/** Stores snapshots in a folder. This process must hold the folder's lock (see `store_lock.ts`). */
 export class FileStore implements SnapshotStore, WatchedStore {
   readonly durable = true;
   readonly place: string;
-  /** Set by who watches it. */
+  /** Set by the store watch. */
   trouble: StoreTrouble | undefined;
   readonly #folder: StoreFolder;
   readonly #files: FileSystem;
   readonly #options: FileStoreOptions;
   /** Oldest first. */
   #entries: Entry[] = [];
-  /** Highest sequence number ever seen here, damaged and unfinished files included. */
+  /** Highest sequence number seen so far, including damaged and temporary files. */
   #sequence = 0;
-  /** Highest sequence number of a finished file at the last listing, usable or not. */
+  /** Highest sequence number of a completed file, usable or not, as of the last scan. */
   #finished = 0;
-  /** Id of the newest, once it was verified or written by us. */
+  /** Id of the newest snapshot, once this process has verified or written it. */
   #newest: string | undefined;
-  /** The newest, where its name could not be flushed. */
+  /** The newest entry, if the folder fsync after its rename failed. */
   #unflushed: Entry | undefined;
-  /** What was last to be saved, or was loaded: what has to be here. */
+  /** The last snapshot passed to `save`, or else the loaded one. The store must contain it. */
   #last: Snapshot | undefined;
-  /** What the next save can build on: only files that this process wrote. */
+  /** The files that the next save can patch. Includes only files that this process wrote. */
   #lineage: Lineage | undefined;
-  /** The last snapshot that was loaded or written; the next save looks for losses against it. */
+  /** The last snapshot loaded or written. The next save compares against it to detect deletions. */
   #previous: (Entry & Pick<StoredSnapshot, "snapshot">) | undefined;
 
   private constructor(folder: string, options: FileStoreOptions) {
@@ -97,8 +96,8 @@ export class FileStore implements SnapshotStore, WatchedStore {
   }
 
   /**
-   * Opens the store in `folder`, which is made if it does not exist; removes what an earlier process
-   * left unfinished. Throws {@link StoreError} where the folder cannot be made or read.
+   * Opens the store in `folder`, creating the folder if needed, and removes leftover temporary
+   * files. Throws {@link StoreError} if the folder cannot be created or read.
    */
   static async open(folder: string, options: FileStoreOptions): Promise<FileStore> {
     const store = new FileStore(folder, options);
@@ -110,11 +109,11 @@ export class FileStore implements SnapshotStore, WatchedStore {
     try {
       await makeFolders(this.#folder.path, this.#files);
       await this.#takeStock();
-      // What is served from here must not be undone by a loss of power: a process that was killed
-      // may have left its last rename unflushed.
+      // A killed process may not have synced its last rename. Sync it, so that a power loss cannot
+      // undo a snapshot that is being served.
       await this.#files.syncFolder(this.#folder.path);
     } catch (cause) {
-      throw storeError(`the store ${this.place} cannot be opened`, cause);
+      throw storeError(`cannot open the store ${this.place}`, cause);
     }
   }
 
@@ -141,7 +140,8 @@ export class FileStore implements SnapshotStore, WatchedStore {
       const entry = this.#entries.at(-1)!;
       const stored = await this.#readOrDrop(entry);
       if (stored === undefined) continue;
-      // A patch that has lost a base is saved again, whole.
+      // If a patch has lost a base, leave `#newest` unset so that the snapshot is saved again in
+      // full.
       if (this.#hasItsBases(entry)) this.#newest = stored.snapshot.id;
       this.#last ??= stored.snapshot;
       this.#previous = { ...entry, snapshot: stored.snapshot };
@@ -157,7 +157,10 @@ export class FileStore implements SnapshotStore, WatchedStore {
     });
   }
 
-  /** Whether what was saved is here, and more can be. Rejects with the file system's error where nothing can be written. */
+  /**
+   * Returns whether the last saved snapshot is still on disk. Rejects with the file system's error
+   * if the folder is not writable.
+   */
   check(): Promise<boolean> {
     return this.#folder.inTurn(async () => {
       await probeFolder(this.#folder.path, this.#files);
@@ -168,12 +171,15 @@ export class FileStore implements SnapshotStore, WatchedStore {
     });
   }
 
-  /** Takes stock anew, in a folder that was gone or could not be written; saves again what has to be here. Throws `StoreError`. */
+  /**
+   * Rescans a folder that was missing or unwritable, and saves the last snapshot again if needed.
+   * Throws `StoreError`.
+   */
   reopen({ signal }: SaveOptions): Promise<void> {
     return this.#folder.inTurn(async () => {
       this.#newest = this.#lineage = undefined;
       await this.#open();
-      // Only what seems to be there already is worth reading.
+      // Read the newest file only if it appears to hold the last snapshot already.
       if (this.#entries.at(-1)?.id === this.#last?.id) await this.load();
       if (this.#last !== undefined) await this.#save(this.#last, signal);
     });
@@ -195,7 +201,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     } catch (cause) {
       if (signal.aborted) throw cause;
       if (isFull(cause) && await this.#makeRoom()) return await this.#save(snapshot, signal);
-      throw storeError(`the snapshot ${snapshot.id} cannot be saved in ${this.place}`, cause);
+      throw storeError(`cannot save snapshot ${snapshot.id} in ${this.place}`, cause);
     }
     this.#newest = undefined;
     const entry = { ...headOf(snapshot, writing), name, bytes };
@@ -213,14 +219,14 @@ export class FileStore implements SnapshotStore, WatchedStore {
       await this.#files.syncFolder(this.#folder.path);
       this.#unflushed = undefined;
     } catch (cause) {
-      // One that nobody was promised is enough: tries must not fill the disk.
+      // Keep only one unsynced file, so that retries do not fill the disk.
       const before = this.#unflushed;
       this.#unflushed = entry;
       if (before !== undefined) {
         this.#entries = this.#entries.filter((e) => e !== before);
         await this.#folder.removeQuietly(before.name);
       }
-      throw storeError(`the snapshot ${entry.id} may not survive a loss of power`, cause);
+      throw storeError(`snapshot ${entry.id} may not survive a power loss`, cause);
     }
   }
 
@@ -242,7 +248,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     try {
       return await this.#read(entry);
     } catch (cause) {
-      throw storeError(`the snapshot ${id} cannot be read`, cause);
+      throw storeError(`cannot read snapshot ${id}`, cause);
     }
   }
 
@@ -250,7 +256,6 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return this.#folder.findings.list();
   }
 
-  /** Adds a finding about the store. */
   report(finding: Finding): void {
     this.#folder.findings.report(finding);
   }
@@ -260,7 +265,10 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return Promise.resolve();
   }
 
-  /** `readBase` gives undefined for a base that is of no use; nothing more is built on that. */
+  /**
+   * Reads a snapshot. `readBase` returns undefined for an unusable base; later saves do not patch
+   * that base.
+   */
   async #read(
     entry: Entry,
     readBase = (base: Entry): Promise<StoredSnapshot | undefined> =>
@@ -280,11 +288,11 @@ export class FileStore implements SnapshotStore, WatchedStore {
     const stored = await this.#folder.readOrSetAside(entry.name, read);
     if (stored !== undefined) return stored;
     this.#entries = this.#entries.filter((one) => one !== entry);
-    this.#newest = undefined; // it may have been this one, or have needed it
+    this.#newest = undefined; // the newest snapshot may be this file, or a patch of it
     return undefined;
   }
 
-  /** Those that are known to be here, the newest first. */
+  /** Returns the bases of a patch that are known to exist, newest first. */
   #basesOf({ bases = [] }: Pick<Entry, "bases">): Entry[] {
     return this.#entries.filter((one) => !one.bases && bases.includes(one.name)).reverse();
   }
@@ -293,7 +301,10 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return this.#basesOf(patch).length === (patch.bases?.length ?? 0);
   }
 
-  /** Whether all are there; one of another length than was written is set aside. Rejects with the file system's error. */
+  /**
+   * Returns whether all bases exist. Verifies any base whose size changed, and sets it aside if it
+   * is damaged. Rejects with the file system's error.
+   */
   async #checkBases(patch: Pick<Entry, "bases">): Promise<boolean> {
     for (const base of this.#basesOf(patch)) {
       const size = await this.#files.size(this.#folder.at(base.name));
@@ -302,21 +313,30 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return this.#hasItsBases(patch);
   }
 
-  /** A patch of files that were removed or cut off meanwhile would be no save. */
+  /**
+   * Returns the lineage if its bases are intact. A patch of deleted or truncated files could not be
+   * read back.
+   */
   async #soundLineage(): Promise<Lineage | undefined> {
     const lineage = this.#lineage;
     return lineage && await this.#checkBases(lineage).catch(() => false) ? lineage : undefined;
   }
 
-  /** Being safe on disk goes before having a history, and then before having a second base. False: nothing can go. */
+  /**
+   * Frees space for a save by dropping the history first, then the second base. Returns false if
+   * nothing can be removed.
+   */
   async #makeRoom(): Promise<boolean> {
     if (await this.#prune(1, [])) return true;
     if (this.#basesOf(this.#entries.at(-1) ?? {}).length < 2) return false;
-    await this.load(); // the base that stays has to verify
+    await this.load(); // the remaining base must be verified first
     return await this.#prune(1, [], 1);
   }
 
-  /** Keeps the newest `keep`, the restore points and `bases` bases of each; false if that is all. */
+  /**
+   * Removes all but the newest `keep` snapshots, the restore points and up to `bases` bases of
+   * each. Returns whether anything was removed.
+   */
   async #prune(keep: number, points: readonly RestorePoint[], bases = Infinity): Promise<boolean> {
     const kept = new Set(
       withinHistory(this.#entries, keep, points)
@@ -329,7 +349,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
   }
 }
 
-/** Whether the disk, or what this user may have of it, is full. */
+/** Returns whether the error reports a full disk or an exceeded quota. */
 function isFull(error: unknown): boolean {
   const { code } = error as { code?: unknown };
   return code === "ENOSPC" || code === "EDQUOT";

@@ -1,41 +1,41 @@
 /**
- * The few file operations that the store needs, so that a test can put a full, a failing, a slow or
- * a forgetful disk in the place of the real one. Errors are those of the file system, unchanged.
+ * The file operations that the store needs, behind an interface so that tests can simulate a full,
+ * failing, slow or lossy disk. File system errors pass through unchanged.
  *
  * @module
  */
 import { dirname } from "node:path";
 
-/** A file being written, from where it was opened to its end. Disposing it closes it. */
+/** A file that is open for appending. Disposing it closes the file. */
 export interface NewFile extends AsyncDisposable {
   /** Appends all of `bytes`. */
   write(bytes: Uint8Array): Promise<void>;
-  /** Resolves when everything written is on the disk (fsync). */
+  /** Flushes everything written so far to disk (fsync). */
   sync(): Promise<void>;
 }
 
-/** File operations, each of them one step that a crash can come before or after. */
+/** File operations. Each is a single step, and a crash may occur between any two. */
 export interface FileSystem {
-  /** Makes a folder whose parent exists; false if there is one already. */
+  /** Creates a folder whose parent exists. Returns false if the folder already exists. */
   makeFolder(path: string): Promise<boolean>;
-  /** Makes a file that must not exist yet, for writing. Readable by its owner only. */
+  /** Creates a file that only its owner can read, and opens it for writing. Fails if it exists. */
   create(path: string): Promise<NewFile>;
-  /** Opens a file that is there, for writing at its end. */
+  /** Opens an existing file for appending. */
   append(path: string): Promise<NewFile>;
-  /** The content of a file, or its first `limit` bytes. */
+  /** Reads a whole file, or its first `limit` bytes. */
   read(path: string, limit?: number): Promise<Uint8Array>;
-  /** Length of a file. Bytes. */
+  /** Returns the size of a file in bytes. */
   size(path: string): Promise<number>;
-  /** Gives a file another name in the same folder, in place of what had that name. */
+  /** Renames a file within its folder, replacing any file of that name. */
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
-  /** Names of the files (not folders) in a folder, in any order. */
+  /** Returns the names of the regular files in a folder, in no particular order. */
   list(folder: string): Promise<string[]>;
-  /** Resolves when the folder's entries, as they now are, are on the disk (fsync of the folder). */
+  /** Flushes the folder's current entries to disk (fsync of the folder). */
   syncFolder(folder: string): Promise<void>;
 }
 
-/** The real disk. */
+/** The real file system. */
 export const disk: FileSystem = {
   async makeFolder(path) {
     try {
@@ -44,7 +44,7 @@ export const disk: FileSystem = {
     } catch (error) {
       if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
       if ((await Deno.stat(path)).isDirectory) return false;
-      throw new Deno.errors.NotADirectory(`${path} is there, but is not a folder`);
+      throw new Deno.errors.NotADirectory(`${path} exists but is not a folder`);
     }
   },
 
@@ -84,27 +84,28 @@ export const disk: FileSystem = {
   },
 
   async syncFolder(folder) {
-    // Windows opens no folder as a file; NTFS journals its entries itself.
+    // Windows cannot open a folder as a file, and NTFS journals directory entries anyway.
     if (Deno.build.os === "windows") return;
     using file = await Deno.open(folder, { read: true });
     try {
       await file.sync();
     } catch (error) {
-      // A file system that has no such operation (some network and FUSE ones) has nothing to flush.
+      // Some network and FUSE file systems do not support fsync on a folder.
       if (!isUnsupported(error)) throw error;
     }
   },
 };
 
 /**
- * Makes a folder and those above it, and flushes each one's entry in the one above, so that what is
- * later flushed inside can be found. Throws the file system's error.
+ * Creates a folder and its missing ancestors, and fsyncs every ancestor so that files synced inside
+ * it remain reachable after a crash. Throws the file system's error.
  */
 export async function makeFolders(folder: string, files: FileSystem): Promise<void> {
   const made = await makeMissing(folder, files);
   for (let path = folder; dirname(path) !== path; path = dirname(path)) {
     try {
-      // Also what was there before: who made it may have been killed before this.
+      // Sync existing folders too: the process that created them may have been killed before it
+      // synced.
       await files.syncFolder(dirname(path));
     } catch (error) {
       if (made.includes(path)) throw error;
@@ -112,7 +113,7 @@ export async function makeFolders(folder: string, files: FileSystem): Promise<vo
   }
 }
 
-/** Makes a folder and those above it; gives back those that were not there. */
+/** Creates a folder and its missing ancestors. Returns the paths that it created. */
 async function makeMissing(folder: string, files: FileSystem): Promise<string[]> {
   try {
     return await files.makeFolder(folder) ? [folder] : [];

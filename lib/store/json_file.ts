@@ -8,14 +8,14 @@
  */
 import { checksumOf, damaged, parseIndex, readFirstLine } from "./sections.ts";
 
-/** The bytes of a file, in pieces. */
+/** Encodes a file as a list of chunks. */
 export function encodeJsonFile(name: string, format: number, json: string): Uint8Array[] {
   const encoder = new TextEncoder();
   const body = encoder.encode(json);
   return [encoder.encode(`${name} ${format} ${checksumOf(body).toHex()}\n`), body];
 }
 
-/** The verified value of a file whose format is at most `format`. Throws `StoredFileError`. */
+/** Verifies and parses a file whose format is at most `format`. Throws `StoredFileError`. */
 export function decodeJsonFile<T extends object>(
   name: string,
   format: number,
@@ -24,7 +24,7 @@ export function decodeJsonFile<T extends object>(
   const { text, end } = readFirstLine(bytes, name, format);
   const body = bytes.subarray(end);
   if (checksumOf(body).toHex() !== text) {
-    throw damaged("its checksum does not match: it was cut off or changed");
+    throw damaged("checksum mismatch: the file is truncated or modified");
   }
   return parseIndex(new TextDecoder().decode(body));
 }

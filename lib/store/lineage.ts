@@ -1,43 +1,54 @@
 /**
- * Whether a snapshot is saved whole or as a patch (ADR 13). A patch holds all that differs from either
- * of two whole files, so it needs one of them and no other patch.
+ * Decides whether a snapshot is saved in full or as a patch (ADR 13). A patch holds everything that
+ * differs from either of two full files, its bases. Reading it takes one base and no other patch.
  *
  * @module
  */
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { type Patch, storedParts } from "./snapshot_file.ts";
 
-/** Whole files that a patch fits: the loss of one file is to cost no snapshot but its own. */
+/** Number of bases per patch. With two, losing one file loses only that file's snapshot. */
 const BASES = 2;
 
-/** A smaller snapshot is written in less time than the flush takes. Bytes. */
+/**
+ * Smallest snapshot that is patched, in bytes. Below this, the fsync takes longer than the write.
+ */
 const LEAST_PATCHED = 256 * 1024;
 
-/** The most of a patch, which is written again with each change: of the whole, and in bytes. */
+/**
+ * Size limits of a patch, as a share of the full snapshot and in bytes. Every change rewrites the
+ * whole patch.
+ */
 const MOST = { share: 1 / 16, bytes: 1024 * 1024 };
 
-/** Files of one lineage: bases are not read back, so they are not trusted for ever. */
+/**
+ * Maximum number of files in a lineage. Bases are not read back, so they are not trusted
+ * indefinitely.
+ */
 const MOST_FILES = 100;
 
-/** What a name takes in an index besides itself. Bytes. */
+/** Index overhead per resource, in bytes, not counting its name. */
 const INDEXED = 26;
 
-/** The snapshot saved last, and all that changed since the first of the bases. */
+/** The last saved snapshot, and everything that has changed since the oldest base. */
 export interface Lineage extends Patch {
   readonly last: Snapshot;
-  /** Files so far. */
+  /** Number of files written in this lineage. */
   readonly files: number;
 }
 
-/** How a snapshot is to be saved. */
+/** The plan for saving a snapshot. */
 export interface NextFile {
-  /** Absent: whole. */
+  /** Absent if the snapshot is saved in full. */
   readonly patch?: Patch;
-  /** Holds once it is saved. */
+  /** The lineage after the save succeeds. */
   readonly lineage: Lineage;
 }
 
-/** How `snapshot` is saved, in a file of this name. `before`: undefined where nothing can be built on. */
+/**
+ * Plans how to save `snapshot` in the file `name`. `before` is undefined if there is nothing to
+ * patch.
+ */
 export function nextFile(before: Lineage | undefined, snapshot: Snapshot, name: string): NextFile {
   const names = before && before.files < MOST_FILES ? touched(before, snapshot) : undefined;
   if (names === undefined) {
@@ -48,12 +59,12 @@ export function nextFile(before: Lineage | undefined, snapshot: Snapshot, name: 
   return { lineage: { ...lineage, bases: [name, ...lineage.bases] } };
 }
 
-/** Why a patch gives nothing, for people. */
+/** Returns the error message for a patch that has no usable base. */
 export function lacksBases(bases: readonly string[]): string {
-  return `it holds only changes, and needs ${bases.join(" or ")} beside it, undamaged`;
+  return `the file is a patch and needs an intact ${bases.join(" or ")} in the same folder`;
 }
 
-/** Undefined where a patch is not worth it. */
+/** Returns the names that a patch must include, or undefined if a patch is not worthwhile. */
 function touched({ last, names }: Lineage, snapshot: Snapshot): Patch["names"] | undefined {
   const [had, has] = [storedParts(last), storedParts(snapshot)];
   const whole = has.values().reduce((sum, { byteLength }) => sum + byteLength, 0);

@@ -1,5 +1,5 @@
 /**
- * A store that forgets when the process ends: for a folder that cannot be written, and for tests.
+ * An in-memory snapshot store, used when the folder is not writable and in tests.
  *
  * @module
  */
@@ -14,19 +14,17 @@ import type {
   StoreEntry,
 } from "./store.ts";
 
-/** Options of {@link MemoryStore}. */
 export interface MemoryStoreOptions {
-  /** Number of snapshots kept. */
+  /** Number of snapshots to keep. */
   readonly keep: number;
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   readonly now: () => number;
-  /** What it holds at first: the newest of a folder that can be read but not written. */
+  /** Initial content: the newest snapshot of a folder that is readable but not writable. */
   readonly seed?: StoredSnapshot;
-  /** Why nothing is kept on disk. */
+  /** Findings that explain why nothing is stored on disk. */
   readonly findings?: readonly Finding[];
 }
 
-/** Keeps snapshots in memory only. */
 export class MemoryStore implements SnapshotStore {
   readonly durable = false;
   readonly place = "memory only";

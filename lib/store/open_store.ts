@@ -1,6 +1,6 @@
 /**
- * Opens the store of a process: locked, in a folder; or, where the folder cannot be written, in
- * memory with what the folder still gives to read, until it can.
+ * Opens and locks the snapshot store. If the folder is not writable, falls back to memory, seeded
+ * from whatever is still readable, until the folder becomes writable.
  *
  * @module
  */
@@ -23,35 +23,34 @@ import { LateHold, StoreHold } from "./store_hold.ts";
 import { type lockStore, StoreLockedError, type StoreOwner } from "./store_lock.ts";
 import type { WatchedStore } from "./store_watch.ts";
 
-/** Options of {@link openStore}. */
 export interface OpenStoreOptions {
   readonly files: FileSystem;
-  /** Takes the lock: `lockStore`, or a test's. */
+  /** Acquires the lock: `lockStore`, or a fake in tests. */
   readonly lock: typeof lockStore;
-  /** Who this process is, for a second one that finds the store taken. */
+  /** Identifies this process to another one that finds the store locked. */
   readonly owner: StoreOwner;
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   readonly now: () => number;
-  /** Number of snapshots kept. */
+  /** Number of snapshots to keep. */
   readonly keep?: number;
-  /** Told of each finding as it is made. Must not throw. */
+  /** Called for each new finding. Must not throw. */
   readonly onFinding?: (finding: Finding) => void;
 }
 
-/** The store of this process. Disposing it closes the store, then lets go of the lock. */
+/** An open store. Disposing it closes the store, then releases the lock. */
 export interface OpenedStore extends AsyncDisposable {
   readonly store: SnapshotStore & WatchedStore & { trouble: StoreTrouble | undefined };
-  /** To be kept by who watches the store. */
+  /** The store watch must call `keep` on this periodically. */
   readonly hold: Pick<StoreHold, "keep" | "verify">;
-  /** The process that had the store before and ended without letting go of it (killed, crashed). */
+  /** The previous owner, if it was killed or crashed without releasing the store. */
   readonly abandonedBy: StoreOwner | undefined;
 }
 
 /**
- * Opens the store in `folder` (absolute), which is made if it does not exist. A folder that cannot be
- * written gives a store in memory with a finding that says so (`durable` is false), until whoever
- * watches it finds that it can.
- * Throws {@link StoreLockedError} where another process has the store.
+ * Opens the store in the absolute path `folder`, creating the folder if needed. If the folder is
+ * not writable, returns an in-memory store with a finding; `durable` stays false until the store
+ * watch finds the folder writable. Throws {@link StoreLockedError} if another process holds the
+ * store.
  */
 export async function openStore(folder: string, options: OpenStoreOptions): Promise<OpenedStore> {
   await using opened = new AsyncDisposableStack();
@@ -82,8 +81,8 @@ async function openInMemory(
   const finding: Finding = {
     severity: "warning",
     rule: "store/unwritable",
-    message: `the store cannot be written: ${errorMessage(error)}; ` +
-      `snapshots are kept in memory only, and a restart will not find them`,
+    message: `cannot write to the store: ${errorMessage(error)}; ` +
+      "snapshots are kept in memory only and will be lost on restart",
     hint: "use --store with a writable directory, or make this one writable",
     position: { file: folder },
   };
@@ -141,7 +140,7 @@ class FallbackSnapshotStore extends FallbackStore<SnapshotStore> implements Snap
   }
 }
 
-/** What a folder that cannot be written still gives to read. */
+/** Returns the newest snapshot that can still be read from an unwritable folder. */
 async function readNewest(
   folder: string,
   options: OpenStoreOptions,
@@ -150,7 +149,7 @@ async function readNewest(
     await using store = await FileStore.open(folder, options);
     return await store.load();
   } catch {
-    return undefined; // the finding already says why the folder is of no use
+    return undefined; // the finding already reports why the folder is unusable
   }
 }
 
@@ -158,7 +157,7 @@ function unlocked(folder: string, why: string): Finding {
   return {
     severity: "warning",
     rule: "store/unlocked",
-    message: `the file system cannot lock files (${why}): nothing keeps a second process from ` +
+    message: `the file system cannot lock files (${why}): nothing prevents a second process from ` +
       `using this store`,
     hint: "keep the store on a local disk",
     position: { file: folder },

@@ -1,29 +1,28 @@
 /**
- * Whether a folder takes files, found out by writing one.
+ * Tests whether a folder is writable by writing a file to it.
  *
  * @module
  */
 import { join } from "node:path";
 import type { FileSystem } from "./file_system.ts";
 
-/** Name of the file that is written, and removed. */
 export const PROBE = "probe.tmp";
 
-/** As much as file systems give out at once: an empty file may still find room where a block does not. Bytes. */
+/** One file system block, because a nearly full disk may still accept an empty file. */
 const BLOCK = new Uint8Array(4096);
 
 /**
- * Writes a file into `folder` and removes it; nothing is flushed, so it seldom reaches the disk.
- * Throws the file system's error where that fails: NotFound where there is no such folder.
+ * Writes a file to `folder` and removes it. The file is not synced, so it rarely reaches the disk.
+ * Throws the file system's error on failure: NotFound if the folder does not exist.
  */
 export async function probeFolder(folder: string, files: FileSystem): Promise<void> {
   const path = join(folder, PROBE);
-  await removeIfThere(path, files); // a process that was killed leaves it
+  await removeIfThere(path, files); // a killed process may have left it behind
   try {
     await using file = await files.create(path);
     await file.write(BLOCK);
   } catch (error) {
-    await removeIfThere(path, files).catch(() => {}); // why nothing can be written is what counts
+    await removeIfThere(path, files).catch(() => {}); // report the write error instead
     throw error;
   }
   await files.remove(path);

@@ -1,6 +1,7 @@
 /**
- * Chooses the snapshots that stay in the history because a loss followed them. Without this, a folder
- * that is emptied file by file would push the last complete snapshot out of the history.
+ * Chooses restore points: snapshots that stay in the history because resources were deleted right
+ * after them. Without them, emptying a folder file by file would push the last complete snapshot
+ * out of the history.
  *
  * @module
  */
@@ -8,15 +9,17 @@ import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { StoredSnapshot } from "./store.ts";
 
-/** The sequence number of a snapshot, and the time of the loss after it (ms since the epoch). */
+/**
+ * A snapshot's sequence number, and the time of the deletion that followed it (ms since the epoch).
+ */
 export type RestorePoint = readonly [sequence: number, lostAt: number];
 
-/** The most restore points that a store keeps; they must fit into the first line of a file. */
+/** Maximum number of restore points. They must fit in the first line of a snapshot file. */
 export const MAX_RESTORE_POINTS = 8;
 
 /**
- * The restore points, oldest first, once `next` follows `previous`: the snapshot before the first loss
- * of each {@link LOSS_WINDOW}, and the one before the latest loss.
+ * Returns the restore points, oldest first, after `next` replaces `previous`. They are the snapshot
+ * before the first deletion in each {@link LOSS_WINDOW}, and the one before the latest deletion.
  */
 export function nextRestorePoints(
   points: readonly RestorePoint[],
@@ -32,7 +35,7 @@ export function nextRestorePoints(
   return [...kept, [previous.sequence, now] as const].slice(-MAX_RESTORE_POINTS);
 }
 
-/** The newest `keep` entries and the restore points, in their order. */
+/** Returns the newest `keep` entries and the restore points, in their original order. */
 export function withinHistory<T extends { readonly sequence: number }>(
   entries: readonly T[],
   keep: number,

@@ -11,24 +11,24 @@ import type { Clock } from "../base/clock.ts";
 
 const RETRY: Backoff = { first: 1_000, most: 60_000 };
 
-/** How long a last save may take at the end. Milliseconds. */
+/** Time allowed for the final save on disposal, in milliseconds. */
 const CLOSE_WITHIN = 2_000;
 
-/** What came of a save in the time it was given. `slow`: it is still running, or waits behind one that is. */
+/** The result of a save within its time budget. `slow` means that it is still running or queued. */
 export type SaveOutcome = "saved" | "failed" | "slow";
 
-/** How saving stands. Times in milliseconds since the epoch. */
+/** Times are in milliseconds since the epoch. */
 export interface SaverStatus {
-  /** The newest snapshot known to be in the store. */
+  /** The newest value known to be in the store. */
   readonly saved?: { readonly id: string; readonly at: number };
-  /** The save that runs. */
+  /** The save in progress. */
   readonly running?: { readonly id: string; readonly since: number };
-  /** Failures without a success since the first of them. */
+  /** The current series of consecutive failures. */
   readonly failing?: {
     readonly since: number;
     readonly failures: number;
     readonly message: string;
-    /** When the next try is due, if none runs. */
+    /** Time of the next retry. Absent while an attempt is running. */
     readonly retryAt?: number;
   };
 }
@@ -37,13 +37,13 @@ export interface SaverStatus {
 export interface SaverOptions<Report = SaveReport> {
   /** Default: 1 s to 60 s. */
   readonly retry?: Backoff;
-  /** Stops the retries. Later calls still get one attempt each. */
+  /** Stops the retries when aborted. Later calls still get one attempt each. */
   readonly signal?: AbortSignal;
   saved?(id: string, report: Report & { readonly ms: number }): void;
   saveFailed?(id: string, error: unknown, failing: NonNullable<SaverStatus["failing"]>): void;
 }
 
-/** Where a {@link Saver} saves. */
+/** The destination that a {@link Saver} writes to. */
 export interface SaverStore<T, Report = SaveReport> {
   save(what: T, options: SaveOptions): Promise<Report>;
 }
@@ -53,7 +53,7 @@ interface Job<T> {
   readonly settle: (outcome: SaveOutcome | Promise<SaveOutcome>) => void;
 }
 
-/** Saves the newest snapshot asked for. At most one save runs, at most one waits. */
+/** Saves the most recently requested value. At most one save runs and at most one is queued. */
 export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveReport>
   implements AsyncDisposable {
   readonly #store: SaverStore<T, Report>;
@@ -62,13 +62,13 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
   readonly #end = new AbortController();
   #wake = new AbortController();
   #closing = false;
-  /** Newest snapshot that is not saved; stays while its save runs. */
+  /** The newest unsaved value. Stays set while its save is running. */
   #wanted: Job<T> | undefined;
   #attempt: { readonly job: Job<T>; readonly outcome: Promise<SaveOutcome> } | undefined;
   #looping = false;
   #loop = Promise.resolve();
   #status: SaverStatus = {};
-  /** What comes of the first try at what was asked for last. */
+  /** Outcome of the first attempt at the most recently requested value. */
   #last = Promise.resolve<SaveOutcome>("saved");
 
   constructor(store: SaverStore<T, Report>, clock: Clock, options: SaverOptions<Report> = {}) {
@@ -77,17 +77,16 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
     this.#options = options;
   }
 
-  /** How saving stands. */
   get status(): SaverStatus {
     return this.#status;
   }
 
-  /** Takes note of what is in the store already. */
+  /** Records a value that is already in the store. */
   note(id: string, at: number): void {
     this.#status = { ...this.#status, saved: { id, at } };
   }
 
-  /** Replaces any value that waits. Resolves after the first attempt at this value or a later one. */
+  /** Replaces any queued value. Resolves after the first attempt at this value or a later one. */
   enqueue(snapshot: T): Promise<SaveOutcome> {
     const { promise, resolve } = Promise.withResolvers<SaveOutcome>();
     if (this.#wanted !== this.#attempt?.job) this.#wanted?.settle(promise);
@@ -110,7 +109,10 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
     while (this.#attempt !== undefined) await this.#attempt.outcome;
   }
 
-  /** Whether what was asked for last is saved, after `budget` milliseconds at most. */
+  /**
+   * Returns whether the most recently requested value is saved, waiting at most `budget`
+   * milliseconds.
+   */
   async settled(budget: number): Promise<boolean> {
     return this.#wanted === undefined || await this.#within(budget) === "saved";
   }
@@ -170,7 +172,7 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
     this.#options.saveFailed?.(snapshot.id, error, failing);
   }
 
-  /** Waits for the next try; a newer snapshot, or the end, cuts it short. */
+  /** Waits until the next retry. A newer value, an abort or disposal ends the wait early. */
   async #pause(): Promise<void> {
     this.#wake = new AbortController();
     const delay = backoffDelay(
@@ -182,14 +184,14 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
     await this.#clock.sleep(delay, AbortSignal.any([this.#wake.signal, signal]));
   }
 
-  /** Tries what is not saved once more, for 2 s at most; then gives up. */
+  /** Makes one last attempt at any unsaved value, and gives up after 2 s. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing = true;
     this.#wake.abort();
     const done = new AbortController();
     await Promise.race([this.#loop, this.#clock.sleep(CLOSE_WITHIN, done.signal)]);
     done.abort();
-    this.#end.abort(new DOMException("the program ends", "AbortError"));
+    this.#end.abort(new DOMException("shutting down", "AbortError"));
   }
 }
 

@@ -1,29 +1,31 @@
 /**
- * What the store's files are made of, whatever they hold: a first line that names format and number,
- * sections of an index and the bytes it describes, and a checksum.
+ * The building blocks of stored files: a first line with the format's name and number, sections
+ * that each hold an index and the bytes it describes, and a checksum.
  *
- *     <name> <format> <text>\n     the first line
- *     section                      u32 length of its index, u32 length of its body, the index (JSON), the body
+ *     <name> <format> <text>\n     first line
+ *     section                      u32 index length, u32 body length, index (JSON), body
  *     checksum                     SHA-256, 32 bytes
  *
- * Integers are big-endian. Sections of resources are bounded, so that writing one at a time never holds
- * the event loop for long.
+ * Integers are big-endian. Resource sections are limited in size, so that writing one at a time
+ * never blocks the event loop for long.
  *
  * @module
  */
 import { createHash } from "node:crypto";
 import type { Resource } from "../model/resource.ts";
 
-/** Bytes of a checksum. */
 export const CHECKSUM_LENGTH = 32;
 
-/** Longest first line that is written or read. Bytes. */
+/** Maximum length of the first line, in bytes, for both writing and reading. */
 export const MAX_HEAD = 512;
 
-/** A section ends after this many resources or bytes of bodies, whichever comes first. */
+/** A section ends after this many resources or body bytes, whichever comes first. */
 const SECTION = { resources: 256, bytes: 256 * 1024 };
 
-/** A stored file that gives nothing. `newer`: of a later release, and not at fault; `damaged`: anything else. */
+/**
+ * A stored file is unusable. `reason` is `newer` if a later release wrote it, and `damaged` in
+ * every other case.
+ */
 export class StoredFileError extends Error {
   override readonly name = "StoredFileError";
 
@@ -32,7 +34,9 @@ export class StoredFileError extends Error {
   }
 }
 
-/** Index of a section of resources of one kind; their bytes are its body, end to end. */
+/**
+ * The index of a run: a section of resources of one kind, whose body is their concatenated bytes.
+ */
 export interface RunIndex {
   readonly kind: string;
   readonly names: readonly string[];
@@ -40,19 +44,19 @@ export interface RunIndex {
   readonly lengths: readonly number[];
 }
 
-/** A section, read. */
+/** A decoded section. */
 export interface Section {
-  /** JSON. */
+  /** JSON text. */
   readonly index: string;
   readonly body: Uint8Array;
-  /** Where the next one begins. */
+  /** Offset of the next section. */
   readonly end: number;
 }
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** The pieces, and behind them the checksum of them all. */
+/** Yields the chunks, followed by their combined checksum. */
 export function* withChecksum(
   pieces: Iterable<Uint8Array>,
 ): Generator<Uint8Array, void, void> {
@@ -64,19 +68,18 @@ export function* withChecksum(
   yield new Uint8Array(hash.digest());
 }
 
-/** Checksum of these bytes, one after the other. */
+/** Returns the checksum of the concatenated parts. */
 export function checksumOf(...parts: readonly Uint8Array[]): Uint8Array {
   const hash = createHash("sha256");
   for (const part of parts) hash.update(part);
   return new Uint8Array(hash.digest());
 }
 
-/** Whether two checksums are the same. */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }
 
-/** The resources in runs, a section each. */
+/** Splits resources into runs that each fill one section. */
 export function* runs(resources: Iterable<Resource>): Generator<Resource[], void, void> {
   let run: Resource[] = [];
   let bytes = 0;
@@ -90,7 +93,6 @@ export function* runs(resources: Iterable<Resource>): Generator<Resource[], void
   if (run.length > 0) yield run;
 }
 
-/** The index of a run. */
 export function indexOf(kind: string, run: readonly Resource[]): RunIndex {
   return {
     kind,
@@ -100,7 +102,7 @@ export function indexOf(kind: string, run: readonly Resource[]): RunIndex {
   };
 }
 
-/** A section of this index, with the bytes of these resources as its body. */
+/** Encodes a section from an index and the resources that make up its body. */
 export function encodeSection(index: unknown, resources: readonly Resource[]): Uint8Array {
   const text = encoder.encode(JSON.stringify(index));
   const body = resources.reduce((sum, r) => sum + r.bytes.length, 0);
@@ -117,25 +119,28 @@ export function encodeSection(index: unknown, resources: readonly Resource[]): U
   return out;
 }
 
-/** The section at `at`. Its body is a view of `content`. Throws {@link StoredFileError}. */
+/**
+ * Reads the section at offset `at`. Its body is a view of `content`. Throws
+ * {@link StoredFileError}.
+ */
 export function readSection(content: Uint8Array, at: number): Section {
-  if (at + 8 > content.length) throw damaged("a section is cut off");
+  if (at + 8 > content.length) throw damaged("truncated section");
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
   const bodyAt = at + 8 + view.getUint32(at);
   const end = bodyAt + view.getUint32(at + 4);
-  if (end > content.length) throw damaged("a section is cut off");
+  if (end > content.length) throw damaged("truncated section");
   let index: string;
   try {
     index = decoder.decode(content.subarray(at + 8, bodyAt));
   } catch (cause) {
-    throw new StoredFileError("damaged", "its index is not text", { cause });
+    throw new StoredFileError("damaged", "an index is not valid UTF-8", { cause });
   }
   return { index, body: content.subarray(bodyAt, end), end };
 }
 
 /**
- * The resources of a section. They share a copy of the body, not the file: what stays in memory when
- * most resources have changed is a section each. Throws {@link StoredFileError}.
+ * Reads the resources of a section. They share a copy of the section's body, so a long-lived
+ * resource retains one section and not the whole file. Throws {@link StoredFileError}.
  */
 export function readRun(index: RunIndex, body: Uint8Array): Resource[] {
   const own = body.slice();
@@ -145,7 +150,7 @@ export function readRun(index: RunIndex, body: Uint8Array): Resource[] {
     if (version === undefined || length === undefined) throw damaged("an index is incomplete");
     return { name, version, bytes: own.subarray(at, at += length) };
   });
-  if (at !== own.length) throw damaged("an index does not fit its resources");
+  if (at !== own.length) throw damaged("an index does not match its resources");
   return resources;
 }
 
@@ -153,51 +158,54 @@ export function readRun(index: RunIndex, body: Uint8Array): Resource[] {
 export interface FirstLine {
   readonly format: number;
   readonly text: string;
-  /** Where what follows begins. */
+  /** Offset of the first byte after the line. */
   readonly end: number;
 }
 
-/** The first line. Throws {@link StoredFileError} where it is none, or of a format higher than `newest`. */
+/**
+ * Reads the first line. Throws {@link StoredFileError} if it is malformed or its format is higher
+ * than `newest`.
+ */
 export function readFirstLine(bytes: Uint8Array, name: string, newest: number): FirstLine {
   const end = bytes.subarray(0, MAX_HEAD).indexOf(0x0a) + 1;
   const line = String.fromCharCode(...bytes.subarray(0, end));
   const [, found, format, text] = /^(\S+) (\d{1,9}) (.*)\n$/.exec(line) ?? [];
   if (found !== name || format === undefined || text === undefined) {
-    throw damaged(`it does not begin as a ${name.replace("pinnace-", "")}`);
+    throw damaged(`not a ${name.replace("pinnace-", "")} file`);
   }
   if (Number(format) <= newest) return { format: Number(format), text, end };
   throw new StoredFileError(
     "newer",
-    `it has format ${format}, of a newer release; this one reads formats up to ${newest}`,
+    `format ${format} requires a newer release; this one reads formats up to ${newest}`,
   );
 }
 
-/** The object that a text is the JSON of. Throws {@link StoredFileError}. */
+/** Parses a JSON object. Throws {@link StoredFileError}. */
 export function parseIndex<T extends object>(json: string): T {
   let value: unknown;
   try {
     value = JSON.parse(json);
   } catch (cause) {
-    throw new StoredFileError("damaged", "its index is not JSON", { cause });
+    throw new StoredFileError("damaged", "an index is not valid JSON", { cause });
   }
-  if (value === null || typeof value !== "object") throw damaged("its index is not an object");
+  if (value === null || typeof value !== "object") throw damaged("an index is not a JSON object");
   return value as T;
 }
 
 /**
- * What `read` makes of a file that is as it was written. What it trips over is not what the file's format
- * says, so it is damage too: who wrote it was wrong. Throws {@link StoredFileError}.
+ * Calls `read`, which may assume a well-formed file, and reports any TypeError as damage. A file
+ * with a valid checksum can still be malformed if its writer had a bug. Throws
+ * {@link StoredFileError}.
  */
 export function readTrusting<T>(read: () => T): T {
   try {
     return read();
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause;
-    throw new StoredFileError("damaged", "it does not hold what its format says", { cause });
+    throw new StoredFileError("damaged", "the content does not match the file's format", { cause });
   }
 }
 
-/** The error of a file that is not what was written. */
 export function damaged(message: string): StoredFileError {
   return new StoredFileError("damaged", message);
 }

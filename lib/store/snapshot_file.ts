@@ -1,23 +1,24 @@
 /**
- * A snapshot as a file:
+ * The snapshot file format:
  *
- *     pinnace-snapshot 5 {"id":…,"sequence":…,"savedAt":…,"resources":…}\n     the head, one line of text
- *     section*        as `sections.ts` says
- *     checksum        SHA-256 of all that comes before, 32 bytes
+ *     pinnace-snapshot 5 {"id":…,"sequence":…,"savedAt":…,"resources":…}\n     head, one text line
+ *     section*        see `sections.ts`
+ *     checksum        SHA-256 of all preceding bytes, 32 bytes
  *
- * The first section holds the settings and, for every kind, the services and (since format 4) the
- * manifests, version and size; each further one a run of one kind's resources: names, versions and lengths in
- * the index, their bytes end to end in the body.
+ * The first section holds the settings, and the version and size of each kind, of the services and
+ * (since format 4) of the manifests. Each further section holds a run of resources of one kind:
+ * their names, versions and lengths in the index, and their concatenated bytes in the body.
  *
- * A patch (since format 5) names `bases` in its head. Its first section lists what is `removed` from
- * them, and the others hold only what is put in.
+ * A patch (since format 5) lists `bases` in its head. Its first section lists the resources
+ * `removed` from the bases, and the other sections hold only added or changed resources.
  *
- * What is verified: the checksum, so every byte is as it was written; each collection's version,
- * made again from names and versions; the id, made again from those and the settings. Resource
- * versions are not made again from the bytes: the checksum vouches for both together.
+ * Reading verifies the checksum, which covers every byte; each collection's version, recomputed
+ * from resource names and versions; and the id, recomputed from the collection versions and the
+ * settings. Resource versions are not recomputed from their bytes, because the checksum covers
+ * both.
  *
- * A change of the shape of `Settings` or `ServiceRecord` that the reader of an old file would trip
- * over needs a higher {@link FORMAT}, and a way here to read the old one (`upgrade_settings.ts`).
+ * A change to `Settings` or `ServiceRecord` that would break reading an old file requires a higher
+ * {@link FORMAT} and code that reads the old format (see `upgrade_settings.ts`).
  *
  * @module
  */
@@ -56,41 +57,43 @@ import { upgradeSettings } from "./upgrade_settings.ts";
 
 export { MAX_HEAD, StoredFileError as SnapshotFileError } from "./sections.ts";
 
-/** Number of the format written, and the highest that is read. */
+/** The format that is written, and the highest that can be read. */
 export const FORMAT = 5;
 
-/** Names of a store's files: the sequence number, and what is at the end of those that give nothing. */
+/**
+ * Matches snapshot file names. Captures the sequence number, and the suffix of a temporary or
+ * damaged file.
+ */
 export const SNAPSHOT_NAME = /^(\d{12})-[0-9a-f]{16}\.snapshot(\.tmp|\.damaged)?$/;
 
 const NAME = "pinnace-snapshot";
 const SERVICE = "Service";
 const MANIFEST = "Manifest";
 
-/** What the first line says. */
+/** The JSON in the first line. */
 export interface SnapshotHead {
   readonly id: string;
   readonly sequence: number;
   /** Milliseconds since the epoch. */
   readonly savedAt: number;
-  /** Number of resources over all collections. */
+  /** Number of resources in all collections. */
   readonly resources: number;
-  /** Of a patch: see {@link Patch.bases}. */
+  /** Set only in a patch. See {@link Patch.bases}. */
   readonly bases?: readonly string[];
   /** Earlier snapshots that pruning keeps. Optional within format 5: a reader may ignore it. */
   readonly restorePoints?: readonly RestorePoint[];
 }
 
-/** What a file that is not whole holds, and what it needs. */
+/** The content and the dependencies of a patch file. */
 export interface Patch {
-  /** Names of whole files beside it, the newest first; any one of them will do. */
+  /** Names of full files in the same folder, newest first. Any one of them is sufficient. */
   readonly bases: readonly string[];
-  /** All that may differ from any of them, by the keys of {@link storedParts}. */
+  /** Names of all resources that may differ from any base, keyed as in {@link storedParts}. */
   readonly names: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
-/** How a snapshot is written. */
 export interface Writing extends Pick<SnapshotHead, "sequence" | "savedAt" | "restorePoints"> {
-  /** Absent: whole. */
+  /** Absent for a full file. */
   readonly patch?: Patch | undefined;
 }
 
@@ -101,20 +104,22 @@ interface CollectionSummary {
 
 interface Summary {
   readonly settings: Settings;
-  /** By kind, in the order of the table of the release that wrote it. */
+  /** By kind, in the order of the writing release's `KINDS` table. */
   readonly collections: readonly (readonly [string, CollectionSummary])[];
   readonly services: CollectionSummary;
-  /** Absent where there are none. */
+  /** Absent if there are no manifests. */
   readonly manifests?: CollectionSummary;
-  /** By kind, of those that other sources give; absent where that is not known. */
+  /** Origins of the resources from other sources, by kind. Absent if origins are unknown. */
   readonly origins?: readonly (readonly [string, CollectionSummary])[];
-  /** Of a patch, by part. */
+  /** Names of removed resources, by part. Set only in a patch. */
   readonly removed?: readonly (readonly [string, readonly string[]])[];
 }
 
 const encoder = new TextEncoder();
 
-/** Every collection that a snapshot can have, empty or not, by what its sections are named. */
+/**
+ * Returns every collection that a snapshot can have, including empty ones, keyed by section name.
+ */
 export function storedParts(
   { collections, services, manifests = NO_MANIFESTS, origins }: Snapshot,
 ): ReadonlyMap<string, Collection> {
@@ -126,7 +131,6 @@ export function storedParts(
   ]);
 }
 
-/** The first line of a snapshot's file. */
 export function headOf(snapshot: Snapshot, writing: Writing): SnapshotHead {
   const { sequence, savedAt, patch, restorePoints = [] } = writing;
   return {
@@ -139,7 +143,7 @@ export function headOf(snapshot: Snapshot, writing: Writing): SnapshotHead {
   };
 }
 
-/** The file's bytes, a bounded piece at a time. */
+/** Encodes a snapshot file in chunks of bounded size. */
 export function encodeSnapshot(
   snapshot: Snapshot,
   writing: Writing,
@@ -176,7 +180,7 @@ function summaryOf(snapshot: Snapshot): Summary {
   };
 }
 
-/** What sections of the origins of a kind are named by. */
+/** Returns the section name for the origins of a kind. */
 function originOf(kind: string): string {
   return `origin:${kind}`;
 }
@@ -185,7 +189,10 @@ function summarise(collection: Collection): CollectionSummary {
   return { version: collection.version, size: collection.size };
 }
 
-/** The head, out of the first {@link MAX_HEAD} bytes (or more) of a file. Throws {@link SnapshotFileError}. */
+/**
+ * Decodes the head from at least the first {@link MAX_HEAD} bytes of a file. Throws
+ * {@link SnapshotFileError}.
+ */
 export function decodeHead(bytes: Uint8Array): SnapshotHead {
   return readHead(bytes).head;
 }
@@ -202,8 +209,8 @@ function readHead(bytes: Uint8Array): Head {
   if (
     typeof head.id !== "string" || !Number.isSafeInteger(head.sequence) ||
     !Number.isFinite(head.savedAt) || !Number.isSafeInteger(head.resources)
-  ) throw damaged("its first line is incomplete");
-  if (head.bases !== undefined && !areFileNames(head.bases)) throw damaged("it names no bases");
+  ) throw damaged("the first line is incomplete");
+  if (head.bases !== undefined && !areFileNames(head.bases)) throw damaged("invalid patch bases");
   return { head, format, end };
 }
 
@@ -213,16 +220,16 @@ function areFileNames(list: unknown): boolean {
 }
 
 /**
- * The snapshot in a file, verified. Its resources share copies of their sections, not `bytes`: what
- * stays in memory when most resources have changed is a section each, never the file. A file of an
- * earlier format gives a snapshot with settings of today's shape, so its id is another than the file's.
- * `base`: for a patch, the snapshot in one of its bases. Throws {@link SnapshotFileError}.
+ * Decodes and verifies a snapshot file. Resources share copies of their sections, so they never
+ * retain all of `bytes`. Settings in an older format are upgraded, which gives the snapshot a
+ * different id from the file's. For a patch, `base` is the snapshot in one of its bases. Throws
+ * {@link SnapshotFileError}.
  */
 export function decodeSnapshot(bytes: Uint8Array, base?: Snapshot): StoredSnapshot {
   const { head, format, end } = readHead(bytes);
   const content = bytes.subarray(0, Math.max(end, bytes.length - CHECKSUM_LENGTH));
   if (!equalBytes(checksumOf(content), bytes.subarray(content.length))) {
-    throw damaged("its checksum does not match: it was cut off or changed");
+    throw damaged("checksum mismatch: the file is truncated or modified");
   }
   return readTrusting(() => {
     const sections = readSections(content, end);
@@ -240,7 +247,7 @@ interface Sections {
 }
 
 function readSections(content: Uint8Array, start: number): Sections {
-  if (start === content.length) throw damaged("it has no sections");
+  if (start === content.length) throw damaged("the file has no sections");
   const first = readSection(content, start);
   const summary = parseIndex<Summary>(first.index);
   const resources = new Map<string, Resource[]>();
@@ -260,7 +267,7 @@ function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Sn
   const fill = (part: string, expected: CollectionSummary) => {
     const collection = had.get(part)!.patch(resources.get(part) ?? [], removed.get(part) ?? []);
     if (collection.version !== expected.version || collection.size !== expected.size) {
-      throw damaged(`its ${part} resources are not those it was written with`);
+      throw damaged(`the ${part} resources do not match the recorded version and size`);
     }
     return collection;
   };
@@ -268,7 +275,7 @@ function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Sn
   for (const [kind, expected] of summary.collections) {
     if (collections.has(kind)) collections.set(kind, fill(kind, expected));
     else if (expected.size > 0) {
-      throw new StoredFileError("newer", `it holds ${kind} resources, a kind unknown here`);
+      throw new StoredFileError("newer", `the file contains resources of unknown kind ${kind}`);
     }
   }
   const services = fill(SERVICE, summary.services);
@@ -282,8 +289,11 @@ function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Sn
     settings: summary.settings,
     ...(summary.origins && { origins: new Map(origins) }),
   });
-  // Another release's table of kinds gives the same content another id; the rest is verified.
-  if (sameKinds(summary) && snapshot.id !== head.id) throw damaged("its id is not its content's");
+  // A release with a different `KINDS` table computes a different id for the same content.
+  // Everything else is still verified.
+  if (sameKinds(summary) && snapshot.id !== head.id) {
+    throw damaged("the snapshot id does not match the content");
+  }
   return snapshot;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The store: where snapshots are kept, so that a start serves what was last published before it has
- * read any configuration.
+ * The snapshot store interface. Storing snapshots lets Pinnace serve the last published one at
+ * startup, before it has read any configuration.
  *
  * @module
  */
@@ -8,76 +8,89 @@ import { errorMessage } from "../base/error_message.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
-/** A snapshot as it came out of a store, verified. */
+/** A verified snapshot read from a store. */
 export interface StoredSnapshot {
   readonly snapshot: Snapshot;
   /** Milliseconds since the epoch. */
   readonly savedAt: number;
-  /** Counts what was saved; the highest is the newest, whatever the clock said. */
+  /** Increases with each save. The highest is the newest, regardless of `savedAt`. */
   readonly sequence: number;
-  /** Set by `load` if a newer snapshot was saved, and cannot be used. */
+  /** Set by `load` if a newer snapshot was saved but is unusable. */
   readonly superseded?: true;
 }
 
-/** What a store holds, without its content. */
+/** Metadata of a stored snapshot. */
 export interface StoreEntry {
   readonly id: string;
   /** Milliseconds since the epoch. */
   readonly savedAt: number;
   readonly sequence: number;
-  /** Number of resources over all collections. */
+  /** Number of resources in all collections. */
   readonly resources: number;
 }
 
-/** What a save came to. */
 export interface SaveReport {
-  /** Whether a file was written; not if the newest in the store was this very snapshot. */
+  /** Whether a file was written. False if this snapshot was already the newest in the store. */
   readonly written: boolean;
   /** Bytes written. */
   readonly bytes: number;
 }
 
-/** Options of {@link SnapshotStore.save}. */
 export interface SaveOptions {
-  /** Gives up before the snapshot takes its place in the store; then the store is as it was. */
+  /**
+   * Cancels the save unless the file is already in place. A cancelled save leaves the store
+   * unchanged.
+   */
   readonly signal: AbortSignal;
 }
 
-/** Keeps snapshots. One user at a time; calls to `save` are not made while another runs. */
+/** Stores snapshots for a single owner. Calls to `save` must not overlap. */
 export interface SnapshotStore extends AsyncDisposable {
-  /** Whether a later process finds what is saved here. */
+  /** Whether saves survive a restart. */
   readonly durable: boolean;
-  /** Where it is, for people: a folder, or that there is none. */
+  /** The folder, or a note that there is none. For display. */
   readonly place: string;
-  /** The newest snapshot that verifies. Throws {@link StoreError} where the store cannot be read at all. */
+  /**
+   * Returns the newest snapshot that passes verification. Throws {@link StoreError} if the store
+   * cannot be read at all.
+   */
   load(): Promise<StoredSnapshot | undefined>;
-  /** Resolves when the snapshot will be there after a crash or a loss of power. Throws {@link StoreError}, or the signal's reason. */
+  /**
+   * Resolves once the snapshot would survive a crash or power loss. Throws {@link StoreError} or
+   * the signal's reason.
+   */
   save(snapshot: Snapshot, options: SaveOptions): Promise<SaveReport>;
-  /** What is there, newest first. */
+  /** Lists the stored snapshots, newest first. */
   list(): Promise<readonly StoreEntry[]>;
-  /** The newest snapshot with this id. Throws {@link StoreError} if it is there but cannot be read. */
+  /**
+   * Returns the newest snapshot with this id. Throws {@link StoreError} if it exists but cannot be
+   * read.
+   */
   read(id: string): Promise<StoredSnapshot | undefined>;
-  /** Why nothing can be saved now, where that is found out between saves; undefined: nothing is known to be wrong. */
+  /** The problem that currently prevents saving, if one was detected between saves. */
   readonly trouble?: StoreTrouble | undefined;
-  /** What a person should know about the store: damaged files, files of a newer release, no room to write. Bounded. */
+  /**
+   * Returns a bounded list of findings, such as damaged files, files from a newer release or a full
+   * disk.
+   */
   findings(): readonly Finding[];
 }
 
-/** Why nothing can be saved, as long as that is so. */
+/** An ongoing problem that prevents saving. */
 export interface StoreTrouble {
-  /** When it was noticed. Milliseconds since the epoch. */
+  /** Time of detection, in milliseconds since the epoch. */
   readonly since: number;
   readonly message: string;
-  /** What would be right. */
+  /** The suggested remedy. */
   readonly hint: string;
 }
 
-/** The store could not do what was asked; the message is for the person who runs it. */
+/** A store operation failed. The message is meant for the operator. */
 export class StoreError extends Error {
   override readonly name: string = "StoreError";
 }
 
-/** A {@link StoreError} that says what could not be done, and why. */
+/** Returns a {@link StoreError} whose message describes the failure and its cause. */
 export function storeError(what: string, cause: unknown): StoreError {
   return new StoreError(`${what}: ${errorMessage(cause)}`, { cause });
 }

@@ -1,14 +1,13 @@
 /**
- * What a store has to say to a person, newest last; bounded.
+ * A bounded list of findings about a store.
  *
  * @module
  */
 import type { Finding } from "../model/finding.ts";
 
-/** Findings remembered. */
 const MAX_FINDINGS = 20;
 
-/** Remembers findings and tells each as it is made. */
+/** Keeps the latest findings and passes each new one to a callback. */
 export class StoreFindings {
   readonly #onFinding: ((finding: Finding) => void) | undefined;
   readonly #findings: Finding[] = [];
@@ -18,12 +17,11 @@ export class StoreFindings {
     this.#onFinding = onFinding;
   }
 
-  /** The newest 20. */
+  /** Returns the latest 20 findings, oldest first. */
   list(): readonly Finding[] {
     return [...this.#findings];
   }
 
-  /** Adds one. */
   report(finding: Finding): void {
     this.#findings.push(finding);
     if (this.#findings.length > MAX_FINDINGS) this.#findings.shift();

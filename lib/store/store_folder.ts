@@ -1,6 +1,6 @@
 /**
- * A folder of stored files, as both stores keep them: what is read of one, and what becomes of a file
- * that gives nothing.
+ * File handling shared by the stores: atomic writes, size-limited reads, and setting aside damaged
+ * files.
  *
  * @module
  */
@@ -12,27 +12,26 @@ import type { FileSystem } from "./file_system.ts";
 import { StoredFileError } from "./sections.ts";
 import { StoreFindings } from "./store_findings.ts";
 
-/** Damaged files kept for a person to look at. */
+/** Number of damaged files kept for inspection. */
 const KEEP_DAMAGED = 5;
 
-/** Largest file that is read. Bytes. */
+/** Largest file that is read, in bytes. */
 const MAX_FILE = 1024 ** 3;
 
-/** What is written in one call at least: each is a trip to another thread. Bytes. */
+/** Minimum number of bytes per write call, because each call is a round trip to another thread. */
 const WRITE = 64 * 1024;
 
-/** What a {@link StoreFolder} is made of. */
 export interface StoreFolderOptions {
   readonly files: FileSystem;
-  /** What is in a file, for people: `the snapshot`. */
+  /** Names a file's content in messages, such as `the snapshot`. */
   readonly what: string;
-  /** Whether the file of this name was set aside. Default: none was. */
+  /** Returns whether a name is that of a damaged file that was set aside. Default: always false. */
   readonly isAside?: (name: string) => boolean;
-  /** What comes of it that a file was set aside, for people. */
+  /** Describes the consequence of setting a file aside. Appended to the finding's hint. */
   readonly afterwards?: string;
-  /** Told the name of a file of a newer release. */
+  /** Called with the name of each file that a newer release wrote. */
   readonly onNewer?: (name: string) => void;
-  /** Told of each finding as it is made. Must not throw. */
+  /** Called for each new finding. Must not throw. */
   readonly onFinding?: ((finding: Finding) => void) | undefined;
 }
 
@@ -46,11 +45,10 @@ export interface WriteOptions {
 
 /** Writes, reads, sets aside and removes the files of one folder. Problems become findings. */
 export class StoreFolder {
-  /** Where it is. */
   readonly path: string;
   readonly findings: StoreFindings;
   readonly #options: StoreFolderOptions;
-  /** Resolves when nobody changes the folder. */
+  /** Resolves when all queued operations have finished. */
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(path: string, options: StoreFolderOptions) {
@@ -59,12 +57,12 @@ export class StoreFolder {
     this.#options = options;
   }
 
-  /** The path of a file. */
+  /** Returns the path of a file in the folder. */
   at(name: string): string {
     return join(this.path, name);
   }
 
-  /** One after the other: a folder is not taken stock of while it changes. */
+  /** Runs `work` after all earlier calls have finished, so that a scan never overlaps a change. */
   inTurn<T>(work: () => Promise<T>): Promise<T> {
     const mine = this.#turn.then(work);
     this.#turn = mine.catch(() => {});
@@ -118,28 +116,37 @@ export class StoreFolder {
     this.findings.warn(rule, this.at(name), message, hint);
   }
 
-  /** All bytes of a file. Throws {@link StoredFileError} for one that is larger than any, or the file system's error. */
+  /**
+   * Reads a whole file. Throws {@link StoredFileError} if it exceeds the size limit, or the file
+   * system's error.
+   */
   async read(name: string): Promise<Uint8Array> {
     const { files, what } = this.#options;
     const size = await files.size(this.at(name));
     if (size > MAX_FILE) {
-      throw new StoredFileError("damaged", `it has ${size} bytes, more than ${what} may have`);
+      throw new StoredFileError(
+        "damaged",
+        `the file has ${size} bytes, which exceeds the limit for ${what}`,
+      );
     }
     return await files.read(this.at(name));
   }
 
-  /** What `read` makes of a file; undefined, with a finding, where it makes nothing of it. A damaged one is set aside. */
+  /**
+   * Returns the result of `read`. If it fails, reports a finding and returns undefined. A damaged
+   * file is also set aside.
+   */
   async readOrSetAside<T>(name: string, read: () => Promise<T>): Promise<T | undefined> {
     const { what, onNewer } = this.#options;
     try {
       return await read();
     } catch (error) {
       if (!(error instanceof StoredFileError)) {
-        // An error of the disk is no proof against the file: it may be readable the next time.
-        this.warn("store/unreadable", name, `${what} cannot be read: ${errorMessage(error)}`);
+        // An I/O error may be transient, so the file stays in place.
+        this.warn("store/unreadable", name, `cannot read ${what}: ${errorMessage(error)}`);
       } else if (error.reason === "newer") {
         onNewer?.(name);
-        this.warn("store/newer", name, `${what} is not used: ${error.message}`);
+        this.warn("store/newer", name, `ignoring ${what}: ${error.message}`);
       } else {
         const hint = await this.#setAside(name);
         this.warn("store/damaged", name, `${what} is damaged: ${error.message}`, hint);
@@ -148,7 +155,10 @@ export class StoreFolder {
     }
   }
 
-  /** Sets a file aside, of those set aside before only the last names stay. Says what came of it. */
+  /**
+   * Renames a file to `<name>.damaged` and prunes earlier damaged files, keeping those that sort
+   * last. Returns a hint that describes the outcome.
+   */
   async #setAside(name: string): Promise<string> {
     const { files, isAside, afterwards } = this.#options;
     const aside = `${name}.damaged`;
@@ -159,22 +169,25 @@ export class StoreFolder {
       for (const one of old.slice(0, -(KEEP_DAMAGED - 1))) await this.removeQuietly(one);
       return `kept as ${aside}${afterwards === undefined ? "" : `; ${afterwards}`}`;
     } catch (error) {
-      return `it stays where it is: ${errorMessage(error)}`;
+      return `cannot set the file aside: ${errorMessage(error)}`;
     }
   }
 
-  /** Removes a file that is of no use; one that stays does no harm, and is tried again at the next start. */
+  /**
+   * Removes an unneeded file. A failure only causes a warning: the file is harmless, and the next
+   * start tries again.
+   */
   async removeQuietly(name: string): Promise<void> {
     try {
       await this.#options.files.remove(this.at(name));
     } catch (error) {
       if (error instanceof Deno.errors.NotFound) return;
-      this.warn("store/leftover", name, `the file cannot be removed: ${errorMessage(error)}`);
+      this.warn("store/leftover", name, `cannot remove the file: ${errorMessage(error)}`);
     }
   }
 }
 
-/** The same bytes in few pieces. */
+/** Merges small chunks into larger ones. */
 function* gathered(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {
   let small: Uint8Array[] = [];
   let length = 0;

@@ -1,6 +1,6 @@
 /**
- * The hold on a store: its lock, which is taken anew where the folder was removed or another is mounted
- * in its place, since a lock on a file that nobody finds any more keeps nobody away.
+ * Maintains ownership of a store. The lock is reacquired if the folder is removed or another is
+ * mounted over it, because a lock on an unreachable file does not exclude other processes.
  *
  * @module
  */
@@ -8,15 +8,14 @@ import { type FileSystem, makeFolders } from "./file_system.ts";
 import { StoreError } from "./store.ts";
 import type { lockStore, StoreLock, StoreOwner } from "./store_lock.ts";
 
-/** What a {@link StoreHold} is made of. */
 export interface StoreHoldOptions {
   readonly files: FileSystem;
-  /** Takes the lock: `lockStore`, or a test's. */
+  /** Acquires the lock: `lockStore`, or a fake in tests. */
   readonly lock: typeof lockStore;
   readonly owner: StoreOwner;
 }
 
-/** A store that is this process's. Disposing it lets go. */
+/** This process's ownership of a store. Disposing it releases the lock. */
 export class StoreHold implements AsyncDisposable {
   readonly #folder: string;
   readonly #options: StoreHoldOptions;
@@ -28,31 +27,37 @@ export class StoreHold implements AsyncDisposable {
     this.#lock = lock;
   }
 
-  /** Takes the store in `folder`, which is made if it does not exist. Throws what making or locking it throws. */
+  /**
+   * Locks the store in `folder`, creating the folder if needed. Throws the error of either step.
+   */
   static async take(folder: string, options: StoreHoldOptions): Promise<StoreHold> {
     await makeFolders(folder, options.files);
     return new StoreHold(folder, options, await options.lock(folder, options.owner));
   }
 
-  /** Why a second process would not be stopped: the file system has no locks. */
+  /** The reason why the lock is not enforced, if the file system does not support locks. */
   get unenforced(): string | undefined {
     return this.#lock.unenforced;
   }
 
-  /** The owner before, where it ended without letting go (killed, crashed). */
+  /** The previous owner, if it was killed or crashed without releasing the lock. */
   get abandonedBy(): StoreOwner | undefined {
     return this.#lock.abandonedBy;
   }
 
-  /** Rejects with a {@link StoreError} where the folder is not the one that was taken: it may be another's by now. */
+  /**
+   * Rejects with {@link StoreError} if the folder is not the one that was locked. Another process
+   * may own it.
+   */
   async verify(): Promise<void> {
     if (await this.#lock.isInPlace()) return;
     throw new StoreError(`the store ${this.#folder} was removed or replaced while in use`);
   }
 
   /**
-   * Sees to it that the folder is this process's; whether it had to be taken anew, with what was in it
-   * gone or another's. Throws `StoreLockedError` where another process has it, or the file system's error.
+   * Ensures that this process owns the folder. Returns true if the lock had to be reacquired, in
+   * which case the files may be gone or belong to another process. Throws `StoreLockedError` if
+   * another process holds the lock, or the file system's error.
    */
   async keep(): Promise<boolean> {
     if (await this.#lock.isInPlace()) return false;
@@ -62,7 +67,7 @@ export class StoreHold implements AsyncDisposable {
     try {
       await before[Symbol.asyncDispose]();
     } catch {
-      // Its disk may be gone.
+      // The old lock's disk may be gone.
     }
     return true;
   }
@@ -72,7 +77,7 @@ export class StoreHold implements AsyncDisposable {
   }
 }
 
-/** A hold that is still to be taken: {@link StoreHold.keep} takes it. */
+/** Ownership of a store that is not locked yet. {@link keep} acquires the lock. */
 export class LateHold implements AsyncDisposable {
   readonly #folder: string;
   readonly #options: StoreHoldOptions;
@@ -83,13 +88,15 @@ export class LateHold implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** As {@link StoreHold.verify}; rejects as long as the store was not taken. */
+  /** Like {@link StoreOwnership.verify}, but also rejects until the lock has been acquired. */
   async verify(): Promise<void> {
-    if (this.#hold === undefined) throw new StoreError(`the store ${this.#folder} is not ours yet`);
+    if (this.#hold === undefined) {
+      throw new StoreError(`the store ${this.#folder} is not yet locked by this process`);
+    }
     await this.#hold.verify();
   }
 
-  /** As {@link StoreHold.keep}; false also when it is taken for the first time. */
+  /** Like {@link StoreOwnership.keep}, but returns false when it first acquires the lock. */
   async keep(): Promise<boolean> {
     if (this.#hold !== undefined) return await this.#hold.keep();
     this.#hold = await StoreHold.take(this.#folder, this.#options);

@@ -1,7 +1,7 @@
 /**
- * One process a store. The lock is the kernel's (an exclusive advisory lock on `<store>/lock`), so it
- * goes when its process goes, kill -9 included, and no process id that came into use again can be
- * taken for the owner. What the file says of its owner is only for people.
+ * Limits a store to one process with an exclusive advisory lock on `<store>/lock`. The kernel
+ * releases the lock when the process exits, even on SIGKILL, so a reused pid is never mistaken for
+ * the owner. The owner recorded in the file is informational only.
  *
  * @module
  */
@@ -9,23 +9,23 @@ import { join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { StoreError } from "./store.ts";
 
-/** Who holds a store. */
+/** The process that holds a store's lock. */
 export interface StoreOwner {
   readonly pid: number;
   readonly host: string;
-  /** When it took the store. ISO 8601. */
+  /** Time at which it acquired the lock, in ISO 8601 format. */
   readonly started: string;
 }
 
-/** A store that is held. Disposing it lets go. */
+/** An acquired lock. Disposing it releases the lock. */
 export interface StoreLock extends AsyncDisposable {
-  /** Why a second process would not be stopped: the file system has no locks. */
+  /** The reason why the lock is not enforced, if the file system does not support locks. */
   readonly unenforced: string | undefined;
-  /** The owner before, where it ended without letting go (killed, crashed). */
+  /** The previous owner, if it was killed or crashed without releasing the lock. */
   readonly abandonedBy: StoreOwner | undefined;
   /**
-   * Whether the file that is locked is still the one that others find under its name. Throws the file
-   * system's error where that cannot be looked up.
+   * Returns whether the lock's path still refers to the locked file. Throws the file system's error
+   * if the lookup fails.
    */
   isInPlace(): Promise<boolean>;
 }
@@ -34,19 +34,19 @@ export interface StoreLock extends AsyncDisposable {
 export class StoreLockedError extends StoreError {
   override readonly name = "StoreLockedError";
 
-  /** `owner` is undefined where the file does not (yet) say who it is. */
+  /** `owner` is undefined if the lock file does not name one yet. */
   constructor(readonly folder: string, readonly owner: StoreOwner | undefined) {
     const who = owner === undefined
       ? "another process"
       : `process ${owner.pid} on ${owner.host} (since ${owner.started})`;
-    super(`the store ${folder} is in use by ${who}; stop it, or choose another with --store`);
+    super(`the store ${folder} is in use by ${who}; stop it, or choose another store with --store`);
   }
 }
 
 /**
- * Takes the store in `folder`, which must exist. Never waits.
- * Throws {@link StoreLockedError} if another has it, and the file system's error where the lock's file
- * cannot be opened for writing.
+ * Locks the store in `folder`, which must exist. Never waits. Throws {@link StoreLockedError} if
+ * another process holds the lock, or the file system's error if the lock file cannot be opened for
+ * writing.
  */
 export async function lockStore(folder: string, owner: StoreOwner): Promise<StoreLock> {
   const path = join(folder, "lock");
@@ -61,7 +61,8 @@ export async function lockStore(folder: string, owner: StoreOwner): Promise<Stor
       unenforced: taken === true ? undefined : taken,
       abandonedBy,
       isInPlace: () => isInPlace(file, path),
-      // The file stays: removed, two processes could each lock a file of that name.
+      // Keep the file. If it were removed, two processes could each lock a different file of that
+      // name.
       async [Symbol.asyncDispose]() {
         try {
           await file.truncate(0);
@@ -76,7 +77,7 @@ export async function lockStore(folder: string, owner: StoreOwner): Promise<Stor
   }
 }
 
-/** Whether the lock was free; text: why there are no locks. */
+/** Returns whether the lock was acquired, or an error message if locking is unsupported. */
 async function tryLock(file: Deno.FsFile): Promise<boolean | string> {
   try {
     return await file.tryLock(true);
@@ -96,7 +97,7 @@ async function isInPlace(file: Deno.FsFile, path: string): Promise<boolean> {
   }
 }
 
-/** Longest owner that is read. Bytes. */
+/** Maximum number of bytes read from the lock file. */
 const MAX_OWNER = 1024;
 
 async function readOwner(file: Deno.FsFile): Promise<StoreOwner | undefined> {
@@ -107,7 +108,7 @@ async function readOwner(file: Deno.FsFile): Promise<StoreOwner | undefined> {
     const { pid, host, started } = JSON.parse(new TextDecoder().decode(bytes.subarray(0, length)));
     return { pid: Number(pid), host: String(host), started: String(started) };
   } catch {
-    return undefined; // empty, or half written
+    return undefined; // empty or partly written
   }
 }
 
@@ -118,6 +119,7 @@ async function writeOwner(file: Deno.FsFile, owner: StoreOwner): Promise<void> {
     await file.seek(0, Deno.SeekMode.Start);
     for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
   } catch {
-    // A full disk must not keep the last published snapshot from being served: the lock is held.
+    // The lock is held regardless. A full disk must not prevent serving the last published
+    // snapshot.
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Looks after a store between saves: a folder that was removed, mounted read-only, filled up or taken by
- * another process is noticed within seconds, not at the next change; and what has to be there is saved
- * again once that can be.
+ * Monitors a store between saves, so that a folder that is removed, read-only, full or locked by
+ * another process is detected within seconds. Missing data is saved again once the folder is
+ * usable.
  *
  * @module
  */
@@ -10,43 +10,45 @@ import { errorMessage } from "../base/error_message.ts";
 import { type StoreTrouble } from "./store.ts";
 import type { StoreHold } from "./store_hold.ts";
 
-/** How often the store is looked at. Milliseconds. */
+/** Interval between checks, in milliseconds. */
 export const LOOK_EVERY = 5_000;
 
 /** Time between attempts to reopen a store that keeps failing: 10 s to one minute. */
 const RETRY: Backoff = { first: 2 * LOOK_EVERY, most: 12 * LOOK_EVERY };
 
-/** A part of a store, with a folder of its own. */
+/** A part of the store that can be checked and repaired on its own. */
 export interface WatchedStore {
-  /** Whether what was saved is here, and more can be. Rejects with the file system's error where nothing can be written. */
+  /**
+   * Returns whether the saved data is still on disk. Rejects with the file system's error if the
+   * folder is not writable.
+   */
   check(): Promise<boolean>;
-  /** Makes what is gone anew. Throws `StoreError`, or the signal's reason. */
+  /** Recreates missing folders and files. Throws `StoreError` or the signal's reason. */
   reopen(options: { readonly signal: AbortSignal }): Promise<void>;
 }
 
-/** What a {@link StoreWatch} works with. */
 export interface StoreWatchOptions {
-  /** The store's folder, for people. */
+  /** The store's folder, for messages. */
   readonly place: string;
   readonly hold: Pick<StoreHold, "keep">;
   readonly parts: readonly WatchedStore[];
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   readonly now: () => number;
-  /** Resolves after `ms` milliseconds, or at once when the signal is aborted. */
+  /** Resolves after `ms` milliseconds, or as soon as the signal is aborted. */
   readonly sleep: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Told when the trouble begins, becomes another, and, with undefined, when it is over. Must not throw. */
+  /** Called when a problem starts or changes, and with undefined when it ends. Must not throw. */
   readonly onTrouble: (trouble: StoreTrouble | undefined) => void;
-  /** Told that something was missing and has been saved again. Must not throw. */
+  /** Called after missing data has been saved again. Must not throw. */
   readonly onRemade: (message: string) => void;
 }
 
-/** Looks at a store every 5 s, from when it is made until it is disposed. */
+/** Checks a store every 5 s until disposed. */
 export class StoreWatch implements AsyncDisposable {
   readonly #options: StoreWatchOptions;
   readonly #end = new AbortController();
   readonly #loop: Promise<void>;
   #trouble: StoreTrouble | undefined;
-  /** How often in a row saving again failed, and at how many looks it is not tried. */
+  /** Consecutive failures to reopen. `#skip` counts the checks to skip before the next attempt. */
   #failures = 0;
   #skip = 0;
 
@@ -55,9 +57,9 @@ export class StoreWatch implements AsyncDisposable {
     this.#loop = this.#run();
   }
 
-  /** Ends looking; a look at a disk that does not answer is not waited for. */
+  /** Stops checking. Waits at most 1 s for a check that is blocked on the disk. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#end.abort(new DOMException("the program ends", "AbortError"));
+    this.#end.abort(new DOMException("shutting down", "AbortError"));
     const soon = new AbortController();
     await Promise.race([this.#loop, this.#options.sleep(1_000, soon.signal)]);
     soon.abort();
@@ -73,7 +75,9 @@ export class StoreWatch implements AsyncDisposable {
     }
   }
 
-  /** Looks once, and mends what can be; gives back why nothing can be saved, if so. */
+  /**
+   * Checks the store once and repairs what it can. Returns the error that prevents saving, if any.
+   */
   async #look(): Promise<unknown> {
     const { hold, parts, place, onRemade } = this.#options;
     if (this.#skip > 0) {
@@ -86,11 +90,13 @@ export class StoreWatch implements AsyncDisposable {
       for (const part of parts) {
         const whole = await isWhole(part);
         gone ||= !whole;
-        // After a trouble some of what was to be saved may be missing.
+        // Saves may have failed while the store had a problem.
         if (anew || !whole || this.#trouble !== undefined) await this.#reopen(part);
       }
       this.#failures = 0;
-      if (gone) onRemade(`the store ${place} lacked what is served; it was saved there again`);
+      if (gone) {
+        onRemade(`the served state was missing from the store ${place} and has been saved again`);
+      }
       return undefined;
     } catch (error) {
       return error;
@@ -101,7 +107,8 @@ export class StoreWatch implements AsyncDisposable {
     try {
       await part.reopen({ signal: this.#end.signal });
     } catch (error) {
-      // There is room for a little, say, but not for a snapshot, which is not to be written every 5 s.
+      // The disk may have room for the probe but not for a snapshot. Back off instead of writing
+      // one every 5 s.
       this.#skip = backoffDelay(++this.#failures, 0, RETRY) / LOOK_EVERY - 1;
       throw error;
     }
@@ -114,7 +121,7 @@ export class StoreWatch implements AsyncDisposable {
     if (error === undefined) {
       this.#trouble = undefined;
     } else {
-      const message = `nothing can be saved in the store ${place}: ${errorMessage(error)}`;
+      const message = `cannot save to the store ${place}: ${errorMessage(error)}`;
       if (message === before?.message) return;
       this.#trouble = { since: before?.since ?? now(), message, hint: hintFor(error) };
     }
@@ -122,7 +129,7 @@ export class StoreWatch implements AsyncDisposable {
   }
 }
 
-/** Nothing was looked at, so nothing is known to have changed. */
+/** The result of a skipped check, which leaves the state unchanged. */
 const STILL = Symbol("still");
 
 async function isWhole(part: WatchedStore): Promise<boolean> {
@@ -134,19 +141,19 @@ async function isWhole(part: WatchedStore): Promise<boolean> {
   }
 }
 
-/** What would be right, by the system's code of the error or of what caused it. */
+/** Returns a remedy based on the system error code of the error or its cause. */
 function hintFor(error: unknown): string {
   const { code, cause } = error as { readonly code?: unknown; readonly cause?: unknown };
   switch (code ?? (cause as { readonly code?: unknown } | undefined)?.code) {
     case "ENOSPC":
     case "EDQUOT":
-      return "make room on its disk; what is served is then saved by itself";
+      return "free up disk space; the served state is then saved automatically";
     case "EROFS":
-      return "mount its disk for writing, or use --store with a writable directory";
+      return "remount the disk read-write, or use --store with a writable directory";
     case "EACCES":
     case "EPERM":
-      return "let the user that runs Pinnace write there, or use --store with a writable directory";
+      return "give the user that runs Pinnace write access, or use --store with a writable directory";
     default:
-      return "repair its disk before the next restart, or use --store with a writable directory";
+      return "repair the disk before the next restart, or use --store with a writable directory";
   }
 }

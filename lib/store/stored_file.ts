@@ -1,5 +1,5 @@
 /**
- * Stored snapshots as another program than the one that has the store looks at them: nothing is locked,
+ * Read-only access to stored snapshots, for processes that do not own the store. Nothing is locked,
  * set aside or written.
  *
  * @module
@@ -15,7 +15,10 @@ import {
 } from "./snapshot_file.ts";
 import type { StoredSnapshot } from "./store.ts";
 
-/** Paths of the snapshots in a store, the newest first; empty for a folder that is none. `folder` is the store's, or `snapshots` within it. */
+/**
+ * Returns the paths of a store's snapshots, newest first, or an empty list if `folder` is not a
+ * store. `folder` may be the store or its `snapshots` subfolder.
+ */
 export function storedFiles(folder: string): readonly string[] {
   for (const place of [join(folder, "snapshots"), folder]) {
     const names = namesIn(place).filter((name) => SNAPSHOT_NAME.exec(name)?.[2] === undefined);
@@ -25,7 +28,10 @@ export function storedFiles(folder: string): readonly string[] {
   return [];
 }
 
-/** Whether a file is a snapshot, by how it begins. Throws the system's error where it cannot be read. */
+/**
+ * Returns whether a file starts like a snapshot. Throws the file system's error if it cannot be
+ * read.
+ */
 export function isSnapshotFile(path: string): boolean {
   using file = Deno.openSync(path);
   const bytes = new Uint8Array(MAX_HEAD);
@@ -35,11 +41,13 @@ export function isSnapshotFile(path: string): boolean {
     return true;
   } catch (error) {
     if (!(error instanceof SnapshotFileError)) throw error;
-    return error.reason === "newer"; // what is wrong with it is said when it is read
+    return error.reason === "newer"; // reading the file reports the unsupported format
   }
 }
 
-/** The snapshot in a file, verified. Throws {@link SnapshotFileError}, or the system's error. */
+/**
+ * Reads and verifies a snapshot file. Throws {@link SnapshotFileError} or the file system's error.
+ */
 export function readSnapshotFile(path: string): StoredSnapshot {
   const bytes = Deno.readFileSync(path);
   const { bases } = decodeHead(bytes);

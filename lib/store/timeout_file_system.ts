@@ -1,27 +1,31 @@
 /**
- * A disk that need not be waited for: what takes too long fails, and as long as it has not come to an
- * end everything else fails at once, so that no more and more calls hang on a disk that is gone.
+ * Adds a timeout to file operations. While a timed-out call is still pending, all other calls fail
+ * immediately, so that they do not pile up on an unresponsive disk.
  *
  * @module
  */
 import type { FileSystem, NewFile } from "./file_system.ts";
 
-/** How long one call may take: reading the largest file from a slow disk takes less. Milliseconds. */
+/**
+ * Default timeout per call, in milliseconds. Long enough to read the largest file from a slow disk.
+ */
 export const ANSWER_WITHIN = 30_000;
 
-/** What a {@link TimeoutFileSystem} works with. */
 export interface TimedLayerOptions {
-  /** Resolves after `ms` milliseconds, or at once when the signal is aborted. */
+  /** Resolves after `ms` milliseconds, or as soon as the signal is aborted. */
   readonly sleep: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Milliseconds; default {@link ANSWER_WITHIN}. */
+  /** Timeout in milliseconds. Default: {@link DEFAULT_TIMEOUT}. */
   readonly within?: number;
 }
 
-/** A {@link FileSystem} over another. What takes too long is rejected with `Deno.errors.TimedOut`; it may still happen. */
+/**
+ * Wraps a {@link FileSystem}. A slow call rejects with `Deno.errors.TimedOut`, but may still take
+ * effect.
+ */
 export class TimeoutFileSystem implements FileSystem {
   readonly #files: FileSystem;
   readonly #options: Required<TimedLayerOptions>;
-  /** Calls that took too long and have not ended. */
+  /** Number of timed-out calls that are still pending. */
   #hanging = 0;
 
   constructor(files: FileSystem, { sleep, within = ANSWER_WITHIN }: TimedLayerOptions) {
@@ -66,8 +70,8 @@ export class TimeoutFileSystem implements FileSystem {
   }
 
   /**
-   * What `call` gives, if it does so in time. `late` is handed what it gives too late, to be closed.
-   * Rejects with what `call` does, or with `Deno.errors.TimedOut`.
+   * Returns the result of `call`. Rejects with its error, or with `Deno.errors.TimedOut`. A result
+   * that arrives after the timeout is passed to `late` for cleanup.
    */
   async inTime<T>(
     path: string,
@@ -75,7 +79,7 @@ export class TimeoutFileSystem implements FileSystem {
     late: (value: T) => unknown = () => {},
   ): Promise<T> {
     const { sleep, within } = this.#options;
-    if (this.#hanging > 0) throw new Deno.errors.TimedOut(`${path}: the disk does not answer`);
+    if (this.#hanging > 0) throw new Deno.errors.TimedOut(`${path}: the disk is not responding`);
     const running = call();
     const done = new AbortController();
     const answered = running.then((value) => ({ value }));
@@ -89,7 +93,7 @@ export class TimeoutFileSystem implements FileSystem {
     answered.catch(() => {});
     this.#hanging++;
     running.then(late).catch(() => {}).finally(() => this.#hanging--);
-    throw new Deno.errors.TimedOut(`${path}: the disk has not answered for ${within / 1000} s`);
+    throw new Deno.errors.TimedOut(`${path}: the disk did not respond within ${within / 1000} s`);
   }
 
   async #open(path: string, open: () => Promise<NewFile>): Promise<NewFile> {
@@ -97,7 +101,7 @@ export class TimeoutFileSystem implements FileSystem {
     return {
       write: (bytes) => this.inTime(path, () => file.write(bytes)),
       sync: () => this.inTime(path, () => file.sync()),
-      // Closing waits for nothing.
+      // Closing does not block, so it needs no timeout.
       [Symbol.asyncDispose]: () => file[Symbol.asyncDispose](),
     };
   }

@@ -1,20 +1,23 @@
 /**
- * Settings as earlier releases stored them, in today's shape.
+ * Upgrades settings stored by earlier releases to the current shape.
  *
  * @module
  */
 import type { ListenSettings, McpSinkSettings, Settings } from "../model/settings.ts";
 
-/** What format 2 had: no Envoys. */
+/** Format 2 has no Envoy settings. */
 type Settings2 = Omit<Settings, "envoy">;
 
-/** What format 1 had: no receiver, no TLS, no rules for peers. */
+/** Format 1 has no receiver, TLS or peer rules. */
 type Settings1 = Omit<Settings2, "listen" | "sinks" | "peers" | "pull" | "receive"> & {
   readonly listen: readonly Pick<ListenSettings, "address">[];
   readonly sinks: readonly Pick<McpSinkSettings, "name" | "address" | "headers" | "heartbeat">[];
 };
 
-/** Settings of a file of this format, with what was added since as it then was by itself; those of today's format as they are. */
+/**
+ * Upgrades the settings of a file in the given format. Missing fields get values that preserve that
+ * release's behaviour. Settings that need no upgrade are returned unchanged.
+ */
 export function upgradeSettings(settings: Settings, format: number): Settings {
   if (format >= 3) return settings;
   return fromFormat2(format === 1 ? fromFormat1(settings as unknown as Settings1) : settings);
@@ -28,7 +31,7 @@ function fromFormat2(settings: Settings2): Settings {
 function fromFormat1(settings: Settings1): Settings2 {
   return {
     ...settings,
-    // Plaintext was all there was, wherever it listened: it goes on to serve those who dial there.
+    // Format 1 served plaintext on every address, so existing clients need `insecure`.
     listen: settings.listen.map((listen) => ({ ...listen, allow: [], insecure: true })),
     sinks: settings.sinks.map((sink) => ({ ...sink, collections: [], wave: 1 })),
     peers: [],

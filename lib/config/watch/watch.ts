@@ -1,6 +1,6 @@
 /**
- * Notices that the configuration may have changed. Events of the file system are taken as hints, of
- * whatever kind; where they fail to come, polling by content makes up for them.
+ * Detects possible changes to the configuration. File system events of any kind are treated as
+ * hints, and polling file contents covers for missed events.
  *
  * @module
  */
@@ -10,47 +10,52 @@ import { MAX_FILES } from "../files/files.ts";
 import type { FsEvent, Writes, WriteState } from "./watch_messages.ts";
 import { findWatchTargets, type WatchTargets } from "./watch_targets.ts";
 
-/** What is used of a `Deno.FsWatcher`. */
+/** The subset of `Deno.FsWatcher` that the watcher uses. */
 export interface FsEvents extends AsyncIterable<FsEvent> {
   close(): void;
-  /** Whether events come from now on; false once it is clear that none will. Absent: they do at once. */
+  /**
+   * Resolves to true once events are being delivered, or to false if they never will be. If absent,
+   * delivery starts immediately.
+   */
   readonly ready?: Promise<boolean>;
 }
 
-/** When changes are reported. Milliseconds. */
+/** Debounce and polling intervals, in milliseconds. */
 export interface WatchTimes {
-  /** A change is reported when nothing more has happened for this long. */
+  /** A change is reported after this long without further events. */
   readonly quiet: number;
-  /** But never later than this. */
+  /** The longest that reporting a change is delayed. */
   readonly max: number;
-  /** How often `probe` is asked. */
+  /** Interval between calls to `probe`. */
   readonly poll: number;
 }
 
-/** How a configuration is watched. */
 export interface WatcherOptions extends WatchTimes {
   /**
-   * Something may have changed; `since` is when it was first seen, by `steadyNow`.
-   * Calls do not overlap.
+   * Called when something may have changed. `since` is the `monotonicNow` time at which the change
+   * was first seen. Calls do not overlap.
    */
   readonly onChange: (since: number) => Promise<void> | void;
-  /** Called whenever the wait for quiet begins anew; `onChange` follows. */
+  /** Called whenever the debounce timer starts or restarts. `onChange` follows. */
   readonly onHint?: () => Promise<void>;
-  /** Whether there is a change to be loaded. Without it every poll is a change. */
+  /** Returns whether there is a change to load. If absent, every poll counts as a change. */
   readonly probe?: () => Promise<boolean>;
-  /** Events are not to be had, for example since the system's watches are used up, or a call back failed; polling goes on. */
+  /**
+   * Called if a callback fails or events are unavailable, for example because the system's watch
+   * limit is reached. Polling continues.
+   */
   readonly onError?: (error: unknown) => void;
   /**
-   * Where events come from, each folder for itself: `watchInWorker`. Never `Deno.watchFs` in this
-   * thread, whose closing never ends where a FIFO appeared in a folder.
+   * Watches folders non-recursively; use `watchInWorker`. Never use `Deno.watchFs` in this thread,
+   * because closing it blocks forever if a FIFO has appeared in a folder.
    */
   readonly watchFs: (folders: string[]) => FsEvents;
 }
 
-/** Events that fail again and again are tried at least this often. Milliseconds. */
+/** Longest delay before retrying a watch that keeps failing, in milliseconds. */
 const MAX_REST = 600_000;
 
-/** Watches a configuration. Nothing happens before {@link ConfigWatcher.update}. */
+/** Watches a configuration. Watching starts with the first call to {@link ConfigWatcher.update}. */
 export class ConfigWatcher implements AsyncDisposable {
   readonly #options: WatcherOptions;
   #times: WatchTimes;
@@ -59,17 +64,17 @@ export class ConfigWatcher implements AsyncDisposable {
   #writes = new Map<string, WriteState>();
   #identity = "";
   #error = "";
-  /** How often events failed since any came; the next attempt has to wait the longer. */
+  /** Watch failures since the last event. Each one lengthens the delay before the next attempt. */
   #failures = 0;
   #failedAt = 0;
   #pollTimer: ReturnType<typeof setTimeout> | undefined;
   #quietTimer: ReturnType<typeof setTimeout> | undefined;
-  /** When the change that is waiting was first seen; undefined: none is. */
+  /** Time at which the pending change was first seen, or undefined if there is none. */
   #since: number | undefined;
   #isRunning = false;
   #isDue = false;
   #isClosed = false;
-  /** Everything that still runs; each ends by itself. */
+  /** Tasks in progress. Each one finishes without being cancelled. */
   readonly #tasks = new Set<Promise<void>>();
   #arming: Promise<void> = Promise.resolve();
 
@@ -78,7 +83,7 @@ export class ConfigWatcher implements AsyncDisposable {
     this.#times = options;
   }
 
-  /** What to watch from now on: files and folders, absolute, whether they exist or not. */
+  /** Sets the files and folders to watch. Paths are absolute and need not exist. */
   update(paths: readonly string[], times?: WatchTimes): void {
     if (this.#isClosed) return;
     this.#paths = paths;
@@ -87,14 +92,14 @@ export class ConfigWatcher implements AsyncDisposable {
     this.#arm();
   }
 
-  /** The last event of each file since the previous call. */
+  /** Returns the last event of each file since the previous call. */
   takeWrites(): Writes {
     const writes = this.#writes;
     this.#writes = new Map();
     return writes;
   }
 
-  /** Ends watching; waits for a call of `onChange` that is under way. */
+  /** Stops watching, and waits for any `onChange` call in progress. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#pollTimer);
@@ -103,20 +108,20 @@ export class ConfigWatcher implements AsyncDisposable {
     while (this.#tasks.size > 0) await Promise.all(this.#tasks);
   }
 
-  /** Sets up events anew where folders are others than before. */
+  /** Opens a new watch if there is none or the folders have changed. */
   #arm(): void {
     this.#arming = this.#arming.then(async () => {
       const targets = await findWatchTargets(this.#paths);
       const isArmed = this.#events !== undefined && targets.identity === this.#identity;
       if (this.#isClosed || isArmed || this.#isResting(targets)) return;
       this.#disarm();
-      // Whatever happened until now came without an event.
+      // Changes made before the watch opened produced no event.
       if (await this.#open(targets) && await this.#hasChanged()) this.#notice();
     });
     this.#track(this.#arming);
   }
 
-  /** Gives whether events come from now on. */
+  /** Opens a watch and returns whether it delivers events. */
   async #open({ folders, identity, concerns }: WatchTargets): Promise<boolean> {
     this.#identity = identity;
     try {
@@ -132,14 +137,16 @@ export class ConfigWatcher implements AsyncDisposable {
     }
   }
 
-  /** Events failed: the first time they are tried again at the next poll, then more and more rarely. */
+  /** Records a watch failure. The first retry is at the next poll, and later ones back off. */
   #fail(error: unknown): void {
     this.#report(error);
     this.#failures++;
     this.#failedAt = performance.now();
   }
 
-  /** Whether it is too early to try events again; other folders are always worth it. */
+  /**
+   * Returns whether it is too early to retry the watch. A change of folders always allows a retry.
+   */
   #isResting({ identity }: WatchTargets): boolean {
     if (this.#failures === 0 || identity !== this.#identity) return false;
     // The retry happens at the first poll after the wait, so one interval is subtracted.
@@ -154,7 +161,7 @@ export class ConfigWatcher implements AsyncDisposable {
     try {
       events?.close();
     } catch (error) {
-      if (!(error instanceof Deno.errors.BadResource)) throw error; // it has ended by itself
+      if (!(error instanceof Deno.errors.BadResource)) throw error; // BadResource: already closed
     }
   }
 
@@ -163,7 +170,7 @@ export class ConfigWatcher implements AsyncDisposable {
       for await (const { paths, writes = [] } of events) {
         if (this.#events !== events) return;
         this.#failures = 0;
-        // An event without a path says that events were lost.
+        // An event without paths means that events were lost.
         if (paths.length === 0 || this.#writes.size > MAX_FILES) this.#writes.clear();
         for (const [path, state] of writes) if (concerns(path)) this.#writes.set(path, state);
         if (paths.length === 0 || paths.some(concerns)) this.#notice();
@@ -171,13 +178,15 @@ export class ConfigWatcher implements AsyncDisposable {
     } catch (error) {
       if (this.#events === events) this.#fail(error);
     }
-    if (this.#events === events) this.#events = undefined; // the next poll opens others
+    if (this.#events === events) this.#events = undefined; // the next poll opens a new watch
   }
 
-  /** Once for each kind of error, not at every poll. */
+  /**
+   * Reports an error unless it repeats the previous one, so that polling does not flood the log.
+   */
   #report(error: unknown): void {
     const text = String(error);
-    // What is called back fails as a matter of course once everything is being closed.
+    // Callbacks are expected to fail during shutdown.
     if (this.#isClosed || text === this.#error) return;
     this.#error = text;
     this.#options.onError?.(error);
@@ -191,9 +200,10 @@ export class ConfigWatcher implements AsyncDisposable {
 
   async #poll(): Promise<void> {
     this.#arm();
-    // What waits is reported anyway.
+    // A pending change will be reported anyway.
     if (this.#since === undefined && !this.#isRunning && await this.#hasChanged()) {
-      // No event told of it, so none may come any more: others are opened when it has been reported.
+      // No event announced this change, so the watch may be dead. A new one opens after the change
+      // is reported.
       if (this.#since === undefined) this.#disarm();
       this.#notice();
     }
@@ -210,7 +220,7 @@ export class ConfigWatcher implements AsyncDisposable {
     }
   }
 
-  /** Something may have changed: waits until it is quiet, then reports. */
+  /** Records a possible change and restarts the debounce timer. */
   #notice(): void {
     if (this.#isClosed) return;
     const now = monotonicNow();

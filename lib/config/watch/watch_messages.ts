@@ -1,5 +1,5 @@
 /**
- * What the main thread and the worker that watches for it say to each other.
+ * Messages between the main thread and the file watch worker.
  *
  * @module
  */
@@ -10,24 +10,22 @@ export type WriteState = "open" | "closed" | "replaced";
 /** Write states by real path. */
 export type Writes = ReadonlyMap<string, WriteState>;
 
-/** Something happened at these paths; none: somewhere. */
+/** A change at these paths. An empty list means that any path may have changed. */
 export interface FsEvent {
   readonly paths: readonly string[];
   readonly writes?: Writes | undefined;
 }
 
-/** To the worker. */
 export type WatchRequest =
-  /** Watch these folders, each for itself, absolute. Once in a worker's life. */
+  /** Watches these absolute folders non-recursively. Sent once per worker. */
   | { readonly kind: "watch"; readonly paths: readonly string[] }
-  /** Are you alive? */
+  /** A liveness check. */
   | { readonly kind: "ping" };
 
-/** From the worker. */
 export type WatchReply =
-  /** From now on whatever happens is told. */
+  /** The watch is active, and every later change is reported. */
   | { readonly kind: "watching" }
   | ({ readonly kind: "event" } & FsEvent)
   | { readonly kind: "pong" }
-  /** There will be no events. */
+  /** No further events will follow. */
   | { readonly kind: "failed"; readonly message: string };

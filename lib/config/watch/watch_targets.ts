@@ -1,32 +1,32 @@
 /**
- * Which folders must be watched so that a change of certain files and folders is noticed, whatever way
- * it comes: written in place, renamed over, deleted and made again, or by a link that points elsewhere.
- * A watch on a file itself dies with the file, so what is watched is always the folder around it.
+ * Determines which folders to watch so that any change to a set of paths is detected: an in-place
+ * write, a rename over the file, deletion and recreation, or a retargeted symlink. A watch on a
+ * file ends when the file is replaced, so the parent folder is watched instead.
  *
  * @module
  */
 import { basename, dirname, join, resolve, sep } from "node:path";
 
-/** What is of interest in one folder. */
+/** The entries of one folder that affect the configuration. */
 interface SubscribedResources {
   readonly names: Set<string>;
   /** Whether the folder is itself part of the configuration, so that new files in it count. */
   whole: boolean;
 }
 
-/** Folders to watch, and what in them matters. */
+/** The folders to watch, and a filter for their events. */
 export interface WatchTargets {
   readonly folders: readonly string[];
-  /** Changes when a folder was replaced by another of the same name: watches on it are dead then. */
+  /** Changes when a folder is replaced by another of the same name, which invalidates its watch. */
   readonly identity: string;
-  /** Whether an event at this path can concern the configuration. */
+  /** Returns whether an event at this path can affect the configuration. */
   readonly concerns: (path: string) => boolean;
 }
 
-/** Links that are followed at most, as the system does. */
+/** Maximum number of symlinks followed, as in Linux. */
 const MAX_LINKS = 40;
 
-/** The targets for these files and folders, absolute, whether they exist or not. */
+/** Returns the watch targets for these files and folders. Paths are absolute and need not exist. */
 export async function findWatchTargets(paths: readonly string[]): Promise<WatchTargets> {
   const finder = new TargetFinder();
   for (const path of paths) await finder.add(path);
@@ -37,7 +37,10 @@ class TargetFinder {
   readonly #interests = new Map<string, SubscribedResources>();
   readonly #infos = new Map<string, Promise<Deno.FileInfo | undefined>>();
 
-  /** Follows `path` from the root, part by part: every link on the way is something that can be changed. */
+  /**
+   * Resolves `path` from the root, one component at a time, because any symlink on the way can be
+   * retargeted.
+   */
   async add(path: string, links = MAX_LINKS): Promise<void> {
     const parts = resolve(path).split(sep).filter((part) => part !== "");
     let folder = resolve(sep);
@@ -46,7 +49,7 @@ class TargetFinder {
       const info = await this.#info(current);
       const isLast = index === parts.length - 1;
       if (info === undefined || info.isSymlink || isLast) this.#interest(folder).names.add(part);
-      if (info === undefined) return; // it will appear here
+      if (info === undefined) return; // watch this folder for its creation
       if (info.isSymlink) {
         const target = resolve(folder, await readLink(current));
         if (links > 0) await this.add(join(target, ...parts.slice(index + 1)), links - 1);
@@ -65,7 +68,7 @@ class TargetFinder {
     return {
       folders: folders.filter((_, index) => infos[index] !== undefined),
       identity: JSON.stringify(
-        // A folder that is removed and made again often gets the same inode.
+        // Include the birth time, because a recreated folder often reuses the inode.
         folders.map((folder, index) => {
           const { dev, ino, birthtime } = infos[index] ?? {};
           return [folder, dev, ino, birthtime];
@@ -73,9 +76,9 @@ class TargetFinder {
       ),
       concerns: (path) => {
         const name = basename(path);
-        // Some systems report a folder under another of its names: then the file's name has to do.
+        // Some systems report a folder under an alias, so a matching file name is enough.
         if (names.has(name) || interests.has(path)) return true;
-        if (name.startsWith("..")) return true; // how Kubernetes swaps what it mounts
+        if (name.startsWith("..")) return true; // Kubernetes swaps volumes through `..data`
         const interest = interests.get(dirname(path));
         return interest !== undefined && interest.whole && mayMatter(name);
       },
@@ -105,11 +108,14 @@ async function readLink(path: string): Promise<string> {
   try {
     return await Deno.readLink(path);
   } catch {
-    return basename(path); // no link any more: as good as itself
+    return basename(path); // not a symlink any more, so it resolves to itself
   }
 }
 
-/** A configuration file, or a folder that a pattern may go down to; not what editors leave beside them. */
+/**
+ * Returns whether a name could be a configuration file or a folder that a glob descends into.
+ * Excludes editors' temporary files.
+ */
 function mayMatter(name: string): boolean {
   return !name.startsWith(".") && (/\.(?:ya?ml|json)$/i.test(name) || !name.includes("."));
 }

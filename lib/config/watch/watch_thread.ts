@@ -1,21 +1,21 @@
 /**
- * The worker's side of watching: takes folders, tells what happens in them.
+ * The worker's side of file watching. Watches the requested folders and posts their events.
  *
  * @module
  */
 import { errorMessage } from "../../base/error_message.ts";
 import type { FsEvent, WatchReply, WatchRequest, WriteState } from "./watch_messages.ts";
 
-/** What is used of a worker's global scope. */
+/** The subset of a worker's global scope that this module uses. */
 export interface WatchScope {
   addEventListener(type: "message", listener: (event: MessageEvent) => void): void;
   postMessage(message: WatchReply, transfer: Transferable[]): void;
 }
 
-/** Events are told at most this often; those in between as one. Milliseconds. */
+/** Minimum interval between event messages, in milliseconds. Events in between are merged. */
 const GATHER = 5;
 
-/** Paths of one message; where there were more, it says none: somewhere. */
+/** Maximum number of paths per message. Beyond it, the message has none, meaning any path. */
 const MAX_PATHS = 1000;
 
 /** Deno reports inotify's IN_CLOSE_WRITE as `access`, and does not report reads. */
@@ -25,8 +25,8 @@ const WRITE_STATES: Partial<Record<Deno.FsEvent["kind"], WriteState>> = {
 };
 
 /**
- * Answers the {@link WatchRequest}s that come to this worker's scope, for ever; other messages are
- * somebody else's. To be called once, at the start of a worker, which is ended from outside.
+ * Handles {@link WatchRequest}s until the main thread terminates the worker, and ignores other
+ * messages. Call it once, when the worker starts.
  */
 export function startWatching(scope: WatchScope): void {
   scope.addEventListener("message", ({ data }: MessageEvent<{ readonly kind: string }>) => {
@@ -42,14 +42,14 @@ async function watch(scope: WatchScope, folders: readonly string[]): Promise<voi
     const events = Deno.watchFs([...folders], { recursive: false });
     scope.postMessage({ kind: "watching" }, []);
     for await (const { paths, kind } of events) told.add(paths, WRITE_STATES[kind] ?? "open");
-    scope.postMessage({ kind: "failed", message: "events have ended" }, []);
+    scope.postMessage({ kind: "failed", message: "the file system watch ended" }, []);
   } catch (error) {
     const message = errorMessage(error);
     scope.postMessage({ kind: "failed", message }, []);
   }
 }
 
-/** A folder in which very much happens must not flood the main thread. */
+/** Batches events, so that a busy folder cannot flood the main thread. */
 class Gathered {
   readonly #paths = new Map<string, WriteState>();
   readonly #tell: (event: FsEvent) => void;
@@ -62,7 +62,7 @@ class Gathered {
   }
 
   add(paths: readonly string[], state: WriteState): void {
-    if (paths.length === 0) this.#isSomewhere = true; // so events were lost
+    if (paths.length === 0) this.#isSomewhere = true; // events were lost
     for (const path of paths) if (!this.#isSomewhere) this.#paths.set(path, state);
     if (this.#paths.size > MAX_PATHS) this.#isSomewhere = true;
     if (this.#isWaiting) return;

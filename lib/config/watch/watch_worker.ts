@@ -1,31 +1,33 @@
 /**
- * Events of the file system by way of a worker. The system's own thread behind `Deno.watchFs` opens
- * what appears in a folder; a FIFO that nobody writes to holds it for ever, and whoever closes the watch
- * then waits for it. A worker that waits can be left alone.
+ * Receives file system events through a worker. The native thread behind `Deno.watchFs` opens new
+ * entries in a folder, so a FIFO without a writer blocks it forever, and closing the watch then
+ * blocks too. A blocked worker can simply be abandoned.
  *
  * @module
  */
 import type { FsEvents } from "./watch.ts";
 import type { FsEvent, WatchReply, WatchRequest } from "./watch_messages.ts";
 
-/** How workers watch. */
 export interface WatchWorkerOptions {
-  /** Makes a worker that runs `startWatching`. */
+  /** Creates a worker that runs `startWatching`. */
   readonly createWorker: () => Worker;
   /**
-   * How often the worker is asked for a sign of life; without an answer until the time after the next,
-   * it counts as dead. Milliseconds; default 5 s.
+   * Interval between pings, in milliseconds; default 5 s. A worker that does not reply within two
+   * intervals is considered dead.
    */
   readonly interval?: number;
 }
 
-/** Intervals without a sign of life after which a worker is dead. */
+/** Number of unanswered pings after which a worker is considered dead. */
 const MISSED = 2;
 
-/** Events that wait for whoever reads them; beyond, they become one that says: somewhere. */
+/** Maximum number of queued events. Beyond it, they collapse into one event without paths. */
 const MAX_WAITING = 100;
 
-/** What `WatcherOptions.watchFs` wants: each call is a worker of its own, which ends with `close`. */
+/**
+ * Returns a `WatcherOptions.watchFs` function. Each call to it starts a worker that runs until
+ * `close`.
+ */
 export function watchInWorker(options: WatchWorkerOptions): (folders: string[]) => FsEvents {
   return (folders) => new WorkerEvents(folders, options);
 }
@@ -47,14 +49,14 @@ class WorkerEvents implements FsEvents {
     const worker = this.#worker = createWorker();
     worker.addEventListener("message", ({ data }: MessageEvent<WatchReply>) => this.#take(data));
     worker.addEventListener("error", (event) => {
-      event.preventDefault(); // else it would end this process
+      event.preventDefault(); // an unhandled worker error would end the process
       this.#finish(new Error(event.message));
     });
     this.#say({ kind: "watch", paths: folders });
     this.#timer = setInterval(() => this.#ask(), interval);
   }
 
-  /** Ends the worker, whatever it waits for. */
+  /** Terminates the worker, even if it is blocked. */
   close(): void {
     this.#finish();
   }
@@ -84,10 +86,13 @@ class WorkerEvents implements FsEvents {
     }
   }
 
-  /** An interval counts, not a time: if this thread was held up, an answer may lie there unread. */
+  /**
+   * Pings the worker. Counts intervals instead of elapsed time, because a reply may still be unread
+   * if this thread was blocked.
+   */
   #ask(): void {
     if (this.#unanswered >= MISSED) {
-      this.#finish(new Error("the worker that watches folders gives no sign of life"));
+      this.#finish(new Error("the file watch worker is not responding"));
       return;
     }
     this.#unanswered++;

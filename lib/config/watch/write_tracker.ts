@@ -9,16 +9,21 @@ import { equal } from "../files/read_file.ts";
 import type { Content, SourceFile } from "../source_file.ts";
 import type { Writes } from "./watch_messages.ts";
 
-/** A file that has not changed for this long is complete. Milliseconds. */
+/** A file is considered complete after this many milliseconds without a change. */
 export const STILLNESS = 5000;
 
-/** The time that a deleted file has to come back, as in `rm` followed by `cp`. Milliseconds. */
+/** Milliseconds allowed for a deleted file to reappear, as with `rm` followed by `cp`. */
 const DELETION_GRACE = 2000;
 
-/** Stillness that a start without a store asks of a file, to notice a running generator. Milliseconds. */
+/**
+ * Settle time at a start without a stored snapshot, in milliseconds. It detects a generator that is
+ * still running.
+ */
 const FIRST_STILLNESS = 1000;
 
-/** Bounds the wait at a start, and for a file that is rewritten and closed again and again. Milliseconds. */
+/**
+ * Longest wait at startup, and for a file that is repeatedly rewritten and closed, in milliseconds.
+ */
 export const LONGEST_WAIT = 60_000;
 
 /** The latest change of a file. */
@@ -26,7 +31,7 @@ interface Change {
   readonly bytes: Uint8Array | undefined;
   readonly inode: string | undefined;
   readonly at: number;
-  /** When the series of changes without stillness began. */
+  /** Start of the current series of changes, during which the file never settled. */
   readonly since: number;
   readonly inPlace: boolean;
   /** Whether the file was read for the first time, with no sign that it is still open. */
@@ -34,7 +39,7 @@ interface Change {
   closed: boolean;
 }
 
-/** Follows the changes of files from load to load. */
+/** Tracks changes to files across loads. */
 export class WriteTracker {
   readonly #now: () => number;
   readonly #changes = new WeakMap<SourceFile, Change>();
@@ -42,20 +47,24 @@ export class WriteTracker {
   #writes: Writes = new Map();
   #starting = false;
 
-  /** `now`: milliseconds on a monotonic clock. */
+  /** `now` returns milliseconds on a monotonic clock. */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** Begins a load. `writes`: the events since the last one; `starting`: no load has succeeded yet. */
+  /**
+   * Begins a load. `writes` holds the events since the last load. `starting` is true until a load
+   * has succeeded.
+   */
   begin(writes: Writes, starting: boolean): void {
     this.#writes = writes;
     this.#starting = starting;
   }
 
   /**
-   * Milliseconds until the file counts as complete, or 0. `content` is undefined if it has errors.
-   * `isBlind`: the content will be pushed to sinks, and there is nothing to compare it with.
+   * Returns the milliseconds until the file counts as complete, or 0. `content` is undefined if the
+   * file has errors. `isBlind` is true if the content will be pushed to sinks and there is nothing
+   * to compare it with.
    */
   remaining(file: SourceFile, content: Content | undefined, isBlind = false): number {
     const now = this.#now();
@@ -74,7 +83,10 @@ export class WriteTracker {
     return loss === "end" || (loss === "middle" && !closed) ? left : 0;
   }
 
-  /** Milliseconds until a deleted file counts as gone, or 0. The first call starts that time. */
+  /**
+   * Returns the milliseconds until a deleted file counts as removed, or 0. The first call starts
+   * the timer.
+   */
   remainingDeleted(file: SourceFile): number {
     const now = this.#now();
     if (!this.#deletedAt.has(file)) this.#deletedAt.set(file, now);
@@ -87,7 +99,7 @@ export class WriteTracker {
     if (last !== undefined && last.bytes === bytes && last.inode === inode) return last;
     let change: Change;
     if (last === undefined) {
-      // Nothing watched the file, so its timestamps are the only evidence.
+      // The file was not being watched, so its timestamps are the only evidence.
       const age = Date.now() - (writtenAt ?? 0);
       const inPlace = Math.abs(age) < STILLNESS;
       const at = now - Math.max(0, age);
@@ -115,10 +127,13 @@ export class WriteTracker {
   }
 }
 
-/** Where in the file something was removed. Settings may stand anywhere, so they count as the end. */
+/**
+ * Returns where in the file something was removed. Settings can appear anywhere, so they count as
+ * the end.
+ */
 function lossBetween(before: Content, after: Content): "none" | "middle" | "end" {
   if (before.bytes !== undefined && after.bytes !== undefined) {
-    // Equal bytes give other items when `defaults` changed.
+    // The same bytes produce different items if `defaults` changed.
     if (equal(before.bytes, after.bytes)) return "none";
     if (equal(before.bytes.subarray(0, after.bytes.length), after.bytes)) return "end";
   }
@@ -139,7 +154,7 @@ function recordOf({ record }: Item): unknown {
   return JSON.parse(new TextDecoder().decode(record.bytes));
 }
 
-/** Whether a key or list position of `before`, at any depth, is missing from `after`. */
+/** Returns whether any key or list index of `before`, at any depth, is missing from `after`. */
 function shrinks(before: unknown, after: unknown): boolean {
   if (typeof before !== "object" || before === null) {
     return before !== undefined && after === undefined;

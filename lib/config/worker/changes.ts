@@ -1,5 +1,5 @@
 /**
- * What is different from what was sent before, packed for the main thread.
+ * Computes what changed since the last load and packs it for transfer to the main thread.
  *
  * @module
  */
@@ -11,16 +11,22 @@ import type { Content } from "../source_file.ts";
 
 const ORDER = [...KINDS.map(({ kind }) => kind), "Service", "Manifest"];
 
-/** Remembers what was sent. What did not change is the same object from load to load, file by file and service by service. */
+/**
+ * Tracks the content sent to the main thread. Relies on unchanged files and services keeping their
+ * object identity between loads.
+ */
 export class SentState {
   #sent = new Set<Content>();
 
-  /** Forgets everything: the next changes hold all. */
+  /** Resets the state, so that the next changes include everything. */
   clear(): void {
     this.#sent = new Set();
   }
 
-  /** What turns that into these contents, of each kind in which anything changed; they count as sent from now on. */
+  /**
+   * Returns the changes from the sent state to `contents`, for each kind that changed, and records
+   * `contents` as sent.
+   */
   changes(contents: readonly Content[]): CollectionChange[] {
     const now = new Set(contents);
     const [had, has] = [loadedIn(this.#sent.difference(now)), loadedIn(now.difference(this.#sent))];
@@ -30,7 +36,7 @@ export class SentState {
       const [before, after] = [gone.get(kind)!, come.get(kind)!];
       const changed = [...after.values()].filter((one) =>
         before.get(one.name)?.version !== one.version
-      ).sort((a, b) => (a.name < b.name ? -1 : 1)); // which spares the main thread the work
+      ).sort((a, b) => (a.name < b.name ? -1 : 1)); // so that the main thread need not sort
       const removed = [...before.keys()].filter((name) => !after.has(name)).sort();
       return changed.length + removed.length === 0 ? [] : [pack(kind, changed, removed)];
     });
@@ -41,7 +47,7 @@ function loadedIn(contents: ReadonlySet<Content>): Set<Item> {
   return new Set(contents.values().flatMap(itemsOf));
 }
 
-/** By kind and name. */
+/** Indexes the items' resources by kind and name. */
 function byKind(loaded: Iterable<Item>): Map<string, Map<string, Resource>> {
   const kinds = new Map(ORDER.map((kind) => [kind, new Map<string, Resource>()]));
   const add = (kind: string, resource: Resource) => kinds.get(kind)!.set(resource.name, resource);
@@ -52,7 +58,7 @@ function byKind(loaded: Iterable<Item>): Map<string, Map<string, Resource>> {
   return kinds;
 }
 
-/** The bodies of resources end to end, and the length of each. */
+/** Concatenates the bodies of resources, and returns their lengths too. */
 export function concatBodies(
   resources: readonly Resource[],
 ): { readonly bytes: Uint8Array<ArrayBuffer>; readonly lengths: readonly number[] } {

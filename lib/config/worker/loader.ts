@@ -1,5 +1,6 @@
 /**
- * The main thread's side of loading: asks a worker, and replaces one that fails or hangs.
+ * The main thread's side of configuration loading. Sends requests to a worker and replaces the
+ * worker if it fails or hangs.
  *
  * @module
  */
@@ -19,27 +20,28 @@ import type {
 } from "./messages.ts";
 import type { Writes } from "../watch/watch_messages.ts";
 
-/** How configurations are loaded. */
 export interface LoaderOptions {
-  /** The `--config` file or folder, absolute. */
+  /** Absolute path of the `--config` file or folder. */
   readonly config: string;
-  /** Makes a worker that runs `startWorker`. */
+  /** Creates a worker that runs `startWorker`. */
   readonly createWorker: () => Worker;
-  /** What is published now. Asked whenever a worker is new; broken files fall back to it. */
+  /**
+   * Returns the published configuration, which broken files fall back to. Called for each new
+   * worker.
+   */
   readonly seed?: () => Seed | undefined;
-  /** `instance` where none is written. Default: the host name. */
+  /** Returns the value to use if `instance` is not set. Default: the host name. */
   readonly hostName?: () => string;
-  /** The file system events since the last call. */
+  /** Returns the file system events since the last call. */
   readonly writes?: () => Writes;
-  /** Called when the findings of the last load have got their lines and columns. */
+  /** Called when line and column numbers are available for the findings of the last load. */
   readonly onPositions?: (result: PositionsResult) => void;
-  /** A worker that takes longer than this for an answer is replaced. Milliseconds; default 120 s. */
+  /** A worker that takes longer than this to reply is replaced. In milliseconds; default 120 s. */
   readonly deadline?: number;
 }
 
-/** Options of a load. */
 export interface LoadCallOptions {
-  /** The result is to hold everything, not only what changed. */
+  /** Requests the whole configuration instead of only the changes. */
   readonly full?: boolean;
   readonly signal?: AbortSignal;
 }
@@ -47,15 +49,15 @@ export interface LoadCallOptions {
 /** Time after a worker failure before a probe asks for another load. */
 const RETRY: Backoff = { first: 10_000, most: 600_000 };
 
-/** Loads a configuration in a worker. Calls are answered one after the other. */
+/** Loads a configuration in a worker. Calls run one at a time, in order. */
 export class ConfigLoader implements AsyncDisposable {
   readonly #options: LoaderOptions;
   readonly #client: WorkerClient;
   /** Whether the current worker has yet to complete a load. */
   #isNew = true;
-  /** Set where a result did not arrive, so that the next has to hold everything. */
+  /** Set if a result was lost, so that the next load must be a full one. */
   #missed = false;
-  /** The one that has not begun yet. */
+  /** The queued read-ahead that has not started yet. */
   #readAhead: Promise<void> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #watch: readonly string[];
@@ -71,15 +73,15 @@ export class ConfigLoader implements AsyncDisposable {
     this.#watch = [options.config];
   }
 
-  /** How many workers failed since one last succeeded. */
+  /** Number of worker failures since the last successful load. */
   get failures(): number {
     return this.#failures;
   }
 
   /**
-   * Loads the configuration as it is now. A worker that fails is a finding (`config/worker`) of a
-   * result that is not usable; the next load gets a new worker.
-   * @throws the signal's reason; an AbortError once the loader is disposed.
+   * Loads the current configuration. If the worker fails, returns an unusable result with a
+   * `config/worker` finding, and the next load starts a new worker.
+   * @throws the signal's reason, or an AbortError once the loader is disposed.
    */
   load({ full = false, signal }: LoadCallOptions = {}): Promise<LoadResult> {
     return this.#enqueue(async () => {
@@ -98,15 +100,15 @@ export class ConfigLoader implements AsyncDisposable {
   }
 
   /**
-   * Whether a load would find anything that differs from the last one; files are compared by content.
-   * @throws the signal's reason; an AbortError once the loader is disposed.
+   * Returns whether anything has changed since the last load. Files are compared by content.
+   * @throws the signal's reason, or an AbortError once the loader is disposed.
    */
   probe({ signal }: { readonly signal?: AbortSignal } = {}): Promise<boolean> {
     return this.#enqueue(() => this.#probe(false, signal), signal);
   }
 
   /**
-   * A load will be asked for soon: has the files compared meanwhile. Calls that wait become one.
+   * Has the worker compare files ahead of an upcoming load. Queued calls are coalesced.
    * @throws an AbortError once the loader is disposed.
    */
   readAhead(): Promise<void> {
@@ -117,7 +119,7 @@ export class ConfigLoader implements AsyncDisposable {
   }
 
   /**
-   * Hashes the files as they were last loaded; undefined if the worker has failed since.
+   * Hashes the files as they were last loaded. Returns undefined if the worker has failed since.
    * @throws an AbortError once the loader is disposed.
    */
   digest(): Promise<DigestResult | undefined> {
@@ -127,7 +129,7 @@ export class ConfigLoader implements AsyncDisposable {
     }, undefined);
   }
 
-  /** Ends the worker. */
+  /** Terminates the worker. */
   [Symbol.asyncDispose](): Promise<void> {
     this.#client.close("the loader is closed");
     return Promise.resolve();
@@ -173,7 +175,7 @@ export class ConfigLoader implements AsyncDisposable {
       signal?.throwIfAborted();
       return task();
     });
-    this.#queue = run.catch(() => {}); // whoever asked hears of it; the next is asked all the same
+    this.#queue = run.catch(() => {}); // the caller gets the error; the queue continues
     return run;
   }
 
@@ -192,8 +194,8 @@ export class ConfigLoader implements AsyncDisposable {
     const finding: Finding = {
       severity: "error",
       rule: "config/worker",
-      message: `loading the configuration failed: ${error.message}`,
-      hint: "what is published stays; loading is tried again when a file changes",
+      message: `cannot load the configuration: ${error.message}`,
+      hint: "the published configuration is still served; loading is retried when a file changes",
       position: { file: this.#options.config },
     };
     return {

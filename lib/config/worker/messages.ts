@@ -1,6 +1,6 @@
 /**
- * What the main thread and the worker that loads the configuration say to each other. Everything here
- * can be posted: plain data and transferred buffers.
+ * Messages between the main thread and the configuration worker. They contain only plain data and
+ * transferable buffers.
  *
  * @module
  */
@@ -14,20 +14,25 @@ import type { Writes } from "../watch/watch_messages.ts";
 
 export type { CollectionChange };
 
-/** To the worker. */
 export type WorkerRequest = LoadRequest | ProbeRequest | DigestRequest;
 
-/** Load the configuration. */
+/** Asks the worker to load the configuration. */
 export interface LoadRequest {
   readonly kind: "load";
   readonly id: number;
-  /** The `--config` file or folder, absolute. */
+  /** Absolute path of the `--config` file or folder. */
   readonly config: string;
-  /** Forget what was sent before: the next answer holds everything. */
+  /** Requests the whole configuration, regardless of what was sent before. */
   readonly full: boolean;
-  /** What was last published: the last good content of files that are broken. Counts in a worker's first load only. */
+  /**
+   * The last published configuration, which broken files fall back to. Used only in a worker's
+   * first load.
+   */
   readonly seed?: Seed;
-  /** `instance` where none is written; counts in a worker's first load only. Default: the host name. */
+  /**
+   * The value to use if `instance` is not set. Used only in a worker's first load. Default: the
+   * host name.
+   */
   readonly hostName?: string | undefined;
   /** File system events since the last load. */
   readonly writes?: Writes | undefined;
@@ -39,7 +44,7 @@ export interface DigestRequest {
   readonly id: number;
 }
 
-/** The answer to a {@link DigestRequest}. */
+/** The reply to a {@link DigestRequest}. */
 export interface DigestResult {
   readonly kind: "digest";
   readonly id: number;
@@ -48,84 +53,92 @@ export interface DigestResult {
   readonly digest: ConfigDigest;
 }
 
-/** Does anything differ from what was last loaded? */
+/** Asks whether anything has changed since the last load. */
 export interface ProbeRequest {
   readonly kind: "probe";
   readonly id: number;
-  /** A load follows anyway: only read ahead for it, and answer yes. */
+  /** Set if a load follows anyway. The worker only reads ahead, and always reports a change. */
   readonly ahead?: boolean;
 }
 
-/** The last good configuration, from a snapshot. Made by `makeSeed`. */
+/** The last good configuration, taken from a snapshot by `makeSeed`. */
 export interface Seed {
   readonly settings: Settings;
-  /** The services: a ServiceRecord each. */
+  /** One ServiceRecord per service. */
   readonly services: PackedRecords;
-  /** The objects of manifests: a ManifestRecord each. */
+  /** One ManifestRecord per manifest object. */
   readonly manifests: PackedRecords;
 }
 
-/** Records as JSON, end to end, so that they can be transferred. */
+/** JSON records, concatenated into one transferable buffer. */
 export interface PackedRecords {
   readonly records: Uint8Array;
   /** Length of each record, in bytes. */
   readonly lengths: readonly number[];
 }
 
-/** From the worker. */
 export type WorkerReply = LoadResult | PositionsResult | WorkerFailure | ProbeResult | DigestResult;
 
-/** What one load came to. */
+/** The reply to a {@link LoadRequest}. */
 export interface LoadResult {
   readonly kind: "loaded";
   readonly id: number;
   /** Whether every file was read and is free of errors. */
   readonly ok: boolean;
-  /** Whether anything could be made of the configuration; false: keep what is published. */
+  /** Whether the load produced a configuration. If false, the published one must be kept. */
   readonly usable: boolean;
-  /** Whether `changes` hold everything, so that what they do not name is gone; else they add to the last result. */
+  /**
+   * If true, `changes` is the whole configuration and anything not in it is removed. Otherwise it
+   * applies to the last result.
+   */
   readonly full: boolean;
-  /** All findings of the configuration as it now is. Those found before publishing may lack line and column; they follow in {@link PositionsResult}. */
+  /**
+   * All findings for the current configuration. Line and column numbers may be missing, so as not
+   * to delay publishing; they follow in a {@link PositionsResult}.
+   */
   readonly findings: readonly Finding[];
-  /** Names of files of which not the present but the last good content is in effect. */
+  /** Names of the files whose last good content is in effect instead of their current content. */
   readonly kept: readonly string[];
-  /** Files that may still be being written, and the milliseconds after which to load again. */
+  /** Files that may still be being written, and the delay in milliseconds before loading again. */
   readonly unfinished?: { readonly files: readonly string[]; readonly wait: number };
-  /** Inputs that could not be loaded and have no last good content; absent: none. */
+  /** Inputs that failed to load and have no last good content. Absent if there are none. */
   readonly lacking?: readonly string[];
-  /** Whether a start found nothing where the store had services. */
+  /** Whether the load at startup found nothing although the store had services. */
   readonly vanished?: boolean;
-  /** Absent where `usable` is false. */
+  /** Absent if `usable` is false. */
   readonly settings?: Settings;
-  /** Changes since the last result sent, by kind (`ServiceEntry`), of the services (`Service`, each body the JSON of a ServiceRecord) and of manifests (`Manifest`, each body the JSON of a ManifestRecord). */
+  /**
+   * Changes since the last result, by kind, such as `ServiceEntry`. The kinds `Service` and
+   * `Manifest` have a JSON ServiceRecord or ManifestRecord as each body.
+   */
   readonly changes: readonly CollectionChange[];
-  /** Which files account for the changes; none in a first load. */
+  /** The files that caused the changes. Empty in a first load. */
   readonly causes: readonly Cause[];
-  /** Every file and folder that the configuration depends on, absolute: what is to be watched. */
+  /** Absolute paths to watch: every file and folder that the configuration depends on. */
   readonly watch: readonly string[];
   readonly stats: LoadStats;
 }
 
-/** The findings of the load of this `id` again, this time with line and column. Sent only where there are any. */
+/** The findings of load `id`, with line and column numbers. Sent only if some were missing. */
 export interface PositionsResult {
   readonly kind: "positions";
   readonly id: number;
   readonly findings: readonly Finding[];
 }
 
-/** Whether a load would find anything that differs from the last. */
+/** The reply to a {@link ProbeRequest}. */
 export interface ProbeResult {
   readonly kind: "probed";
   readonly id: number;
   readonly changed: boolean;
 }
 
-/** Figures of one load. Times in milliseconds. */
+/** Statistics for one load. Times are in milliseconds. */
 export interface LoadStats {
   readonly files: number;
   readonly filesParsed: number;
   readonly services: number;
-  /** Objects of manifests. */
+  /** Number of manifest objects. */
   readonly manifests: number;
   readonly parseMs: number;
   readonly totalMs: number;

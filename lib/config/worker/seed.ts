@@ -1,5 +1,5 @@
 /**
- * The last good configuration on its way from a snapshot to the worker.
+ * Packs the last good configuration from a snapshot for transfer to the worker.
  *
  * @module
  */
@@ -10,14 +10,13 @@ import type { Settings } from "../../model/settings.ts";
 import { concatBodies } from "./changes.ts";
 import type { PackedRecords, Seed } from "./messages.ts";
 
-/** What a seed is made of: bodies are the JSON of ServiceRecords and of ManifestRecords. */
+/** Resources whose bodies are JSON ServiceRecords and ManifestRecords. */
 export interface SeedSources {
   readonly services: Iterable<Resource>;
-  /** Absent: none. */
   readonly manifests?: Iterable<Resource>;
 }
 
-/** A seed of a snapshot's records and settings. Copies the bodies. */
+/** Creates a seed from a snapshot's records and settings. Copies the bodies. */
 export function makeSeed({ services, manifests = [] }: SeedSources, settings: Settings): Seed {
   return { settings, services: pack(services), manifests: pack(manifests) };
 }
@@ -27,13 +26,14 @@ function pack(resources: Iterable<Resource>): PackedRecords {
   return { records: bytes, lengths };
 }
 
-/** Records out of a seed. */
 export interface SeedRecords {
   readonly services: readonly ServiceRecord[];
   readonly manifests: readonly ManifestRecord[];
 }
 
-/** The records of a seed: our own store's, which checks what it reads. */
+/**
+ * Unpacks a seed's records. They are not validated, because the store has already verified them.
+ */
 export function recordsOf({ services, manifests }: Seed): SeedRecords {
   return {
     services: unpack(services) as ServiceRecord[],

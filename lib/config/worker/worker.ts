@@ -1,5 +1,5 @@
 /**
- * The worker's side of loading: takes requests, answers with what changed.
+ * The worker's side of configuration loading. Handles requests and replies with the changes.
  *
  * @module
  */
@@ -9,21 +9,20 @@ import { ConfigReader } from "../load.ts";
 import type { LoadRequest, ProbeRequest, WorkerReply, WorkerRequest } from "./messages.ts";
 import { WriteTracker } from "../watch/write_tracker.ts";
 
-/** What is used of a worker's global scope. */
+/** The subset of a worker's global scope that this module uses. */
 export interface WorkerScope {
   addEventListener(type: "message", listener: (event: MessageEvent) => void): void;
   postMessage(message: WorkerReply, transfer: Transferable[]): void;
 }
 
-/** What the worker loads with. */
 export interface WorkerOptions {
   readonly converter: Converter;
   readonly environment?: Environment;
 }
 
 /**
- * Answers loads and probes that come to this worker's scope, for ever; other messages are somebody
- * else's. To be called once, at the start of a worker.
+ * Handles load, probe and digest requests for the life of the worker, and ignores other messages.
+ * Call it once, when the worker starts.
  */
 export function startWorker(scope: WorkerScope, options: WorkerOptions): void {
   const worker = new LoadWorker(scope, options);
@@ -70,7 +69,8 @@ class LoadWorker {
     const isPlaced = result.findings.every(({ path, position }) =>
       path === undefined || position?.line !== undefined
     );
-    // In a task of its own: a request that waits already goes first and makes this one superfluous.
+    // Use a separate task, so that a load that is already queued runs first and makes this
+    // unnecessary.
     if (!isPlaced) setTimeout(() => this.#locate(id), 0);
   }
 

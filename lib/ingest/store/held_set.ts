@@ -8,7 +8,7 @@ import type { SourceSet, SourceState } from "../received.ts";
 
 const PREFIX = "held/";
 
-/** Returns the accepted and the held set as one. */
+/** Combines the accepted set and the held set into one. */
 export function packSets({ set, held }: SourceState): SourceSet {
   if (held === undefined) return set;
   const pack = <T>(accepted: ReadonlyMap<string, T>, pending: ReadonlyMap<string, T>) =>

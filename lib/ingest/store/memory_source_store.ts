@@ -1,13 +1,12 @@
 /**
- * Sets of sources that are forgotten when the process ends: for a folder that cannot be written, and
- * for tests.
+ * An in-memory store for the resource sets of sources, used when the folder is not writable and in
+ * tests.
  *
  * @module
  */
 import type { Finding } from "../../model/finding.ts";
 import type { SourceStore, StoredSource } from "../received.ts";
 
-/** Keeps sets of sources in memory only. */
 export class MemorySourceStore implements SourceStore {
   readonly #sources = new Map<string, StoredSource>();
   readonly #findings: readonly Finding[];
@@ -17,7 +16,7 @@ export class MemorySourceStore implements SourceStore {
     this.#findings = findings;
   }
 
-  /** What it holds, by when the source was first heard of. */
+  /** Returns the sources in the order they were first seen. */
   load(): Promise<readonly StoredSource[]> {
     const sources = [...this.#sources.values()];
     return Promise.resolve(sources.sort((a, b) => a.firstSeen - b.firstSeen));

@@ -1,6 +1,6 @@
 /**
- * Opens the store of other sources' sets: in a folder; or, where that cannot be written, in memory with
- * what the folder still gives to read, until it can.
+ * Opens the store for the resource sets of sources. If the folder is not writable, falls back to
+ * memory, seeded from whatever is still readable, until the folder becomes writable.
  *
  * @module
  */
@@ -13,19 +13,26 @@ import { MemorySourceStore } from "./memory_source_store.ts";
 import type { SourceStore, StoredSource } from "../received.ts";
 import { FileSourceStore, type SourceStoreOptions } from "./source_store.ts";
 
-/** Options of {@link openSourceStore}. */
 export interface OpenSourceStoreOptions extends SourceStoreOptions {
-  /** Whether this process holds the folder and can write there: `durable` of its snapshot store. */
+  /**
+   * Whether this process has locked the folder and can write to it: the snapshot store's `durable`.
+   */
   readonly durable: boolean;
 }
 
-/** The store of sets, to be watched. Disposing it closes its files. */
+/**
+ * An open source store, which the caller should add to the store watch. Disposing it closes its
+ * files.
+ */
 export type OpenedSourceStore = SourceStore & WatchedStore & AsyncDisposable & {
-  /** Whether a later process finds what is saved here. */
+  /** Whether saves survive a restart. */
   readonly durable: boolean;
 };
 
-/** Opens the store in `folder`, the one of the snapshot store. Never throws for want of a disk. */
+/**
+ * Opens the source store inside the snapshot store's `folder`. Never throws because of a disk
+ * error.
+ */
 export async function openSourceStore(
   folder: string,
   options: OpenSourceStoreOptions,
@@ -41,10 +48,9 @@ export async function openSourceStore(
   const finding: Finding = {
     severity: "warning",
     rule: "store/unwritable",
-    message:
-      `the sets of other sources are kept in memory only, and a restart will not find them: ` +
+    message: "resources from other sources are kept in memory only and will be lost on restart: " +
       errorMessage(why),
-    hint: "make the folder writable: it is used as soon as it is",
+    hint: "make the folder writable; it is then used automatically",
     position: { file: folder },
   };
   options.onFinding?.(finding);
@@ -70,7 +76,7 @@ class FallbackSourceStore extends FallbackStore<SourceStore> implements SourceSt
   }
 }
 
-/** What a folder that cannot be written still gives to read. */
+/** Returns the sources that can still be read from an unwritable folder. */
 async function readAll(
   folder: string,
   { files }: OpenSourceStoreOptions,
@@ -79,6 +85,6 @@ async function readAll(
     await using store = await FileSourceStore.open(folder, { files });
     return await store.load();
   } catch {
-    return []; // the finding already says why the folder is of no use
+    return []; // the finding already reports why the folder is unusable
   }
 }

@@ -10,26 +10,25 @@ import type { SourceState } from "../received.ts";
 
 const RETRY: Backoff = { first: 30_000, most: 30_000 };
 
-/** An answer waits no longer than this for a save. Milliseconds. */
+/** Longest time that the response to a push waits for a save, in milliseconds. */
 const SAVE_BUDGET = 2000;
 
-/** Publishing waits no longer than this for a save. Milliseconds. */
+/** Longest time that publishing waits for a save, in milliseconds. */
 const PUBLISH_BUDGET = 250;
 
-/** What a saver works with. */
 export interface SetSaverOptions {
-  /** What is in the store already. */
+  /** The state that is already in the store. */
   readonly saved: SourceState;
   readonly clock: Clock;
-  /** Ends waiting for another try. */
+  /** Stops the retries when aborted. */
   readonly signal: AbortSignal;
-  /** Saves a set. Rejects where that fails. */
+  /** Saves a state. Rejects on failure. */
   readonly save: (state: SourceState) => Promise<void>;
-  /** Told of each failure. Must not throw. */
+  /** Called for each failure. Must not throw. */
   readonly failed: (error: unknown) => void;
 }
 
-/** Saves what it is given last, again and again until it is saved. */
+/** Saves the latest state of a source, retrying until it succeeds. */
 export class SetSaver {
   readonly #options: SetSaverOptions;
   readonly #saver: Saver<{ readonly id: string; readonly state: SourceState }, object>;
@@ -50,19 +49,21 @@ export class SetSaver {
     });
   }
 
-  /** Whether this state was the last to be saved. */
+  /** Returns whether this is the most recently saved state. */
   holds(state: SourceState): boolean {
     const { set, held, leaving, site } = this.#saved;
     return set === state.set && held === state.held && leaving === state.leaving &&
       site === state.site;
   }
 
-  /** Why the last save failed; undefined once one succeeds. */
+  /** The error message of the last save, or undefined if it succeeded. */
   get error(): string | undefined {
     return this.#saver.status.failing?.message;
   }
 
-  /** Saves the set, or one given later, after a save that runs. Does not reject: see {@link error}. */
+  /**
+   * Saves this state, or a later one, after any save in progress. Never rejects; see {@link error}.
+   */
   async save(state: SourceState): Promise<void> {
     await this.#saver.enqueue({ id: "", state });
   }
@@ -83,13 +84,13 @@ export class SetSaver {
     void saved.then(() => pause[Symbol.dispose]());
     void clock.sleep(PUBLISH_BUDGET, until).then(() => pause[Symbol.dispose]());
     const late = clock.sleep(SAVE_BUDGET, until)
-      .then(() => `it is not saved within ${SAVE_BUDGET / 1000} s`);
+      .then(() => `the save did not finish within ${SAVE_BUDGET / 1000} s`);
     const problem = await Promise.race([saved, late]);
     done.abort();
     return problem;
   }
 
-  /** Resolves when no save runs. */
+  /** Resolves when no save is running. */
   idle(): Promise<void> {
     return this.#saver.idle();
   }

@@ -1,5 +1,5 @@
 /**
- * What turns one set of a source into another, so that only that is written.
+ * Computes the difference between two resource sets of a source, so that only changes are written.
  *
  * @module
  */
@@ -12,14 +12,13 @@ import { UpstreamVersions } from "../upstream_versions.ts";
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 const UNTOLD = UpstreamVersions.of(new Map());
 
-/** What turns one set into another. */
 export interface SourceDiff {
   readonly kinds: readonly KindDiff[];
-  /** About the size of the record. Bytes. */
+  /** Estimated size of the journal record, in bytes. */
   readonly size: number;
 }
 
-/** What turns what a set has of one kind into what another has. */
+/** The changes to the resources of one kind. */
 export interface KindDiff {
   readonly kind: string;
   readonly changed: readonly Resource[];
@@ -27,10 +26,10 @@ export interface KindDiff {
   readonly retold: readonly (readonly [name: string, version: string])[];
 }
 
-/** What a record holds of a resource besides its bytes, about. */
+/** Estimated index overhead per resource in a record, in bytes. */
 const INDEX_SIZE = 100;
 
-/** What turns `from` into `to`. Kinds that did not change cost nothing. */
+/** Returns the changes from `from` to `to`. Unchanged kinds are skipped without being compared. */
 export function diffSets(from: SourceSet, to: SourceSet): SourceDiff {
   const names = new Set([...from.collections.keys(), ...to.collections.keys()]);
   const kinds = [...names].map((kind) => diffKind(kind, from, to)).filter((diff) =>

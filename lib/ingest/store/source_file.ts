@@ -1,21 +1,22 @@
 /**
- * The set of a source as a file: the set at one moment, and behind it what changed since.
+ * The file format for a source's resource set: a base set, followed by a journal of changes.
  *
  *     pinnace-source 2 -\n
- *     section         the summary: the source's name and what is known of it, version and size of each kind, number of runs
- *     section*        runs of resources, with the versions that the source told
- *     checksum        SHA-256 of all that comes before, 32 bytes
- *     record*         what changed, as `source_record.ts` says
+ *     section         summary: source name and metadata, each kind's version and size, run count
+ *     section*        runs of resources, with the upstream versions that the source reported
+ *     checksum        SHA-256 of all preceding bytes, 32 bytes
+ *     record*         changes, see `source_record.ts`
  *
- * A record's first section is the summary after it; each further one has what a kind gained, lost and
- * what the source calls by another version. A record that was not finished (the process or its machine
- * died) is left out: nobody was told that it was saved. Format 1 had no seals behind its records.
+ * A record's first section is the summary after the change. Each further section holds one kind's
+ * added or changed resources, removed names, and changes of upstream version only. A record left
+ * incomplete by a process or machine crash is ignored, because it was never acknowledged as saved.
+ * Format 1 has no seals after its records.
  *
  * A file with a held set (see `held_set.ts`) has format 3. All others keep format 2, which earlier
  * releases read.
  *
- * Sections are as `lib/store/sections.ts` says. What is verified: the checksums, and each kind's
- * version after the last record, made again from names and versions.
+ * See `lib/store/sections.ts` for the layout of a section. Reading verifies the checksums, and each
+ * kind's version after the last record, recomputed from resource names and versions.
  *
  * @module
  */
@@ -66,24 +67,24 @@ interface Summary {
   /** Whether `kinds` includes a held set, which may be empty. */
   readonly held?: boolean;
   readonly kinds: readonly (readonly [kind: string, summary: KindSummary])[];
-  /** Sections that follow. */
+  /** Number of sections that follow. */
   readonly runs: number;
 }
 
-/** Index of a section of resources. */
+/** The index of a section of resources. */
 interface SetIndex extends RunIndex {
-  /** In the order of the names. */
+  /** Upstream versions, in the order of `names`. */
   readonly told: readonly string[];
-  /** In records only. */
+  /** Set only in records. */
   readonly removed?: readonly string[];
-  /** Of resources that did not change; in records only. */
+  /** New upstream versions of otherwise unchanged resources. Set only in records. */
   readonly retold?: readonly (readonly [name: string, version: string])[];
 }
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 const UNTOLD = UpstreamVersions.of(new Map());
 
-/** The file's bytes, a bounded piece at a time; the last piece is the checksum. */
+/** Encodes a source file in chunks of bounded size. The last chunk is the checksum. */
 export function encodeSource(source: StoredSource): Generator<Uint8Array, void, void> {
   return withChecksum(encodePieces(source));
 }
@@ -125,7 +126,10 @@ function indexWith(
   return { ...indexOf(kind, run), told: run.map(({ name }) => told.get(name) ?? "") };
 }
 
-/** A record of this difference, to stand behind what has the checksum `before`; its own is its end. */
+/**
+ * Encodes a diff as a record that follows the checksum `before`. The record ends with its own
+ * checksum.
+ */
 export function encodeRecord(
   source: StoredSource,
   diff: SourceDiff,
@@ -145,30 +149,29 @@ export function encodeRecord(
   return joinRecord(sections, before);
 }
 
-/** What a file came to. */
 export interface DecodedSource {
   readonly source: StoredSource;
-  /** Bytes at the end that are no finished record. */
+  /** Number of trailing bytes that do not form a complete record. */
   readonly unfinished: number;
-  /** Where it can be appended to; absent where it must be written anew first. */
+  /** The state needed to append. Absent if the file must be rewritten first. */
   readonly tail?: SourceTail;
 }
 
-/** The end of a file. */
+/** The state needed to append to a source file. */
 export interface SourceTail {
-  /** Size of the set that its records change. Bytes. */
+  /** Size of the base set, in bytes. */
   readonly base: number;
-  /** Size of the records. Bytes. */
+  /** Total size of the records, in bytes. */
   readonly length: number;
-  /** Of all there is. */
+  /** The last checksum, which covers the base set and all records. */
   readonly checksum: Uint8Array;
-  /** What is put behind a record that is on the disk. */
+  /** The marker that is appended to each record once it is synced. */
   readonly seal: Uint8Array;
 }
 
 /**
- * The source in a file, verified. Keeps no view of `bytes`. Throws `StoredFileError`, also where a
- * change that was saved once can no longer be read: of those behind it none would make sense.
+ * Decodes and verifies a source file. Retains no view of `bytes`. Throws `StoredFileError`, even if
+ * only one saved record is corrupt, because later records depend on it.
  */
 export function decodeSource(bytes: Uint8Array): DecodedSource {
   return readTrusting(() => decode(bytes));
@@ -180,7 +183,7 @@ function decode(bytes: Uint8Array): DecodedSource {
   const base = end + CHECKSUM_LENGTH;
   let checksum = bytes.subarray(end, base);
   if (!equalBytes(checksumOf(bytes.subarray(0, end)), checksum)) {
-    throw damaged("its checksum does not match: it was cut off or changed");
+    throw damaged("checksum mismatch: the file is truncated or modified");
   }
   const reading = new Reading();
   reading.read(bytes, start);
@@ -191,34 +194,34 @@ function decode(bytes: Uint8Array): DecodedSource {
     checksum = record.checksum;
     at = endOfSeal(bytes, record.end, seal);
   }
-  if (isSealedBehind(bytes, at, seal)) throw damaged("a change that was saved was changed since");
+  if (isSealedBehind(bytes, at, seal)) throw damaged("a saved journal record is corrupt");
   const unfinished = bytes.length - at;
   const tail = { base, length: at - base, checksum: checksum.slice(), seal };
   const isAppendable = unfinished === 0 && format >= PLAIN_FORMAT;
   return { source: reading.source(), unfinished, ...(isAppendable ? { tail } : {}) };
 }
 
-/** Where the checksum of the set stands; what is before it may be anything yet. */
+/** Returns the offset of the base set's checksum. The bytes before it are not verified yet. */
 function endOfBase(bytes: Uint8Array, start: number): number {
   const first = readSection(bytes, start);
   const summary = parseIndex<Summary>(first.index);
-  if (!isSummary(summary)) throw damaged("its summary is incomplete");
+  if (!isSummary(summary)) throw damaged("the summary is incomplete");
   let end = first.end;
   for (let run = 0; run < summary.runs; run++) end = readSection(bytes, end).end;
   return end;
 }
 
-/** A set in the making: plain maps, since hundreds of records may change it before anybody sees it. */
+/** Builds a set in mutable maps, because hundreds of records may change it before it is used. */
 class Reading {
   #summary: Summary | undefined;
   readonly #resources = new Map<string, Map<string, Resource>>();
   readonly #told = new Map<string, Map<string, string>>();
 
-  /** Reads a summary and its runs from `start` on. */
+  /** Reads a summary and its runs, starting at offset `start`. */
   read(content: Uint8Array, start: number): void {
     const first = readSection(content, start);
     const summary = parseIndex<Summary>(first.index);
-    if (!isSummary(summary)) throw damaged("its summary is incomplete");
+    if (!isSummary(summary)) throw damaged("the summary is incomplete");
     this.#summary = summary;
     let at = first.end;
     for (let run = 0; run < summary.runs; run++) {
@@ -253,7 +256,7 @@ class Reading {
     for (const [kind, expected] of kinds) {
       const collection = EMPTY.patch(this.#resources.get(kind)?.values() ?? [], []);
       if (collection.version !== expected.version || collection.size !== expected.size) {
-        throw damaged(`its ${kind} resources are not those it was written with`);
+        throw damaged(`the ${kind} resources do not match the recorded version and size`);
       }
       collections.set(kind, collection);
       told.set(kind, UpstreamVersions.of(this.#told.get(kind) ?? new Map()));

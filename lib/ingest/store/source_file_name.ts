@@ -1,5 +1,5 @@
 /**
- * Names of the files in a folder of sources' sets.
+ * File names in the source store.
  *
  * @module
  */
@@ -7,15 +7,15 @@ import { contentHash } from "../../wire/hash.ts";
 
 const NAME = /^[0-9a-f]{16}\.(source)(?:\.(tmp|damaged))?$/;
 
-/** What a file in the folder is: a set, one half written, or one set aside. */
+/** A file is a saved set, a partly written one, or a damaged one that was set aside. */
 export type SourceFileRole = "source" | "tmp" | "damaged";
 
-/** Name of a source's file: a source's own may be anything, a hash of it can be the name of a file. */
+/** Returns a source's file name. It is a hash, because source names may contain any character. */
 export function sourceFileName(source: string): string {
   return `${contentHash([source])}.source`;
 }
 
-/** What the file of this name is; undefined: none of ours. */
+/** Returns the role of a file, or undefined if the name does not belong to the source store. */
 export function sourceFileRole(name: string): SourceFileRole | undefined {
   const [, whole, role] = NAME.exec(name) ?? [];
   return (role ?? whole) as SourceFileRole | undefined;

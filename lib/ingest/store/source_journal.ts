@@ -1,5 +1,5 @@
 /**
- * The file of a source while it is in use: written whole once, then appended to.
+ * Writes a source file in full once, then appends changes to it.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { SourceDiff } from "./source_diff.ts";
 import { encodeRecord, encodeSource, type SourceTail } from "./source_file.ts";
 import { sealOf } from "./source_record.ts";
 
-/** Records grow to half of what they change, but to this at least. Bytes. */
+/** The journal may grow to half the size of the base set, or to this many bytes if that is more. */
 const LEAST_JOURNAL = 64 * 1024;
 
 /** Writes the whole file of a source and returns its tail. Throws as `StoreFolder.write` does. */
@@ -28,7 +28,10 @@ export async function writeSourceFile(
   return { base, length: 0, checksum, seal: sealOf(checksum) };
 }
 
-/** A file to append to. Disposing it closes the file, which {@link SourceJournal.open} opens again. */
+/**
+ * Appends records to a source file. Disposing it closes the file; {@link SourceJournal.open}
+ * reopens it.
+ */
 export class SourceJournal implements AsyncDisposable {
   readonly #files: FileSystem;
   readonly #path: string;
@@ -42,17 +45,19 @@ export class SourceJournal implements AsyncDisposable {
     this.#tail = tail;
   }
 
-  /** Whether the file is open. */
   get isOpen(): boolean {
     return this.#file !== undefined;
   }
 
-  /** Whether this change is worth a record; else the file should be written anew. */
+  /** Returns whether the diff fits in the journal. If not, the file should be rewritten. */
   fits({ size }: SourceDiff): boolean {
     return this.#tail.length + size <= Math.max(LEAST_JOURNAL, this.#tail.base / 2);
   }
 
-  /** Whether what is found under its name is as long as it was left. Throws the file system's error, but for a file that is gone. */
+  /**
+   * Returns whether the file exists and has the expected size. Throws any file system error other
+   * than NotFound.
+   */
   async isAsLeft(): Promise<boolean> {
     try {
       const { base, length } = this.#tail;
@@ -63,17 +68,20 @@ export class SourceJournal implements AsyncDisposable {
     }
   }
 
-  /** Opens the file; false where it is gone or is not as it was left. Throws the file system's other errors. */
+  /**
+   * Opens the file. Returns false if it is missing or its size changed. Throws other file system
+   * errors.
+   */
   async open(): Promise<boolean> {
-    // Also where it is open: what is appended to a file that was removed nobody finds.
+    // Check even if the file is open, because data appended to a deleted file is lost.
     if (!await this.isAsLeft()) return false;
     this.#file ??= await this.#files.append(this.#path);
     return true;
   }
 
   /**
-   * Appends what turns the set into that of `source`, to an open file; resolves when that is there to
-   * stay. Throws the file system's error; then nothing more can be appended.
+   * Appends the diff that produces `source`. The file must be open. Resolves once the record is
+   * durable. Throws the file system's error, after which the journal must not be appended to.
    */
   async append(source: StoredSource, diff: SourceDiff): Promise<void> {
     const { base, length, checksum: before, seal } = this.#tail;

@@ -1,13 +1,15 @@
 /**
- * The records at the end of a source's file.
+ * The journal records at the end of a source file:
  *
- *     record          u32 length of its content, the content, checksum, 32 bytes, seal, 16 bytes
+ *     record          u32 content length, content, checksum (32 bytes), seal (16 bytes)
  *
- * A record's checksum is over the checksum before and itself, so a record counts only behind those that
- * it was written behind. The seal is the same for all records of a file; it is written once the record
- * is on the disk, and needs no flush of its own. So where bytes that are no record have a seal behind
- * them, they were one once and the disk has changed them; where they have none, their writing was not
- * finished, or nobody can tell: then it is the last change alone that is left out.
+ * A record's checksum covers the previous checksum and the record itself, so a record is valid only
+ * after the records that it was written after.
+ *
+ * The seal is the same for all records of a file. It is written once the record is on disk, and
+ * needs no fsync of its own. Invalid bytes that are followed by a seal were therefore once a valid
+ * record, and the disk has corrupted them. Without a seal, the write was incomplete or the cause
+ * cannot be determined, and only the last change is dropped.
  *
  * @module
  */
@@ -15,16 +17,16 @@ import { CHECKSUM_LENGTH, checksumOf, equalBytes } from "../../store/sections.ts
 
 const SEAL_LENGTH = 16;
 
-/** A record, read. */
+/** A decoded record. */
 export interface SourceRecord {
-  /** A view of the file. */
+  /** A view of the file's bytes. */
   readonly content: Uint8Array;
   readonly checksum: Uint8Array;
-  /** Where its seal is, if it has one. */
+  /** Offset of the record's seal, if it has one. */
   readonly end: number;
 }
 
-/** A record of these sections without its seal, to stand behind what has the checksum `before`. */
+/** Joins sections into a record that follows the checksum `before`. The seal is not included. */
 export function joinRecord(
   sections: readonly Uint8Array[],
   before: Uint8Array,
@@ -42,7 +44,10 @@ export function joinRecord(
   return { bytes, checksum };
 }
 
-/** The record at `at`; undefined where there is none behind what has the checksum `before`. */
+/**
+ * Reads the record at offset `at`. Returns undefined unless it is a valid successor of the checksum
+ * `before`.
+ */
 export function recordAt(
   bytes: Uint8Array,
   at: number,
@@ -58,18 +63,21 @@ export function recordAt(
   return { content: bytes.subarray(at + 4, contentEnd), checksum, end };
 }
 
-/** The seal of a file whose set has this checksum: nothing else in it has it by chance. */
+/**
+ * Derives a file's seal from the checksum of its base set, so that it cannot occur in the file by
+ * chance.
+ */
 export function sealOf(base: Uint8Array): Uint8Array {
   return checksumOf(new TextEncoder().encode("seal"), base).subarray(0, SEAL_LENGTH);
 }
 
-/** Where what follows a record that ends at `at` begins: behind its seal, if it has one. */
+/** Returns the offset after a record that ends at `at`, skipping its seal if it has one. */
 export function endOfSeal(bytes: Uint8Array, at: number, seal: Uint8Array): number {
   const end = at + seal.length;
   return equalBytes(bytes.subarray(at, end), seal) ? end : at;
 }
 
-/** Whether there is a seal anywhere from `at` on. */
+/** Returns whether a seal occurs at or after offset `at`. */
 export function isSealedBehind(bytes: Uint8Array, at: number, seal: Uint8Array): boolean {
   for (let next = at; (next = bytes.indexOf(seal[0]!, next)) >= 0; next++) {
     if (endOfSeal(bytes, next, seal) > next) return true;

@@ -1,11 +1,15 @@
 /**
- * The sets of sources in a folder, one file a source: `received/<hash of its name>.source`.
+ * The on-disk store for resource sets, with one file per source: `received/<hash of its
+ * name>.source`.
  *
- * A file is written under a temporary name, flushed, renamed, and its folder flushed: at each moment a
- * loss of power leaves the set before or this one. What changes is appended as flushed records, until
- * they outgrow half of what they change: a small change of a large set is a small write. What a killed
- * process appended and did not flush is read by the next one, and may yet go with the power: the source,
- * which is told what is held, sends it again.
+ * A full write creates a temporary file, fsyncs it, renames it and fsyncs the folder, so a power
+ * loss at any point leaves either the previous set or the new one. Changes are appended as synced
+ * records until they exceed half the size of the base set, so a small change to a large set is a
+ * small write.
+ *
+ * A record that a killed process appended but did not sync is read at the next start, and can still
+ * be lost in a power failure. The source then resends the change, because Pinnace reports which
+ * versions it has.
  *
  * @module
  */
@@ -25,43 +29,43 @@ import { type DecodedSource, decodeSource } from "./source_file.ts";
 import { sourceFileName, sourceFileRole } from "./source_file_name.ts";
 import { SourceJournal, writeSourceFile } from "./source_journal.ts";
 
-/** Sources that a store holds at most. */
 export const MAX_SOURCES = 1000;
 
-/** Files kept open to append to; others are opened for it. */
+/** Maximum number of files kept open for appending. Others are opened on demand. */
 const MAX_OPEN = 64;
 
-/** Options of {@link FileSourceStore.open}. */
 export interface SourceStoreOptions {
   readonly files: FileSystem;
-  /** Told of each finding as it is made. Must not throw. */
+  /** Called for each new finding. Must not throw. */
   readonly onFinding?: (finding: Finding) => void;
-  /** Asked before anything is written; rejects where the store is not ours (any more). */
+  /** Called before each write. Rejects unless this process owns the store. */
   readonly mayWrite?: () => Promise<void>;
 }
 
-/** What is in a file. */
+/** The state of one source's file. */
 interface Held {
-  /** undefined: not known, so that it must be written whatever comes. */
+  /** The file's content. Undefined if it is unknown, which forces the next save to write. */
   source: StoredSource | undefined;
-  /** Absent: the next change writes the file anew. */
+  /** Absent if the next change must rewrite the file. */
   journal?: SourceJournal | undefined;
-  /** Resolves when the file is not being made anew. */
+  /** Set while the file is being recreated, and resolves when that ends. */
   turn?: Promise<void>;
 }
 
-/** Keeps sets of sources in a folder, which must be held by this process (`store_lock.ts`). Disposing it closes its files. */
+/**
+ * Stores resource sets in a folder. This process must hold the store's lock (see `store_lock.ts`).
+ * Disposing it closes its files.
+ */
 export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposable {
-  /** A later process finds what is saved here. */
   readonly durable = true;
-  /** Where it is, for people. */
+  /** Path of the `received` folder. */
   readonly place: string;
   readonly #files: FileSystem;
   readonly #options: SourceStoreOptions;
   readonly #folder: StoreFolder;
-  /** By name; the one used last comes last. */
+  /** By source name, least recently used first. */
   readonly #held = new Map<string, Held>();
-  /** Files of a newer release: never overwritten. */
+  /** Names of files that a newer release wrote. They are never overwritten. */
   readonly #newer = new Set<string>();
 
   private constructor(folder: string, options: SourceStoreOptions) {
@@ -70,17 +74,17 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     this.#options = options;
     this.#folder = new StoreFolder(this.place, {
       files: options.files,
-      what: "the set",
+      what: "the resource set",
       isAside: (name) => sourceFileRole(name) === "damaged",
-      afterwards: "the source sends its set again",
+      afterwards: "the source will resend its resources",
       onNewer: (name) => this.#newer.add(name),
       onFinding: options.onFinding,
     });
   }
 
   /**
-   * Opens the store in `folder`, which is made if it does not exist; removes what an earlier process
-   * left unfinished. Throws `StoreError` where the folder cannot be made or read.
+   * Opens the store in `folder`, creating the folder if needed, and removes leftover temporary
+   * files. Throws `StoreError` if the folder cannot be created or read.
    */
   static async open(folder: string, options: SourceStoreOptions): Promise<FileSourceStore> {
     const store = new FileSourceStore(folder, options);
@@ -94,21 +98,24 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
       for (const name of await this.#files.list(this.place)) {
         if (sourceFileRole(name) === "tmp") await this.#folder.removeQuietly(name);
       }
-      // A process that was killed may have left its last rename unflushed.
+      // A killed process may not have synced its last rename.
       await this.#files.syncFolder(this.place);
     } catch (cause) {
-      throw storeError(`the store ${this.place} cannot be opened`, cause);
+      throw storeError(`cannot open the store ${this.place}`, cause);
     }
   }
 
-  /** Every set that verifies, by when its source was first heard of; none, with a finding, where the folder cannot be read. */
+  /**
+   * Returns every source that passes verification, in the order they were first seen. If the folder
+   * cannot be read, reports a finding and returns an empty list.
+   */
   async load(): Promise<readonly StoredSource[]> {
     let names: string[];
     try {
       names = (await this.#files.list(this.place)).toSorted();
     } catch (error) {
-      // What the newest snapshot has of sources is served all the same, until they come.
-      const message = `the sets of other sources cannot be read: ${errorMessage(error)}`;
+      // The sources' resources in the newest snapshot are still served until the sources reconnect.
+      const message = `cannot read the resource sets of other sources: ${errorMessage(error)}`;
       this.#folder.findings.warn("store/unreadable", this.place, message);
       return [];
     }
@@ -116,7 +123,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     const sources: StoredSource[] = [];
     for (const [index, name] of names.entries()) {
       if (sources.length === MAX_SOURCES) {
-        const left = `${names.length - index} more files are left out`;
+        const left = `ignoring ${names.length - index} more files`;
         this.#folder.warn("store/too-many", name, `${left}: ${LIMIT}`, LIMIT_HINT);
         break;
       }
@@ -131,25 +138,25 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   }
 
   /**
-   * Resolves when the set will be there after a crash or a loss of power. What is there already is not
-   * written again. Throws `StoreError`; then the file holds what it did, or (where only the last flush
-   * failed) this.
+   * Resolves once the set would survive a crash or power loss. Writes nothing if the set is
+   * unchanged. Throws `StoreError`; the file then holds the old set, or the new one if only the
+   * last fsync failed.
    */
   async save(source: StoredSource): Promise<void> {
     const known = this.#held.get(source.name);
     await known?.turn;
     const held: Held = known ?? { source: undefined };
     if (known === undefined && this.#held.size >= MAX_SOURCES) {
-      throw new StoreError(`the set of ${source.name} cannot be saved: ${LIMIT}; ${LIMIT_HINT}`);
+      throw new StoreError(`cannot save the resources of ${source.name}: ${LIMIT}; ${LIMIT_HINT}`);
     }
     const before = held.source;
-    // The start and the end of a hold change the format of the file, so it is rewritten.
+    // Starting or ending a hold changes the file's format, which requires a rewrite.
     const isSameFormat = before !== undefined && !before.held === !source.held;
     const diff = isSameFormat ? diffSets(packSets(before), packSets(source)) : undefined;
     if (diff?.kinds.length === 0 && isSameBesides(before!, source)) return;
     this.#held.delete(source.name);
     this.#held.set(source.name, held);
-    held.source = undefined; // until it is known what the file holds
+    held.source = undefined; // unknown until the write succeeds
     try {
       await this.#options.mayWrite?.();
       if (diff === undefined || !await this.#append(held, source, diff)) {
@@ -159,32 +166,35 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     } catch (cause) {
       await this.#drop(held);
       if (known === undefined) this.#held.delete(source.name);
-      throw storeError(`the set of ${source.name} cannot be saved in ${this.place}`, cause);
+      throw storeError(`cannot save the resources of ${source.name} in ${this.place}`, cause);
     }
     await this.#closeOldest();
   }
 
-  /** Forgets a source. Throws `StoreError` where its file cannot be removed. */
+  /** Removes a source. Throws `StoreError` if its file cannot be removed. */
   async remove(name: string): Promise<void> {
     const held = this.#held.get(name);
     if (held !== undefined) await this.#drop(held);
-    if (this.#newer.has(sourceFileName(name))) return; // never ours
+    if (this.#newer.has(sourceFileName(name))) return; // leave a newer release's file alone
     try {
       await this.#files.remove(this.#folder.at(sourceFileName(name)));
     } catch (cause) {
       if (!(cause instanceof Deno.errors.NotFound)) {
-        throw storeError(`the set of ${name} cannot be removed`, cause);
+        throw storeError(`cannot remove the saved resources of ${name}`, cause);
       }
     }
     this.#held.delete(name);
     try {
       await this.#files.syncFolder(this.place);
     } catch (cause) {
-      throw storeError(`the set of ${name} may be back after a loss of power`, cause);
+      throw storeError(`the resources of ${name} may reappear after a power loss`, cause);
     }
   }
 
-  /** Whether the files of all sets are here, and more can be. Rejects with the file system's error where nothing can be written. */
+  /**
+   * Returns whether the files of all sources exist. Rejects with the file system's error if the
+   * folder is not writable.
+   */
   async check(): Promise<boolean> {
     await probeFolder(this.place, this.#files);
     const names = new Set(await this.#files.list(this.place));
@@ -193,28 +203,31 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     );
   }
 
-  /** Saves again what is not here, in a folder that was gone or could not be written. Throws `StoreError`. */
+  /** Rewrites missing files in a folder that was removed or unwritable. Throws `StoreError`. */
   async reopen({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     await this.#open();
     for (const held of [...this.#held.values()]) {
       signal.throwIfAborted();
       const { source } = held;
-      if (source === undefined) continue; // being saved
+      if (source === undefined) continue; // a save is in progress
       const made = this.#makeAnew(held, source);
       held.turn = made.catch(() => {});
       await made.finally(() => delete held.turn);
     }
   }
 
-  /** Writes the file of a source anew unless it is as it was left. Throws `StoreError`; then it is tried again at the next look. */
+  /**
+   * Rewrites a source's file unless it is intact. Throws `StoreError`, in which case the store
+   * watch retries.
+   */
   async #makeAnew(held: Held, source: StoredSource): Promise<void> {
-    await held.journal?.[Symbol.asyncDispose](); // a file may be open that nobody finds
+    await held.journal?.[Symbol.asyncDispose](); // the open file may have been deleted
     try {
       if (await held.journal?.isAsLeft()) return;
       await this.#write(held, source);
     } catch (cause) {
       await this.#drop(held);
-      throw storeError(`the set of ${source.name} cannot be saved again`, cause);
+      throw storeError(`cannot rewrite the saved resources of ${source.name}`, cause);
     }
   }
 
@@ -227,14 +240,14 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     this.#held.clear();
   }
 
-  /** Appends what changed; false where the file should be, or must be, written anew. */
+  /** Appends the diff. Returns false if the file should be rewritten instead. */
   async #append({ journal }: Held, source: StoredSource, diff: SourceDiff): Promise<boolean> {
     if (journal === undefined || !journal.fits(diff) || !await journal.open()) return false;
     await journal.append(source, diff);
     return true;
   }
 
-  /** Writes the file of a source anew. */
+  /** Rewrites a source's file in full. */
   async #write(held: Held, source: StoredSource): Promise<void> {
     const name = sourceFileName(source.name);
     await this.#drop(held);
@@ -243,21 +256,26 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     held.journal = new SourceJournal(this.#files, this.#folder.at(name), tail);
   }
 
-  /** A file of a newer release is moved aside, so that this release can go on and the newer one finds it. */
+  /**
+   * Renames a newer release's file to `<name>.newer`, so that this release can write without
+   * destroying it.
+   */
   async #keepNewer(name: string): Promise<void> {
     if (!this.#newer.has(name)) return;
     await this.#files.rename(this.#folder.at(name), this.#folder.at(`${name}.newer`));
     this.#newer.delete(name);
   }
 
-  /** Closes the file of a source; it is not appended to any more. */
+  /** Closes a source's file and discards its journal. */
   async #drop(held: Held): Promise<void> {
     const { journal } = held;
     held.journal = undefined;
     await journal?.[Symbol.asyncDispose]();
   }
 
-  /** Closes files used longest ago, beyond {@link MAX_OPEN}; not those in use. */
+  /**
+   * Closes the least recently used files in excess of {@link MAX_OPEN}, except those being written.
+   */
   async #closeOldest(): Promise<void> {
     const open = [...this.#held.values()].filter(({ journal }) => journal?.isOpen);
     const idle = open.filter(({ source }) => source !== undefined);
@@ -266,26 +284,25 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     }
   }
 
-  /** What a file holds. Throws `StoredFileError`, or the file system's error. */
+  /** Reads and verifies a file. Throws `StoredFileError` or the file system's error. */
   async #read(name: string): Promise<DecodedSource> {
     const decoded = decodeSource(await this.#folder.read(name));
     const { source, unfinished } = decoded;
     if (sourceFileName(source.name) !== name) {
-      throw damaged(`it holds ${source.name}, whose file has another name`);
+      throw damaged(`the file name does not match its source, ${source.name}`);
     }
     if (unfinished > 0) {
-      const message =
-        `what follows the last saved change of ${source.name} is unfinished; it is left out`;
-      this.#folder.warn("store/unfinished", name, message, "the source sends it again");
+      const message = `ignoring an incomplete record after the last saved change of ${source.name}`;
+      this.#folder.warn("store/unfinished", name, message, "the source will resend the change");
     }
     return decoded;
   }
 }
 
-const LIMIT = `there are ${MAX_SOURCES} sources, as many as are kept`;
+const LIMIT = `the limit of ${MAX_SOURCES} sources is reached`;
 const LIMIT_HINT = "remove disconnected sources with `pinnace sources forget` or `receive.keep`";
 
-/** Whether all that is kept besides the set is the same. */
+/** Returns whether everything other than the resource sets is equal. */
 function isSameBesides(before: StoredSource, source: StoredSource): boolean {
   return source.firstSeen === before.firstSeen && source.namedBy === before.namedBy &&
     source.site === before.site && source.leaving === before.leaving;
