@@ -13,7 +13,10 @@ export type SmallFile =
   | { readonly ok: false; readonly missing: boolean; readonly reason: string };
 
 export interface ReadOptions {
-  /** Also reads a pipe such as `/dev/stdin`. That waits for the writer, so only commands may set it. */
+  /**
+   * Also accepts a pipe such as `/dev/stdin`. Only commands may set this, because reading waits for
+   * the writer.
+   */
   readonly pipes?: boolean;
 }
 

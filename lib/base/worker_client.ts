@@ -22,7 +22,10 @@ export interface WorkerClientOptions {
   readonly deadline: number;
 }
 
-/** Calls a worker. Callers do their own queueing, because the deadline starts when a request is posted. */
+/**
+ * Calls a worker. Callers do their own queueing, because the deadline starts when a request is
+ * posted.
+ */
 export class WorkerClient {
   readonly #options: WorkerClientOptions;
   readonly #closed = new AbortController();
@@ -94,7 +97,9 @@ export class WorkerClient {
     }
   }
 
-  /** Terminates the worker and rejects pending requests with an AbortError that has this message. */
+  /**
+   * Terminates the worker and rejects pending requests with an AbortError that has this message.
+   */
   close(message: string): void {
     this.#closed.abort(new DOMException(message, "AbortError"));
     this.#terminate(this.#worker);

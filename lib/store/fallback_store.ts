@@ -16,7 +16,8 @@ type DiskStore<S> = S & WatchedStore & AsyncDisposable;
 
 /**
  * Stores in memory until the folder is usable, then switches to disk for good. The store watch
- * drives the retries. Subclasses forward calls to {@link current} and add writes to {@link pending}.
+ * drives the retries. Subclasses forward calls to {@link current} and add writes to
+ * {@link pending}.
  */
 export abstract class FallbackStore<S extends Store> implements WatchedStore, AsyncDisposable {
   /** Writes to replay on disk before the switch, the latest for each key. */

@@ -152,7 +152,7 @@ function hintFor(error: unknown): string {
       return "remount the disk read-write, or use --store with a writable directory";
     case "EACCES":
     case "EPERM":
-      return "give the user that runs Pinnace write access, or use --store with a writable directory";
+      return "grant the Pinnace user write access, or use --store with a writable directory";
     default:
       return "repair the disk before the next restart, or use --store with a writable directory";
   }

@@ -4,7 +4,7 @@
  * @module
  */
 
-/** The last event of a file: it was written to, closed after writing (Linux only), or renamed over. */
+/** A file's last event: a write, a close after writing (Linux only), or a rename over it. */
 export type WriteState = "open" | "closed" | "replaced";
 
 /** Write states by real path. */

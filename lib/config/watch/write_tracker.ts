@@ -1,6 +1,6 @@
 /**
- * Detects files that may still be being written. The first half of a YAML file is often valid, so an
- * in-place write that removes anything is not used until the writer has finished.
+ * Detects files that may still be being written. The first half of a YAML file is often valid, so
+ * an in-place write that removes anything is not used until the writer has finished.
  *
  * @module
  */
