@@ -16,8 +16,20 @@ import type { LinkStatus } from "./reconnect_loop.ts";
 /** A supplier of services besides the local files: an entry of `include`. */
 export type Source<Config = object> = Plugin<Config, SourceSettings, SourceContext>;
 
-/** Only the ServiceEntry of a service is kept, so it has no traffic rules. */
-export type SourceService = Omit<Service, "aliases" | "subsets" | "split" | "failover">;
+const DEFAULTS = {
+  addresses: [],
+  location: "MESH_EXTERNAL",
+  endpoints: [],
+  exportTo: ["*"],
+  subjectAltNames: [],
+  labels: {},
+  annotations: {},
+} satisfies Partial<Service>;
+
+/** A service of a source. Only its ServiceEntry is kept, so it has no traffic rules or aliases. */
+export type SourceService =
+  & Pick<Service, "name" | "namespace" | "hosts" | "ports" | "resolution">
+  & Partial<Pick<Service, keyof typeof DEFAULTS>>;
 
 export interface SourceContext extends PluginContext {
   /**
@@ -109,7 +121,9 @@ export class RunningSource implements AsyncDisposable {
     signal.throwIfAborted();
     const connection = this.#connection ??= this.#connect(end);
     const { name: queue, namespaces } = connection;
-    const json = JSON.stringify(services.map((service) => ({ ...service, aliases: [] })));
+    const json = JSON.stringify(
+      services.map((service) => ({ ...DEFAULTS, ...service, aliases: [] })),
+    );
     const bytes = new TextEncoder().encode(json);
     const options = { protocol: "services", namespaces, queue } as const;
     const result = await this.#streams.judge(bytes, options, signal);

@@ -1,0 +1,73 @@
+import { assertEquals } from "@std/assert";
+import { RunningSink, type SinkContext } from "../../lib/plugin/sink.ts";
+import type { Member } from "../../lib/rollout/member.ts";
+import type { DesiredState } from "../../lib/server/session/membership.ts";
+import { bench as logBench } from "../log/log_bench.ts";
+import { settle } from "../net/fakes.ts";
+import { Bench } from "../sinks/mcp/sink_bench.ts";
+
+/** A sink that records each state and leaves the answers to the test. */
+function start(bench: Bench) {
+  const states: DesiredState[] = [];
+  const nacks: Member[] = [];
+  let context: SinkContext;
+  const run = async (_: unknown, given: SinkContext, signal: AbortSignal) => {
+    context = given;
+    while (true) states.push(await context.next(signal));
+  };
+  const sink = new RunningSink({ run }, { name: "test", wave: 1 }, {
+    instance: "edge",
+    folder: "/",
+    clock: bench.clock,
+    random: () => 0,
+    log: logBench().log.logger("sink"),
+    onNack: (member) => nacks.push(member),
+    streams: { sessions: bench.sessions, observer: { up() {}, down() {} } } as never,
+  });
+  return { sink, states, nacks, context: context! };
+}
+
+Deno.test("sink: gets no state while responses are withheld", async () => {
+  await using bench = new Bench();
+  bench.sessions.withholding.set("warmup", "a source is missing");
+  const { sink, states } = start(bench);
+  await using _ = sink;
+  await bench.publish("1");
+  assertEquals([states.length, sink.status().behind], [0, undefined]);
+  bench.sessions.withholding.set("warmup", undefined);
+  await settle();
+  assertEquals(states.length, 1);
+});
+
+Deno.test("sink: is behind from a change until its ACK", async () => {
+  await using bench = new Bench();
+  const { sink, states, context } = start(bench);
+  await using _ = sink;
+  await bench.publish("1");
+  const since = bench.clock.now();
+  await bench.clock.pass(5000);
+  assertEquals([sink.member()!.answered, sink.status().behind?.since], [0, since]);
+  context.ack(states[0]!);
+  assertEquals([sink.member()!.answered, sink.status().behind], [1, undefined]);
+  assertEquals(sink.status().links[0]!.state.kind, "up");
+});
+
+Deno.test("sink: a NACK reaches the rollout and lasts until the next ACK", async () => {
+  await using bench = new Bench();
+  const { sink, states, nacks, context } = start(bench);
+  await using _ = sink;
+  await bench.publish("1");
+  context.nack(states[0]!, "never accepted anything");
+  await bench.publish("2");
+  context.ack(states[1]!);
+  await bench.publish("3");
+  context.nack(states[2]!, "bad host");
+  assertEquals(nacks.map(({ refusal }) => [refusal!.count, refusal!.total]), [[0, true], [
+    1,
+    false,
+  ]]);
+  assertEquals(sink.status().behind!.reason, "it rejected a push: bad host");
+  await bench.publish("4");
+  context.ack(states[3]!);
+  assertEquals([sink.member()!.refusal, sink.status().behind], [undefined, undefined]);
+});
