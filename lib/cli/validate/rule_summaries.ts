@@ -6,525 +6,475 @@
 
 /** The first sentence of docs/rules.md on each rule, by its name. */
 export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
-  "config/aliases": "YAML's aliases (*name) would make far more of the file than is written in it",
+  "config/aliases": "YAML aliases (*name) would expand the file far beyond its written size",
   "config/ambiguous":
-    "A plain scalar of a manifest is another value in YAML 1.1, as kubectl reads it",
+    "An unquoted value in a manifest has a different meaning in YAML 1.1, which kubectl uses",
   "config/cut-off":
-    "The last line does not end in a newline, though that of the last good content did: the file may still be being written",
-  "config/document": "A document of the file is no mapping, or two of them are no manifests",
-  "config/duplicate":
-    "Two items have the same name, address or header, where each has to be one of a kind",
-  "config/duplicate-key": "A mapping has one key twice",
-  "config/duplicate-setting": "Two files give the same setting; only one may",
-  "config/empty": "The file is empty; services: [] says that there are to be none",
-  "config/encoding": "The file is not UTF-8",
-  "config/environment": "A variable of the environment (${NAME}) is not set, or its name is none",
-  "config/files": "A certificate, key or token that a setting names cannot be used as it is now",
-  "config/include": "What include names is not there, cannot be read, or is too much",
-  "config/include-gone": "The configuration has lost its key include, which supplied services",
-  "config/manifests-gone": "A file that had manifests holds none any more",
-  "config/missing": "A key is missing that has to be there",
-  "config/never": "A rule is never reached, or fits nothing that could come",
-  "config/port-offset": "With envoy.portOffset a listener's port would be above 65535",
-  "config/read": "The file or folder is not there, or cannot be read",
+    "The file may be partly written: it lacks the trailing newline that its last good content had",
+  "config/document":
+    "A YAML document is not a mapping, or the file has several documents that are not manifests",
+  "config/duplicate": "Two entries have the same name, address or header where it must be unique",
+  "config/duplicate-key": "A mapping has a duplicate key",
+  "config/duplicate-setting": "A setting is defined in more than one file",
+  "config/empty": "The file is empty; write services: [] to define no services",
+  "config/encoding": "The file is not valid UTF-8",
+  "config/environment": "An environment variable (${NAME}) is unset or has an invalid name",
+  "config/files": "A certificate, key or token file that a setting refers to is unusable",
+  "config/include": "An include target is missing, unreadable or exceeds a limit",
+  "config/include-gone":
+    "The include key, which supplied services, has disappeared from the configuration",
+  "config/manifests-gone": "All manifests have disappeared from a file",
+  "config/missing": "A required key is missing",
+  "config/never": "A list entry is shadowed by an earlier one or can never match",
+  "config/port-offset": "A listener port would exceed 65535 after envoy.portOffset is added",
+  "config/read": "A file or directory is missing or unreadable",
   "config/removal-deferred":
-    "A removal waits, because the service, object or setting may have moved to a file that cannot be loaded",
+    "A removal is deferred because the service, object or setting may have moved to a file that fails to load",
   "config/security":
-    "A setting leaves open what should not be: plaintext off loopback, a secret in the file",
-  "config/services-gone":
-    "A file that had services has lost its key services, as a file cut short has",
-  "config/size": "The file is larger than limits.file (32 MiB for files of --config itself)",
-  "config/syntax": "The file is no YAML or JSON",
-  "config/too-many-errors": "So many services of the file have errors that the rest was not read",
-  "config/type": "A value is of another type than its key takes",
-  "config/unknown-key": "A key is not known; the finding names the nearest one that is",
-  "config/value": "A value is not one that its key takes",
-  "config/worker": "The part of the program that loads files ended, and was started anew",
-  "istio/address":
-    "An address is an IP address or a CIDR block, written as Go reads them: no leading zeros, no zone in a block",
-  "istio/cidr-resolution": "A CIDR block as address needs resolution NONE or STATIC",
-  "istio/connection-pool-empty": "A connection pool has settings: tcp, http or both",
-  "istio/connection-pool-keep-alive": "http2KeepAlive has both an interval and a timeout",
-  "istio/connection-pool-limit": "Limits of a connection pool are not negative",
+    "A setting is insecure, such as plaintext on a non-loopback address or a secret in the file",
+  "config/services-gone": "The services key has disappeared from a file, which may be truncated",
+  "config/size":
+    "The file is larger than limits.file (fixed at 32 MiB for files given by --config)",
+  "config/syntax": "The file is not valid YAML or JSON",
+  "config/too-many-errors": "So many services have errors that the rest of the file was not read",
+  "config/type": "A value has the wrong type",
+  "config/unknown-key": "A key is unknown; the finding suggests the closest valid key",
+  "config/value": "A value is not allowed for its key",
+  "config/worker": "The worker that loads files exited and was restarted",
+  "istio/address": "An address is neither an IP address nor a CIDR block",
+  "istio/cidr-resolution": "A CIDR address is used with a resolution other than NONE or STATIC",
+  "istio/connection-pool-empty": "A connection pool has neither tcp nor http settings",
+  "istio/connection-pool-keep-alive": "The http2KeepAlive settings lack interval or timeout",
+  "istio/connection-pool-limit": "A connection pool limit is negative",
   "istio/connection-pool-upgrade":
-    "Connections are upgraded to HTTP/2 (h2UpgradePolicy: UPGRADE) or have the protocol of the client (useClientProtocol), not both",
-  "istio/destination-host":
-    "The host is a domain name, or one whose first label is or begins with *; * alone is every host",
-  "istio/dns-host":
-    "With resolution DNS and no endpoints the host itself is looked up, so it can be no wildcard",
-  "istio/dns-round-robin-endpoints": "Resolution DNS_ROUND_ROBIN takes one endpoint at most",
+    "A connection pool sets both h2UpgradePolicy: UPGRADE and useClientProtocol",
+  "istio/destination-host": "The host is missing or is not a valid domain name",
+  "istio/dns-host": "A service with DNS resolution has a wildcard host and no endpoints",
+  "istio/dns-round-robin-endpoints":
+    "A service with resolution DNS_ROUND_ROBIN has more than one endpoint",
   "istio/dns-tcp-hosts":
-    "With resolution DNS, several hosts share addresses on a TCP port and can't be told apart there",
+    "Several hosts with DNS resolution share addresses and cannot be distinguished on a TCP port",
   "istio/dry-run-annotation":
-    "The annotation istio.io/dry-run is for an AuthorizationPolicy only; on anything else Istio refuses the whole object",
-  "istio/duration":
-    "A duration is whole milliseconds, and one at least. connectionPool.tcp.idleTimeout may be 0s, which lets connections idle for ever",
-  "istio/dynamic-dns-addresses":
-    "Resolution DYNAMIC_DNS goes by the host alone, so the service has no addresses",
-  "istio/dynamic-dns-endpoints":
-    "Resolution DYNAMIC_DNS looks up the host that was called, so the service has no endpoints",
-  "istio/dynamic-dns-hosts": "Resolution DYNAMIC_DNS takes wildcard hosts only, and at least one",
+    "The istio.io/dry-run annotation is set on an object that is not an AuthorizationPolicy",
+  "istio/duration": "A duration is under 1 ms or is not a whole number of milliseconds",
+  "istio/dynamic-dns-addresses": "A service with resolution DYNAMIC_DNS has addresses",
+  "istio/dynamic-dns-endpoints": "A service with resolution DYNAMIC_DNS has endpoints",
+  "istio/dynamic-dns-hosts":
+    "A service with resolution DYNAMIC_DNS has no hosts, or has a host that is not a wildcard",
   "istio/dynamic-dns-location":
-    "With resolution DYNAMIC_DNS a service behind a waypoint (label istio.io/use-waypoint) is MESH_EXTERNAL",
+    "A service with resolution DYNAMIC_DNS uses a waypoint but is not MESH_EXTERNAL",
   "istio/dynamic-dns-protocol":
-    "Resolution DYNAMIC_DNS needs a protocol that names the host: HTTP, HTTP2, GRPC or TLS",
-  "istio/endpoint-address":
-    "With resolution STATIC an address is an IP address or unix:// and a path; with DNS it is an IP address or a domain name",
-  "istio/endpoint-address-required":
-    "An endpoint has an address, or a network whose gateway stands for it",
+    "A service with resolution DYNAMIC_DNS has a port with an unsupported protocol",
+  "istio/endpoint-address": "An endpoint address is not valid for the resolution",
+  "istio/endpoint-address-required": "An endpoint has neither an address nor a network",
   "istio/endpoint-address-unset":
-    "An endpoint with a network and no address is reached through that network's gateway only",
-  "istio/endpoint-labels":
-    "Keys and values of an endpoint's labels are such as Kubernetes has, but for the length of values",
-  "istio/endpoint-port-name":
-    "As istio/port-name, for the ports that an endpoint names: my_port → my-port",
-  "istio/endpoint-port-number":
-    "As istio/port-number, for the ports that an endpoint names: 0 → 8080",
-  "istio/endpoint-port-undefined": "An endpoint names a port that the service does not have",
+    "An endpoint has a network but no address, so it is reachable only through that network's gateway",
+  "istio/endpoint-labels": "An endpoint has an invalid label",
+  "istio/endpoint-port-name": "An endpoint has an invalid port name",
+  "istio/endpoint-port-number": "An endpoint has a port number outside 1 to 65535",
+  "istio/endpoint-port-undefined":
+    "An endpoint refers to a port name that the service does not define",
   "istio/endpoint-unix-path":
-    "After unix:// comes an absolute path to a socket, or @ and the name of an abstract one",
-  "istio/endpoint-unix-ports": "An endpoint on a unix socket has no ports",
+    "A Unix socket address is neither an absolute path nor an abstract name",
+  "istio/endpoint-unix-ports": "A Unix socket endpoint has ports",
   "istio/endpoint-unix-service-port":
-    "A service with an endpoint on a unix socket has exactly one port, since a socket has none to tell them by",
+    "A service with a Unix socket endpoint does not have exactly one port",
   "istio/envoy-filter-internals":
-    "Every EnvoyFilter depends on how Istio configures Envoy, which any release may change",
-  "istio/envoy-filter-match":
-    "A filter is matched by its name; filters within it are those of the HTTP connection manager, for HTTP_FILTER",
+    "An EnvoyFilter depends on how Istio configures Envoy, which any release may change",
+  "istio/envoy-filter-match": "A filter match has no name or an invalid subFilter",
   "istio/envoy-filter-match-unused":
-    "A filter is matched where the patch applies to a whole listener or filter chain, which has no effect",
-  "istio/envoy-filter-name": "A filter is matched by an old name of it",
-  "istio/envoy-match-object": "What is matched is not of the class that the patch applies to",
+    "A filter match is ignored because the patch applies to a whole listener or filter chain",
+  "istio/envoy-filter-name": "A filter is matched by a deprecated name",
+  "istio/envoy-match-object": "The type of a patch's match does not correspond to its applyTo",
   "istio/envoy-patch-field":
-    "Envoy's message has no such field, as far as is known here; an Envoy that does not know it either refuses the configuration",
-  "istio/envoy-patch-incomplete":
-    "A patch says what it applies to, what it does, and, unless it removes something, with which value",
-  "istio/envoy-patch-value":
-    "The value is not the message of Envoy's that the patch applies to: a value of a wrong type, a type that is not known, or applyTo is none",
-  "istio/envoy-proxy-version": "The expression for versions of proxies cannot be read",
-  "istio/envoy-proxy-version-length": "An expression of more than 1,024 bytes is ignored",
-  "istio/envoy-typed-config":
-    "An extension is named without its configuration, which Envoy no longer finds by the name",
-  "istio/export-to": "exportTo lists namespaces; . is the service's own, * all, ~ none",
-  "istio/extension-body": "A TrafficExtension is either WebAssembly or Lua",
+    "A patch value has a field that is not in the Envoy API known to Pinnace",
+  "istio/envoy-patch-incomplete": "A patch lacks applyTo, an operation or a value",
+  "istio/envoy-patch-value": "A patch value is not valid for the Envoy message that it applies to",
+  "istio/envoy-proxy-version": "The proxyVersion is not a valid regular expression",
+  "istio/envoy-proxy-version-length":
+    "The proxyVersion is longer than 1,024 bytes, so Istio ignores it",
+  "istio/envoy-typed-config": "An extension has no typed_config",
+  "istio/export-to": "An entry in exportTo is invalid or duplicated",
+  "istio/extension-body": "A TrafficExtension does not have exactly one of wasm and lua",
   "istio/failover-outlier-detection":
-    "Endpoints fail over once outlier detection finds them failing; without it they never do",
+    "Failover is configured without outlier detection, so it never triggers",
   "istio/failover-priority-label":
-    "failoverPriority does not name topology.kubernetes.io/region, topology.kubernetes.io/zone or topology.istio.io/subzone where the topology is gone by already: beside failover, and in zoneAwareLbSetting",
-  "istio/failover-region": "Failover is from one region to another",
-  "istio/gateway-bind": "A server binds to an IP address or to a unix socket",
-  "istio/gateway-host": "A server has hosts",
+    "The failoverPriority list repeats a topology label that is already used for routing",
+  "istio/failover-region": "A failover entry does not name two different regions",
+  "istio/gateway-bind": "A server's bind is neither an IP address nor a Unix socket",
+  "istio/gateway-host": "A server has no hosts, or has an invalid host",
   "istio/gateway-https-redirect":
-    "httpsRedirect stands at a server of plain HTTP: it sends clients from there to HTTPS",
-  "istio/gateway-name":
-    "The name of a Gateway is letters, digits and -, without dots, 63 characters at most",
-  "istio/gateway-name-form": "A Gateway is named as a domain, as it once was",
-  "istio/gateway-port-name": "The port has a name",
-  "istio/gateway-port-name-unique": "No two servers of a Gateway have a port of one name",
-  "istio/gateway-port-number": "The port is 1 to 65535; that of a unix socket is 0",
-  "istio/gateway-port-protocol":
-    "The port has a protocol that Istio knows: HTTP, HTTPS, HTTP2, GRPC, GRPC-WEB, HTTP_PROXY, TCP, TLS, MONGO, MYSQL, REDIS or UDP",
-  "istio/gateway-port-required": "A server has a port",
-  "istio/gateway-servers": "A Gateway has a server",
-  "istio/gateway-target-port": "A Gateway opens the port itself: there is no targetPort",
-  "istio/gateway-tls": "A server of protocol HTTPS or TLS has tls, others have not",
-  "istio/group-labels": "The labels in metadata are such as a workload can have",
-  "istio/group-template": "A WorkloadGroup has a template, be it empty",
-  "istio/hash-cookie-attribute": "Attributes of that cookie have names, each another",
-  "istio/hash-cookie-name": "The cookie of a consistent hash has a name",
+    "The httpsRedirect option is set on a server that is not plain HTTP",
+  "istio/gateway-name": "The Gateway name is invalid",
+  "istio/gateway-name-form": "A Gateway reference uses the legacy domain name form",
+  "istio/gateway-port-name": "A server port has no name",
+  "istio/gateway-port-name-unique": "Two servers of a Gateway have the same port name",
+  "istio/gateway-port-number": "A server port number is invalid",
+  "istio/gateway-port-protocol": "A server port has a missing or unknown protocol",
+  "istio/gateway-port-required": "A server has no port",
+  "istio/gateway-servers": "The Gateway has no servers",
+  "istio/gateway-target-port": "A server port has a targetPort, which Gateways do not support",
+  "istio/gateway-tls": "A server's tls settings do not match its protocol",
+  "istio/group-labels": "A label in the WorkloadGroup's spec.metadata is invalid",
+  "istio/group-template": "The WorkloadGroup has no template",
+  "istio/hash-cookie-attribute":
+    "An attribute of a consistent hash cookie has a missing or duplicate name",
+  "istio/hash-cookie-name": "A consistent hash cookie has no name",
   "istio/hash-ring-or-table":
-    "consistentHash.minimumRingSize does not stand beside ringHash or maglev",
-  "istio/hash-ring-size": "consistentHash.minimumRingSize is out of use",
-  "istio/host": "A host is a domain name, or one whose first label is or begins with *",
-  "istio/host-partial-wildcard": "The wildcard is not the whole first label",
-  "istio/hosts-required": "A ServiceEntry has at least one host",
-  "istio/http-authority": "The authority is written in more than one place",
+    "The field consistentHash.minimumRingSize is combined with ringHash or maglev",
+  "istio/hash-ring-size": "The field consistentHash.minimumRingSize is deprecated",
+  "istio/host": "A host is not a valid domain name",
+  "istio/host-partial-wildcard": "The wildcard is only part of the first label of a host",
+  "istio/hosts-required": "The ServiceEntry has no hosts",
+  "istio/http-authority": "A route sets the authority more than once",
   "istio/http-cors":
-    "An origin, method or header of a CORS policy is none, or maxAge is not whole seconds",
-  "istio/http-direct-response":
-    "The status is not from 200 to 599, or the body has more than 1 MiB",
-  "istio/http-fault":
-    "A fault is an abort, a delay or both, with a share from 0 to 100 and a status that there is",
-  "istio/http-headers":
-    "A header cannot be changed (names with a colon, host in responses), or its value is none that Envoy can format",
-  "istio/http-match": "A prefix is empty, or an expression cannot be read",
-  "istio/http-match-claims": "Claims of tokens can be matched at Gateways only",
-  "istio/http-match-headers": "A header's name is none, or its match is not right",
-  "istio/http-match-source": "A port, label, Gateway or namespace of a match is none",
-  "istio/http-mirror": "A mirror has no destination, or its share is not from 0 to 100",
-  "istio/http-mirror-percent": "mirrorPercent is out of date",
+    "A CORS policy has an invalid origin, method or header, or a maxAge that is not whole seconds",
+  "istio/http-direct-response": "A direct response has an invalid status or a body over 1 MiB",
+  "istio/http-fault": "A fault is empty or has an invalid percentage, status or delay",
+  "istio/http-headers": "A header operation modifies a protected header or has an invalid value",
+  "istio/http-match": "An HTTP match has an empty prefix or an invalid regular expression",
+  "istio/http-match-claims": "A route matches on JWT claims but is not limited to Gateways",
+  "istio/http-match-headers":
+    "A header match has an invalid name, an empty prefix or an invalid regular expression",
+  "istio/http-match-source":
+    "An HTTP match has an invalid port, source label, Gateway or source namespace",
+  "istio/http-mirror":
+    "A mirror has a missing or invalid destination, or a percentage outside 0 to 100",
+  "istio/http-mirror-percent": "The field mirrorPercent is deprecated",
   "istio/http-redirect":
-    "A redirect does not say where to, says it twice, or has no code, scheme or port of one",
-  "istio/http-response-size": "The body has more than 100 KiB, which goes to every proxy",
-  "istio/http-retries":
-    "Attempts are negative, or 0 with more said of them; a condition is none; a duration is less than 1 ms",
+    "A redirect has no target, conflicting targets, or an invalid code, scheme or port",
+  "istio/http-response-size": "A direct response body is over 100 KiB",
+  "istio/http-retries": "A retry policy has invalid attempts, conditions or durations",
   "istio/http-rewrite":
-    "A rewrite says nothing, or both uri and uriRegexRewrite, or its expression cannot be read",
-  "istio/http-route":
-    "A route sends requests on, redirects, answers or delegates them: one of these",
-  "istio/http-timeout": "A duration is not whole milliseconds, one at least",
+    "A rewrite is empty, has both uri and uriRegexRewrite, or has an invalid regular expression",
+  "istio/http-route": "An HTTP route has no action, or has conflicting ones",
+  "istio/http-timeout": "A route timeout is under 1 ms or is not a whole number of milliseconds",
   "istio/internal-annotation":
-    "The annotations internal.istio.io/parents, internal.istio.io/parent-namespace and internal.istio.io/webhook-always-reject are Istio's own marks on objects that it makes itself",
-  "istio/jwt-audience": "An audience is empty",
-  "istio/jwt-claim-header": "A claim that goes to a header needs the names of both",
-  "istio/jwt-issuer": "A rule says whose tokens it is about: an issuer, or where the keys are",
-  "istio/jwt-jwks": "jwks is not a set of keys in JSON; a URL belongs into jwksUri",
-  "istio/jwt-jwks-uri": "The keys' URL cannot be read, or is no http or https",
-  "istio/jwt-location": "A header, parameter or cookie that tokens are taken from has no name",
-  "istio/jwt-secret-key": "The set holds the private part of a key, which every proxy is sent",
-  "istio/jwt-timeout": "A duration is not whole milliseconds, one at least",
-  "istio/locality-distribute-or-failover": "localityLbSetting has distribute or failover, not both",
-  "istio/locality-names":
-    "A locality is region, region/zone or region/zone/subzone, with * at its end only, and none of a list overlaps with another",
+    "The object has an annotation that Istio reserves for the objects it generates",
+  "istio/jwt-audience": "A JWT audience is empty",
+  "istio/jwt-claim-header": "An outputClaimToHeaders entry lacks a claim or a valid header name",
+  "istio/jwt-issuer": "A JWT rule has neither issuer nor jwksUri",
+  "istio/jwt-jwks": "The jwks value is not a JSON Web Key Set",
+  "istio/jwt-jwks-uri": "The jwksUri is not a valid HTTP or HTTPS URL",
+  "istio/jwt-location": "A header, query parameter or cookie to read tokens from has no name",
+  "istio/jwt-secret-key":
+    "The jwks value contains private key material, which is sent to every proxy",
+  "istio/jwt-timeout":
+    "A JWT rule's timeout is under 1 ms or is not a whole number of milliseconds",
+  "istio/locality-distribute-or-failover": "A localityLbSetting has both distribute and failover",
+  "istio/locality-names": "A locality is malformed or overlaps another in the same list",
   "istio/locality-or-zone-aware":
-    "A load balancer has localityLbSetting or zoneAwareLbSetting, not both",
-  "istio/locality-weights": "The shares of one distribute are 1 to 100 and add up to 100",
-  "istio/log-filter": "The filter is no expression of CEL",
-  "istio/lua-code": "A script is empty or longer than Istio takes",
-  "istio/maglev-table-size": "The size of a Maglev table is a prime number below 5000011",
-  "istio/match-ineffective": "A route before it has the same match, or a shorter prefix",
-  "istio/match-port": "A port is not from 1 to 65535",
-  "istio/metric-custom": "A metric of one's own has no name",
-  "istio/metric-tag-name": "A tag has no name",
+    "A load balancer has both localityLbSetting and zoneAwareLbSetting",
+  "istio/locality-weights":
+    "The weights of a distribute entry are outside 1 to 100 or do not add up to 100",
+  "istio/log-filter": "An access log filter is not a valid CEL expression",
+  "istio/lua-code": "A Lua script is empty or longer than 65,536 bytes",
+  "istio/maglev-table-size": "The Maglev table size is not a prime below 5000011",
+  "istio/match-ineffective":
+    "A match is shadowed by an earlier route with the same match or a shorter prefix",
+  "istio/match-port": "A port in match is outside 1 to 65535",
+  "istio/metric-custom": "A custom metric has no name",
+  "istio/metric-tag-name": "A metric tag override has no name",
   "istio/metric-tag-value":
-    "A tag that is put in or replaced has a value, an expression of CEL, and one that is removed has none",
-  "istio/mtls-port": "A key of portLevelMtls is not a port number",
-  "istio/mtls-ports-selector": "portLevelMtls is for chosen workloads, not for a whole namespace",
-  "istio/multiple-hosts":
-    "Several hosts share a port whose protocol does not name the host that is called",
-  "istio/none-endpoints":
-    "With resolution NONE a connection goes on to the address that the client called, so there is nothing that endpoints could do",
-  "istio/none-selector": "As above, for a workloadSelector: with resolution NONE it has no effect",
-  "istio/outlier-consecutive-errors": "consecutiveErrors is out of use",
+    "A metric tag override has no value with UPSERT, or has a value with REMOVE",
+  "istio/mtls-port": "A key of portLevelMtls is not a valid port number",
+  "istio/mtls-ports-selector": "The policy sets portLevelMtls without a workload selector",
+  "istio/multiple-hosts": "Several hosts share a port whose protocol does not carry a host name",
+  "istio/none-endpoints": "A service with resolution NONE has endpoints",
+  "istio/none-selector":
+    "A service with resolution NONE has a workloadSelector, which has no effect",
+  "istio/outlier-consecutive-errors": "The field consecutiveErrors is deprecated",
   "istio/outlier-local-failures":
-    "consecutiveLocalOriginFailures counts failures to connect, which are counted apart only with splitExternalLocalOriginErrors",
-  "istio/outlier-percentage": "maxEjectionPercent and minHealthPercent are 0 to 100",
-  "istio/policy-condition":
-    "A condition of when has a key and says which values it may, or may not, have",
-  "istio/policy-condition-key": "The key of a condition is none that Istio knows",
-  "istio/policy-condition-value":
-    "A value is not of the form that its key asks for: an address, a port, a namespace with a service account",
+    "Outlier detection sets consecutiveLocalOriginFailures without splitExternalLocalOriginErrors",
+  "istio/outlier-percentage":
+    "The value of maxEjectionPercent or minHealthPercent is outside 0 to 100",
+  "istio/policy-condition": "A when condition has no key, or has neither values nor notValues",
+  "istio/policy-condition-key": "A when condition has an unsupported key",
+  "istio/policy-condition-value": "A when condition has a value that is invalid for its key",
   "istio/policy-custom":
-    "What a CUSTOM policy cannot look at, such as the identity of the client or claims of its token",
+    "A CUSTOM policy matches on an unsupported attribute, such as the client identity or JWT claims",
   "istio/policy-deny-tcp":
-    "A DENY rule that asks for something of HTTP has nothing to look at on TCP ports, and denies everything there",
+    "A DENY rule uses HTTP attributes without ports, so it denies all traffic on TCP ports",
   "istio/policy-dry-run":
-    'A policy is tried out by the annotation istio.io/dry-run, with "true" or "false", and only with action ALLOW or DENY',
-  "istio/policy-operation": "An operation of to is empty",
+    "The istio.io/dry-run annotation is not a boolean, or the action is neither ALLOW nor DENY",
+  "istio/policy-operation": "An operation in to is empty",
   "istio/policy-operation-value":
-    "A value of an operation is empty, no port, or no path (a pattern as /{*} stands alone between slashes)",
-  "istio/policy-provider": "A CUSTOM policy names who decides, and no other one does",
-  "istio/policy-rules": "A DENY, AUDIT or CUSTOM policy without rules never comes to pass",
+    "An operation has an empty value, an invalid port or an invalid path template",
+  "istio/policy-provider":
+    "A CUSTOM policy has no provider, or a policy with another action has one",
+  "istio/policy-rules": "A DENY or CUSTOM policy has no rules, so it has no effect",
   "istio/policy-service-account-alone":
-    "serviceAccounts cannot stand beside namespaces or principals in one source",
-  "istio/policy-source": "A source of from is empty",
-  "istio/policy-source-value": "A value of a source is empty, no address, or no service account",
-  "istio/port-name":
-    "A port's name has letters, digits and -, 63 at most, with a letter or digit at either end",
-  "istio/port-name-unique":
-    "No two ports of a service have the same name: endpoints name their ports by it",
-  "istio/port-number": "A port is a number from 1 to 65535",
-  "istio/port-number-unique": "No two ports of a service have the same number",
-  "istio/port-policy-port": "Each item of portLevelSettings names its port",
-  "istio/port-protocol":
-    "The protocol is one of HTTP, HTTPS, HTTP2, GRPC, GRPC-WEB, HTTP_PROXY, TCP, TLS, MONGO, MYSQL, REDIS, UDP, in capitals or not; or none, which has it guessed from the traffic",
-  "istio/probe-command": "exec has a command",
-  "istio/probe-header": "The name of a header that a probe sends is letters, digits and -",
-  "istio/probe-method": "A probe has httpGet, tcpSocket or exec",
-  "istio/probe-port": "A probe asks a port, 1 to 65535",
-  "istio/probe-scheme": "The scheme of httpGet is HTTP or HTTPS, in capitals",
-  "istio/probe-times": "Times and thresholds of a probe are not negative",
-  "istio/proxy-concurrency": "A proxy cannot have fewer than no threads",
-  "istio/proxy-protocol-version": "The PROXY protocol has versions V1 and V2",
-  "istio/resolution": "The resolution is NONE, STATIC, DNS, DNS_ROUND_ROBIN or DYNAMIC_DNS",
-  "istio/route-destination": "A destination is missing, or its host, subset or port is none",
-  "istio/route-unreachable": "A route before it takes everything that it would",
-  "istio/route-weights": "A weight is negative, or all of several are 0",
-  "istio/selector-empty": "A selector without labels takes every workload of the namespace",
-  "istio/selector-export-to": "A rule with a workloadSelector is for its own namespace only",
-  "istio/selector-labels": "A selector's labels have a key, and no * in key or value",
-  "istio/selector-or-endpoints": "A service has either endpoints or a workloadSelector",
-  "istio/sidecar-capture-mode": "What goes to a unix socket cannot be captured by iptables",
-  "istio/sidecar-default-endpoint": "defaultEndpoint is a port of this machine, or a unix socket",
-  "istio/sidecar-egress-bind":
-    "A listener for what goes out binds to an IP address; with port 0, to a unix socket",
-  "istio/sidecar-egress-catch-all":
-    "A listener for what goes out without a port takes all that is left, so it comes last",
+    "A source combines serviceAccounts with namespaces or principals",
+  "istio/policy-source": "A source in from is empty",
+  "istio/policy-source-value":
+    "A source has an empty value, or an invalid address, service account or trust domain",
+  "istio/port-name": "A port name is missing or invalid",
+  "istio/port-name-unique": "Two ports of a service have the same name",
+  "istio/port-number": "A port number is outside 1 to 65535",
+  "istio/port-number-unique": "Two ports of a service have the same number",
+  "istio/port-policy-port": "An entry in portLevelSettings has no port",
+  "istio/port-protocol": "A port has an unknown protocol",
+  "istio/probe-command": "An exec probe has no command",
+  "istio/probe-header": "A probe header has an invalid name",
+  "istio/probe-method": "A probe has none of httpGet, tcpSocket and exec",
+  "istio/probe-port": "A probe port is missing or outside 1 to 65535",
+  "istio/probe-scheme": "The httpGet scheme is neither HTTP nor HTTPS",
+  "istio/probe-times": "A probe has a negative time or threshold",
+  "istio/proxy-concurrency": "The concurrency is negative",
+  "istio/proxy-protocol-version": "The PROXY protocol version is neither V1 nor V2",
+  "istio/resolution": "The resolution is unknown",
+  "istio/route-destination":
+    "A route destination is missing or has an invalid host, subset or port",
+  "istio/route-unreachable":
+    "A route is unreachable because earlier routes match all of its traffic",
+  "istio/route-weights":
+    "A route has a negative weight, or several destinations whose weights are all 0",
+  "istio/selector-empty": "A selector has no labels, so it matches every workload in the namespace",
+  "istio/selector-export-to":
+    "A DestinationRule with a workloadSelector is exported outside its own namespace",
+  "istio/selector-labels": "A selector label has an empty key or contains *",
+  "istio/selector-or-endpoints": "A service has both endpoints and a workloadSelector",
+  "istio/sidecar-capture-mode":
+    "A Unix socket listener uses iptables capture, which cannot apply to it",
+  "istio/sidecar-default-endpoint": "The defaultEndpoint is neither a local port nor a Unix socket",
+  "istio/sidecar-egress-bind": "An egress listener has an invalid bind",
+  "istio/sidecar-egress-catch-all": "An egress listener without a port is not last",
   "istio/sidecar-egress-host":
-    "A listener for what goes out has hosts, each with the namespace it is of: * for all of them, . for this one",
-  "istio/sidecar-egress-host-all": "*/* is every host there is; others beside it add nothing",
-  "istio/sidecar-egress-host-repeated": "A host is listed twice for a namespace, by itself or by *",
-  "istio/sidecar-egress-port":
-    "The port of a listener for what goes out is 1 to 65535, or 0 for a unix socket, of a protocol that Istio knows or of none, its name letters, digits and -, without a targetPort",
-  "istio/sidecar-egress-port-unique":
-    "No two listeners for what goes out have one port, or one unix socket",
-  "istio/sidecar-egress-proxy": "egressProxy names one host and a port",
-  "istio/sidecar-egress-proxy-mode":
-    "egressProxy is for what goes out without being known, which needs mode ALLOW_ANY",
+    "An egress listener has no hosts, or has a host that is not of the form namespace/host",
+  "istio/sidecar-egress-host-all":
+    "An egress listener lists other hosts together with */*, which matches every host",
+  "istio/sidecar-egress-host-repeated":
+    "An egress host is listed twice for a namespace, or is already covered by *",
+  "istio/sidecar-egress-port": "An egress listener has an invalid port",
+  "istio/sidecar-egress-port-unique": "Two egress listeners use the same port or Unix socket",
+  "istio/sidecar-egress-proxy": "The egressProxy does not specify a single host and a port",
+  "istio/sidecar-egress-proxy-mode": "An egressProxy is set without mode ALLOW_ANY",
   "istio/sidecar-empty":
-    "A Sidecar has ingress, egress, outboundTrafficPolicy or inboundConnectionPool",
-  "istio/sidecar-ingress-bind": "A listener for what comes in binds to an IP address",
-  "istio/sidecar-ingress-port":
-    "A listener for what comes in has a port: 1 to 65535, of a protocol that Istio knows or of none, its name letters, digits and -, without a targetPort",
-  "istio/sidecar-ingress-port-unique":
-    "No two listeners for what comes in have one port, even on different addresses",
-  "istio/sidecar-ingress-tls":
-    "A listener for what comes in ends TLS with certificates from files, on a port of protocol HTTPS or TLS",
+    "The Sidecar has none of ingress, egress, outboundTrafficPolicy and inboundConnectionPool",
+  "istio/sidecar-ingress-bind": "An ingress listener's bind is not an IP address",
+  "istio/sidecar-ingress-port": "An ingress listener has a missing or invalid port",
+  "istio/sidecar-ingress-port-unique": "Two ingress listeners use the same port",
+  "istio/sidecar-ingress-tls": "An ingress listener has unsupported TLS settings",
   "istio/sidecar-outbound-mode":
-    "The mode of outboundTrafficPolicy is ALLOW_ANY or REGISTRY_ONLY; ALLOW_ANY_DYNAMIC_DNS (3) is for the mesh as a whole",
-  "istio/sidecar-pool-protocol": "Settings of HTTP in a connectionPool are for ports of HTTP",
-  "istio/subset-labels": "The labels of a subset are such as a workload can have",
-  "istio/subset-name": "The name of a subset is letters, digits and -, 63 characters at most",
-  "istio/subset-name-unique": "No two subsets of a rule have one name",
-  "istio/target-kind": "Nothing of this kind can be a target",
-  "istio/target-name": "A target has no name",
-  "istio/target-namespace": "A target is in the namespace of the object that names it",
-  "istio/target-port":
-    "targetPort is a port as well, 1 to 65535; leave it out where it is the same as number",
-  "istio/target-single":
-    "What a policy is for is said in one way: by selector, targetRef or targetRefs",
+    "The outboundTrafficPolicy uses mode ALLOW_ANY_DYNAMIC_DNS (3), which can only be set mesh-wide",
+  "istio/sidecar-pool-protocol": "A connectionPool has HTTP settings on a port that is not HTTP",
+  "istio/subset-labels": "A subset has an invalid label",
+  "istio/subset-name": "A subset name is missing or invalid",
+  "istio/subset-name-unique": "Two subsets of a DestinationRule have the same name",
+  "istio/target-kind": "A target reference has an unsupported kind or group",
+  "istio/target-name": "A target reference has no name",
+  "istio/target-namespace": "A target reference specifies a namespace",
+  "istio/target-port": "A targetPort is outside 1 to 65535",
+  "istio/target-single": "A policy sets more than one of selector, targetRef and targetRefs",
   "istio/tcp-route":
-    "A TCP route leads nowhere, or a subnet, port, label or Gateway of its matches is none",
+    "A TCP route has no destination, or matches on an invalid subnet, port, label or Gateway",
   "istio/tcp-without-address":
-    "A TCP port without an address of its service can only be told apart by its number, and the sink will not allocate an address: with resolution NONE, or where the label networking.istio.io/enable-autoallocate-ip says false",
-  "istio/telemetry-provider": "A provider has no name",
-  "istio/tls-certificate-sources":
-    "The certificates of a server are given once: as files, as tlsCertificates, as credentialName or as credentialNames",
-  "istio/tls-certificates-number":
-    "A server has two certificates at most, one for RSA and one for ECDSA",
-  "istio/tls-cipher-suite": "Istio leaves out cipher suites that it does not know",
-  "istio/tls-cipher-suite-repeated": "A cipher suite is listed once",
-  "istio/tls-client-ca":
-    "TLS of mode MUTUAL or OPTIONAL_MUTUAL has the CA by which clients are verified: caCertificates, or a credential's name",
+    "A service has a TCP port but no address, so traffic is matched by port number alone",
+  "istio/telemetry-provider": "A telemetry provider has no name",
+  "istio/tls-certificate-sources": "A server has more than one source of certificates",
+  "istio/tls-certificates-number": "A server has more than two certificates",
+  "istio/tls-cipher-suite": "A cipher suite is unknown, so Istio ignores it",
+  "istio/tls-cipher-suite-repeated": "A cipher suite is listed twice",
+  "istio/tls-client-ca": "TLS mode MUTUAL or OPTIONAL_MUTUAL has no CA to verify clients",
   "istio/tls-config-map":
-    "A credentialName of the form configmap:// names a ConfigMap of the rule's own namespace",
-  "istio/tls-credential-or-files": "Certificates come from credentialName or from files, not both",
-  "istio/tls-crl":
-    "A revocation list, caCrl, is for certificates of clients, which mode SIMPLE does not ask for, and comes with the credential where that is named",
-  "istio/tls-istio-mutual": "Mode ISTIO_MUTUAL takes Istio's own certificates, so none are named",
-  "istio/tls-mutual-certificate":
-    "TLS of mode MUTUAL has clientCertificate and privateKey, or credentialName",
-  "istio/tls-old-version": "TLS 1.0 and 1.1 have none of the ciphers that are used by default",
+    "A configmap:// credential does not name a ConfigMap in the rule's namespace",
+  "istio/tls-credential-or-files":
+    "The TLS settings have both credentialName and certificate files",
+  "istio/tls-crl": "The revocation list caCrl is combined with mode SIMPLE or with credentialName",
+  "istio/tls-istio-mutual": "A server in mode ISTIO_MUTUAL specifies certificates",
+  "istio/tls-mutual-certificate": "TLS mode MUTUAL has no client certificate",
+  "istio/tls-old-version":
+    "The minimum TLS version is 1.0 or 1.1, but the default cipher suites require 1.2",
   "istio/tls-passthrough-certificate":
-    "Modes PASSTHROUGH (the default) and AUTO_PASSTHROUGH hand TLS on as it is, so certificates are left aside",
-  "istio/tls-route":
-    "A TLS route has no match by sniHosts, leads nowhere, or asks for what is none",
+    "A server in mode PASSTHROUGH or AUTO_PASSTHROUGH specifies certificates, which are ignored",
+  "istio/tls-route": "A TLS route has no sniHosts match, no destination, or an invalid match",
   "istio/tls-server-certificate":
-    "TLS of mode SIMPLE, MUTUAL or OPTIONAL_MUTUAL has the certificate and the key of the server: serverCertificate and privateKey, tlsCertificates or a credential's name",
-  "istio/tls-skip-verify":
-    "insecureSkipVerify verifies nothing, so nothing else says what to verify: caCertificates, subjectAltNames, and in mode SIMPLE credentialName",
-  "istio/tls-sni-address": "Clients do not ask for addresses by SNI",
-  "istio/tls-sni-hosts": "A host of sniHosts is no host, or none of those of the VirtualService",
-  "istio/tracing-sampling": "The share of requests traced is not from 0 to 100",
-  "istio/tracing-single":
-    "Istio looks at the first entry of tracing alone, and at one provider of it",
-  "istio/tracing-tag": "A tag needs a name, and says what it holds",
-  "istio/traffic-policy-empty":
-    "A policy that is there says something: loadBalancer, connectionPool, outlierDetection or tls",
-  "istio/tunnel":
-    "A tunnel has the protocol CONNECT or POST, a target host that is a domain name or an IP address, and a target port",
-  "istio/tunnel-or-proxy-protocol": "A policy has tunnel or proxyProtocol, not both",
-  "istio/value":
-    "Istio could not read the value: it is of another type, or no duration, number or choice",
-  "istio/virtual-service-delegate":
-    "A VirtualService without hosts is one that others delegate to: it has HTTP routes alone, and no gateways",
-  "istio/virtual-service-gateways": "A Gateway's name is namespace/name, or mesh for sidecars",
-  "istio/virtual-service-hosts": "A host is no domain name, or is * where sidecars are meant",
-  "istio/virtual-service-hosts-unique": "Two hosts have names in common",
-  "istio/virtual-service-routes": "There is no route of any protocol",
-  "istio/warmup":
-    "warmup has a duration, a minimumPercent of 100 at most and an aggression above 0",
-  "istio/wasm-checksum": "It is no SHA-256",
+    "TLS mode SIMPLE, MUTUAL or OPTIONAL_MUTUAL has no server certificate or key",
+  "istio/tls-skip-verify": "The insecureSkipVerify option is combined with verification settings",
+  "istio/tls-sni-address":
+    "An entry in sniHosts is an IP address, which clients do not send as SNI",
+  "istio/tls-sni-hosts":
+    "An entry in sniHosts is invalid or is not covered by the VirtualService's hosts",
+  "istio/tracing-sampling": "The trace sampling percentage is outside 0 to 100",
+  "istio/tracing-single": "The Telemetry has more than one tracing entry or tracing provider",
+  "istio/tracing-tag": "A custom trace tag has an empty name or value",
+  "istio/traffic-policy-empty": "A traffic policy is empty",
+  "istio/tunnel": "A tunnel has an invalid protocol, target host or target port",
+  "istio/tunnel-or-proxy-protocol": "A traffic policy has both tunnel and proxyProtocol",
+  "istio/value": "Istio cannot parse a value",
+  "istio/virtual-service-delegate": "A VirtualService without hosts has gateways, tls or tcp",
+  "istio/virtual-service-gateways": "A Gateway reference is invalid",
+  "istio/virtual-service-hosts":
+    "A host is invalid, or is * in a VirtualService that applies to sidecars",
+  "istio/virtual-service-hosts-unique": "Two hosts of a VirtualService are equal or overlap",
+  "istio/virtual-service-routes": "The VirtualService has no routes",
+  "istio/warmup": "The warmup settings are invalid",
+  "istio/wasm-checksum": "The sha256 value is not a SHA-256 checksum",
   "istio/wasm-env":
-    "A variable needs a name of its own; one that is taken from the host has no value",
-  "istio/wasm-name-length": "A name is longer than Istio takes",
-  "istio/wasm-url":
-    "Nothing says where the module is, or by a scheme that modules are not fetched by",
-  "pinnace/alias-taken":
-    "An alias is also what another service goes by in short: its name, <name>.<namespace>, <name>.<namespace>.svc, or one of its addresses",
+    "A Wasm environment variable has an invalid name, or has a value although it is read from the host",
+  "istio/wasm-name-length":
+    "The pluginName is longer than 256 bytes, or the imagePullSecret is longer than 253",
+  "istio/wasm-url": "The Wasm module URL is missing or invalid, or has an unsupported scheme",
+  "pinnace/alias-taken": "An alias shadows a short name or an address of another service",
   "pinnace/annotation":
-    "An annotation whose key is no qualified name is left out; values may be any text",
+    "An annotation was dropped because its key is not a Kubernetes qualified name",
   "pinnace/cluster-host":
-    "A host of the form <name>.<namespace>.svc.… names a Kubernetes Service of that namespace, and this service lives in another one; or it names the Kubernetes API server",
+    "A host names a Kubernetes Service in another namespace, or the Kubernetes API server",
   "pinnace/drain-ignored":
-    "Endpoints drain and are used all the same, since otherwise too few would be left: every endpoint drains; or the share of those that do not is below minHealthy; or every endpoint of a subset that split sends traffic to",
-  "pinnace/empty-subset":
-    "Said while the file is read: no endpoint is in a subset, be it of subsets or one that split means by the label version",
-  "pinnace/encoding":
-    'A value does not fit into the message that sinks get, for example text that is not well-formed Unicode ("\\uD800")',
-  "pinnace/endpoint-ports": "A service has several ports and an endpoint names some of them only",
-  "pinnace/envoy-operation": "Istio ignores the operation for what the patch applies to",
+    "Draining endpoints still receive traffic because too few others would remain",
+  "pinnace/empty-subset": "A subset matches no endpoint, so every request to it would fail",
+  "pinnace/encoding": "A value cannot be encoded in the protobuf message that sinks receive",
+  "pinnace/endpoint-ports": "An endpoint lists only some of the service's ports",
+  "pinnace/envoy-operation": "Istio ignores the patch operation for this applyTo",
   "pinnace/envoy-patch-conflict":
-    "Of fields of the value that exclude each other, or one field in two spellings, Envoy gets one",
+    "A patch value sets mutually exclusive fields, or one field in two spellings",
   "pinnace/envoy-patch-order":
-    "INSERT_BEFORE, INSERT_AFTER, REPLACE and REMOVE need a filter that another EnvoyFilter may add or take away",
-  "pinnace/fault-percent": "percent of a delay is out of use",
+    "An EnvoyFilter without a priority uses an operation that depends on order",
+  "pinnace/fault-percent": "The percent field of a fault delay is deprecated",
   "pinnace/fields-conflict":
-    "Two fields exclude each other, or one stands there in both of its spellings",
-  "pinnace/gateway-certificate-shared": "Two Gateways of the same workloads have one certificate",
-  "pinnace/gateway-rivals": "Two Gateways open the same port of the same workloads for one host",
+    "Two mutually exclusive fields are set, or one field is set in both camelCase and snake_case",
+  "pinnace/gateway-certificate-shared":
+    "Two Gateways on the same workloads use the same certificate",
+  "pinnace/gateway-rivals": "Two Gateways serve the same host and port on the same workloads",
   "pinnace/gateway-selector":
-    "Without a selector, every gateway of the mesh opens the ports and serves the hosts",
+    "The Gateway has no selector, so every gateway in the mesh opens its ports and serves its hosts",
   "pinnace/group-address":
-    "Each workload of the group brings an address of its own; one in the template is not used",
-  "pinnace/group-entry":
-    "Istio takes a template with ports or labels that it refuses in a WorkloadEntry, and a workload that registers becomes one",
+    "The template has an address, which is ignored because each workload supplies its own",
+  "pinnace/group-entry": "The template has ports or labels that are invalid in a WorkloadEntry",
   "pinnace/host-not-in-gateway":
-    "A host of a VirtualService fits no host that the Gateway's servers have for its namespace, so that the Gateway gets no route for it",
-  "pinnace/http-abort-type": "An abort that does not say how aborts nothing",
-  "pinnace/label":
-    "A label that no sink would take is left out, so that one bad label does not keep a service from its clients",
-  "pinnace/locality": "A locality is region, region/zone or region/zone/subzone",
-  "pinnace/manifest-kind":
-    "The object is of no kind that is carried, or of a version that is not served: a kind of Kubernetes itself, of the Gateway API, or a slip",
-  "pinnace/manifest-metadata":
-    "The metadata are not such as a cluster would take: no name (generateName is none), a label that no label can be, a value that is no text, a key that is not known",
-  "pinnace/name":
-    "The name must be one that Kubernetes would take for an object: a DNS-1123 subdomain, that is small letters, digits, - and ., 253 characters at most",
-  "pinnace/namespace":
-    "A namespace must be a DNS-1123 label: small letters, digits and -, 63 characters at most",
-  "pinnace/partial-wildcard": "Istio passes a host such as *shop.example.com on with a warning",
-  "pinnace/policy-method-case": "Methods of HTTP are compared letter by letter",
-  "pinnace/repeated-endpoint": "The same address with the same ports is there twice",
-  "pinnace/repeated-host": "A host is listed twice, be it in other capitals",
-  "pinnace/same-alias": "An alias is also the alias or the host of another service",
-  "pinnace/same-host": "Two services of one namespace have the same host",
-  "pinnace/same-name": "Two services have the same name in the same namespace",
+    "A VirtualService host matches no host that the Gateway allows for its namespace",
+  "pinnace/http-abort-type": "A fault abort has no status, so it has no effect",
+  "pinnace/label": "An invalid label was dropped from a service or endpoint",
+  "pinnace/locality": "A locality is not of the form region, region/zone or region/zone/subzone",
+  "pinnace/manifest-kind": "The object has an unsupported kind or API version",
+  "pinnace/manifest-metadata": "The object has metadata that Kubernetes would reject",
+  "pinnace/name": "The object name is not a valid Kubernetes name",
+  "pinnace/namespace": "The namespace is not a DNS-1123 label",
+  "pinnace/partial-wildcard":
+    "A host has a partial wildcard, which can prevent sidecars from starting",
+  "pinnace/policy-method-case": "An HTTP method is not uppercase",
+  "pinnace/repeated-endpoint": "An endpoint is listed twice with the same address and ports",
+  "pinnace/repeated-host": "A host is listed twice, ignoring case",
+  "pinnace/same-alias": "An alias duplicates the alias or host of another service",
+  "pinnace/same-host": "Two services in one namespace have the same host",
+  "pinnace/same-name": "Two services, or two objects of one kind, have the same namespace and name",
   "pinnace/selector-matches-nothing":
-    "A ServiceEntry selects its endpoints by labels that no WorkloadEntry of its namespace has, and no WorkloadGroup gives, though there are WorkloadEntries",
+    "A ServiceEntry selector matches no WorkloadEntry or WorkloadGroup in its namespace",
   "pinnace/selector-rivals":
-    "Two Sidecars, PeerAuthentications, ProxyConfigs or Telemetries of a namespace are for the same workloads, by equal selectors or none",
+    "Two objects of one kind select the same workloads, and Istio applies only one",
   "pinnace/service-entry-protocols":
-    "Two ServiceEntries have one host and port with different protocols, and some namespace sees both",
-  "pinnace/short-host":
-    "A host without a dot (rabbitmq, localhost) is not what clients outside the namespace call, and sidecars have ignored such hosts silently",
-  "pinnace/sidecar-port":
-    "With a CIDR block as address, ports 15001 and 15006 collide with the listeners by which every sidecar catches its traffic",
-  "pinnace/split-port": "split has no effect on a port of this protocol: Istio does not route UDP",
-  "pinnace/split-sum": "The weights do not add up to 100 and cannot be scaled to it without a rest",
+    "Two ServiceEntries visible from one namespace declare different protocols for the same host and port",
+  "pinnace/short-host": "A host has no domain, such as rabbitmq or localhost",
+  "pinnace/sidecar-port": "A service with a CIDR address uses port 15001 or 15006",
+  "pinnace/split-port": "A service with split has a UDP port, which Istio does not route",
+  "pinnace/split-sum": "The weights in split cannot be scaled exactly to a total of 100",
   "pinnace/subset-label":
-    "A label of a subset is none that an endpoint may have: Istio would refuse the DestinationRule",
-  "pinnace/subset-matches-nothing":
-    "A subset of a DestinationRule has labels that no endpoint of the host has, where ServiceEntries here list them all",
+    "A subset has an invalid label, so Istio would reject the generated DestinationRule",
+  "pinnace/subset-matches-nothing": "A DestinationRule subset matches no endpoint of its host",
   "pinnace/tcp-port-taken":
-    "Two services have the same plain TCP port, and neither has an address, or their addresses overlap, and some namespace sees both",
+    "Two services use the same plain TCP port and cannot be distinguished by address",
   "pinnace/tls-gateway-credential":
-    "Without a workloadSelector, a credentialName is for gateways alone",
-  "pinnace/tls-ignored":
-    "Modes ISTIO_MUTUAL and DISABLE leave certificates that the settings name aside",
-  "pinnace/tls-versions":
-    "The oldest version that is allowed is later than the newest: no client gets through",
+    "A credentialName is used without a workloadSelector, so it applies only to gateways",
+  "pinnace/tls-ignored": "TLS mode ISTIO_MUTUAL or DISABLE ignores the configured certificates",
+  "pinnace/tls-versions": "The minimum TLS version is above the maximum, so no client can connect",
   "pinnace/traffic-host": "A service with subsets, split or failover has a host without a dot",
   "pinnace/traffic-wildcard":
-    "A service with split or failover has a wildcard host, and other services have hosts under it",
-  "pinnace/unix-path-length":
-    "The path of a unix socket has 107 bytes at most: the system's structure holds 108 with the zero at the end, and Envoy refuses a longer one together with its whole cluster",
+    "A service with split or failover has a wildcard host that covers the hosts of other services",
+  "pinnace/unix-path-length": "A Unix socket path is longer than 107 bytes",
   "pinnace/unknown-delegate":
-    "A VirtualService delegates to one that is not there (a name without a namespace is of its own), that has hosts of its own, or that is not exported to its namespace",
-  "pinnace/unknown-field": "Istio does not know the field and would skip it without a word",
-  "pinnace/unknown-gateway": "A VirtualService names a Gateway that is not there",
+    "A delegate VirtualService does not exist, has hosts, or is not exported to the delegating namespace",
+  "pinnace/unknown-field": "The object has an unknown field, which Istio would silently ignore",
+  "pinnace/unknown-gateway": "A VirtualService refers to a Gateway that does not exist",
   "pinnace/unknown-host":
-    "A route, a mirror or a DestinationRule names a host that no service and no ServiceEntry of the configuration has, or one that the object's namespace does not see",
-  "pinnace/unknown-port": "A destination names a port that its host does not have",
-  "pinnace/unknown-subset": "A destination names a subset that no DestinationRule of its host has",
+    "A route, mirror or DestinationRule refers to a host that is undefined or not exported to its namespace",
+  "pinnace/unknown-port": "A destination refers to a port that its host does not have",
+  "pinnace/unknown-subset":
+    "A destination refers to a subset that no DestinationRule defines for its host",
   "pinnace/virtual-service-rivals":
-    "Two VirtualServices are for one host and for sidecars, and some namespace sees both",
-  "pinnace/warmup-ignored":
-    "Only the load balancers ROUND_ROBIN and LEAST_REQUEST, which is the default, give new endpoints less than their share at first",
-  "pinnace/weight-zero": "Said while the file is read: an endpoint of weight 0 is left out",
+    "Two VirtualServices route the same host for sidecars and are visible from the same namespace",
+  "pinnace/warmup-ignored": "The load balancer ignores warmup",
+  "pinnace/weight-zero":
+    "An endpoint has weight 0, which Istio treats as unset and gives a full share of traffic",
   "receive/body":
-    "The resource has no body, one of another type than its collection says, or one that cannot be read",
+    "A resource body is missing, cannot be decoded, or does not have the type of its collection",
   "receive/contested-host":
-    "ServiceEntries of different names from different sources have a host in common",
-  "receive/contested-name": "Several sources give a resource of one kind and name",
-  "receive/duplicate":
-    "Two resources of one push have the same name, or the push both holds and removes one",
-  "receive/kind":
-    "The push holds resources of a type that is none of Istio's, so nobody could be served them and no rule could check them",
-  "receive/label":
-    "A label is none that Kubernetes would take: a key is a qualified name, a value has at most 63 letters, digits, -, _ and ., with a letter or digit at either end",
-  "receive/name":
-    "A resource's metadata.name is namespace/name, with exactly one slash, as Kubernetes has both; otherwise every sink behind us would drop it without a word",
-  "receive/namespace":
-    "The first entry of receive.from (or of include, where we pull) that fits the source limits it to certain namespaces, and the resource is in none of them",
-  "receive/resource":
-    "An item of the push holds no resource, or is no istio.mcp.v1alpha1.Resource, the envelope in which MCP has every object, over xDS too",
-  "store/damaged": "A stored file is damaged, and set aside",
-  "store/leftover": "A file that is not needed any more cannot be removed",
-  "store/newer": "A stored file was written by a newer release, and is left as it is",
-  "store/too-many": "More sources have given something than the store keeps",
-  "store/unfinished": "A source's set was not saved to its end",
-  "store/unlocked": "The file system cannot lock files, so a second process is not kept out",
+    "ServiceEntries with different names from different sources share a host",
+  "receive/contested-name":
+    "Several sources have a resource with the same kind and name, and only one is served",
+  "receive/duplicate": "A push contains the same name twice, or both updates and removes it",
+  "receive/kind": "A push contains resources of a type that is not an Istio kind",
+  "receive/label": "A resource has an invalid Kubernetes label",
+  "receive/name": "A resource's metadata.name is not a valid Kubernetes namespace/name",
+  "receive/namespace": "A resource is in a namespace that its source may not write to",
+  "receive/resource": "An item in a push is empty or is not an istio.mcp.v1alpha1.Resource",
+  "store/damaged": "A stored file is corrupt and was moved aside",
+  "store/leftover": "An obsolete file in the store cannot be deleted",
+  "store/newer": "A stored file was written by a newer release and is left untouched",
+  "store/too-many": "There are more sources than the store can keep",
+  "store/unfinished": "A source's resources were only partly saved",
+  "store/unlocked":
+    "The file system does not support locks, so a second process could use the store",
   "store/unreadable": "A stored file cannot be read",
-  "store/unwritable": "The store cannot be written: what is published is kept in memory only",
-  "view/domain-taken":
-    "Two services answer to one name on the same port: a name that follows from theirs (NAME, NAME.NAMESPACE, NAME.NAMESPACE.svc), an address or an alias",
+  "store/unwritable": "The store is not writable, so published snapshots are kept only in memory",
+  "view/domain-taken": "Two services have the same short name, address or alias on one port",
   "view/drain-ignored":
-    "Of the endpoints of a cluster (a port, or a subset on a port) so many drain that none, or fewer than minHealthy, would be left, so that all are used",
+    "Draining endpoints of a cluster still receive traffic because none, or fewer than minHealthy, would remain",
   "view/dubbo-failover":
-    "failover is not followed: endpoints of all localities get calls at all times",
-  "view/dubbo-loopback":
-    "For an address that begins with 127. a Dubbo application dials the first other address of its own machine",
+    "Dubbo applications ignore failover and always call endpoints in all localities",
+  "view/dubbo-loopback": "An endpoint has a loopback address, which Dubbo applications do not dial",
   "view/dubbo-match":
-    "Routes for some calls only are left out: the application would have to tell its calls apart by path, method or header",
+    "Routes that match on path, method or header are omitted for Dubbo applications",
   "view/dubbo-metadata":
-    "Applications ask every provider for its metadata at one and the same port of its address, their metadataServicePort",
-  "view/dubbo-port": "A service has no port that a Dubbo application could call",
+    "Dubbo applications cannot fetch the metadata of some providers, so they do not call them",
+  "view/dubbo-port": "A service has no port that a Dubbo application can call",
   "view/dubbo-ports":
-    "A service has several ports of one kind, and an application would take each for an instance of its own: the first alone is called",
+    "A service has several ports of the same type, and Dubbo applications call only the first",
   "view/dubbo-size":
-    "The routes of all services together are larger than the 4 MiB that a Dubbo application takes in one message",
-  "view/dubbo-split": "A Dubbo application knows no weights of clusters",
+    "The routes of all services together exceed the 4 MiB message limit of Dubbo applications",
+  "view/dubbo-split": "Dubbo applications ignore the weights of a traffic split",
   "view/dubbo-subject-alt-names":
-    "Dubbo applications are not told of subjectAltNames: whether they speak TLS, and whom they trust, is said by their own configuration",
-  "view/dubbo-timeout": "The timeout of a route is not followed",
+    "The subjectAltNames of a service are not sent to Dubbo applications",
+  "view/dubbo-timeout": "Dubbo applications ignore route timeouts",
   "view/dubbo-unix-endpoint":
-    "Dubbo applications take IP addresses alone: an endpoint on a Unix socket is left out",
-  "view/dubbo-weight":
-    "Weights of endpoints are not followed, unless the provider itself says its weight",
-  "view/dubbo-wildcard-host": "A host with a wildcard cannot be looked up for an application",
+    "A Unix socket endpoint is omitted for Dubbo applications, which accept only IP addresses",
+  "view/dubbo-weight": "Dubbo applications ignore endpoint weights",
+  "view/dubbo-wildcard-host": "A wildcard host cannot be resolved for Dubbo applications",
   "view/dynamic-dns-port":
-    "With resolution DYNAMIC_DNS Envoy sends an HTTP request to the port that its Host names, and to targetPort where it names none",
-  "view/dynamic-dns-tcp":
-    "With resolution DYNAMIC_DNS a connection has to say the name that it is for",
+    "With resolution DYNAMIC_DNS, the port in the Host header overrides targetPort",
+  "view/dynamic-dns-tcp": "A plain TCP port is not served with resolution DYNAMIC_DNS",
   "view/endpoint-address":
-    "An endpoint has no address that its resolution takes, and is left out: with STATIC an IP address (without a zone) or a Unix socket of at most 107 bytes, else a DNS name or an IP address",
+    "An endpoint is omitted because its address is not valid for the resolution",
   "view/failed":
-    "Nothing could be made of a service, or of what it has in a resource that it shares with others, such as the routes of a port; most likely another source gives it",
+    "Pinnace could not generate xDS for a service, or for its part of a shared resource",
   "view/grpc-match":
-    "A match of a VirtualService is by something that gRPC clients cannot tell calls apart by, or would refuse their whole routes for: not metadata, not alike in all of gRPC's libraries (user-agent, te, grpc-*, content-type but for exactly application/grpc), or no expression",
-  "view/grpc-subject-alt-names":
-    "gRPC programs are not told of subjectAltNames: whether they speak TLS, and whom they trust, is said by the credentials that they dial with",
+    "A route has a match that gRPC clients cannot evaluate, or that would make them reject all routes",
+  "view/grpc-subject-alt-names": "The subjectAltNames of a service are not sent to gRPC clients",
   "view/grpc-unix-endpoint":
-    "gRPC clients take IP addresses alone from xDS: an endpoint on a Unix socket is left out",
+    "A Unix socket endpoint is omitted for gRPC clients, which accept only IP addresses from xDS",
   "view/grpc-wildcard-host":
-    "A gRPC program asks for the very name that it dials, so nobody can call a host with a wildcard",
-  "view/match":
-    "A match of a VirtualService is one that Envoy would refuse, and with it all routes of the port: an expression that is none in the syntax that every RE2 takes, an expression that may become a program of more than 100 instructions (re2.max_program_size.error_level of an Envoy that is not told otherwise), one with letters beyond ASCII in a class, repeated or in either case, with classes of Unicode (\\pL) or with \\x80 and more (Envoy's RE2 knows bytes), or a header's name that cannot be one",
-  "view/missing-target":
-    "Traffic should go to a subset or a port that the service does not have, or to another service that is not there or lacks it",
-  "view/more":
-    "More than are worth showing were found for this kind of client. pinnace render --as envoy shows all",
-  "view/name-not-found":
-    "Clients that cannot look names up need the addresses of an endpoint's name, and the resolver of Pinnace's machine gives none",
-  "view/name-taken":
-    "Two services come to resources of one name, for example clusters of the same host and port in two namespaces",
+    "A wildcard host is unreachable for gRPC clients, which request the exact name that they dial",
+  "view/match": "A route has a match that would make Envoy reject all routes of the port",
+  "view/missing-target": "A route refers to a service, subset or port that does not exist",
+  "view/more": "A client type has more than 100 findings, and the rest are only counted",
+  "view/name-not-found": "Pinnace cannot resolve the DNS name of an endpoint",
+  "view/name-taken": "Two services produce xDS resources with the same name",
   "view/other-rules":
-    "Of several VirtualServices for a service's hosts clients that are served by xDS follow one, of subsets of one name in several DestinationRules with different labels they know one, and of several trafficPolicy of a host they follow one",
+    "A VirtualService, subset or traffic policy is ignored because another takes precedence",
   "view/port-offset":
-    "With envoy.portOffset the listener of a port would have a number above 65535, so that Envoys get none",
-  "view/port-taken":
-    "Two services have a TCP port of one number and no addresses to tell them apart by, or the same ones",
-  "view/repeated-endpoint": "An address is listed more than once for a port; the first counts",
+    "A port exceeds 65535 after envoy.portOffset is added, so Envoy gets no listener for it",
+  "view/port-taken": "Two services use the same TCP port and cannot be distinguished by address",
+  "view/repeated-endpoint":
+    "An address is listed more than once for a port, and only the first entry is used",
   "view/round-robin-endpoints":
-    "With resolution DNS_ROUND_ROBIN Envoy has one endpoint, so that only the first is used",
+    "With resolution DNS_ROUND_ROBIN, Envoy uses only the first endpoint",
   "view/server-name":
-    "Envoy takes a wildcard in a TLS server name only in place of whole labels, and refuses the whole listener for any other",
-  "view/shared-port": "A service has a TCP port of the number of other services' HTTP or TLS ports",
+    "TLS connections to a host are not served because it has a partial wildcard or no TLS route",
+  "view/shared-port": "A TCP port has the same number as an HTTP or TLS port of another service",
   "view/too-many-names":
-    "More than 10,000 names would have to be looked up for clients that cannot do so",
-  "view/udp": "A UDP port is not served: xDS as Pinnace serves it is about TCP",
+    "More than 10,000 endpoint names need to be resolved for clients that cannot resolve them",
+  "view/udp": "A UDP port is not served",
   "view/unserved-traffic":
-    "A VirtualService or DestinationRule asks for something that these clients are not given; the finding names it and the object",
+    "A VirtualService or DestinationRule uses a feature that this client type does not support",
   "view/wildcard-dns":
-    "A host with a wildcard is no name that can be looked up, and the service has no endpoints of its own",
+    "A wildcard host cannot be resolved by DNS, and the service has no endpoints",
 };
