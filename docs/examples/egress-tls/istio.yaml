@@ -4,7 +4,7 @@ metadata: { name: payments, namespace: shop }
 spec:
   hosts: [payments.example.com]
   resolution: STATIC
-  # Programs call it in plaintext on port 80; the proxy makes TLS of it.
+  # Applications send plaintext to port 80, and the proxy originates TLS.
   ports: [{ number: 80, name: http, protocol: HTTP, targetPort: 443 }]
   endpoints: [{ address: 192.0.2.21, ports: { http: 443 } }]
 ---

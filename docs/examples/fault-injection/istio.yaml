@@ -14,7 +14,7 @@ metadata: { name: billing, namespace: shop }
 spec:
   hosts: [billing.shop.example.com]
   http:
-    # Testers ask for trouble by a header; everybody else is served as ever.
+    # Only requests with the x-trouble header get a fault.
     - match: [{ headers: { x-trouble: { exact: abort } } }]
       fault: { abort: { httpStatus: 503, percentage: { value: 100 } } }
       route: [{ destination: { host: billing.shop.example.com } }]

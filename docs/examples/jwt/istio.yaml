@@ -10,7 +10,7 @@ spec:
       forwardOriginalToken: true
       outputClaimToHeaders: [{ header: x-user, claim: sub }]
 ---
-# Without it, requests that carry no token at all would pass.
+# Without this policy, requests that have no token are allowed.
 apiVersion: security.istio.io/v1
 kind: AuthorizationPolicy
 metadata: { name: orders, namespace: shop }

@@ -21,7 +21,7 @@ spec:
     loadBalancer:
       localityLbSetting:
         enabled: true
-        # Who is in eu goes to us when nobody in eu answers, and to ap only after that.
+        # Clients in region eu fail over to region us first, then to ap.
         failover: [{ from: eu, to: us }]
-    # Istio heeds localities only where it can tell that endpoints fail.
+    # Istio requires outlier detection for locality failover.
     outlierDetection: { consecutive5xxErrors: 3, interval: 10s, baseEjectionTime: 30s }

@@ -1,6 +1,7 @@
 include: [istio.yaml]
 
-# The same for clients of every kind, which Istio's own failover is not: see docs/traffic.md.
+# Unlike Istio's locality failover, `failover` sets one order for all clients, wherever they run.
+# It also works for Envoy and gRPC clients without istiod. See docs/traffic.md.
 services:
   - name: ledger
     namespace: shop

@@ -25,6 +25,6 @@ spec:
   hosts: [search.shop.example.com]
   http:
     - route: [{ destination: { host: search.shop.example.com } }]
-      # Each request goes there as well; its answer is thrown away.
+      # Copies every request to search-next and discards its response.
       mirrors:
         - { destination: { host: search-next.shop.example.com }, percentage: { value: 100 } }

@@ -25,7 +25,7 @@ metadata: { name: orders, namespace: shop }
 spec:
   hosts: [orders.shop.example.com]
   http:
-    # Who asks for it gets the new version, whatever the weights say.
+    # Requests with this header always go to v2, regardless of the weights.
     - match: [{ headers: { x-version: { exact: v2 } } }]
       route: [{ destination: { host: orders.shop.example.com, subset: v2 } }]
     - route:

@@ -1,4 +1,4 @@
-# Every host under example.org, each at its own address, told apart by the name that TLS asks for.
+# Allows any host under example.org. The proxy resolves the SNI name of each connection.
 apiVersion: networking.istio.io/v1
 kind: ServiceEntry
 metadata: { name: partners, namespace: shop }
