@@ -21,24 +21,24 @@ type Answers = Extract<Difference, { kind: "answers" }>;
 /** Every one. */
 export const KNOWN: readonly Known[] = [
   {
-    name: "Istio's resources are Resources",
+    name: "Type of MCP-over-xDS resources",
     fits: answers(({ ours, theirs }) =>
       same(ours.map((shown) => shown.replaceAll(" as Resource", "")), theirs)
     ),
   },
   {
-    name: "Types come in their order, endpoints before routes",
+    name: "Endpoints are sent before routes",
     fits: order(({ ours, theirs }) => inOrder(ours) && !inOrder(theirs)),
   },
   {
-    name: "What is old goes last",
+    name: "Clusters are removed last",
     fits: order(({ phase, ours }) =>
       /, (split ended|service (of gRPC )?removed)$/.test(phase) &&
       same(ours.toSorted(byAge), ours) && !inOrder(ours)
     ),
   },
   {
-    name: "What a client held goes last when it comes back",
+    name: "Clusters are removed last after a delta reconnect",
     fits: answers(({ mode, phase, type, ours, theirs }) =>
       mode === "delta" && phase === "stream 3" && type === "Cluster" && ours.length === 2 &&
       words(ours[1]!).every((word) => word.startsWith("-")) &&
@@ -46,35 +46,35 @@ export const KNOWN: readonly Known[] = [
     ),
   },
   {
-    name: "What was refused is not taken back",
+    name: "No removal for a rejected listener",
     fits: answers(({ phase, type, ours, theirs }) =>
       phase.endsWith(", no longer refused") && type === "Listener" &&
       ours.length === 0 && theirs.length === 1
     ),
   },
   {
-    name: "Endpoints follow a changed cluster",
+    name: "Endpoints are resent after a cluster change",
     fits: answers(({ phase, type, ours, theirs }) =>
       phase.endsWith(", cluster changed") && type === "ClusterLoadAssignment" &&
       ours.length === 1 && theirs.length === 0
     ),
   },
   {
-    name: "What a new stream asks for by name is sent",
+    name: "Named delta subscriptions are always answered",
     fits: answers(({ mode, phase, type, ours, theirs }) =>
       mode === "delta" && /^stream [23]$/.test(phase) && isNamed(type) &&
       theirs.flatMap(words).every((word) => ours.flatMap(words).includes(word))
     ),
   },
   {
-    name: "What was refused is not sent again",
+    name: "Rejected resources are not resent",
     fits: answers(({ phase, type, ours, theirs }) =>
       phase.endsWith(", refused by an Envoy") && type === "Listener" &&
       ours.length === 1 && theirs.length > 1 && same(ours, distinct(theirs))
     ),
   },
   {
-    name: "What is still named is not taken away at once",
+    name: "Deleted clusters remain while subscribed",
     fits: answers(({ transcript, phase, type, ours, theirs }) =>
       /^(grpc|dubbo)/.test(transcript) && /, service of gRPC (removed|back)$/.test(phase) &&
       ["Cluster", "ClusterLoadAssignment"].includes(type) &&
@@ -82,7 +82,7 @@ export const KNOWN: readonly Known[] = [
     ),
   },
   {
-    name: "What is gone is not told where no answer says so",
+    name: "No EDS or RDS response for a deletion",
     fits: answers(({ mode, phase, type, ours, theirs }) =>
       mode === "sotw" && isNamed(type) && ours.length === 0 && distinct(theirs).length === 1 &&
       /, (split ended|service removed|no longer refused|service of gRPC removed)$/.test(phase)
@@ -90,7 +90,7 @@ export const KNOWN: readonly Known[] = [
   },
   {
     // Unsubscribed in the phase before; what comes unasked comes in whatever order.
-    name: "Who names nothing any more gets nothing",
+    name: "An empty name list unsubscribes",
     fits: (difference) =>
       /^grpc-(java|node)-sotw$/.test(difference.transcript) &&
       difference.phase.endsWith(", service of gRPC back") &&
@@ -99,21 +99,21 @@ export const KNOWN: readonly Known[] = [
           difference.ours.every((shown) => difference.theirs.includes(shown)))),
   },
   {
-    name: "Who gives names up gets no answer",
+    name: "No response to an unsubscribe",
     fits: answers(({ mode, phase, ours, theirs }) =>
       mode === "sotw" && /, service of gRPC (removed|back)$/.test(phase) &&
       theirs.length > ours.length && same(ours, distinct(theirs))
     ),
   },
   {
-    name: "Answers are not held back until everything is named",
+    name: "Partial subscriptions are answered",
     fits: answers(({ mode, phase, type, ours, theirs }) =>
       mode === "sotw" && phase === "stream 3" && type === "ClusterLoadAssignment" &&
       ours.length === 2 && same(ours.slice(1), theirs)
     ),
   },
   {
-    name: "Routes of Dubbo are numbered",
+    name: "Dubbo routes are numbered",
     fits: answers(({ transcript, type, ours, theirs }) =>
       transcript.startsWith("dubbo") && type === "RouteConfiguration" &&
       [...ours, ...theirs].every((shown) => /^dubbo@\d+$/.test(shown))
