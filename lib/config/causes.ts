@@ -1,5 +1,5 @@
 /**
- * Which files account for what a load changed.
+ * Determines which files and settings caused the changes of a load.
  *
  * @module
  */
@@ -8,17 +8,17 @@ import { contentHash } from "../wire/hash.ts";
 import type { Choice } from "./conflicts.ts";
 import type { SeedRecords } from "./worker/seed.ts";
 
-/** What was in effect of each file, by name; the bytes that it was read from, where that is known. */
+/** The bytes of each file's effective content, by file name; undefined if they are not known. */
 type InEffect = ReadonlyMap<string, Uint8Array | undefined>;
 
-/** Compares what is in effect of each file with what was before. */
+/** Compares each file's effective content with that of the previous load. */
 export class CauseFinder {
   #before: InEffect | undefined;
-  /** What was last published of each file, before anything was loaded: versions of what it holds. */
+  /** The joined record versions of each file in the seed. Used only by the first comparison. */
   #published: ReadonlyMap<string, string> | undefined;
   #settings = "";
 
-  /** What was last published: the first call compares with that. */
+  /** Sets the last published state as the baseline for the first call to {@link next}. */
   seed({ services, manifests }: SeedRecords, settings: unknown): void {
     const versions = Map.groupBy([...services, ...manifests], ({ file }) => file);
     this.#published = new Map(
@@ -30,7 +30,10 @@ export class CauseFinder {
     this.#settings = JSON.stringify(settings);
   }
 
-  /** What changed since the last call; nothing the first time, unless there is something to compare with. */
+  /**
+   * Returns the changes since the previous call. The first call returns none unless there is a
+   * seed.
+   */
   next(choices: readonly Choice[], settings: unknown): readonly Cause[] {
     const now = new Map(choices.map(({ file, content }) => [file.name, content.bytes]));
     const text = JSON.stringify(settings);
@@ -47,7 +50,7 @@ export class CauseFinder {
   }
 }
 
-/** What each file holds that holds anything, as {@link CauseFinder.seed} knows it. */
+/** Returns the joined record versions of each non-empty file, as {@link CauseFinder.seed} does. */
 function versionsOf(choices: readonly Choice[]): ReadonlyMap<string, string> {
   const records = choices.map(({ file, content: { services, manifests } }) => ({
     name: file.name,

@@ -1,5 +1,6 @@
 /**
- * Checks a value against a schema and says in plain words what is wrong with it.
+ * Validates a value against a zod schema and converts the issues to readable problems. Most issue
+ * messages are prefixed with the name of the key, so they must read like "must be…".
  *
  * @module
  */
@@ -10,12 +11,12 @@ import { nearest } from "../base/nearest.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
 import type { IssueDetail } from "./settings/fields.ts";
 
-/** The value, of the right form, or what is wrong with it. */
+/** The validated value, or its problems. */
 export type Checked<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
-/** Checks `value` against `schema`. */
+/** Validates `value` and returns it with the schema's defaults and transforms applied. */
 export function check<T>(schema: z.ZodType<T>, value: unknown): Checked<T> {
   const result = schema.safeParse(value);
   if (result.success) return { ok: true, value: result.data };
@@ -43,7 +44,7 @@ function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
       return explainUnion(issue, root, path);
     case "invalid_key":
       return issue.issues.map((inner) =>
-        problem("config/value", path, `the key ${name} ${inner.message}`)
+        problem("config/value", path, `key ${name} ${inner.message}`)
       );
     case "custom": {
       const { rule, hint } = (issue.params ?? {}) as IssueDetail;
@@ -55,7 +56,7 @@ function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
   }
 }
 
-/** Explains only the likeliest form: one of the right type, with the fewest unknown keys. */
+/** Explains only the likeliest branch: one of the right type, with the fewest unknown keys. */
 function explainUnion(
   issue: z.core.$ZodIssueInvalidUnion,
   root: unknown,
@@ -80,9 +81,9 @@ function explainUnion(
 }
 
 const TYPE_NAMES: Readonly<Record<string, string>> = {
-  string: "text",
+  string: "a string",
   number: "a number",
-  int: "a whole number",
+  int: "an integer",
   boolean: "true or false",
   object: "a mapping",
   record: "a mapping",
@@ -93,18 +94,23 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
   const name = nameOf(path);
   const wanted = expected.map((type) => TYPE_NAMES[type] ?? type).join(" or ");
   if (value === undefined) {
-    return problem("config/missing", path.slice(0, -1), `${name} is missing`);
+    return problem("config/missing", path.slice(0, -1), `${name} is required`);
   }
   if (value === null) {
-    return problem("config/type", path, `${name} is empty`, `give ${wanted}, or leave the key out`);
+    return problem(
+      "config/type",
+      path,
+      `${name} is empty`,
+      `set it to ${wanted}, or remove the key`,
+    );
   }
-  // A header may be a secret, even as a number.
+  // A header value may be a secret, even if it is a number.
   const shown = path.includes("headers") ? `a ${typeof value}` : describe(value);
-  // Where a mapping would do as well, true was hardly meant as a text.
+  // If other types are accepted too, a boolean was probably not meant as a string.
   const quotable = typeof value === "number" ||
     (typeof value === "boolean" && expected.length === 1);
   const hint = expected.includes("string") && quotable
-    ? "put it in quotes, else YAML reads it as something else (1.10 as 1.1)"
+    ? "quote the value; otherwise YAML converts it (1.10 becomes 1.1)"
     : undefined;
   return problem("config/type", path, `${name} must be ${wanted}, not ${shown}`, hint);
 }

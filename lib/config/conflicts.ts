@@ -1,6 +1,6 @@
 /**
- * Conflicts between services and objects of several files: which files cannot be in effect together, and what is
- * said about it at each place. Nothing is merged.
+ * Finds services and objects that claim the same name or host, and reports each conflict in every
+ * file involved. Conflicting items are never merged.
  *
  * @module
  */
@@ -10,24 +10,25 @@ import { joined } from "./joined.ts";
 import type { Path } from "./problem.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 
-/** A file with the content that would be in effect. */
+/** A file and the content selected for it. */
 export interface Choice {
   readonly file: SourceFile;
   readonly content: Content;
-  /** Whether the content is what the file holds now; else it is older, and indexes are no places in the file. */
+  /**
+   * Whether this is the file's current content. If not, its paths do not refer to the file on disk.
+   */
   readonly current: boolean;
 }
 
-/** Files that cannot be in effect together, and what is to be said of it. */
+/** Files that cannot be in effect together, and the findings that explain why. */
 export interface FileConflicts {
   readonly files: ReadonlySet<SourceFile>;
   readonly findings: readonly Finding[];
 }
 
-/** Conflicts said about at most; more help nobody. */
 const MAX_FINDINGS = 200;
 
-/** A claimant, and where it stands. */
+/** A claimant and its location. */
 interface Place {
   readonly choice: Choice;
   /** Path in the file. */
@@ -35,7 +36,7 @@ interface Place {
   readonly claimant: Claimant;
 }
 
-/** The services and objects of files, in the order that conflicts index them by. */
+/** Returns the services and objects of the files, in the order that conflict indexes refer to. */
 export const claimantsOf: (files: readonly Choice[]) => Claimant[] = joined<Claimant>((
   { services, manifests },
 ) => [
@@ -43,7 +44,7 @@ export const claimantsOf: (files: readonly Choice[]) => Claimant[] = joined<Clai
   ...manifests.map(({ value }) => value),
 ]);
 
-/** Every conflict between what these files hold. */
+/** Finds all conflicts within and between the files. */
 export function findFileConflicts(
   choices: readonly Choice[],
   converter: Converter,
@@ -74,7 +75,9 @@ function placesOf(choice: Choice): Place[] {
   ];
 }
 
-/** One that is written twice has its hosts twice as well: only the first is said. */
+/**
+ * Keeps the first conflict for each set of claimants: a duplicated item also duplicates its hosts.
+ */
 function withoutEchoes(conflicts: readonly Conflict[]): readonly Conflict[] {
   const said = new Set<string>();
   return conflicts.filter(({ claimants }) => {
@@ -90,29 +93,29 @@ function describe(conflict: Conflict, place: Place, involved: readonly Place[]):
   const others = involved.filter((other) => other !== place).map((other) => {
     const name = other.choice.file === file ? "this file" : other.choice.file.name;
     return other.choice.current
-      ? `${nameOf(other)} of ${name}`
+      ? `${nameOf(other)} in ${name}`
       : `the last good content of ${name}`;
   });
   const shown = others.slice(0, 3).join(", ") + (others.length > 3 ? ", …" : "");
   return {
     severity: "error",
     rule: conflict.rule,
-    message: `${conflict.message}; also ${shown}`,
-    hint: "keep one, or give each a name and hosts of its own",
+    message: `${conflict.message}; conflicts with ${shown}`,
+    hint: "remove one, or use distinct names and hosts",
     subject: "kind" in claimant ? claimant.name : `${claimant.namespace}/${claimant.name}`,
     position: { file: file.path },
     ...(current ? { path: [...path, ...pathIn(claimant, conflict.what)] } : {}),
   };
 }
 
-/** How the other place is called: by its number among the services, or by its kind and name. */
+/** Names a service by its position in the list, and an object by its kind and name. */
 function nameOf({ path, claimant }: Place): string {
   return "kind" in claimant
     ? `${claimant.kind} ${claimant.name}`
     : `item ${Number(path.at(-1)) + 1}`;
 }
 
-/** The host or alias claimed, by its place in the claimant; of an object else its name. */
+/** Returns the path of the claimed host or alias. For an object, falls back to its name. */
 function pathIn(claimant: Claimant, what: string): Path {
   const isObject = "kind" in claimant;
   const { hosts } = claimant;

@@ -1,5 +1,6 @@
 /**
- * What the loader needs of conversion. It is handed in, since configuration imports no conversion.
+ * The conversion functions that the loader needs. They are injected because `config/` may not
+ * import `convert/`.
  *
  * @module
  */
@@ -9,79 +10,84 @@ import type { Resource } from "../model/resource.ts";
 import type { Neighbour, Service } from "../model/service.ts";
 import type { KindName } from "../wire/istio.ts";
 
-/** Turns services into resources. Pure: equal services give equal answers. */
+/** Converts services and manifests to resources. All functions must be pure. */
 export interface Converter {
   /**
-   * The objects that a service becomes and what is to be said of it; no object where a finding is an
-   * error. Paths of findings start at the service.
+   * Converts a service to resources, or to none if any finding is an error. Finding paths are
+   * relative to the service.
    */
   readonly convertService: (
     service: Service,
   ) => { readonly resources: readonly OwnResource[]; readonly findings: readonly Finding[] };
   /**
-   * The object that a manifest is, and what is to be said of it; none where a finding is an error. Paths
-   * of findings start at the manifest.
+   * Converts a manifest to a resource, or to none if any finding is an error. Finding paths are
+   * relative to the manifest.
    */
   readonly convertManifest: (
     manifest: Readonly<Record<string, unknown>>,
     defaults: { readonly namespace: string },
   ) => ManifestConversion;
-  /** What services and manifests cannot both have; they are named by their indexes in the list. */
+  /** Returns the names and hosts that are claimed more than once. */
   readonly conflicts: (claimants: readonly Claimant[]) => readonly Conflict[];
-  /** Warnings about services and ServiceEntries that stand in each other's way; paths start at the one of this index. */
+  /**
+   * Returns warnings about services and ServiceEntries that interfere with each other. Each path is
+   * relative to the item at index `service`.
+   */
   readonly checkTogether: (
     services: readonly Neighbour[],
   ) => readonly { readonly service: number; readonly finding: Finding }[];
-  /** Warnings about objects that lead nowhere or stand in each other's way; paths start at the spec. */
+  /**
+   * Returns warnings about dangling references and conflicting objects. Paths are relative to the
+   * spec.
+   */
   readonly analyse: (
     objects: readonly AnyObject[],
     context: { readonly domain: string },
   ) => readonly { readonly object: number; readonly finding: Finding }[];
 }
 
-/** What a manifest came to. */
 export interface ManifestConversion {
-  /** Absent where that could not be made out. */
+  /** Absent if the kind could not be determined. */
   readonly kind?: KindName;
-  /** `namespace/name`, as far as that could be made out. */
+  /** `namespace/name`, as far as it could be determined. */
   readonly name: string;
-  /** Absent where any finding is an error. */
+  /** Absent if any finding is an error. */
   readonly resource?: Resource;
-  /** Of a ServiceEntry; empty otherwise. */
+  /** The hosts of a ServiceEntry; empty for other kinds. */
   readonly hosts: readonly string[];
-  /** Of a ServiceEntry: what can stand in others' way. */
+  /** The fields of a ServiceEntry that cross-service checks need. */
   readonly neighbour?: Neighbour;
   readonly findings: readonly Finding[];
 }
 
-/** An object, whatever it comes of. */
+/** An Istio object, generated from a service or read from a manifest. */
 export interface AnyObject {
   readonly kind: KindName;
   readonly resource: Resource;
 }
 
-/** An object of a manifest, with what it claims. */
+/** A manifest object with the name and hosts that it claims. */
 export interface ClaimingObject {
   readonly kind: string;
   readonly name: string;
   readonly hosts: readonly string[];
 }
 
-/** Who claims names and hosts: a service of ours, or an object of a manifest. */
+/** A service or manifest object that claims a name and hosts. */
 export type Claimant = Service | ClaimingObject;
 
-/** An object that a service becomes. */
+/** An Istio object generated from a service. */
 export interface OwnResource {
   readonly kind: OwnKind;
   readonly resource: Resource;
 }
 
-/** Something that several claim. */
+/** A name or host that is claimed more than once. */
 export interface Conflict {
   readonly rule: string;
-  /** What they claim, for example a host. */
+  /** The claimed name or host. */
   readonly what: string;
-  /** The claimants, as indexes into the list given; two or more. */
+  /** Two or more indexes into the list of claimants. */
   readonly claimants: readonly number[];
   readonly message: string;
 }

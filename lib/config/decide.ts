@@ -1,7 +1,10 @@
 /**
- * What is in effect: of each file either what it holds now or its last good content. A file is all or
- * nothing; settings, defaults and conflicts tie files together, so the decision is made in rounds, each
- * of which sends at least one more file back to its last good content, until nothing is wrong any more.
+ * Selects the content to use for each file: its current content or its last good content. A file is
+ * never applied in part.
+ *
+ * Settings, defaults and conflicts make files depend on each other, so the selection runs in
+ * rounds. Each round reverts at least one more file to its last good content, until no errors
+ * remain.
  *
  * @module
  */
@@ -21,74 +24,75 @@ import { checkReceivePlace } from "./settings/receive.ts";
 import { isError, type SourceFile } from "./source_file.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
-/** What a decision rests on. */
 export interface Grounds {
   readonly root: Root;
   readonly files: FileSet;
   readonly converter: Converter;
   readonly hostName: string;
-  /** Bytes that are read of each of `--config`'s own files. */
+  /** The size limit of each `--config` file, in bytes. */
   readonly mainLimit: number;
   /** The settings in effect or stored. They supply every missing key while a main file is broken. */
   readonly previous: Settings | undefined;
-  /** {@link Decision.settingKeys} of the last load. */
+  /** {@link Decision.settingKeys} of the previous load. */
   readonly previousKeys: ReadonlySet<string>;
-  /** `include` when it last had no error; undefined if this process has not seen that. */
+  /** The last value of `include` that had no error; undefined if this process has not seen one. */
   readonly goodInclude: readonly string[] | undefined;
-  /** Undefined: every file is taken to be complete. */
+  /** If undefined, every file is assumed to be completely written. */
   readonly writes: WriteTracker | undefined;
 }
 
-/** What is in effect, and what is wrong with the rest. */
+/** The content selected for each file, and the findings that explain any rejections. */
 export interface Decision {
-  /** Absent where no settings could be made out. */
+  /** Absent if no settings could be determined. */
   readonly settings?: Settings;
   readonly choices: readonly Choice[];
-  /** Everything that is to be said of the files and between them. */
+  /** The findings of individual files and of conflicts between them. */
   readonly findings: readonly Finding[];
-  /** Files that are there, or may only be out of reach. */
+  /** The files that were found, plus those in `held`. */
   readonly present: readonly SourceFile[];
-  /** Files that are out of reach. */
+  /** Files that an error in `include` made unreachable. They keep their last good content. */
   readonly held: readonly SourceFile[];
-  /** Files whose present content is not used. */
+  /** Files whose current content is not used. */
   readonly refused: readonly SourceFile[];
-  /** Refused files that may still be being written, with the milliseconds until they count as complete. */
+  /**
+   * Rejected files that may be partly written, with the milliseconds until they count as complete.
+   */
   readonly unfinished: ReadonlyMap<SourceFile, number>;
   readonly includeFailed: boolean;
-  /** `include`, and which files it came to. */
+  /** The file entries of `include`. `included` holds the files that they match. */
   readonly include: readonly string[];
   readonly included: Included;
   /** The top-level settings that are written, or whose removal is deferred. */
   readonly settingKeys: ReadonlySet<string>;
 }
 
-/** All files together may be this many times as large as one. */
+/** The limit on the total size of all files, as a multiple of the limit for one file. */
 const SIZE_FACTOR = 4;
 
-/** Decides what is in effect. */
+/** Selects the settings and the content of each file. */
 export function decide(grounds: Grounds): Decision {
   return new Rounds(grounds).run();
 }
 
-/** One round's view: settings, and the files that follow from them. */
+/** The settings of one round, and the files that they select. */
 interface Round {
   readonly settings: Settings;
   readonly included: Included;
   readonly present: readonly SourceFile[];
   readonly held: readonly SourceFile[];
-  /** Of `include`. */
+  /** The problems of `include`. */
   readonly problems: readonly Problem[];
   readonly writtenKeys: ReadonlySet<string>;
-  /** Settings that are no longer written, and may have moved to a broken file. */
+  /** Settings that were removed but may have moved to a broken file. */
   readonly deferredKeys: ReadonlySet<string>;
 }
 
 class Rounds {
   readonly #grounds: Grounds;
   readonly #main: readonly SourceFile[];
-  /** Files whose present content is not used. */
+  /** Files whose current content is not used. */
   readonly #reverted = new Set<SourceFile>();
-  /** Files of which even the last good content cannot be used. */
+  /** Files whose last good content cannot be used either. */
   readonly #dropped = new Set<SourceFile>();
   readonly #unfinished = new Map<SourceFile, number>();
   readonly #notes = new Map<string, Finding>();
@@ -112,7 +116,9 @@ class Rounds {
     }
   }
 
-  /** Settings of this round; undefined where there are none to be had. */
+  /**
+   * Starts a round. Returns "again" if a file was reverted, or undefined if there are no settings.
+   */
   #openRound(): Round | "again" | undefined {
     const { root, files, hostName, previous, previousKeys } = this.#grounds;
     for (const file of this.#main) if (!file.head().ok) this.#reverted.add(file);
@@ -140,7 +146,7 @@ class Rounds {
     const missing = files.others(root.folder, present);
     const { held, problems } = findOutOfReach(missing, included, this.#goodInclude(settings));
     if (problems.some(isError)) {
-      // A mistyped `xds://` entry reads as a file that is not there.
+      // A mistyped `xds://` entry looks like a missing file, so keep the previous servers.
       const urls = new Set(settings.pull.map(({ url }) => url));
       const dropped = previous?.pull.filter(({ url }) => !urls.has(url)) ?? [];
       settings = { ...settings, pull: [...settings.pull, ...dropped] };
@@ -157,19 +163,22 @@ class Rounds {
       includeSupplied(previous, files.others(root.folder, this.#main), main);
   }
 
-  /** If files are missing although the stored `include` is unchanged, it was stored with the mistake. */
+  /**
+   * Returns the last `include` known to be correct. If files are missing although the stored
+   * `include` is unchanged, it was stored with the mistake.
+   */
   #goodInclude({ include }: Settings): readonly string[] {
     const { goodInclude, previous } = this.#grounds;
     const stored = previous?.include ?? [];
     return goodInclude ?? (stored.every((entry) => include.includes(entry)) ? [] : stored);
   }
 
-  /** The settings that count of a `--config` file; undefined where they are not known. */
+  /** Returns the settings selected for a `--config` file, or undefined if they are not known. */
   #settingsOf(file: SourceFile): SettingsInput | undefined {
     return this.#reverted.has(file) ? file.effective?.settings : file.head().settings;
   }
 
-  /** A setting stands in one file only. Gives whether a file was sent back for it. */
+  /** Reverts files that set the same top-level key. Returns whether any file was reverted. */
   #settleSettings(): boolean {
     let changed = false;
     for (const key of SETTING_KEYS) {
@@ -180,8 +189,8 @@ class Rounds {
         this.#note({
           severity: "error",
           rule: "config/duplicate-setting",
-          message: `\`${key}\` stands in ${others} as well`,
-          hint: "keep one",
+          message: `\`${key}\` is also set in ${others}`,
+          hint: "set it in one file only",
           position: { file: file.path },
           ...(this.#reverted.has(file) ? {} : { path: [key] }),
         });
@@ -194,7 +203,7 @@ class Rounds {
     return changed;
   }
 
-  /** Gives whether a file was sent back whose settings other files depend on. */
+  /** Reverts invalid and partly written files. Returns whether a `--config` file was among them. */
   #revertBroken({ present, settings }: Round): boolean {
     const { writes, previous } = this.#grounds;
     const isBlind = previous === undefined && settings.sinks.length > 0;
@@ -223,7 +232,7 @@ class Rounds {
     return choices;
   }
 
-  /** Gives whether a file was sent back, or dropped, for a conflict. */
+  /** Reverts or drops conflicting files. Returns whether there were any. */
   #settleConflicts(choices: readonly Choice[]): boolean {
     const { files, findings } = findFileConflicts(choices, this.#grounds.converter);
     if (files.size === 0) return false;
@@ -231,7 +240,7 @@ class Rounds {
     const involved = choices.filter(({ file }) => files.has(file));
     const newer = involved.filter(({ file, content, current }) => current && !file.holds(content));
     for (const { file } of newer) this.#reverted.add(file);
-    // Contents that were in effect together have no conflict, but a seed may hold anything.
+    // Contents that were in effect together cannot conflict, but those from a seed can.
     if (newer.length === 0) this.#dropped.add(involved.at(-1)!.file);
     return true;
   }
@@ -277,7 +286,7 @@ class Rounds {
     };
   }
 
-  /** Places among the files of `include` become places among all that it names. */
+  /** Converts indexes among the file entries of `include` to indexes among all of its entries. */
   #includeFindings(problems: readonly Problem[]): Finding[] {
     const owner = this.#ownerOf("include");
     const files = includedFiles(owner === undefined ? [] : this.#settingsOf(owner)!.include!);
@@ -289,7 +298,7 @@ class Rounds {
     return this.#findings("include", found);
   }
 
-  /** What is said of a setting in the light of all others; it does not send its file back. */
+  /** Converts the problems of a setting to findings, without reverting the setting's file. */
   #findings(key: keyof SettingsInput, problems: readonly Problem[]): Finding[] {
     const owner = this.#ownerOf(key);
     const isAsWritten = owner !== undefined && !this.#reverted.has(owner);
@@ -299,7 +308,7 @@ class Rounds {
     });
   }
 
-  /** The file that a setting stands in; undefined where it comes from elsewhere. */
+  /** Returns the file that sets `key`, or undefined if none does. */
   #ownerOf(key: keyof SettingsInput): SourceFile | undefined {
     return this.#main.find((file) => this.#settingsOf(file)?.[key] !== undefined);
   }

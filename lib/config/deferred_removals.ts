@@ -1,6 +1,6 @@
 /**
- * Defers removals that an error might explain. A service that is gone from a healthy file may have been
- * moved to a file that cannot be loaded, so it stays in effect until that file can.
+ * Defers removals that an error might explain. A service that disappears from a valid file may have
+ * moved to a file that cannot be loaded, so it stays in effect until that file loads.
  *
  * @module
  */
@@ -14,28 +14,30 @@ import { type Item, itemsOf, keyOf } from "./items.ts";
 import { readBounded } from "./files/read_file.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 
-/** Content in effect; with `waitsFor`, items that are gone from their file. */
+/** Content in effect. If `waitsFor` is set, it holds items that were removed from their file. */
 export interface InEffect extends Choice {
-  /** The input that may hold the items now; {@link ANY_INPUT} for stored content. */
+  /** The input that the items may have moved to; {@link ANY_INPUT} for stored content. */
   readonly waitsFor?: string;
 }
 
-/** The store does not record which removals were deferred, so at a start any error defers them. */
+/** The store does not record which removals were deferred, so at startup any error defers them. */
 export const ANY_INPUT = "";
 
 /** A file or `include` that could not be loaded. */
 interface FailedInput {
   readonly name: string;
-  /** Whether it may hold an item; `fileGone`: the item's whole file has disappeared. */
+  /**
+   * Whether the input may contain the item. `fileGone` is true if the item's file has disappeared.
+   */
   readonly mayHold: (item: Item, fileGone: boolean) => boolean;
 }
 
-/** The most that is read of folders that a mistyped `include` no longer names. Bytes. */
+/** The maximum number of bytes to read from folders that a mistyped `include` dropped. */
 const SEARCH_LIMIT = 32 * 1024 * 1024;
 
 /**
- * The items of `previous` that stay in effect although the decision lacks them. Those of the `deleted`
- * files stay without an error, and have no `waitsFor`.
+ * Returns the items of `previous` that stay in effect although the decision lacks them. Items of
+ * the `deleted` files stay even if no input failed, and then have no `waitsFor`.
  */
 export function deferRemovals(
   previous: () => readonly InEffect[],
@@ -52,7 +54,7 @@ export function deferRemovals(
   const present = new Set(decision.present);
   const deferred = changed.flatMap(({ file, content, waitsFor }) => {
     const known = inputs.find(({ name }) => name === waitsFor);
-    // The input that they waited for may have been renamed.
+    // The input that they were waiting for may have been renamed.
     const fileGone = !present.has(file) || waitsFor !== undefined;
     const fallback = waitsFor === ANY_INPUT ? inputs[0] : undefined;
     const byInput = Map.groupBy(
@@ -68,7 +70,7 @@ export function deferRemovals(
   return deferred.length === 0 ? [] : withoutConflicts(deferred, decision.choices, converter);
 }
 
-/** The warning that tells an operator why a removal has not taken effect. */
+/** Returns the warning that explains why a removal has not taken effect. */
 export function describeDeferred({ file, content, waitsFor }: InEffect): Finding {
   const [first, ...others] = itemsOf(content);
   const what = others.length === 0 ? first!.name : `${first!.name} and ${others.length} more`;
@@ -85,20 +87,22 @@ function failedInputs({ refused, unfinished, held, includeFailed }: Decision): F
   const inputs = refused.map((file): FailedInput => {
     const { name, bytes } = file;
     if (bytes === undefined || unfinished.has(file)) return { name, mayHold: () => true };
-    // A new file may be a renamed one, and a main file may include the folder that one moved to.
+    // A new file may be a renamed one, and a main file may include the folder that a file moved to.
     const mayHoldFiles = file.main || file.effective === undefined;
     const mentions = searchIn(() => [bytes]);
     return { name, mayHold: (item, fileGone) => (fileGone && mayHoldFiles) || mentions(item) };
   });
   if (!includeFailed) return inputs;
-  // Files that the error put out of reach show which folders were meant.
+  // The files that the error made unreachable show which folders were intended.
   const mayHold = held.length === 0
     ? () => true
     : searchIn(() => readFolders(new Set(held.map(({ path }) => dirname(path)))));
   return [...inputs, { name: "`include`", mayHold }];
 }
 
-/** A test of whether the texts contain an item's name as a word. They are read on first use. */
+/**
+ * Returns a predicate for whether the texts contain an item's name as a word. Reads them lazily.
+ */
 function searchIn(texts: () => Iterable<Uint8Array>): (item: Item) => boolean {
   let words: ReadonlySet<string> | undefined;
   return ({ name }) => {
@@ -107,7 +111,7 @@ function searchIn(texts: () => Iterable<Uint8Array>): (item: Item) => boolean {
   };
 }
 
-/** Ignores the mistakes that make a name invalid: capitals, `_` for `-`, and UTF-16. */
+/** Splits a file into words, ignoring common mistakes: upper case, `_` for `-`, and UTF-16. */
 function wordsOf(bytes: Uint8Array): string[] {
   const text = new TextDecoder().decode(bytes).replaceAll("\0", "").toLowerCase();
   return text.replaceAll("_", "-").match(/[a-z\d](?:[a-z\d.-]*[a-z\d])?/g) ?? [];
@@ -123,12 +127,12 @@ function* readFolders(folders: Iterable<string>): Generator<Uint8Array, void, vo
         if (bytes !== undefined) yield bytes;
       }
     } catch (error) {
-      if (!(error instanceof RootError)) throw error; // the folder is gone or empty
+      if (!(error instanceof RootError)) throw error; // the folder is missing or empty
     }
   }
 }
 
-/** An item whose host or alias another one claims now was replaced, not lost. */
+/** Drops deferred items whose host or alias another item claims, because those were replaced. */
 function withoutConflicts(
   deferred: readonly InEffect[],
   decided: readonly Choice[],

@@ -1,18 +1,22 @@
 /**
- * Findings of a whole configuration: bounded, and given their places.
+ * Limits the number and length of findings, and adds their line and column.
  *
  * @module
  */
 import type { Finding } from "../model/finding.ts";
 import { locate } from "./yaml/positions.ts";
 
-/** Findings of one rule in one file that are listed; the rest is counted. */
+/** The maximum number of findings listed per rule and file. The rest are only counted. */
 export const FINDINGS_PER_RULE = 50;
 
-/** Of a message or hint, which may repeat a value of any length, so much is kept at either end. Characters. */
+/**
+ * The characters kept at each end of a long message or hint, which may quote a value of any length.
+ */
 const END = 900;
 
-/** At most {@link FINDINGS_PER_RULE} findings of each rule and file, and one that counts those left out. */
+/**
+ * Keeps {@link FINDINGS_PER_RULE} findings per rule and file, and adds one that counts the rest.
+ */
 export function boundFindings(findings: readonly Finding[]): readonly Finding[] {
   const counts = new Map<string, number>();
   const kept = findings.filter((finding) => {
@@ -30,7 +34,7 @@ export function boundFindings(findings: readonly Finding[]): readonly Finding[] 
     said.add(key);
     const { severity, rule, position } = finding;
     const file = position === undefined ? {} : { position: { file: position.file } };
-    return [{ severity, rule, message: `${left} more of the same in this file`, ...file }];
+    return [{ severity, rule, message: `${left} more from this rule`, ...file }];
   });
   return [...kept, ...more];
 }
@@ -42,7 +46,9 @@ function brief(finding: Finding): Finding {
   return { ...finding, message: cut(message), ...(hint !== undefined && { hint: cut(hint) }) };
 }
 
-/** The findings with line and column, where their file's text (undefined: not to be had) has them. */
+/**
+ * Adds line and column to the findings. `textOf` returns undefined if a file's text is unavailable.
+ */
 export function locateFindings(
   findings: readonly Finding[],
   textOf: (file: string) => string | undefined,

@@ -1,5 +1,5 @@
 /**
- * Services and manifest objects, treated alike.
+ * Helpers that treat services and manifest objects alike.
  *
  * @module
  */
@@ -7,16 +7,19 @@ import type { LoadedManifest } from "./services/manifests.ts";
 import type { LoadedService } from "./services/services.ts";
 import type { Content } from "./source_file.ts";
 
-/** A service or an Istio object of a file. */
+/** A service or an Istio object in a file. */
 export type Item = LoadedService | LoadedManifest;
 
-/** The services of a file, then its objects. */
+/** Returns the services of a file, followed by its objects. */
 export function itemsOf(content: Content | undefined): Item[] {
   if (content === undefined) return [];
   return [...content.services, ...content.manifests.map(({ value }) => value)];
 }
 
-/** Identifies an item across files, and when a service is rewritten as a manifest. */
+/**
+ * Returns a key that stays the same if an item moves to another file or a service becomes a
+ * manifest.
+ */
 export function keyOf(item: Item): string {
   return `${"service" in item ? "ServiceEntry" : item.kind} ${item.name}`;
 }

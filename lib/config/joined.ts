@@ -1,11 +1,11 @@
 /**
- * Lists over all files, of which a load makes anew only the parts of files that changed.
+ * Builds lists that span all files, recomputing only the parts of files that changed.
  *
  * @module
  */
 import type { Content } from "./source_file.ts";
 
-/** What gives the parts of some contents end to end; `partOf` is asked once for each. */
+/** Returns a function that concatenates the parts of all files. `partOf` is cached per content. */
 export function joined<T>(
   partOf: (content: Content) => readonly T[],
 ): (files: readonly { readonly content: Content }[]) => T[] {

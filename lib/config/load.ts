@@ -1,6 +1,6 @@
 /**
- * Loads a configuration: reads its files, checks and converts what changed, and says what is in effect
- * now. Knows what was in effect before, so that nothing that is broken takes anything away.
+ * Loads a configuration: reads its files, then validates and converts what changed. It remembers
+ * the previous state, so that a broken file never removes anything.
  *
  * @module
  */
@@ -32,41 +32,45 @@ import { parseSize } from "./settings/units.ts";
 import type { Writes } from "./watch/watch_messages.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
-/** What a reader works with. */
 export interface ReaderOptions {
   readonly converter: Converter;
-  /** Where `${NAME}` is looked up. Default: the environment of the process. */
+  /** Resolves `${NAME}`. Default: the process environment. */
   readonly environment?: Environment;
-  /** `instance` where none is written. Default: the host's name. */
+  /** The default of `instance`. Default: the host name. */
   readonly hostName?: string | undefined;
-  /** Default: every file is taken to be complete. */
+  /** If absent, every file is assumed to be completely written. */
   readonly writes?: WriteTracker;
 }
 
-/** What a file says besides services. */
+/** The settings of one file, as written. */
 export interface WrittenSettings {
-  /** Its path. */
+  /** The path of the file. */
   readonly file: string;
   readonly settings: SettingsInput;
 }
 
-/** Options of a load. */
 export interface LoadOptions {
-  /** Comes back with the result. */
+  /** Returned unchanged in the result. */
   readonly id?: number;
-  /** Forget what was given before: the result holds everything. */
+  /** Whether to return the complete state instead of the changes since the last result. */
   readonly full?: boolean;
   /** File system events since the last load. */
   readonly writes?: Writes | undefined;
 }
 
-/** Bytes of each of `--config`'s own files: they say the bound of the others, so theirs is fixed. */
+/**
+ * The size limit of each `--config` file, in bytes. It is fixed because these files set
+ * `limits.file`.
+ */
 export const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
 
-/** Most times that files are read ahead for one load: one save gives two signs. In a storm of edits each would be in vain, and the load reads all. */
+/**
+ * The maximum number of read-aheads per load; one save causes two events. During a burst of edits
+ * further read-aheads would be wasted, so the load reads all files instead.
+ */
 const READS_AHEAD = 2;
 
-/** Reads one configuration, again and again. For one thread; never throws for what files hold. */
+/** Loads one configuration repeatedly, on one thread. Never throws because of a file's content. */
 export class ConfigReader {
   readonly #config: string;
   readonly #converter: Converter;
@@ -79,24 +83,26 @@ export class ConfigReader {
   #settings: Settings | undefined;
   #settingKeys: ReadonlySet<string> = new Set();
   #goodInclude: readonly string[] | undefined;
-  /** The files that supplied the seed, and its `include`; until the first load without errors. */
+  /**
+   * The files that supplied the seed, and its `include`. Kept until the first load without errors.
+   */
   #stored: { readonly files: ReadonlySet<string>; readonly include: string } | undefined;
   #present: readonly SourceFile[] = [];
-  /** For the next load alone. */
+  /** Valid only for the next load. */
   #readAhead: Stamps | undefined;
   #readsAhead = 0;
   #loaded = false;
   #include: readonly string[] = [];
   #shape: string | undefined;
-  /** Whether the next result that is usable has to hold everything. */
+  /** Whether the next usable result must hold the complete state. */
   #owesAll = true;
   #findings: readonly Finding[] = [];
   #choices: readonly InEffect[] = [];
-  /** Made when first asked for. */
+  /** Built on first use. */
   #paths: ReadonlyMap<LoadedService | LoadedManifest, Path> | undefined;
   #written: readonly WrittenSettings[] = [];
 
-  /** `config` is a file or folder, absolute. */
+  /** `config` is the absolute path of a file or folder. */
   constructor(config: string, options: ReaderOptions) {
     const { converter, environment = processEnvironment, hostName = Deno.hostname() } = options;
     this.#config = config;
@@ -106,7 +112,9 @@ export class ConfigReader {
     this.#files = new FileSet({ converter, environment });
   }
 
-  /** What was last published: what broken files fall back to. Counts before the first load. */
+  /**
+   * Sets the last published state, which broken files fall back to. Ignored after the first load.
+   */
   seed(seed: Seed): void {
     if (this.#loaded) return;
     this.#settings = seed.settings;
@@ -122,18 +130,20 @@ export class ConfigReader {
     return this.#choices.flatMap(({ content }) => content.services);
   }
 
-  /** The objects of manifests in effect. */
+  /** The manifest objects in effect. */
   get manifests(): readonly LoadedManifest[] {
     return this.#choices.flatMap(({ content }) => content.manifests.map(({ value }) => value));
   }
 
-  /** Path of a service or object in its file; undefined where the file does not hold it any more. */
+  /**
+   * Returns the path of a service or object in its file, or undefined unless the file is current.
+   */
   pathOf(loaded: LoadedService | LoadedManifest): Path | undefined {
     this.#paths ??= new Map(this.#choices.flatMap(pathsOf));
     return this.#paths.get(loaded);
   }
 
-  /** Loads the configuration as it is now. */
+  /** Loads the current state of the files. */
   load({ id = 0, full = false, writes = new Map() }: LoadOptions = {}): LoadResult {
     const start = performance.now();
     const stamps = this.#readAhead;
@@ -181,9 +191,9 @@ export class ConfigReader {
     const isEmpty = decision.choices.every(({ content: { services, manifests } }) =>
       services.length + manifests.length === 0
     );
-    // Nothing but mistakes, and nothing before: that is no reason to tell sinks that there are no services.
+    // With only errors and no previous state, do not publish an empty set of services.
     const hopeless = isEmpty && this.#settings === undefined && findings.some(isError);
-    // At a start the stored settings must not stand in for a file that is about to be complete.
+    // At startup, stored settings must not replace a file that is still being written.
     const waits = !this.#loaded && decision.unfinished.size > 0;
     if (decision.settings === undefined || hopeless || waits) {
       return { ...this.#unusable(findings, watch, { id, start }), ...unfinishedOf(decision) };
@@ -225,14 +235,14 @@ export class ConfigReader {
   }
 
   /**
-   * Compares the files by content now, so that the next load need read only those that differ, or that the
-   * file system says were touched since. To be called again at every sign of a change before that load.
+   * Compares the content of the files in advance, so that the next load reads only those that
+   * differ or were touched since. Call it again for every change event before that load.
    */
   readAhead(): void {
     this.#readAhead = ++this.#readsAhead > READS_AHEAD ? undefined : this.#files.unchanged();
   }
 
-  /** Whether a load would find anything that differs from the last one; files are compared by content. */
+  /** Returns whether anything changed since the last load. Files are compared by content. */
   hasChanged(): boolean {
     const root = this.#findRoot();
     if ("severity" in root) return this.#shape !== root.message;
@@ -245,17 +255,17 @@ export class ConfigReader {
     return digestOf(this.#present);
   }
 
-  /** The settings in effect as they are written, each with the path of its file. */
+  /** The settings in effect as written, per file. */
   get written(): readonly WrittenSettings[] {
     return this.#written;
   }
 
-  /** The findings of the last load with line and column. */
+  /** Returns the findings of the last load with line and column. */
   locate(): readonly Finding[] {
     return this.place(this.#findings);
   }
 
-  /** Findings about what was loaded last, with line and column where the files have them. */
+  /** Adds line and column to findings about the last load, if their paths can be located. */
   place(findings: readonly Finding[]): readonly Finding[] {
     const byPath = new Map([...this.#files].map((file) => [file.path, file]));
     return locateFindings(findings, (path) => {
@@ -281,7 +291,7 @@ export class ConfigReader {
     }
   }
 
-  /** The content in effect before this load, or that of the seed. */
+  /** Returns the content in effect before this load, or that of the seed. */
   #previous(): readonly InEffect[] {
     if (this.#loaded) return this.#choices;
     return [...this.#files].flatMap((file) =>
@@ -291,7 +301,9 @@ export class ConfigReader {
     );
   }
 
-  /** Deleted files that may be about to be written again, with the milliseconds left for that. */
+  /**
+   * Returns deleted files that may be about to be rewritten, with the milliseconds left to wait.
+   */
   #justDeleted({ present, included }: Decision): ReadonlyMap<SourceFile, number> {
     const missing = new Set(this.#choices.map(({ file }) => file)).difference(new Set(present));
     const deleted = missing.values().filter(({ name, path }) =>
@@ -303,7 +315,7 @@ export class ConfigReader {
     );
   }
 
-  /** Reports each stored file once, in the load that drops it. */
+  /** Returns whether stored files vanished. Each is reported once, by the load that drops it. */
   #hasVanished({ choices, include, included }: Decision, isEmpty: boolean): boolean {
     const stored = this.#stored;
     if (stored === undefined) return false;
@@ -313,7 +325,7 @@ export class ConfigReader {
     return hasVanished({ gone: [...gone], included, includeChanged, isEmpty });
   }
 
-  /** Puts the decision into effect. */
+  /** Applies the decision. */
   #commit({ choices, present, settingKeys, settings, include, includeFailed }: Decision): void {
     for (const { file, content, current } of choices) if (current) file.commit(content);
     this.#files.end(present);
@@ -380,7 +392,7 @@ function lackingOf({ refused, includeFailed }: Decision): string[] {
   return includeFailed ? [...files, "`include`"] : files;
 }
 
-/** Which files there are, and what of `include` is amiss. */
+/** Returns a key for the list of files and the problems of `include`. */
 function shapeOf({ files }: Root, included: Included): string {
   return JSON.stringify([files, included.files, included.problems]);
 }

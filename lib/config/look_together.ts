@@ -1,5 +1,5 @@
 /**
- * What is to be said of services and objects together, whichever files they stand in.
+ * Runs the checks that span services and objects in all files.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import type { LoadedService } from "./services/services.ts";
 import { checkListenerPorts } from "./settings/envoy.ts";
 import type { SourceFile } from "./source_file.ts";
 
-/** Warnings about what is in effect, with paths in the files that hold it now. */
+/** Returns warnings about the effective content. They have paths only in files that are current. */
 export function lookTogether(decision: Decision, converter: Converter): Finding[] {
   return [...aboutServices(decision, converter), ...aboutObjects(decision, converter)];
 }
@@ -53,19 +53,21 @@ function aboutServices({ choices, settings }: Decision, converter: Converter): F
   });
 }
 
-/** An object and where it comes from. */
+/** An object and its origin. */
 interface ObjectPlace {
   readonly object: AnyObject;
-  /** Of the service, or of the object itself: `namespace/name`. */
+  /** The `namespace/name` of the service that generated the object, or of the object itself. */
   readonly name: string;
   readonly file: SourceFile;
-  /** Of the service or object in its file, where that holds it now. */
+  /** The path of the service or object in its file, if the file is current. */
   readonly path?: Path;
-  /** Of the object's spec, where it stands in the file as such. */
+  /** The path of the object's spec, if the file contains it as a manifest. */
   readonly spec?: Path;
 }
 
-/** Objects are looked at together where a person wrote any; what services become is right by itself. */
+/**
+ * Analyses objects only if there are manifests, because generated objects are always consistent.
+ */
 function aboutObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
   if (settings === undefined) return [];
   if (choices.every(({ content }) => content.manifests.length === 0)) return [];
@@ -97,7 +99,7 @@ function objectsOf({ file, content, current }: Choice): ObjectPlace[] {
   ];
 }
 
-/** Where the services and objects of a file stand in it; none where it does not hold them any more. */
+/** Returns the path of each service and object in a file, or none if the content is not current. */
 export function pathsOf(
   { content, current }: Choice,
 ): (readonly [LoadedService | LoadedManifest, Path])[] {

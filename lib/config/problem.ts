@@ -1,14 +1,14 @@
 /**
- * What is wrong in a document, before it is known where in which file that stands.
+ * Problems found in a document, before they are tied to a file and position.
  *
  * @module
  */
 import type { Finding, Severity } from "../model/finding.ts";
 
-/** Where in a document: keys and indices from its root. */
+/** The keys and indexes that lead from the root of a document to a value. */
 export type Path = readonly (string | number)[];
 
-/** A finding without its file; `path` is relative to what was checked. */
+/** A finding without a file. `path` is relative to the validated value. */
 export interface Problem {
   readonly severity: Severity;
   readonly rule: string;
@@ -17,12 +17,12 @@ export interface Problem {
   readonly path: Path;
 }
 
-/** An error. */
+/** Creates a problem with severity `error`. */
 export function problem(rule: string, path: Path, message: string, hint?: string): Problem {
   return { severity: "error", rule, path, message, ...(hint === undefined ? {} : { hint }) };
 }
 
-/** A finding about `file`; `prefix` is the path of what was checked. */
+/** Converts a problem to a finding about `file`. `prefix` is the path of the validated value. */
 export function toFinding(
   found: Problem | Finding,
   file: string,

@@ -1,6 +1,6 @@
 /**
- * One file of the configuration: what it holds now, and what of it is in effect. The two differ while
- * the file is broken or in conflict with another, for a file is all or nothing.
+ * Tracks one configuration file's current content and its effective content. A file is never
+ * applied in part, so the two differ while it is invalid or conflicts with another file.
  *
  * @module
  */
@@ -43,39 +43,38 @@ import { parseByItems } from "./yaml/service_list.ts";
 import { type LoadedService, loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
 
-/** What a file without errors holds. */
+/** The content of a valid file. */
 export interface Content {
   readonly services: readonly LoadedService[];
-  /** Path of the list of services in the file. */
+  /** The path of the service list in the file. */
   readonly servicesPath: Path;
-  /** Istio's own objects, each with its path in the file. */
+  /** Istio objects, each with its path in the file. */
   readonly manifests: readonly Placed<LoadedManifest>[];
-  /** Settings of a `--config` file; absent where the content came from a seed. */
+  /** The settings of a `--config` file; absent if the content came from a seed. */
   readonly settings?: SettingsInput;
-  /** The bytes it was read from; absent where it came from a seed. */
+  /** The bytes that it was parsed from; absent if the content came from a seed. */
   readonly bytes?: Uint8Array;
 }
 
-/** What a file holds besides services. */
+/** The result of validating a file apart from its services and manifests. */
 export interface Head {
   readonly ok: boolean;
-  /** Of a `--config` file. */
+  /** Empty unless this is a `--config` file. */
   readonly settings: SettingsInput;
 }
 
-/** What a file holds, services included; no content where any of it is wrong. */
+/** The result of validating a whole file. `content` is absent if there is any error. */
 export interface Body {
   readonly content?: Content;
   readonly findings: readonly Finding[];
 }
 
-/** What reading and checking depend on. */
 export interface ReadContext {
   readonly converter: Converter;
   readonly environment: Environment;
 }
 
-/** What was last published of a file: services, and objects of manifests as they were written. */
+/** The last published services and manifests of a file. */
 export interface FileSeed {
   readonly services: readonly Service[];
   readonly manifests: readonly Document[];
@@ -83,15 +82,14 @@ export interface FileSeed {
 
 const NO_SEED: FileSeed = { services: [], manifests: [] };
 
-/** One file of the configuration. */
 export class SourceFile implements ConfigFile {
   readonly path: string;
   readonly name: string;
-  /** Whether it is one of `--config`'s own, which may hold settings. */
+  /** Whether this is a `--config` file, which may hold settings. */
   readonly main: boolean;
-  /** How often it was parsed. */
+  /** The number of times that the file was parsed since the counter was reset. */
   parses = 0;
-  /** As of the last read. */
+  /** The file's metadata at the last read. */
   info: FileInfo | undefined;
 
   readonly #context: ReadContext;
@@ -104,11 +102,11 @@ export class SourceFile implements ConfigFile {
   #known: ReadonlyMap<string, LoadedService> = new Map();
   #knownManifests: ReadonlyMap<string, LoadedManifest> = new Map();
   #effective: Content | undefined;
-  /** What the seed has of it, until that is asked for or replaced. */
+  /** The seeded content, until it is converted on first use or replaced. */
   #seed: FileSeed;
   #seedFindings: readonly Finding[] = [];
 
-  /** `seed` is what was last published of this file, before anything was loaded. */
+  /** `seed` is the file's last published content from before the first load. */
   constructor(
     file: ConfigFile,
     main: boolean,
@@ -122,35 +120,35 @@ export class SourceFile implements ConfigFile {
     this.#seed = seed;
   }
 
-  /** What of it is in effect: the last good content. */
+  /** The last good content. */
   get effective(): Content | undefined {
     if (this.#effective === undefined && countOf(this.#seed) > 0) this.#takeSeed();
     return this.#effective;
   }
 
-  /** Makes this content the one in effect. */
+  /** Makes `content` the effective content. */
   commit(content: Content): void {
     this.#effective = content;
     this.#seed = NO_SEED;
     this.#seedFindings = [];
   }
 
-  /** Whether this very content is in effect. */
+  /** Returns whether `content` is the effective content, by identity. */
   holds(content: Content | undefined): boolean {
     return content !== undefined && this.#effective === content;
   }
 
-  /** Whether the content in effect was read from these very bytes. */
+  /** Returns whether the effective content was parsed from `bytes`, by identity. */
   isInEffect(bytes: Uint8Array | undefined): boolean {
     return this.#effective?.bytes === bytes;
   }
 
-  /** Whether any service or object of it is in effect. */
+  /** Whether any of the file's services or objects is in effect. */
   get hasItems(): boolean {
     return countOf(this.#effective ?? this.#seed) > 0;
   }
 
-  /** Errors in its stored content; they matter only while that content is in use. */
+  /** Errors in the stored content. They matter only while that content is in use. */
   get seedFindings(): readonly Finding[] {
     return this.#seedFindings;
   }
@@ -160,7 +158,7 @@ export class SourceFile implements ConfigFile {
     return this.#bytes;
   }
 
-  /** Reads the file, unless it has the stamp with which it has just been found unchanged. */
+  /** Rereads the file, unless it still has the `stamp` with which it was found unchanged. */
   refresh(allowance: TokenBucket, stamp?: string): void {
     const isAllowed = this.#bytes !== undefined && !refuse(this.#bytes.length, allowance);
     if (isAllowed && stamp !== undefined && stamp === stampOf(this.path)) return;
@@ -172,7 +170,7 @@ export class SourceFile implements ConfigFile {
     this.#documents = this.#head = this.#body = undefined;
   }
 
-  /** Whether the file differs from what was last read. */
+  /** Returns whether the file differs from the bytes last read. */
   differs(allowance: TokenBucket): boolean {
     return !this.#isSame(readBounded(this.path, allowance));
   }
@@ -182,12 +180,12 @@ export class SourceFile implements ConfigFile {
     return this.#bytes === undefined && failure?.message === this.#failure?.message;
   }
 
-  /** What the file holds besides services. */
+  /** Validates the file apart from its services and manifests. */
   head(): Head {
     return this.#readHead();
   }
 
-  /** What the file holds, its services and objects with these defaults. */
+  /** Validates the whole file, applying `defaults` to its services and objects. */
   body(defaults: DefaultSettings): Body {
     const key = JSON.stringify(defaults);
     if (this.#body === undefined || this.#bodyKey !== key) {
@@ -198,14 +196,14 @@ export class SourceFile implements ConfigFile {
     return this.#body;
   }
 
-  /** Everything that is to be said of the file as it was last read. */
+  /** All findings about the file as last read. */
   get findings(): readonly Finding[] {
     const head = this.#head?.findings ?? [];
     const body = this.#head?.ok === true ? this.#body?.findings ?? [] : [];
     return [...head, ...body];
   }
 
-  /** Lets go of what is only needed during a load. */
+  /** Releases data that is needed only during a load. */
   release(): void {
     this.#documents = undefined;
   }
@@ -274,7 +272,9 @@ export class SourceFile implements ConfigFile {
     if (this.#bytes === undefined) return { problem: this.#failure! };
     this.parses++;
     const before = this.#effective?.bytes;
-    if (isBeginning(this.#bytes, before)) return { problem: cutOff("within what it held before") };
+    if (isBeginning(this.#bytes, before)) {
+      return { problem: cutOff("it ends partway through its previous content") };
+    }
     const decoded = decode(this.#bytes);
     if ("problem" in decoded) return decoded;
     const ours = parseByItems(decoded.text, (item) => this.#known.has(item));
@@ -285,31 +285,40 @@ export class SourceFile implements ConfigFile {
     const sorted = sortOut(parsed.documents);
     if ("problem" in sorted) return sorted;
     if (isUnended(this.#bytes, before)) {
-      return { problem: cutOff("without a newline, unlike before") };
+      return { problem: cutOff("its final newline is missing") };
     }
     this.#documents = sorted;
     return { documents: sorted };
   }
 
-  /** Services, and objects of manifests, are not emptied by a file that says nothing about them. */
+  /**
+   * Rejects a file that had services or manifests and omits them without an explicit empty list.
+   */
   #checkGone(ours: Document, manifests: number): Problem[] {
     const had = this.#effective ?? this.#seed;
     const [services, objects] = [had.services.length, had.manifests.length];
     const gone: Problem[] = [];
     if (services > 0 && !Object.hasOwn(ours, "services")) {
-      const message = `\`services\` is gone, which held ${counted(services, "service")}`;
+      const message = `\`services\` is missing, but the file previously had ${
+        counted(services, "service")
+      }`;
       gone.push(problem("config/services-gone", [], message, KEEP_NONE));
     }
     if (objects > 0 && manifests === 0) {
-      const message = `the manifests are gone, which were ${counted(objects, "object")}`;
+      const message = `manifests are missing, but the file previously had ${
+        counted(objects, "object")
+      }`;
       const hint =
-        "to have none write `{ apiVersion: v1, kind: List, items: [] }`, or remove the file";
+        "for no manifests, write `{ apiVersion: v1, kind: List, items: [] }` or remove the file";
       gone.push(problem("config/manifests-gone", [], message, hint));
     }
     return gone;
   }
 
-  /** What the seed has is ready but for its encoding. What a rule refuses by now is left out, and said. */
+  /**
+   * Converts the seed, which already has its defaults. Items that fail validation are dropped and
+   * reported.
+   */
   #takeSeed(): void {
     const { converter } = this.#context;
     const context = { file: this.name, converter };
@@ -333,13 +342,13 @@ export class SourceFile implements ConfigFile {
 
   #seedFinding(found: Problem | Finding, subject: string | undefined): Finding {
     const { path: _, ...finding } = toFinding(found, this.path, [], subject);
-    return { ...finding, hint: "it was published before and is refused by this version" };
+    return { ...finding, hint: "it was published earlier, but this version rejects it" };
   }
 
   #finding(found: SyntaxProblem, prefix: Path = []): Finding {
     const { path, ...finding } = toFinding(found, this.path, prefix);
     if (path!.length > 0) return { ...finding, path: path! };
-    const { line, column } = found; // what is said of the whole file has at most the parser's place
+    const { line, column } = found; // a file-level problem has only the parser's position, if any
     const place = {
       ...(line === undefined ? {} : { line }),
       ...(column === undefined ? {} : { column }),
@@ -349,11 +358,10 @@ export class SourceFile implements ConfigFile {
 }
 
 function cutOff(how: string): Problem {
-  const message = `the file ends ${how}: it looks cut off`;
-  return problem("config/cut-off", [], message, "if that is all, end it with a newline");
+  const message = `file looks truncated: ${how}`;
+  return problem("config/cut-off", [], message, "if the file is complete, add a trailing newline");
 }
 
-/** Whether a finding or problem is an error. */
 export function isError({ severity }: { readonly severity: string }): boolean {
   return severity === "error";
 }

@@ -1,5 +1,5 @@
 /**
- * Content hashes of a configuration's files, to recognise it without parsing it.
+ * Hashes a configuration's files, so that it can be identified without parsing it.
  *
  * @module
  */
@@ -9,20 +9,20 @@ import { readBounded } from "./read_file.ts";
 
 /** SHA-256 hashes in hex. */
 export interface ConfigDigest {
-  /** Of the content of the `--config` files, whatever their names. */
+  /** Covers the content of the `--config` files, but not their names. */
   readonly main: string;
-  /** Of the names and content of all files. */
+  /** Covers the names and content of all files. */
   readonly all: string;
 }
 
-/** A file to hash; without bytes if it cannot be read. */
+/** A file to hash. `bytes` is undefined if it cannot be read. */
 export interface DigestInput {
   readonly name: string;
   readonly main: boolean;
   readonly bytes: Uint8Array | undefined;
 }
 
-/** The most that is read of one file, as `limits.file` allows. Bytes. */
+/** The highest value of `limits.file`, in bytes. */
 const LARGEST = 256 * 1024 * 1024;
 
 /** Hashes files in the order given. */
@@ -36,7 +36,9 @@ export function digestOf(files: Iterable<DigestInput>): ConfigDigest {
   return { main: main.digest("hex"), all: all.digest("hex") };
 }
 
-/** Hashes `config` and the files of `include` as they are now; undefined if `config` cannot be read. */
+/**
+ * Reads and hashes `config` and the included files. Returns undefined if `config` cannot be read.
+ */
 export function readDigest(config: string, include: readonly string[]): ConfigDigest | undefined {
   try {
     const root = findRoot(config);

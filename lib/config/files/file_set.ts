@@ -1,5 +1,5 @@
 /**
- * The files of a configuration over time, each read once a load.
+ * Tracks a configuration's files across loads, and reads each file once per load.
  *
  * @module
  */
@@ -9,26 +9,24 @@ import { stampOf, type TokenBucket } from "./read_file.ts";
 import type { SeedRecords } from "../worker/seed.ts";
 import { type FileSeed, type ReadContext, SourceFile } from "../source_file.ts";
 
-/** How a file is taken. */
 export interface TakeOptions {
-  /** Whether it is one of `--config`'s own. */
+  /** Whether it is a `--config` file. */
   readonly main: boolean;
-  /** Bytes that it may have. */
+  /** The size limit of this file, in bytes. */
   readonly limit: number;
-  /** Bytes that all files taken in this load may have together. */
+  /** The size limit of all files in this load together, in bytes. */
   readonly total: number;
 }
 
-/** Files whose content was found unchanged, each with its stamp from before it was read. */
+/** Files whose content was found unchanged, each with the stamp taken before it was read. */
 export type Stamps = ReadonlyMap<SourceFile, string | undefined>;
 
-/** The files of a configuration. */
 export class FileSet {
   readonly #context: ReadContext;
   readonly #files = new Map<string, SourceFile>();
-  /** Of the files that were taken in this load, or in the last one. */
+  /** The size limit of each file read in the current or last load. */
   readonly #allowances = new Map<SourceFile, TokenBucket>();
-  /** Bytes of the files taken in this load. */
+  /** The total bytes read in this load. */
   #taken = 0;
   #stamps: Stamps | undefined;
   #seeds: ReadonlyMap<string, FileSeed> = new Map();
@@ -37,7 +35,7 @@ export class FileSet {
     this.#context = context;
   }
 
-  /** What was last published of each file: counts for files that the next load meets. */
+  /** Sets the last published content of each file, for use by the next load. */
   seed({ services, manifests }: SeedRecords): void {
     const ours = Map.groupBy(services, ({ file }) => file);
     const objects = Map.groupBy(manifests, ({ file }) => file);
@@ -48,24 +46,24 @@ export class FileSet {
     }]));
   }
 
-  /** Number of files. */
   get size(): number {
     return this.#files.size;
   }
 
-  /** The files. */
   [Symbol.iterator](): IterableIterator<SourceFile> {
     return this.#files.values();
   }
 
-  /** Begins a load: every file is read anew when it is taken, but for those that have these stamps still. */
+  /**
+   * Starts a load. Each file is reread on first access, unless it still has its stamp in `stamps`.
+   */
   begin(stamps?: Stamps): void {
     this.#stamps = stamps;
     this.#allowances.clear();
     this.#taken = 0;
   }
 
-  /** The file, as it is now. */
+  /** Returns the file, reading it if this load has not done so yet. */
   take(file: ConfigFile, { main, limit, total }: TakeOptions): SourceFile {
     const known = this.#files.get(file.name);
     // A stored file that was missing is assumed to be an included one until it appears.
@@ -79,7 +77,7 @@ export class FileSet {
     return source;
   }
 
-  /** Known or stored files that are not among `present`. */
+  /** Returns the known or stored files that are not in `present`. */
   others(folder: string, present: readonly SourceFile[]): SourceFile[] {
     for (const name of this.#seeds.keys()) {
       if (!this.#files.has(name)) this.#add({ name, path: resolve(folder, name) }, false);
@@ -87,7 +85,7 @@ export class FileSet {
     return [...new Set(this.#files.values()).difference(new Set(present))];
   }
 
-  /** Ends a load: keeps these files, forgets the others and the seed. */
+  /** Ends a load. Discards the seed and all files except `keep`. */
   end(keep: Iterable<SourceFile>): void {
     const kept = new Set(keep);
     for (const [name, file] of this.#files) {
@@ -99,7 +97,7 @@ export class FileSet {
     this.#stamps = undefined;
   }
 
-  /** Those of the files that were taken which are as they were last read. */
+  /** Returns the files of the last load whose content is unchanged. */
   unchanged(): Stamps {
     const stamps = new Map<SourceFile, string | undefined>();
     for (const [file, allowance] of this.#allowances) {
@@ -109,7 +107,7 @@ export class FileSet {
     return stamps;
   }
 
-  /** Whether any of the files that were taken differs from what was last read of it. */
+  /** Returns whether the content of any file of the last load has changed. */
   differs(): boolean {
     return [...this.#allowances].some(([file, allowance]) => file.differs(allowance));
   }

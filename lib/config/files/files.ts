@@ -1,5 +1,5 @@
 /**
- * Which files a configuration consists of.
+ * Resolves `--config` and `include` to lists of files.
  *
  * @module
  */
@@ -8,30 +8,29 @@ import { errorMessage } from "../../base/error_message.ts";
 import { shorten } from "../../model/describe.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 
-/** One file of the configuration. */
 export interface ConfigFile {
-  /** Absolute. */
+  /** The absolute path. */
   readonly path: string;
-  /** Relative to the configuration's folder, with `/`; what a ServiceRecord calls `file`. */
+  /** The path relative to the configuration's folder, with `/`. Stored as `ServiceRecord.file`. */
   readonly name: string;
 }
 
-/** The files that `--config` stands for. */
+/** The files that `--config` refers to. */
 export interface Root {
-  /** Folder that relative paths start from. Absolute. */
+  /** The absolute base of relative paths. */
   readonly folder: string;
   readonly files: readonly ConfigFile[];
   readonly watch: readonly string[];
 }
 
-/** What `include` came to. */
+/** The files that `include` refers to. */
 export interface Included {
   readonly files: readonly ConfigFile[];
   readonly watch: readonly string[];
   readonly problems: readonly Problem[];
-  /** Whether a file that is not there now may only be out of reach, so that it is not gone. */
+  /** Whether a missing file may be unreachable because of an error, rather than deleted. */
   readonly mayBeOutOfReach: (name: string) => boolean;
-  /** Whether a file of this name would lie in the `--config` folder, or under an entry. */
+  /** Whether a file with this name would be in the `--config` folder or under an entry. */
   readonly covers: (name: string) => boolean;
   readonly empty: readonly EmptyEntry[];
 }
@@ -42,24 +41,24 @@ export interface EmptyEntry extends Pick<Included, "covers"> {
   readonly index: number;
 }
 
-/** Files beyond this number are refused. */
+/** The maximum number of included files. */
 export const MAX_FILES = 20_000;
 
 const EXTENSION = /\.(?:ya?ml|json)$/i;
 const MAGIC = /[*?[{]/;
-/** Folders that `**` goes down at most. */
+/** The maximum folder depth for `**`. */
 const MAX_DEPTH = 16;
 
 /**
- * The files behind `--config`: the file itself, or a folder's *.yaml, *.yml and *.json.
- * @throws {RootError} where there is nothing to read.
+ * Returns the `--config` file, or the *.yaml, *.yml and *.json files in the `--config` folder.
+ * @throws {RootError} if there is nothing to read.
  */
 export function findRoot(config: string): Root {
   let info: Deno.FileInfo;
   try {
     info = Deno.statSync(config);
   } catch (error) {
-    throw new RootError(`${config} ${reasonOf(error)}`, "check what --config names", {
+    throw new RootError(`${config} ${reasonOf(error)}`, "check the --config path", {
       cause: error,
     });
   }
@@ -71,19 +70,19 @@ export function findRoot(config: string): Root {
   try {
     names = listFolder(config);
   } catch (error) {
-    throw new RootError(`the folder ${config} ${reasonOf(error)}`, undefined, { cause: error });
+    throw new RootError(`folder ${config} ${reasonOf(error)}`, undefined, { cause: error });
   }
   if (names.length === 0) {
     throw new RootError(
-      `the folder ${config} holds no configuration`,
-      "put a *.yaml, *.yml or *.json file there",
+      `folder ${config} contains no configuration files`,
+      "add a *.yaml, *.yml or *.json file",
     );
   }
   const files = names.map((name) => ({ path: join(config, name), name }));
   return { folder: config, files, watch: [config] };
 }
 
-/** There is no configuration at all. */
+/** Thrown if `--config` is missing, unreadable or an empty folder. */
 export class RootError extends Error {
   override readonly name = "RootError";
   readonly hint: string | undefined;
@@ -94,7 +93,7 @@ export class RootError extends Error {
   }
 }
 
-/** The files behind `include`, each once, without those of the root; sorted by name. */
+/** Returns the included files sorted by name, without duplicates or `--config` files. */
 export function findIncluded(include: readonly string[], root: Root): Included {
   const found = new Map<string, ConfigFile>();
   const own = new Set(root.files.map(({ path }) => path));
@@ -122,7 +121,7 @@ export function findIncluded(include: readonly string[], root: Root): Included {
     }
   });
   if (found.size > MAX_FILES) {
-    const message = `\`include\` names ${found.size} files, more than ${MAX_FILES}`;
+    const message = `\`include\` matches ${found.size} files; the limit is ${MAX_FILES}`;
     problems.push(problem("config/include", ["include"], message));
     unreachable.push(() => true);
   }
@@ -143,7 +142,7 @@ interface Expansion {
   readonly problems: readonly Problem[];
 }
 
-/** One entry: a pattern, a folder or a file. Throws what the file system throws. */
+/** Expands one pattern, folder or file entry. File system errors propagate. */
 function expandEntry(absolute: string, entry: string, path: Path): Expansion {
   if (MAGIC.test(entry)) {
     const { base, segments } = splitPattern(absolute);
@@ -162,12 +161,12 @@ function expandEntry(absolute: string, entry: string, path: Path): Expansion {
 function emptiness(files: readonly string[], entry: string, path: Path): Problem[] {
   if (files.length > 0) return [];
   return [{
-    ...problem("config/include", path, `${shown(entry)} holds no file`),
+    ...problem("config/include", path, `${shown(entry)} matches no files`),
     severity: "warning",
   }];
 }
 
-/** Names of the configuration files in a folder; those that begin with a dot are not looked at. */
+/** Returns the names of the configuration files in a folder, skipping dotfiles. */
 function listFolder(folder: string): string[] {
   const names: string[] = [];
   for (const entry of Deno.readDirSync(folder)) {
@@ -180,7 +179,7 @@ function isConfigName(name: string): boolean {
   return EXTENSION.test(name) && !name.startsWith(".");
 }
 
-/** The part of a pattern before its first wildcard, and the segments from there on. */
+/** Splits a pattern into its literal base and the segments from the first wildcard on. */
 function splitPattern(pattern: string): { base: string; segments: string[] } {
   const segments = pattern.split(/[/\\]/);
   const first = segments.findIndex((segment) => MAGIC.test(segment));
@@ -209,7 +208,9 @@ function walk(
   }
 }
 
-/** `**`: the rest of the pattern here and in every folder below. Links to folders are not followed, since they can form a circle. */
+/**
+ * Matches the pattern after `**` in this folder and below. Skips symlinks, which can form a loop.
+ */
 function walkDeep(
   folder: string,
   rest: readonly string[],
@@ -231,11 +232,11 @@ function isFolder(folder: string, entry: Deno.DirEntry): boolean {
   try {
     return Deno.statSync(join(folder, entry.name)).isDirectory;
   } catch {
-    return false; // a link to nowhere: reading it will say so
+    return false; // a dangling symlink; reading it reports the error
   }
 }
 
-/** Whether a file of this name could have come from the entry. */
+/** Returns a predicate for whether a file name is under the entry's base path. */
 function coverage(entry: string, folder: string): (name: string) => boolean {
   const absolute = resolve(folder, entry);
   const base = MAGIC.test(entry) ? splitPattern(absolute).base : absolute;
@@ -245,7 +246,7 @@ function coverage(entry: string, folder: string): (name: string) => boolean {
   };
 }
 
-/** The nearest folder above that exists: where something missing will appear. */
+/** Returns the path or its nearest existing ancestor, which is watched for the path to appear. */
 function reachable(path: string): string {
   for (let current = path;; current = dirname(current)) {
     try {
@@ -270,17 +271,19 @@ function shown(entry: string): string {
   return shorten(entry, LONGEST_SHOWN);
 }
 
-/** Of paths, and of what the system says of them, no more is repeated. Characters. */
+/** The maximum length of a path or system error in a message, in characters. */
 const LONGEST_SHOWN = 500;
 
-/** Why a file system call failed, as the end of a sentence. */
+/** Describes a file system error as a phrase that follows the file's name. */
 export function reasonOf(error: unknown): string {
-  if (error instanceof Deno.errors.NotFound) return "is not there";
-  if (error instanceof Deno.errors.NotADirectory) return "is not there";
-  if (error instanceof Deno.errors.PermissionDenied) return "may not be read: permission denied";
-  if (error instanceof Deno.errors.NotCapable) return "may not be read by this process";
-  if (error instanceof Deno.errors.FilesystemLoop) return "is a link to itself";
-  if ((error as { code?: unknown }).code === "ENAMETOOLONG") return "has too long a name";
+  if (error instanceof Deno.errors.NotFound) return "does not exist";
+  if (error instanceof Deno.errors.NotADirectory) return "does not exist";
+  if (error instanceof Deno.errors.PermissionDenied) return "cannot be read: permission denied";
+  if (error instanceof Deno.errors.NotCapable) {
+    return "cannot be read: the process lacks read access";
+  }
+  if (error instanceof Deno.errors.FilesystemLoop) return "is a symlink loop";
+  if ((error as { code?: unknown }).code === "ENAMETOOLONG") return "has a name that is too long";
   const message = errorMessage(error);
   return `cannot be read: ${shorten(message, LONGEST_SHOWN)}`;
 }

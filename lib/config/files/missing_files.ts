@@ -1,5 +1,5 @@
 /**
- * Tells files that an operator removed from files that a mistake put out of reach.
+ * Distinguishes files that an operator removed from files that a mistake made unreachable.
  *
  * @module
  */
@@ -17,8 +17,9 @@ export interface OutOfReach {
 }
 
 /**
- * Selects those of the `missing` files that a mistake in `include` might explain. An entry that matches
- * nothing is such a mistake if files dropped out of `include` with it, unless it is among the `known`.
+ * Selects the `missing` files that a mistake in `include` might explain. An entry that matches
+ * nothing counts as a mistake if files dropped out of `include` at the same time, unless it is in
+ * `known`.
  */
 export function findOutOfReach(
   missing: readonly SourceFile[],
@@ -38,7 +39,7 @@ export function findOutOfReach(
       "config/include",
       path,
       `${message}, and ${held[0]!.name} is no longer included`,
-      "correct the entry, or remove it",
+      "correct or remove the entry",
     );
   return {
     held,
@@ -48,7 +49,9 @@ export function findOutOfReach(
   };
 }
 
-/** Whether the `previous` value of `include` supplied anything that the `main` files do not hold now. */
+/**
+ * Returns whether the previous `include` supplied anything that the `main` files do not contain.
+ */
 export function includeSupplied(
   previous: Settings,
   others: readonly SourceFile[],
@@ -64,11 +67,11 @@ export function includeSupplied(
 export const INCLUDE_GONE: Problem = problem(
   "config/include-gone",
   [],
-  "`include` is gone, which supplied services",
+  "`include` is missing, but it previously supplied services",
   "to include nothing, write `include: []`",
 );
 
-/** A start's view of the files, for {@link hasVanished}. */
+/** The state of the files at startup, for {@link hasVanished}. */
 export interface StartState {
   /** Files that supplied stored services and are no longer present. */
   readonly gone: readonly string[];
@@ -78,7 +81,9 @@ export interface StartState {
   readonly isEmpty: boolean;
 }
 
-/** Whether a start found nothing where the store had services, as when a volume is not mounted yet. */
+/**
+ * Returns whether startup found nothing in place of stored services, as with an unmounted volume.
+ */
 export function hasVanished({ gone, included, includeChanged, isEmpty }: StartState): boolean {
   if (gone.some((name) => included.empty.some(({ covers }) => covers(name)))) return true;
   return isEmpty && gone.length > 0 && !includeChanged;

@@ -1,5 +1,5 @@
 /**
- * Bytes of a file, and what can be said of them before they are parsed.
+ * Reads files within size limits, and detects truncation before they are parsed.
  *
  * @module
  */
@@ -8,37 +8,41 @@ import { reasonOf } from "./files.ts";
 import { type Problem, problem } from "../problem.ts";
 import { formatSize } from "../settings/units.ts";
 
-/** How much may be read of a file. */
+/** The size limits for reading one file. */
 export interface TokenBucket {
-  /** Bytes that the file may have. */
+  /** The limit for a single file, in bytes. */
   readonly file: number;
-  /** Bytes that are left for it of what all files together may have. */
+  /** The bytes that remain of the limit for all files together. */
   readonly left: number;
 }
 
-/** The bytes, or why there are none. */
+/** A file's bytes, or the reason that it could not be read. */
 export interface FileBytes {
   readonly bytes?: Uint8Array;
   readonly failure?: Problem;
   readonly info?: FileInfo;
 }
 
-/** Evidence of how a file was changed. */
+/** Metadata that shows how a file was changed. */
 export interface FileInfo {
   /** Stays the same when the file is written in place. */
   readonly inode: string;
-  /** Time of the last write (ms since the epoch); undefined if it was renamed or chmod-ed afterwards. */
+  /** The last write time, in ms since the epoch; undefined if a rename or chmod came after it. */
   readonly writtenAt: number | undefined;
 }
 
-/** Values that a file may hold; a parser's memory goes by values more than by bytes. */
+/** The maximum number of values in a file. Parser memory depends more on values than on bytes. */
 export const MAX_VALUES = 6_000_000;
 
-/** Reads a file unless it is larger than allowed, or none. Does not wait for pipes. */
+/**
+ * Reads a regular file within the limits. Rejects other file types, so it never blocks on a pipe.
+ */
 export function readBounded(path: string, allowance: TokenBucket): FileBytes {
   try {
     const info = Deno.statSync(path);
-    if (!info.isFile) return { failure: problem("config/read", [], `${path} is not a file`) };
+    if (!info.isFile) {
+      return { failure: problem("config/read", [], `${path} is not a regular file`) };
+    }
     const refused = refuse(info.size, allowance);
     if (refused !== undefined) return { failure: refused };
     const bytes = Deno.readFileSync(path);
@@ -46,42 +50,46 @@ export function readBounded(path: string, allowance: TokenBucket): FileBytes {
     return grown === undefined ? { bytes, info: infoOf(info) } : { failure: grown };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    return { failure: problem("config/read", [], `the file ${reasonOf(error)}`) };
+    return { failure: problem("config/read", [], `file ${reasonOf(error)}`) };
   }
 }
 
 function infoOf({ dev, ino, birthtime, mtime, ctime }: Deno.FileInfo): FileInfo {
   const writtenAt = mtime?.getTime();
   const isLastChange = writtenAt !== undefined && (ctime?.getTime() ?? 0) <= writtenAt;
-  // File systems reuse inode numbers at once.
+  // File systems reuse inode numbers immediately.
   const inode = `${dev} ${ino} ${birthtime?.getTime()}`;
   return { inode, writtenAt: isLastChange ? writtenAt : undefined };
 }
 
-/** What the file system says of a file, which any write changes where it keeps times well; undefined: nothing. */
+/**
+ * Returns a fingerprint of the file's metadata, or undefined if `stat` fails. Any write changes it
+ * if the file system has precise timestamps.
+ */
 export function stampOf(path: string): string | undefined {
   try {
     const { ino, size, mtime, ctime } = Deno.statSync(path);
     return `${ino} ${size} ${mtime?.getTime()} ${ctime?.getTime()}`;
   } catch {
-    return undefined; // reading it will say why
+    return undefined; // reading the file reports the error
   }
 }
 
-/** Why a file of so many bytes is not read, if it is not. */
+/** Returns a problem if a file of `size` bytes exceeds a limit. */
 export function refuse(size: number, { file, left }: TokenBucket): Problem | undefined {
   if (size > file) {
-    const message = `the file is ${formatSize(size)} large, more than ${formatSize(file)}`;
-    const hint = "spread the services over several files, or raise limits.file for included ones";
+    const message = `file is ${formatSize(size)}; the limit is ${formatSize(file)}`;
+    const hint =
+      "split the services across several files, or raise limits.file (included files only)";
     return problem("config/size", [], message, hint);
   }
   if (size <= left) return undefined;
-  const message = "the files of the configuration are too large together";
-  const hint = "raise limits.file: together they may have four times as much";
+  const message = "total size of the configuration files exceeds the limit";
+  const hint = "raise limits.file; the total may be four times that value";
   return problem("config/size", [], message, hint);
 }
 
-/** Every value but the first of a file has one of these before it, so they bound the number of values. */
+/** One of these precedes every value but the first, so their count bounds the number of values. */
 const SEPARATORS = new Set([...",:\n\r[{-"].map((char) => char.charCodeAt(0)));
 
 function tooDense(bytes: Uint8Array): Problem | undefined {
@@ -92,35 +100,37 @@ function tooDense(bytes: Uint8Array): Problem | undefined {
   let before = 0;
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i]!;
-    // A minus begins an item only where a line or another item begins; else it is part of a name.
+    // A hyphen starts an item only after whitespace. Otherwise it is part of a name.
     if (table[byte] === 1 && (byte !== minus || before <= 32)) count++;
     before = byte;
   }
   if (count <= MAX_VALUES) return undefined;
-  const message = `the file holds more than ${MAX_VALUES} values`;
-  return problem("config/size", [], message, "spread the services over several files");
+  const message = `file has more than ${MAX_VALUES} values`;
+  return problem("config/size", [], message, "split the services across several files");
 }
 
 const NEWLINE = 10;
 
-/** Whether `bytes` are the beginning of `before`, cut within it; without the last newline alone nothing is missing. */
+/**
+ * Returns whether `bytes` is a prefix of `before` that ends mid-line and lacks more than a newline.
+ */
 export function isBeginning(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
   if (!lacksNewline(bytes, before) || bytes.length >= before!.length - 1) return false;
   return equal(bytes, before!.subarray(0, bytes.length));
 }
 
-/** Whether the last line of `bytes` is not ended, though that of `before` was, and more than that has changed. */
+/** Returns whether `bytes` lost the final newline of `before` and also differs in another way. */
 export function isUnended(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
   if (!lacksNewline(bytes, before)) return false;
   return bytes.length !== before!.length - 1 || !equal(bytes, before!.subarray(0, bytes.length));
 }
 
-/** A file that never ended in a newline says nothing by it. */
+/** A missing final newline suggests truncation only if the previous content had one. */
 function lacksNewline(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
   return bytes.length > 0 && bytes.at(-1) !== NEWLINE && before?.at(-1) === NEWLINE;
 }
 
-/** Node's comparison, which is native: 3 MB in a fraction of a millisecond. */
+/** Compares bytes with Node's native code, which takes under a millisecond for 3 MB. */
 export function equal(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.from(a.buffer, a.byteOffset, a.byteLength).equals(b);
 }

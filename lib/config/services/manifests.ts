@@ -1,6 +1,6 @@
 /**
- * The Istio manifests of one file → objects, checked and encoded. What did not change since the last time
- * is taken over as it is.
+ * Validates and encodes the Istio manifests of one file. Unchanged objects are reused from the
+ * previous load.
  *
  * @module
  */
@@ -18,67 +18,65 @@ import type { Document } from "../yaml/parse.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import { sourceKey } from "../yaml/source_key.ts";
 
-/** An object without errors, ready to be published. */
+/** A valid object, ready to publish. */
 export interface LoadedManifest {
   readonly kind: KindName;
   /** `namespace/name`. */
   readonly name: string;
-  /** Name of its file. */
+  /** The name of its file. */
   readonly file: string;
   readonly resource: Resource;
-  /** The ManifestRecord as a resource: its JSON. */
+  /** The {@link ManifestRecord} as a JSON resource. */
   readonly record: Resource;
-  /** Of a ServiceEntry; empty otherwise. */
+  /** The hosts of a ServiceEntry; empty for other kinds. */
   readonly hosts: readonly string[];
-  /** Of a ServiceEntry: what can stand in others' way. */
+  /** The fields of a ServiceEntry that cross-service checks need. */
   readonly neighbour?: Neighbour;
-  /** Warnings; paths start at the object. */
+  /** Their paths are relative to the object. */
   readonly warnings: readonly Finding[];
 }
 
-/** A document, or an item of one, and where it stands in its file. */
+/** A document or list item with its path in the file. */
 export interface Placed<T> {
   readonly path: Path;
   readonly value: T;
 }
 
-/** What is wrong with an object. */
 export interface ManifestProblem {
   readonly problem: Problem | Finding;
-  /** Path of the object. */
+  /** The path of the object. */
   readonly prefix: Path;
   readonly subject?: string;
 }
 
-/** What manifests depend on besides themselves. */
 export interface ManifestsContext {
-  /** Name of the file, as in {@link ManifestRecord}. */
+  /** The file name, as in {@link ManifestRecord}. */
   readonly file: string;
-  /** Namespace of objects that name none. */
+  /** The default namespace. */
   readonly namespace: string;
   readonly converter: Converter;
-  /** The objects of this file as last read, with the same namespace, by their source. */
+  /** The file's objects from the previous read with the same namespace, by source key. */
   readonly known: ReadonlyMap<string, LoadedManifest>;
 }
 
-/** The objects of a file, in its order; none where any has an error. */
+/** The objects of a file in source order. `manifests` is absent if any has an error. */
 export interface ReadManifests {
   readonly manifests?: readonly Placed<LoadedManifest>[];
   readonly problems: readonly ManifestProblem[];
-  /** Every object that is right, by its source. */
+  /** Every valid object, by source key. */
   readonly known: ReadonlyMap<string, LoadedManifest>;
 }
 
-/** Objects of one file that are refused before the rest is left unread: nothing of the file counts any more. */
+/** Validation stops after this many invalid objects, because the file is rejected anyway. */
 const MAX_REFUSED = 1000;
 
-/** Keys of a list. */
+/** The valid keys of a Kubernetes list. */
 const LIST_KEYS = ["apiVersion", "kind", "metadata", "items"];
 
-/** Lists within lists. */
+/** The maximum nesting depth of lists. */
 const MAX_LISTS = 8;
 
-/** Reads the manifests of a file. */
+/** Validates and converts the manifests of a file. */
 export function readManifests(
   documents: readonly Placed<Document>[],
   context: ManifestsContext,
@@ -114,11 +112,11 @@ export function readManifests(
 
 function moreNotRead(count: number): Problem {
   const objects = `${count} more object${count === 1 ? "" : "s"}`;
-  const message = `after ${MAX_REFUSED} with errors ${objects} were not read`;
+  const message = `stopped after ${MAX_REFUSED} invalid objects; skipped ${objects}`;
   return problem("config/too-many-errors", [], message);
 }
 
-/** The objects of a list, at all depths, or the document itself. */
+/** Flattens a list, including nested lists. Returns any other document as it is. */
 function itemsOf(
   document: Placed<Document>,
   problems: ManifestProblem[],
@@ -127,7 +125,7 @@ function itemsOf(
   const { path, value } = document;
   const { kind, apiVersion, items } = value;
   if (typeof kind !== "string" || !kind.endsWith("List")) return [document];
-  // Somebody else's kind, such as an AllowList: it is refused as that.
+  // A foreign kind such as AllowList is not a list. It is rejected later as an unsupported kind.
   if (kind !== "List" && items === undefined && "spec" in value) return [document];
   const wrong = (rule: string, at: Path, message: string, hint?: string) => {
     problems.push({ problem: problem(rule, at, message, hint), prefix: path });
@@ -137,17 +135,17 @@ function itemsOf(
   for (const key of unknown) {
     const meant = nearest(key, LIST_KEYS);
     const hint = meant === undefined
-      ? `known here: ${LIST_KEYS.join(", ")}`
+      ? `valid keys: ${LIST_KEYS.join(", ")}`
       : `did you mean ${meant}?`;
-    wrong("config/unknown-key", [key], `a list has no key \`${key}\``, hint);
+    wrong("config/unknown-key", [key], `unknown key \`${key}\` in a list`, hint);
   }
-  if (depth === MAX_LISTS) return wrong("config/value", [], "lists are nested too deep");
+  if (depth === MAX_LISTS) return wrong("config/value", [], "lists are nested too deeply");
   if (!Array.isArray(items)) {
-    if (unknown.length > 0 && items === undefined) return []; // the key that was meant is told
+    if (unknown.length > 0 && items === undefined) return []; // probably misspelled, and already reported
     const message = `\`items\` must be a list, not ${describe(items)}`;
-    return wrong("config/type", ["items"], message, "`items: []` says that there are none");
+    return wrong("config/type", ["items"], message, "for an empty list, write `items: []`");
   }
-  // The items of a list of one kind need not say it again.
+  // The items of a typed list may omit `apiVersion` and `kind`.
   const common = kind === "List" ? {} : { apiVersion, kind: kind.slice(0, -"List".length) };
   return items.flatMap((item, index): Placed<Document>[] => {
     const at = ["items", index];
@@ -192,7 +190,7 @@ export function loadManifest(
   };
 }
 
-/** What a person wrote of it, with its namespace. */
+/** Returns the object without the fields that a cluster adds, and with its namespace filled in. */
 function withoutClusters(object: Document, fullName: string): Document {
   const { apiVersion, kind, metadata, spec } = object;
   const { labels, annotations, creationTimestamp } = metadata as Document;

@@ -1,6 +1,6 @@
 /**
- * A service as written → a service with every default filled in. Pure and deterministic: equal
- * services come out equal to the byte of their JSON, in whichever order their maps were written.
+ * Applies defaults to a service. The result is deterministic: equal services produce identical
+ * JSON, regardless of the key order of their maps.
  *
  * @module
  */
@@ -11,13 +11,12 @@ import { normaliseTraffic } from "./normalise_traffic.ts";
 import type { Path, Problem } from "../problem.ts";
 import { type EndpointInput, type PortInput, type ServiceInput, SHORT_PORT } from "./schema.ts";
 
-/** A service and what its writer should know of how it was read. One with an error is not to be used. */
+/** A normalised service and its problems. The service must not be used if any is an error. */
 export interface Normalised {
   readonly service: Service;
   readonly problems: readonly Problem[];
 }
 
-/** Fills in the defaults of a service. */
 export function normaliseService(input: ServiceInput, defaults: DefaultSettings): Normalised {
   const problems: Problem[] = [];
   const { name } = input;
@@ -49,7 +48,7 @@ export function normaliseService(input: ServiceInput, defaults: DefaultSettings)
   return { service, problems: [...problems, ...traffic.problems] };
 }
 
-/** A port of any of its forms: `443`, `443:8443/GRPC`, or a mapping. */
+/** Normalises a port written as `443`, `443:8443/GRPC` or a mapping. */
 function normalisePort(input: PortInput): ServicePort {
   if (typeof input === "object") {
     return port(input.number, input.protocol, input.targetPort, input.name);
@@ -89,8 +88,8 @@ function normaliseEndpoint(input: EndpointInput): Endpoint {
 }
 
 /**
- * The endpoints without those of weight 0. Istio reads 0 as "no weight given" and sends them their
- * full share, the opposite of what a person means by it.
+ * Drops endpoints with weight 0. Istio treats 0 as unset and would send them a full share of the
+ * traffic.
  */
 function keepWeighted(endpoints: readonly Endpoint[], problems: Problem[]): readonly Endpoint[] {
   const kept = endpoints.filter(({ weight }) => weight !== 0);
@@ -98,13 +97,13 @@ function keepWeighted(endpoints: readonly Endpoint[], problems: Problem[]): read
   endpoints.forEach(({ weight }, index) => {
     if (weight !== 0) return;
     const path = ["endpoints", index, "weight"];
-    problems.push(warning("pinnace/weight-zero", path, "an endpoint of weight 0 is left out"));
+    problems.push(warning("pinnace/weight-zero", path, "endpoint has weight 0 and is omitted"));
   });
   if (kept.length === 0) {
     problems.push(warning(
       "pinnace/weight-zero",
       ["endpoints"],
-      "every endpoint has weight 0, so the service has none",
+      "all endpoints have weight 0, so the service has no endpoints",
     ));
   }
   return kept;
@@ -120,11 +119,11 @@ function resolutionOf(
   const written = input.resolution;
   if (written !== undefined && !(emptied && written !== "STATIC")) return written;
   if (emptied && written !== undefined) {
-    // Of the resolutions only STATIC can say "no endpoint"; DNS would send traffic to the host itself.
+    // Only STATIC can express "no endpoints". DNS would send traffic to the host itself.
     problems.push(warning(
       "pinnace/weight-zero",
       ["resolution"],
-      `resolution ${written} became STATIC, since no endpoint is left`,
+      `resolution ${written} changed to STATIC because no endpoints remain`,
     ));
   }
   if (endpoints !== undefined) {
@@ -134,7 +133,10 @@ function resolutionOf(
   return hosts.some((host) => host.startsWith("*")) ? "NONE" : "DNS";
 }
 
-/** An IP address or a Unix socket. An empty address is that of a network gateway, which is no name either. */
+/**
+ * Returns whether an address needs no DNS lookup: an IP, a Unix socket, or empty (a network
+ * gateway).
+ */
 function isStaticAddress(address: string): boolean {
   return address === "" || address.startsWith("unix://") ||
     ipaddr.IPv4.isValidFourPartDecimal(address) || ipaddr.IPv6.isValid(address);

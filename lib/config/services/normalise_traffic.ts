@@ -1,6 +1,5 @@
 /**
- * What a service says of its traffic, as written → as the model has it, and what is wrong with it in
- * the light of its endpoints.
+ * Converts a service's traffic settings to the model and validates them against its endpoints.
  *
  * @module
  */
@@ -13,19 +12,17 @@ import { parseShare } from "./traffic_schema.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
-/** The fields of a service that are about its traffic. */
 export type TrafficFields = Pick<Service, "subsets" | "split" | "failover" | "minHealthy">;
 
-/** What was read, and what is to be said of it. */
 export interface NormalisedTraffic {
   readonly fields: TrafficFields;
   readonly problems: readonly Problem[];
 }
 
-/** The label that a name of `split` means which `subsets` does not have. */
+/** The label that selects a subset that is named in `split` but not defined in `subsets`. */
 const VERSION = "version";
 
-/** Fills in the subsets that `split` implies. `endpoints`: undefined where none are written. */
+/** Adds the subsets that `split` implies. `endpoints` is undefined if the key is absent. */
 export function normaliseTraffic(
   input: ServiceInput,
   endpoints: readonly Endpoint[] | undefined,
@@ -48,7 +45,7 @@ export function normaliseTraffic(
   };
 }
 
-/** Those written and those implied, in the order of their names. */
+/** Returns the explicit and implied subsets, sorted by name. */
 function subsetsOf({ subsets = {}, split = {} }: ServiceInput): ReadonlyMap<string, Labels> {
   const implied = Object.keys(split).filter((name) => !Object.hasOwn(subsets, name));
   const all: [string, Labels][] = [
@@ -58,7 +55,10 @@ function subsetsOf({ subsets = {}, split = {} }: ServiceInput): ReadonlyMap<stri
   return new Map(all.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** A subset that nobody is in is a mistake: who is sent there gets nothing. A selector's endpoints are not known here. */
+/**
+ * Rejects empty subsets, because their traffic would fail. Skipped for a workload selector, whose
+ * endpoints are not known here.
+ */
 function checkSubsets(
   input: ServiceInput,
   subsets: ReadonlyMap<string, Labels>,
@@ -82,8 +82,8 @@ interface Known {
 function nobodyIn(name: string, labels: Labels, path: Path, known: Known): Problem {
   const { endpoints, isWritten, subsets } = known;
   if (endpoints.length === 0) {
-    const message = `there is no endpoint, so none is in the subset ${name}`;
-    return problem("pinnace/empty-subset", path, message, "give the service `endpoints`");
+    const message = `subset ${name} is empty because the service has no endpoints`;
+    return problem("pinnace/empty-subset", path, message, "add `endpoints` to the service");
   }
   const said = Object.entries(labels).map(([key, value]) => `${key}: ${value}`).join(", ");
   const plural = Object.keys(labels).length === 1 ? "label" : "labels";
@@ -101,15 +101,15 @@ function nobodyIn(name: string, labels: Labels, path: Path, known: Known): Probl
     : values.length > 0
     ? `endpoints have ${wrong}: ${values.slice(0, 8).join(", ")}${values.length > 8 ? ", …" : ""}`
     : isWritten
-    ? "label endpoints so"
-    : `label endpoints so, or say under \`subsets\` what ${name} is`;
+    ? "add the labels to an endpoint"
+    : `add the label to an endpoint, or define ${name} in \`subsets\``;
   return problem("pinnace/empty-subset", path, message, hint);
 }
 
-/** Words that a mistyped one is held against at most. */
+/** The maximum number of candidates for a spelling suggestion. */
 const MOST_COMPARED = 100;
 
-/** Values that endpoints have of a label, sorted; the first of them. */
+/** Returns the first {@link MOST_COMPARED} values of an endpoint label, sorted. */
 function valuesOf(endpoints: readonly Endpoint[], key: string | undefined): readonly string[] {
   if (key === undefined) return [];
   const values = new Set(endpoints.flatMap(({ labels }) => labels[key] ?? []));
@@ -122,8 +122,10 @@ function checkFailover(
 ): Problem[] {
   if (failover.length === 0) return [];
   if (endpoints.length === 0) {
-    const why = workloadSelector === undefined ? "the service has none" : "a selector picks them";
-    const message = `\`failover\` orders the endpoints written here, and ${why}`;
+    const why = workloadSelector === undefined
+      ? "the service has none"
+      : "this service uses `workloadSelector`";
+    const message = `\`failover\` applies only to inline endpoints, but ${why}`;
     return [never(["failover"], message)];
   }
   const localities = [...new Set(endpoints.map(({ locality }) => locality))].filter(Boolean);
@@ -132,8 +134,14 @@ function checkFailover(
     const path = ["failover", index];
     const wider = failover.slice(0, index).find((earlier) => isWithin(one, earlier));
     if (wider !== undefined) {
-      const message = `${one} never counts: ${wider} comes before it and holds it`;
-      return [never(path, message, one === wider ? "remove one" : "put it before the wider one")];
+      const message = `${one} has no effect: the earlier entry ${wider} covers it`;
+      return [
+        never(
+          path,
+          message,
+          one === wider ? "remove the duplicate" : "move it before the broader entry",
+        ),
+      ];
     }
     if (localities.some((locality) => isWithin(locality, one))) return [];
     const meant = nearest(one, known);
@@ -148,11 +156,14 @@ function checkFailover(
 function checkMinHealthy({ minHealthy, endpoints = [] }: ServiceInput): Problem[] {
   if (minHealthy === undefined || endpoints.length > 0) return [];
   return [
-    never(["minHealthy"], "`minHealthy` is about the endpoints written here: there are none"),
+    never(
+      ["minHealthy"],
+      "`minHealthy` applies only to inline endpoints, but the service has none",
+    ),
   ];
 }
 
-/** A locality and those that it is within. */
+/** Returns a locality and its parent localities. */
 function withOuter(locality: string): string[] {
   const parts = locality.split("/");
   return parts.map((_part, index) => parts.slice(0, index + 1).join("/"));

@@ -1,6 +1,6 @@
 /**
- * The list of services of one file → services, checked, with defaults, converted and encoded. What did
- * not change since the last time is taken over as it is.
+ * Validates, normalises, converts and encodes the services of one file. Unchanged services are
+ * reused from the previous load.
  *
  * @module
  */
@@ -18,48 +18,46 @@ import { serviceSchema } from "./schema.ts";
 import { ListItem } from "../yaml/service_list.ts";
 import { sourceKey } from "../yaml/source_key.ts";
 
-/** A service without errors, ready to be published. */
+/** A valid service, ready to publish. */
 export interface LoadedService {
   /** `namespace/name`. */
   readonly name: string;
-  /** Name of its file. */
+  /** The name of its file. */
   readonly file: string;
   readonly service: Service;
-  /** The ServiceRecord as a resource: its JSON. */
+  /** The {@link ServiceRecord} as a JSON resource. */
   readonly record: Resource;
-  /** What it becomes: a ServiceEntry, and what directs its traffic. */
+  /** The generated ServiceEntry and traffic rules. */
   readonly resources: readonly OwnResource[];
-  /** Warnings; paths start at the service. */
+  /** Their paths are relative to the service. */
   readonly warnings: readonly (Problem | Finding)[];
 }
 
-/** What is wrong with an item of the list. */
 export interface ServiceProblem {
   readonly problem: Problem | Finding;
-  /** Path of the item. */
+  /** The path of the service. */
   readonly prefix: Path;
   readonly subject?: string;
 }
 
-/** What services depend on besides themselves. */
 export interface ServicesContext {
-  /** Name of the file, as in {@link ServiceRecord}. */
+  /** The file name, as in {@link ServiceRecord}. */
   readonly file: string;
   readonly defaults: DefaultSettings;
   readonly converter: Converter;
-  /** The services of this file as last read, with the same defaults, by their source. */
+  /** The file's services from the previous read with the same defaults, by source key. */
   readonly known: ReadonlyMap<string, LoadedService>;
 }
 
-/** The services of a file, in its order; none where any has an error. */
+/** The services of a file in source order. `services` is absent if any has an error. */
 export interface ReadServices {
   readonly services?: readonly LoadedService[];
   readonly problems: readonly ServiceProblem[];
-  /** Every service that is right, by its source. */
+  /** Every valid service, by source key. */
   readonly known: ReadonlyMap<string, LoadedService>;
 }
 
-/** Reads a list of services. */
+/** Validates and converts a list of services. */
 export function readServices(list: readonly unknown[], context: ServicesContext): ReadServices {
   const services: LoadedService[] = [];
   const problems: ServiceProblem[] = [];
@@ -87,7 +85,7 @@ export function readServices(list: readonly unknown[], context: ServicesContext)
   return { ...(services.length === list.length ? { services } : {}), problems, known };
 }
 
-/** Services of one file that are refused before the rest is left unread: nothing of the file counts any more. */
+/** Validation stops after this many invalid services, because the file is rejected anyway. */
 const MAX_REFUSED = 1000;
 
 function moreNotRead(count: number): Problem {
@@ -95,7 +93,7 @@ function moreNotRead(count: number): Problem {
   return problem(
     "config/too-many-errors",
     [],
-    `after ${MAX_REFUSED} with errors ${services} were not read`,
+    `stopped after ${MAX_REFUSED} invalid services; skipped ${services}`,
   );
 }
 
@@ -111,7 +109,7 @@ function readService(raw: unknown, context: ServicesContext): LoadedService | Re
   return loadService(service, context, problems);
 }
 
-/** Converts and encodes a service that has its defaults. */
+/** Converts and encodes a normalised service. */
 export function loadService(
   service: Service,
   context: { readonly file: string; readonly converter: Converter },
@@ -127,7 +125,7 @@ export function loadService(
   return { name, file: context.file, service: record.service, record, resources, warnings: all };
 }
 
-/** Its bytes are made when asked for: they are sent once, and would be kept for ever. */
+/** Encodes its bytes on demand. They are sent only once, so caching them would waste memory. */
 class RecordResource implements Resource {
   readonly version: string;
   readonly #record: ServiceRecord;
@@ -135,7 +133,8 @@ class RecordResource implements Resource {
   constructor(readonly name: string, record: ServiceRecord) {
     const json = JSON.stringify(record);
     this.version = contentHash([json]);
-    // Smaller than what was parsed, whose texts keep all around them and whose lists have room to grow.
+    // The copy uses less memory: parsed strings retain the source text, and arrays have spare
+    // capacity.
     this.#record = JSON.parse(json);
   }
 

@@ -1,5 +1,5 @@
 /**
- * The documents of one file, told apart: manifests of Istio's objects, and the one of our own form.
+ * Classifies the documents of a file as Istio manifests or as Pinnace's native document.
  *
  * @module
  */
@@ -7,14 +7,15 @@ import type { Placed } from "../services/manifests.ts";
 import { type Document, isManifest } from "./parse.ts";
 import { type Problem, problem } from "../problem.ts";
 
-/** The documents of a file, sorted out. */
 export interface Documents {
-  /** The one with services and settings of ours; absent where manifests are all there is. */
+  /** The document with services and settings; absent if the file has only manifests. */
   readonly ours?: Placed<Document>;
   readonly manifests: readonly Placed<Document>[];
 }
 
-/** Which documents are manifests, and which one is ours. Paths within a file of one document do not name it. */
+/**
+ * Separates manifests from the native document. Paths omit the index if there is only one document.
+ */
 export function sortOut(
   documents: ReadonlyMap<number, Document>,
 ): Documents | { readonly problem: Problem } {
@@ -25,8 +26,8 @@ export function sortOut(
   }));
   const [ours, another] = placed.filter(({ value }) => !isManifest(value));
   if (another !== undefined) {
-    const message = "the file holds several documents that are no Istio manifests";
-    const hint = "take out the `---` between them, or make a file of each";
+    const message = "file has more than one document that is not an Istio manifest";
+    const hint = "remove the `---` between them, or move each to its own file";
     return { problem: problem("config/document", another.path, message, hint) };
   }
   const manifests = placed.filter(({ value }) => isManifest(value));

@@ -1,5 +1,5 @@
 /**
- * Bytes of a file → its documents, or what is wrong with it. YAML 1.2 with merge keys; JSON is YAML.
+ * Decodes and parses a file as YAML 1.2 with merge keys, which also covers JSON.
  *
  * @module
  */
@@ -20,39 +20,42 @@ import { isMapping } from "../../base/is_mapping.ts";
 import { isSureKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
 import { type Problem, problem } from "../problem.ts";
 
-/** A problem with a place of its own, where the document could not be read as far as a path. Both count from 1. */
+/** A problem with a line and column, both from 1, for errors that have no path. */
 export interface SyntaxProblem extends Problem {
   readonly line?: number;
   readonly column?: number;
 }
 
-/** A document: a mapping. */
+/** A YAML document whose root is a mapping. */
 export type Document = Readonly<Record<string, unknown>>;
 
-/** The documents by their places among all, empty ones left out, or the one thing that is wrong with the file. */
+/** The non-empty documents by their index in the file, or the first problem found. */
 export type Parsed =
   | { readonly ok: true; readonly documents: ReadonlyMap<number, Document> }
   | { readonly ok: false; readonly problem: SyntaxProblem };
 
-/** Options of the parser; positions are looked up with the same ones. */
+/** Parser options, shared with the position lookup. */
 export const PARSER_OPTIONS = { maxDepth: 64 } as const;
 
-/** What ends a line: in YAML a CR does so alone, too. */
+/** A line break. In YAML, a lone CR is one too. */
 export const LINE_END = /\r\n?|\n/g;
 
-/** Nodes that aliases may multiply a document to; beyond, only an attack makes sense of it. */
+/**
+ * The maximum number of nodes after alias expansion, which guards against "billion laughs" attacks.
+ */
 const MAX_EXPANDED = 2_000_000;
 
 /**
- * The schema of a text. Only text is a key: `1.10:` would become the key 1.1 without a word. A whole
- * number becomes its text; `onNumber` is told, since how it was written is not known here.
+ * Returns a schema that accepts only string keys, because `1.10:` would silently become `1.1`. A
+ * non-negative integer key is converted to a string and reported to `onNumber`, because its
+ * original spelling is not available here.
  */
 function schemaFor(onNumber: () => void) {
   const textKeys = defineMappingTag<Record<string, unknown>>("tag:yaml.org,2002:map", {
     create: () => ({}),
     identify: mapTag.identify,
     addPair: (carrier, key, value) => {
-      if (key === "__proto__") return "the key __proto__ is not allowed";
+      if (key === "__proto__") return "key __proto__ is not allowed";
       if (typeof key === "string") carrier[key] = value;
       else if (Number.isSafeInteger(key) && (key as number) >= 0) {
         onNumber();
@@ -72,21 +75,21 @@ function isKey(key: unknown): boolean {
 }
 
 function notText(key: string): string {
-  return `the key ${key} is not text; put it in quotes`;
+  return `key ${key} must be a string; quote it`;
 }
 
-/** The text of a file's bytes, without a byte order mark. */
+/** Decodes a file as UTF-8 and strips its byte order mark. */
 export function decode(
   bytes: Uint8Array,
 ): { readonly text: string } | { readonly problem: SyntaxProblem } {
   if ((bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff)) {
     const hint = "save it as UTF-8";
-    return { problem: problem("config/encoding", [], "the file is UTF-16, not UTF-8", hint) };
+    return { problem: problem("config/encoding", [], "file is UTF-16, not UTF-8", hint) };
   }
-  // The parser would say so too, but takes seconds to draw a picture of the place.
+  // The parser rejects NUL too, but takes seconds to render the error snippet.
   const nul = bytes.indexOf(0);
   if (nul >= 0) {
-    const message = "the file holds a NUL byte: it is no text, or not all of it was written";
+    const message = "file contains a NUL byte; it is binary or only partly written";
     return { problem: { ...problem("config/encoding", [], message), line: lineAt(bytes, nul) } };
   }
   try {
@@ -94,17 +97,17 @@ export function decode(
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     const line = lineOfBadByte(bytes);
-    const found = problem("config/encoding", [], "the file is not UTF-8", "save it as UTF-8");
+    const found = problem("config/encoding", [], "file is not valid UTF-8", "save it as UTF-8");
     return { problem: { ...found, line } };
   }
 }
 
-/** Reads the documents of a text; one at least. `aliases`: whether it may have any. */
+/** Parses a text that must have at least one document. `aliases` allows YAML aliases. */
 export function parse(text: string, { aliases = true } = {}): Parsed {
   try {
     const events = parseEvents(text, PARSER_OPTIONS);
     const hasAliases = events.some(({ type }) => type === EVENT_ID.ALIAS);
-    if (hasAliases && !aliases) throw new AliasError("there may be no alias here");
+    if (hasAliases && !aliases) throw new AliasError("aliases are not allowed here");
     let numbersAsKeys = false;
     const documents = constructFromEvents(events, {
       source: text,
@@ -120,20 +123,20 @@ export function parse(text: string, { aliases = true } = {}): Parsed {
       : undefined;
     return odd === undefined ? parsed : { ok: false, problem: odd };
   } catch (error) {
-    // The parser asks its callers to catch whatever it throws, a range error of a deep document too.
+    // The parser may throw anything, including a RangeError for a deeply nested document.
     return { ok: false, problem: templateProblem(text, error) ?? syntaxProblem(error) };
   }
 }
 
-/** Whether a document is a manifest, and none of ours. */
+/** Returns whether a document is an Istio manifest rather than a native document. */
 export function isManifest(document: Document): boolean {
   const has = (key: string) => Object.hasOwn(document, key);
   if (has("services")) return false;
-  // With neither of the two it is one that lacks both: nothing of ours has a spec.
+  // Native documents have no `spec`, so this also recognises a manifest that lacks both type keys.
   return has("apiVersion") || has("kind") || (has("metadata") && has("spec"));
 }
 
-/** The first plain scalar that would be read otherwise elsewhere, or of which it is not sure what it is. */
+/** Reports the first plain scalar that is an ambiguous key or that YAML 1.1 reads differently. */
 function oddScalar(
   text: string,
   events: readonly Event[],
@@ -148,10 +151,10 @@ function oddScalar(
     const meaning = held && isManifest(held) ? meaningInYaml11(scalar) : undefined;
     if (meaning === undefined) continue;
     const message =
-      `\`${scalar}\` without quotes is ${meaning} for kubectl and Istio, and not here`;
+      `unquoted \`${scalar}\` is ambiguous: kubectl and Istio read it as ${meaning}, but Pinnace does not`;
     const hint = meaning === "true" || meaning === "false"
-      ? `write ${meaning}, or put it in quotes if text is meant`
-      : "write it as a decimal number, or put it in quotes if text is meant";
+      ? `write ${meaning}, or quote it if it is a string`
+      : "write it as a decimal number, or quote it if it is a string";
     return { ...problem("config/ambiguous", [], message, hint), ...place() };
   }
   return undefined;
@@ -165,36 +168,38 @@ function placeOf(text: string, offset: number): { readonly line: number; readonl
 function checkDocuments(all: readonly unknown[]): Parsed {
   const documents = new Map<number, Document>();
   for (const [index, document] of all.entries()) {
-    // kubectl takes empty ones too: many a template leaves some behind.
+    // kubectl skips empty documents too; templates often produce them.
     if (document === null || document === undefined) continue;
     if (!isMapping(document)) return notMapping(document, all.length > 1 ? index : undefined);
     documents.set(index, document);
   }
   if (documents.size > 0) return { ok: true, documents };
-  return { ok: false, problem: problem("config/empty", [], "the file is empty", KEEP_NONE) };
+  return { ok: false, problem: problem("config/empty", [], "file is empty", KEEP_NONE) };
 }
 
 function notMapping(document: unknown, index: number | undefined): Parsed {
   const hint = Array.isArray(document)
     ? document.some((item) => isMapping(item) && isManifest(item))
-      ? "write { apiVersion: v1, kind: List, items: […] }, or a document for each"
-      : "put `services:` above the list"
-    : "it should begin with `services:`";
+      ? "use { apiVersion: v1, kind: List, items: […] }, or one document per manifest"
+      : "add `services:` above the list"
+    : "start it with `services:`";
   const [what, path] = index === undefined ? ["the file", []] : [`document ${index + 1}`, [index]];
   const message = `${what} must be a mapping, not ${describe(document)}`;
   return { ok: false, problem: problem("config/document", path, message, hint) };
 }
 
-/** How to say that there are no services. */
-export const KEEP_NONE = "to have no services write `services: []`";
+/** The hint for declaring an empty service list. */
+export const KEEP_NONE = "for no services, write `services: []`";
 
-/** `name: {{ .Values.name }}` is a mapping as a key, of which the parser does not know the place. */
+/**
+ * Locates `name: {{ .Values.name }}`, which parses as a mapping used as a key and has no position.
+ */
 function templateProblem(text: string, error: unknown): SyntaxProblem | undefined {
   if (!(error instanceof YAMLException) || error.reason !== notText(describe({}))) return undefined;
   const found = /^[^#"'\r\n\u2028\u2029]*?(?=\{\{)/m.exec(text);
   if (found === null) return undefined;
-  const message = "`{{` begins a template that was not filled in";
-  const hint = "give the output of `helm template`, or put it in quotes if text is meant";
+  const message = "`{{` starts an unrendered template";
+  const hint = "use the output of `helm template`, or quote the value if it is a string";
   return {
     ...problem("config/syntax", [], message, hint),
     ...placeOf(text, found.index + found[0].length),
@@ -205,11 +210,11 @@ function syntaxProblem(error: unknown): SyntaxProblem {
   if (error instanceof AliasError) return problem("config/aliases", [], error.message);
   if (!(error instanceof YAMLException)) {
     const message = errorMessage(error);
-    return problem("config/syntax", [], `the file cannot be read as YAML: ${message}`);
+    return problem("config/syntax", [], `invalid YAML: ${message}`);
   }
   const { mark } = error;
   const duplicate = error.reason === "duplicated mapping key";
-  const reason = duplicate ? "the key is there twice in one mapping" : error.reason;
+  const reason = duplicate ? "duplicate key in mapping" : error.reason;
   const rule = duplicate ? "config/duplicate-key" : "config/syntax";
   const found = problem(rule, [], reason);
   return mark === undefined ? found : { ...found, line: mark.line + 1, column: mark.column + 1 };
@@ -217,13 +222,13 @@ function syntaxProblem(error: unknown): SyntaxProblem {
 
 class AliasError extends Error {}
 
-/** Refuses documents that aliases turn into more nodes than a person means, or into a circle. */
+/** Throws if aliases form a cycle or expand to more than {@link MAX_EXPANDED} nodes. */
 function checkAliases(document: unknown): void {
   const sizes = new Map<object, number>();
   const open = new Set<object>();
   const sizeOf = (value: unknown): number => {
     if (typeof value !== "object" || value === null) return 1;
-    if (open.has(value)) throw new AliasError("an alias stands inside what it is an alias of");
+    if (open.has(value)) throw new AliasError("an alias refers to a node that contains it");
     const known = sizes.get(value);
     if (known !== undefined) return known;
     open.add(value);
@@ -231,7 +236,7 @@ function checkAliases(document: unknown): void {
     for (const part of Object.values(value)) total += sizeOf(part);
     open.delete(value);
     if (total > MAX_EXPANDED) {
-      throw new AliasError(`aliases make the file larger than ${MAX_EXPANDED} values`);
+      throw new AliasError(`aliases expand the file to more than ${MAX_EXPANDED} values`);
     }
     sizes.set(value, total);
     return total;

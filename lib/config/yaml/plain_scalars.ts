@@ -1,56 +1,54 @@
 /**
- * Plain scalars (texts without quotes) that YAML 1.1 and YAML 1.2 read as different values. Our own files
- * are YAML 1.2. Manifests are read as YAML 1.1 by kubectl and Istio, so that such a scalar would mean one
- * thing here and another there.
+ * Detects plain (unquoted) scalars that have different values in YAML 1.1 and 1.2. Pinnace reads
+ * YAML 1.2, while kubectl and Istio read manifests as YAML 1.1.
  *
  * @module
  */
 import { type Event, EVENT_ID, getScalarValue, SCALAR_STYLE, type ScalarEvent } from "js-yaml";
 
-/** A plain scalar of a document. */
 export interface PlainScalar {
-  /** Index of its document. */
+  /** The index of its document. */
   readonly document: number;
   readonly text: string;
-  /** Offset in the text of the file. */
+  /** Its offset in the file's text. */
   readonly offset: number;
-  /** Whether it is the key of a mapping. */
+  /** Whether it is a mapping key. */
   readonly isKey: boolean;
 }
 
-/** Booleans of YAML 1.1 alone. */
+/** Booleans that exist only in YAML 1.1. */
 const BOOLEAN = /^(?:y|Y|n|N|yes|Yes|YES|no|No|NO|on|On|ON|off|Off|OFF)$/;
-/** Numbers of another value in YAML 1.1: octal ones. */
+/** Numbers with a leading zero, which YAML 1.1 treats as octal. */
 const OCTAL = /^[-+]?0[0-9_]+$/;
-/** Numbers of kubectl's YAML (1.1, by sigs.k8s.io/yaml), their underscores taken out. */
+/** Numbers in kubectl's YAML 1.1 (sigs.k8s.io/yaml), after underscores are removed. */
 const NUMBER =
   /^[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+|(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?)$/;
 const CANONICAL = /^(?:0|[1-9][0-9]*)$/;
-/** Numbers of YAML 1.2's core schema. */
+/** Numbers in the YAML 1.2 core schema. */
 const NUMERIC =
   /^(?:0x[0-9a-fA-F]+|0o[0-7]+|[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?)$/;
 
-/** What YAML 1.1 makes of a plain scalar, where that is another value than in YAML 1.2: for a person. */
+/** Describes a plain scalar's YAML 1.1 value for messages, or returns undefined if 1.2 agrees. */
 export function meaningInYaml11(text: string): string | undefined {
   if (BOOLEAN.test(text)) return /^(?:y|yes|on)$/i.test(text) ? "true" : "false";
   if (!OCTAL.test(text) && (!isNumberInYaml11(text) || NUMERIC.test(text))) return undefined;
-  return /^[-+]?0[0-7_]+$/.test(text) ? "an octal number" : "another number";
+  return /^[-+]?0[0-7_]+$/.test(text) ? "an octal number" : "a number";
 }
 
-/** Whether kubectl and Istio read a plain scalar as a number. */
+/** Returns whether kubectl and Istio read a plain scalar as a number. */
 export function isNumberInYaml11(text: string): boolean {
-  // Underscores count for nothing, but a number begins with none, nor does one after its point.
+  // Underscores are ignored, except at the start or directly after a leading point.
   return !/^(?:_|\._)/.test(text) && NUMBER.test(text.replaceAll("_", ""));
 }
 
-/** Whether a plain key that YAML reads as a number is written as that number is, so that its text is sure. */
+/** Returns whether a plain key is either not a number or a canonical non-negative integer. */
 export function isSureKey(text: string): boolean {
   return CANONICAL.test(text) || !NUMERIC.test(text);
 }
 
-/** Every plain scalar of a text, in its order. Their number is bounded by that of the events. */
+/** Yields every plain scalar in source order, at most one per event. */
 export function* plainScalars(text: string, events: readonly Event[]): Iterable<PlainScalar> {
-  // Of each open collection whether it is a mapping, and whether a key comes next.
+  // For each open collection: whether it is a mapping, and whether a key comes next.
   const open: { readonly mapping: boolean; key: boolean }[] = [];
   let document = -1;
   for (const event of events) {

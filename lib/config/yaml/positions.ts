@@ -1,6 +1,6 @@
 /**
- * Where in a text the parts of its documents stand. The parser's own events carry offsets, so a second
- * parser is not needed and a large file costs no more than reading it once again.
+ * Finds the line and column of paths in a YAML text. It uses the offsets in the parser's events, so
+ * it needs no second parser and costs one more pass over the file.
  *
  * @module
  */
@@ -15,17 +15,17 @@ import {
 import { LINE_END, PARSER_OPTIONS } from "./parse.ts";
 import type { Path } from "../problem.ts";
 
-/** A line and a column, both from 1; columns in UTF-16 code units. */
+/** A line and a column, both from 1. Columns count UTF-16 code units. */
 export interface LineColumn {
   readonly line: number;
   readonly column: number;
 }
 
 /**
- * The place of each path, in their order: of a key for a value of a mapping, of the item for an item of
- * a list. A path that begins with a number is within that document, counted from 0, for each document is
- * a mapping; any other is within the first. What is not there has the place of the nearest thing around it. Nothing where the text is no
- * YAML.
+ * Returns the position of each path: the key for a mapping value, or the item for a list item. A
+ * leading number selects a document, counted from 0; other paths refer to the first document. A
+ * missing path gets the position of its nearest ancestor. All positions are undefined if the text
+ * is not valid YAML.
  */
 export function locate(text: string, paths: readonly Path[]): readonly (LineColumn | undefined)[] {
   let events: readonly Event[];
@@ -43,7 +43,7 @@ export function locate(text: string, paths: readonly Path[]): readonly (LineColu
   return lineColumns(text, offsets);
 }
 
-/** The paths that are looked for, as a tree. */
+/** A trie of the paths to locate. */
 interface Wanted {
   readonly children: Map<string | number, Wanted>;
   readonly targets: number[];
@@ -58,12 +58,12 @@ function want(root: Wanted, path: Path, target: number): void {
       child = { children: new Map(), targets: [] };
       node.children.set(part, child);
     }
-    child.targets.push(target); // deeper parts overwrite it, if they are found
+    child.targets.push(target); // overwritten by deeper path segments, if they are found
     node = child;
   }
 }
 
-/** Walks the events once, with the part of the tree that is wanted below the current node. */
+/** Walks the events once, following the matching branch of the trie. */
 class Walk {
   #next = 0;
 
@@ -78,7 +78,7 @@ class Walk {
       this.#next++;
       const document = root.children.get(index);
       const first = this.events[this.#next];
-      // The first begins where the file does, whatever stands above it.
+      // The first document starts at the top of the file, whatever precedes its content.
       if (document !== undefined && index > 0 && first !== undefined) {
         this.#mark(document, startOf(first));
       }
@@ -121,14 +121,14 @@ class Walk {
     return event === undefined || event.type === EVENT_ID.POP;
   }
 
-  /** An empty item of a list is nowhere (Infinity): it keeps the place of what is around it. */
+  /** An empty list item has no offset (Infinity), so it keeps its parent's position. */
   #mark({ targets }: Wanted, offset: number): void {
     if (offset === Infinity) return;
     for (const target of targets) this.offsets[target] = offset;
   }
 }
 
-/** Offset of a node: its tag, its anchor, or itself; Infinity where it has none of them. */
+/** Returns the offset of a node's tag, anchor or value, or Infinity if it has none. */
 function startOf(event: Event): number {
   if (event.type === EVENT_ID.POP || event.type === EVENT_ID.DOCUMENT) return 0;
   const starts = [event.anchorStart < 0 ? -1 : event.anchorStart - 1];
@@ -138,12 +138,12 @@ function startOf(event: Event): number {
   return Math.min(...starts.filter((start) => start >= 0));
 }
 
-/** The value of a quoted text begins behind its quotation mark. */
+/** The value offset of a quoted scalar points after its opening quote. */
 function isQuoted({ style }: ScalarEvent): boolean {
   return style === SCALAR_STYLE.SINGLE_QUOTED || style === SCALAR_STYLE.DOUBLE_QUOTED;
 }
 
-/** Lines and columns of offsets, with one pass over the text. */
+/** Converts offsets to lines and columns in one pass over the text. */
 function lineColumns(text: string, offsets: readonly number[]): LineColumn[] {
   const order = offsets.map((_, index) => index).sort((a, b) => offsets[a]! - offsets[b]!);
   const places: LineColumn[] = [];

@@ -1,29 +1,32 @@
 /**
- * Parses a file whose `services` is a list in block style, without parsing items that were read before:
- * an edit of one service in ten thousand costs one.
+ * Parses a block-style `services` list incrementally, so that editing one service reparses only
+ * that service.
  *
- * The text is cut where lines begin as items do, and the parts go to the one YAML parser. A cut in the
- * wrong place, within quotes say, leaves a part that it refuses. Then, and at anything else that is
- * unusual, nothing is said here: the whole file is parsed, which also finds the place of a mistake.
+ * The text is split at lines that look like the start of an item, and the parts go to the regular
+ * YAML parser. A wrong split, such as one inside quotes, produces a part that the parser rejects.
+ * In that case, or for any unusual input, the caller parses the whole file, which also locates any
+ * error.
  *
  * @module
  */
 import { type Document, parse } from "./parse.ts";
 
-/** Items that are parsed in one go. */
+/** The number of items per parser call. */
 const BATCH = 256;
 
-/** An item that no file has. */
+/** A sentinel item that does not occur in any file. */
 const MARK = `m${crypto.randomUUID().slice(-12)}`;
 
-/** An item of the list, known by its text. */
+/** A list item, identified by its source text. */
 export class ListItem {
-  /** Holds the value, where it was parsed with the file. */
+  /** The value, if it was parsed together with the file. */
   parsed: readonly [unknown] | undefined;
 
   constructor(readonly text: string) {}
 
-  /** What the text says; that is not kept, so that a large file is never held twice. */
+  /**
+   * Returns the parsed value and releases it, so that a large file is never held in memory twice.
+   */
   take(): unknown {
     const [value] = this.parsed ?? valuesOf([this])!;
     this.parsed = undefined;
@@ -32,8 +35,9 @@ export class ListItem {
 }
 
 /**
- * The one document of a text, with a {@link ListItem} for each of its services; undefined where the text
- * has to be parsed whole. `isKnown`: whether an earlier call gave an item of this very text.
+ * Returns the text's only document with a {@link ListItem} for each service, or undefined if the
+ * text must be parsed as a whole. `isKnown` reports whether an earlier call returned an item with
+ * the same text.
  */
 export function parseByItems(
   text: string,
@@ -55,7 +59,7 @@ export function parseByItems(
   return { ...rest, services: items };
 }
 
-/** A text around its list. `dash`: how each item begins. */
+/** A text split around its service list. `dash` is the prefix of each item. */
 interface Cut {
   readonly before: string;
   readonly dash: string;
@@ -64,7 +68,8 @@ interface Cut {
 }
 
 function cutOut(text: string): Cut | undefined {
-  // Directives change what tags mean; the others end lines for YAML or for these patterns, not for both.
+  // Directives change the meaning of tags. YAML and these regexes disagree on the other line
+  // breaks.
   if (/^%|\r(?!\n)|[\u2028\u2029]/m.test(text)) return undefined;
   const head = /^services: *(?: #[ -~]*)?\r?\n(?: *(?:#[ -~]*)?\r?\n){0,100}(?=( *- ))/m.exec(text);
   if (head === null) return undefined;
@@ -81,7 +86,7 @@ function cutOut(text: string): Cut | undefined {
 }
 
 function valuesOf(items: readonly ListItem[]): readonly unknown[] | undefined {
-  // After each a mark: an item that is two must not make up for two that are one.
+  // Sentinels between items stop one item that splits from cancelling out two that merge.
   const mark = `${/^ *- /.exec(items[0]!.text)![0]}${MARK}\n`;
   const list = parseAlone(`services:\n${items.map(({ text }) => text).join(mark)}`)?.services;
   if (!Array.isArray(list) || list.length !== 2 * items.length - 1) return undefined;
@@ -89,7 +94,7 @@ function valuesOf(items: readonly ListItem[]): readonly unknown[] | undefined {
   return list.filter((_, at) => at % 2 === 0);
 }
 
-/** An alias may stand for something in another part. */
+/** Parses one part. Aliases are rejected because they may refer to another part. */
 function parseAlone(text: string): Document | undefined {
   const parsed = parse(text, { aliases: false });
   return parsed.ok && parsed.documents.size === 1 ? parsed.documents.get(0) : undefined;

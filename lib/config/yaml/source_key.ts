@@ -1,15 +1,15 @@
 /**
- * What was read, as one text: two sources have the same only where they are the same in every value.
+ * Serializes a parsed value to a cache key. Two values have the same key only if they are equal.
  *
  * @module
  */
 
-/** Marks what JSON has no form for. A text that begins with it gets one more, so that none looks like a mark. */
+/** Prefixes values that JSON cannot represent. A string that starts with it gets a second one. */
 const MARK = "\0";
 
 /**
- * The key of a source. JSON alone would not do: it writes NaN and infinities as `null` and -0 as 0, so that
- * an edited object would be taken for the one that was read before.
+ * Returns the cache key of a parsed value. Plain JSON writes NaN and infinities as `null` and -0 as
+ * 0, so an edited object could be mistaken for its previous version.
  */
 export function sourceKey(source: unknown): string {
   return JSON.stringify(source, (_, value: unknown) => {
