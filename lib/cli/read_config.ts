@@ -1,5 +1,5 @@
 /**
- * A configuration read once, for commands that serve nothing.
+ * Loads a configuration once, for commands that do not run the daemon.
  *
  * @module
  */
@@ -13,26 +13,25 @@ import { type Finding, formatFinding, type Position } from "../model/finding.ts"
 import { istioConverter } from "../daemon/config/converter.ts";
 import { visible } from "./output/terminal.ts";
 
-/** A configuration as it is now. */
 export interface ReadConfig {
   readonly result: LoadResult;
-  /** With line and column, in the order of file and line. */
+  /** The findings with line and column, sorted by position. */
   readonly findings: readonly Finding[];
-  /** The services in effect, and what they become. */
+  /** The services in effect, with their generated resources. */
   readonly services: readonly LoadedService[];
-  /** The objects of manifests in effect. */
+  /** The manifest objects in effect. */
   readonly manifests: readonly LoadedManifest[];
-  /** Path of one of these in its file. */
+  /** Returns the path of a service or object in its file. */
   readonly pathOf: (loaded: LoadedService | LoadedManifest) => Finding["path"];
-  /** The settings as they are written. */
+  /** The settings as written. */
   readonly written: readonly WrittenSettings[];
-  /** These findings beside {@link ReadConfig.findings}, likewise. */
+  /** Returns {@link ReadConfig.findings} together with `more`, located and sorted. */
   readonly and: (more: readonly Finding[]) => readonly Finding[];
-  /** Where in a file this path stands; line and column where the file has them. */
+  /** Returns the position of a path in a file, with line and column if they can be found. */
   readonly placeOf: (file: string, path: NonNullable<Finding["path"]>) => Position;
 }
 
-/** Reads, checks and converts a configuration. */
+/** Reads, validates and converts a configuration. */
 export function readConfig(config: string): ReadConfig {
   registerKinds();
   const reader = new ConfigReader(resolve(config), { converter: istioConverter() });
@@ -48,15 +47,15 @@ export function readConfig(config: string): ReadConfig {
   return { result, findings, services, manifests, pathOf, written, and, placeOf };
 }
 
-/** Findings as lines, with paths as short as they can be from here. */
+/** Formats findings one per line, with shortened file paths. */
 export function describeFindings(findings: readonly Finding[]): string {
   return findings.map((finding) => `${visible(formatFinding(shortPlace(finding)))}\n`).join("");
 }
 
-/** Servers to pull from that are named; of further ones only their number is said. */
+/** The maximum number of remote sources to list. The rest are only counted. */
 const NAMED = 3;
 
-/** A line about what is not in the files, where other sources are to give it; else an empty text. */
+/** Returns a line noting that remote sources are not included, or "" if none are configured. */
 export function describeElsewhere({ result: { settings } }: ReadConfig): string {
   if (settings === undefined) return "";
   const { receive, pull } = settings;
@@ -69,10 +68,10 @@ export function describeElsewhere({ result: { settings } }: ReadConfig): string 
   ];
   if (places.length === 0) return "";
   const others = places.join(", ");
-  return `this is what our own files give; what other sources do (${others}) is checked and served as it comes\n`;
+  return `local files only; remote sources (${others}) are validated and served at run time\n`;
 }
 
-/** Writes all of `text`; a reader that went away (`| head`) is no failure. */
+/** Writes all of `text`. Ignores a broken pipe, as with `| head`. */
 export async function print(text: string, to: typeof Deno.stdout): Promise<void> {
   const bytes = new TextEncoder().encode(text);
   try {
@@ -82,14 +81,14 @@ export async function print(text: string, to: typeof Deno.stdout): Promise<void>
   }
 }
 
-/** The finding with the path of its file as short as it can be from here. */
+/** Returns the finding with its file path shortened by {@link shortPath}. */
 export function shortPlace(finding: Finding): Finding {
   const { position } = finding;
   if (position === undefined) return finding;
   return { ...finding, position: { ...position, file: shortPath(position.file) } };
 }
 
-/** A path relative to the current folder where it is within that; else as it is. */
+/** Makes a path relative to the working directory if it is inside it. */
 export function shortPath(path: string): string {
   const here = `${Deno.cwd()}/`;
   return path.startsWith(here) ? path.slice(here.length) : path;

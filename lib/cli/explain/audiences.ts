@@ -1,5 +1,5 @@
 /**
- * Who gets a service: which rules of `peers` and which sinks leave it out.
+ * Determines which `peers` rules and sinks receive a service.
  *
  * @module
  */
@@ -14,7 +14,10 @@ type Audience = Explanation["audiences"][number];
 
 const ENTRIES = "ServiceEntry";
 
-/** Each rule of `peers` and each sink that is limited in some way, and whether it gets the ServiceEntry of this name and revision. */
+/**
+ * Returns, for each `peers` rule and each sink with a `collections` filter, whether it receives the
+ * ServiceEntry with this name and revision.
+ */
 export function audiencesOf(key: string, snapshot: Snapshot, revision?: string): Audience[] {
   const { peers, sinks } = snapshot.settings;
   const alone = only(key, snapshot);
@@ -24,7 +27,7 @@ export function audiencesOf(key: string, snapshot: Snapshot, revision?: string):
   ];
 }
 
-/** The snapshot with nothing but this service. */
+/** Returns a snapshot that contains only this service. */
 function only(key: string, snapshot: Snapshot): Snapshot {
   const one = (collection: Collection) => {
     const resource = collection.get(key);
@@ -51,17 +54,17 @@ function ofRule(
 ): Audience {
   const { match, as, namespaces, labels } = rule;
   const who = `peers[${index}] (${describeMatch(match)}${as === undefined ? "" : `, as ${as}`})`;
-  // Where the rule does not say the kind, the peer may be an istiod, which tells its revision itself.
+  // If the rule sets no client type, the peer may be an istiod, which reports its own revision.
   const theirs = rule.revision ?? ((as ?? "istio") === "istio" ? revision : undefined);
   if (revision !== undefined && theirs !== revision) {
-    return { who, gets: false, why: `it is for revision ${revision} alone` };
+    return { who, gets: false, why: `the service is only for revision ${revision}` };
   }
   const has = (select: Select) =>
     new Views().of(select, snapshot).collections.get(ENTRIES)!.get(key) !== undefined;
   if (has({ namespaces, labels })) return { who, gets: true };
   const why = has({ namespaces, labels: {} })
-    ? `it has not all of the labels ${pairs(labels)}`
-    : `its namespace is none of ${namespaces.join(", ")}`;
+    ? `the service does not have all of the labels ${pairs(labels)}`
+    : `the service's namespace does not match ${namespaces.join(", ")}`;
   return { who, gets: false, why };
 }
 
@@ -69,7 +72,9 @@ function ofSink({ name, collections = [] }: SinkSettings): Audience[] {
   if (collections.length === 0) return [];
   const gets = collections.includes(kindByName(ENTRIES)!.collection);
   const who = `sink ${name}`;
-  return [gets ? { who, gets } : { who, gets, why: "its `collections` have no ServiceEntries" }];
+  return [
+    gets ? { who, gets } : { who, gets, why: "its `collections` do not include ServiceEntries" },
+  ];
 }
 
 function describeMatch({ annotations, metadata, ...texts }: PeerMatch): string {
@@ -78,7 +83,7 @@ function describeMatch({ annotations, metadata, ...texts }: PeerMatch): string {
     ...Object.entries(annotations ?? {}),
     ...Object.entries(metadata ?? {}),
   ];
-  return given.length === 0 ? "everybody" : given.map(([key, text]) => `${key} ${text}`).join(", ");
+  return given.length === 0 ? "all peers" : given.map(([key, text]) => `${key} ${text}`).join(", ");
 }
 
 function pairs(labels: Readonly<Record<string, string>>): string {

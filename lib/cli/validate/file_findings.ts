@@ -1,6 +1,6 @@
 /**
- * What is wrong with the files that a configuration names besides its own: certificates, keys, tokens.
- * They are read as a running Pinnace reads them.
+ * Validates the certificate, key and token files that a configuration refers to. They are read with
+ * the same code that the daemon uses.
  *
  * @module
  */
@@ -21,19 +21,19 @@ import { portOf } from "../../sources/mcp/listener.ts";
 
 type Path = NonNullable<Finding["path"]>;
 
-/** Something wrong with files, and the setting that names them. */
+/** A problem with a file, and the path of the setting that refers to it. */
 interface Fault {
   readonly path: Path;
   readonly message: string;
   readonly hint?: string;
 }
 
-/** How long files of one setting may take to be read. Milliseconds. */
+/** The timeout for reading the files of one setting, in milliseconds. */
 const PATIENCE = 10_000;
 
 /**
- * What is wrong with the files that these settings name, as warnings: they may be right by the time
- * that Pinnace runs. `folder`, absolute, is where relative paths start.
+ * Validates the files that the settings refer to. Problems are only warnings, because the files may
+ * be in place by the time that Pinnace runs. `folder` is the absolute base of relative paths.
  */
 export async function fileFindings(
   written: readonly WrittenSettings[],
@@ -78,7 +78,7 @@ async function faultsOf(written: WrittenSettings["settings"], folder: string): P
   return [...faults, ...await receiveFaults(receive, folder)];
 }
 
-/** What a port would wait for, or warn of. */
+/** Returns the TLS problems that would keep a port closed or make it log a warning. */
 async function serverFaults(
   tls: TlsFiles | undefined,
   options: Pick<TlsServerOptions, "allow" | "certificate">,
@@ -96,13 +96,13 @@ async function serverFaults(
   }
 }
 
-/** Paths that cannot be expanded are said by whoever reads the settings. */
+/** Returns undefined if a path cannot be expanded, which settings validation already reports. */
 function filesOf(tls: TlsFiles, folder: string): TlsFiles | undefined {
   const expanded = expandTlsFiles(tls, { folder });
   return expanded.ok ? expanded.files : undefined;
 }
 
-/** Why an attempt to dial would fail before it begins. */
+/** Returns the file problems that would fail an outbound connection before it starts. */
 async function dialFaults(
   { address = "", tls, tokenFile }: Partial<DialSettings>,
   path: Path,
@@ -157,10 +157,10 @@ async function bearerFaults(port: BearerSettings, path: Path, folder: string): P
   return faults;
 }
 
-/** What the error says; one that is none of the files' own is a mistake of ours. */
+/** Converts a file error to a message. Rethrows any other error, because it indicates a bug. */
 function faultOf(error: unknown): Omit<Fault, "path"> {
   if (error instanceof TlsFilesError) return { message: error.message, hint: error.hint };
   if (error instanceof TokenFileError) return { message: error.message };
-  if (error instanceof DOMException) return { message: "its files take too long to be read" };
+  if (error instanceof DOMException) return { message: "timed out reading the files" };
   throw error;
 }

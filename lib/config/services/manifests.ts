@@ -141,7 +141,7 @@ function itemsOf(
   }
   if (depth === MAX_LISTS) return wrong("config/value", [], "lists are nested too deeply");
   if (!Array.isArray(items)) {
-    if (unknown.length > 0 && items === undefined) return []; // probably misspelled, and already reported
+    if (unknown.length > 0 && items === undefined) return []; // misspelled; reported above
     const message = `\`items\` must be a list, not ${describe(items)}`;
     return wrong("config/type", ["items"], message, "for an empty list, write `items: []`");
   }

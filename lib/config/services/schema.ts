@@ -79,9 +79,8 @@ export function resourceName(description: string): z.ZodString {
     .max(253, "must be at most 253 characters long")
     .regex(NAME, {
       error: (issue) =>
-        `must contain only lower-case letters, digits, - and ., and start and end with a letter or digit${
-          suggestion(issue.input)
-        }`,
+        "must contain only lower-case letters, digits, - and ., " +
+        `and start and end with a letter or digit${suggestion(issue.input)}`,
     })
     .describe(description);
 }
@@ -115,8 +114,9 @@ export const serviceSchema = mapping({
     .describe("Whether the service is part of the mesh. Default: MESH_EXTERNAL.").optional(),
   resolution: z.enum(["NONE", "STATIC", "DNS", "DNS_ROUND_ROBIN", "DYNAMIC_DNS"])
     .describe(
-      "How endpoints are resolved. Default: STATIC for IP addresses, unix:// or an empty list; DNS for " +
-        "names. Without `endpoints`: STATIC with a workloadSelector, NONE with a wildcard host, otherwise DNS.",
+      "How endpoints are resolved. Default: STATIC for IP addresses, unix:// or an empty " +
+        "list; DNS for names. Without `endpoints`: STATIC with a workloadSelector, " +
+        "NONE with a wildcard host, otherwise DNS.",
     ).optional(),
   endpoints: z.array(endpointSchema).describe("Endpoints of the service.").optional(),
   workloadSelector: mapping({ labels: labels })

@@ -43,8 +43,8 @@ export const splitSchema = z.record(
   (weights) => Object.values(weights).some((weight) => weight > 0),
   "must have at least one weight above 0",
 ).describe(
-  "Traffic weights by subset, such as { v1: 80, v2: 20 }. A name that is not in `subsets` selects " +
-    "the endpoints whose `version` label has that value.",
+  "Traffic weights by subset, such as { v1: 80, v2: 20 }. A name that is not in `subsets` " +
+    "selects the endpoints whose `version` label has that value.",
 );
 
 /** `failover`: localities in the order of preference. */

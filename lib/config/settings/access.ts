@@ -23,46 +23,50 @@ import { serverTls } from "./tls.ts";
 
 /** The keys that define which bearer tokens a port accepts. */
 export const bearerKeys = {
-  tokens: z.record(plainName, path("File with a bearer token.")).meta({
-    description: "Files with bearer tokens, by the name of their holder.",
+  tokens: z.record(plainName, path("File that contains a bearer token.")).meta({
+    description: "Bearer token files, by the name of the token's holder.",
     default: {},
   }).optional(),
   jwt: mapping({
-    jwks: path("File with the public keys of the issuer, as a JWK Set."),
-    issuer: text("What `iss` must be."),
-    audience: text("What `aud` must be or hold."),
-  }).describe("Which JWTs count as bearer tokens. Default: none.").transform(toModel<JwtSettings>())
+    jwks: path("File with the issuer's public keys, as a JWK Set."),
+    issuer: text("Required value of the `iss` claim."),
+    audience: text("Value that the `aud` claim must equal or contain."),
+  }).describe("Accepts JWTs from this issuer as bearer tokens. Default: no JWTs are accepted.")
+    .transform(toModel<JwtSettings>())
     .optional(),
 };
 
 const identityPattern = z.string().regex(
   /^(?:spiffe:\/\/\S+|[A-Za-z0-9_.*-]+|\*\S*)$/,
-  "must be a SPIFFE URI (spiffe://…) or a DNS name, in which * stands for any text",
+  "must be a SPIFFE URI (spiffe://…) or a DNS name, with * as a wildcard",
 ).meta({
-  description: "Pattern of a SPIFFE URI or DNS name in the client's certificate.",
+  description: "Pattern for a SPIFFE URI or DNS name in the client certificate.",
   examples: ["spiffe://example.org/ns/istio-system/sa/istiod", "*.example.org"],
 });
 
 const ruleKeys = {
   identity: identityPattern.optional(),
-  token: text("Pattern of a name in `tokens`.").optional(),
-  jwt: text("Pattern of the subject of a JWT.").optional(),
-  namespaces: namespacePatterns("Namespaces that they may read. Default: all.").optional(),
-  kinds: kindNames("Kinds that they may read. Default: all.").optional(),
+  token: text("Pattern for a name in `tokens`.").optional(),
+  jwt: text("Pattern for the subject of a JWT.").optional(),
+  namespaces: namespacePatterns("Namespaces that matching clients may read. Default: all.")
+    .optional(),
+  kinds: kindNames("Kinds that matching clients may read. Default: all.").optional(),
 };
 
-const EMPTY = "must not be empty: that could mean nobody or everybody; leave it out";
+const EMPTY = "must not be empty, which could mean allow all or deny all; omit it";
 
 /** The `allow` key of a listener. */
 export const listenAllow = rules(z.union([
   identityPattern,
   mapping({
     ...ruleKeys,
-    anyone: z.literal(true).describe("Whoever can reach the port, without any proof.").optional(),
+    anyone: z.literal(true).describe(
+      "Matches any client that can reach the port, without authentication.",
+    ).optional(),
   }).transform(({ anyone: _, ...rule }) => rule).transform(toModel<Omit<AllowRule, "act">>()),
-])).min(1, `${EMPTY} to let in whomever the CA vouches for`).describe(
-  "Who may connect, and what they may read; the first that matches counts. " +
-    "Default: whoever has a certificate or token that counts here reads everything.",
+])).min(1, `${EMPTY} to allow every client with a certificate signed by the CA`).describe(
+  "Rules for which clients may connect and what they may read. The first match applies. " +
+    "Default: any client with a valid certificate or token may read everything.",
 );
 
 /** The `allow` key of the admin listener. */
@@ -71,12 +75,15 @@ export const adminAllow = rules(z.union([
   mapping({
     ...ruleKeys,
     act: z.boolean()
-      .meta({ description: "Whether they may take actions besides reading.", default: false })
+      .meta({
+        description: "Whether matching clients may perform actions as well as read.",
+        default: false,
+      })
       .optional(),
   }).transform(toModel<AllowRule>()),
-])).min(1, `${EMPTY} where the token in the store is enough`).describe(
-  "Who may read and act besides the holder of the token in the store; the first that matches " +
-    "counts. Default: reading is free on loopback.",
+])).min(1, `${EMPTY} if the admin token in the store is sufficient`).describe(
+  "Rules for which clients may read and act, in addition to the holder of the admin token in the " +
+    "store. The first match applies. Default: reads on loopback need no authentication.",
 );
 
 type ItemInput = z.input<typeof listenAllow | typeof adminAllow>[number];
@@ -108,13 +115,12 @@ export function checkAccess(input: AccessInput, path: Path, environment: Environ
 function checkCertified({ tls, allow = [] }: AccessInput, path: Path): Problem[] {
   if (allow.every((item) => typeof item !== "string" && item.identity === undefined)) return [];
   if (tls === undefined) {
-    const message = "`allow` is about client certificates, but there is no `tls` here";
-    return [problem("config/security", path, message, "give `tls`, or take `allow` out")];
+    const message = "`allow` matches client certificates, but `tls` is not set";
+    return [problem("config/security", path, message, "set `tls`, or remove `allow`")];
   }
   if (typeof tls === "string" || tls.ca !== undefined) return [];
-  const message =
-    "`allow` is about client certificates, but `tls` has no `ca` that vouches for them";
-  return [problem("config/security", path, message, "give `ca`, or take `allow` out")];
+  const message = "`allow` matches client certificates, but `tls` has no `ca` to verify them";
+  return [problem("config/security", path, message, "set `ca`, or remove `allow`")];
 }
 
 function faultOf(rule: ItemInput, port: AccessInput): [message: string, hint: string] | undefined {
@@ -122,29 +128,38 @@ function faultOf(rule: ItemInput, port: AccessInput): [message: string, hint: st
   const named = (rule.identity ?? rule.token ?? rule.jwt) !== undefined;
   if (!named && !("anyone" in rule)) {
     return [
-      "this item of `allow` does not say whom it is for",
-      "give `identity`, `token` or `jwt`",
+      "`allow` rule does not specify a client",
+      "set `identity`, `token` or `jwt`",
     ];
   }
   if (named && "anyone" in rule) {
-    return ["this item of `allow` is for `anyone`, and names someone", "make two items of it"];
+    return ["`allow` rule combines `anyone` with a specific client", "split it into two rules"];
   }
   if (rule.token !== undefined && rule.jwt !== undefined) {
-    return ["a caller bears one token, so none matches `token` and `jwt`", "make two items of it"];
+    return [
+      "`allow` rule sets both `token` and `jwt`, but a client sends only one token",
+      "split it into two rules",
+    ];
   }
   if (rule.jwt !== undefined && port.jwt === undefined) {
-    return ["no JWT counts on this port", "give jwt: { jwks, issuer, audience } beside `allow`"];
+    return [
+      "JWT authentication is not configured on this port",
+      "add jwt: { jwks, issuer, audience } next to `allow`",
+    ];
   }
   const { token } = rule;
   const names = Object.keys(port.tokens ?? {});
   // The message omits the value, which may be the token itself.
   if (token !== undefined && !names.some((name) => matchesPattern(token, name))) {
-    return ["`token` matches no name in `tokens`", "give tokens: { NAME: FILE }, and NAME here"];
+    return ["`token` matches no name in `tokens`", "add tokens: { NAME: FILE }, and use NAME here"];
   }
   if (!("act" in rule && rule.act) || (rule.namespaces ?? rule.kinds) === undefined) {
     return undefined;
   }
-  return ["actions affect every namespace and kind", "take out `act`, or `namespaces` and `kinds`"];
+  return [
+    "`act` cannot be limited to namespaces or kinds",
+    "remove `act`, or remove `namespaces` and `kinds`",
+  ];
 }
 
 /** Warns of rules that never apply because an earlier rule matches the same callers. */
@@ -153,7 +168,7 @@ function checkOrder({ allow = [] }: AccessInput, path: Path): Problem[] {
   return long.flatMap((rule, index) => {
     if (typeof allow[index] === "string") return [];
     const first = long.findIndex((earlier) => covers(earlier, rule));
-    return first === index ? [] : [shadowed(path, index, first, "the same callers")];
+    return first === index ? [] : [shadowed(path, index, first, "the same clients")];
   });
 }
 
@@ -172,15 +187,16 @@ function checkBearers(input: AccessInput, path: Path, environment: Environment):
     problems.push(...checkPath(file, at, environment));
     const owner = owners.get(file);
     if (owner !== undefined) {
-      const message = `${owner} and ${name} have the same file, so they cannot be told apart`;
-      problems.push(problem("config/duplicate", at, message, "give each a token of its own"));
+      const message =
+        `tokens ${owner} and ${name} use the same file, so they cannot be distinguished`;
+      problems.push(problem("config/duplicate", at, message, "use a separate token for each"));
     }
     owners.set(file, name);
   }
   const key = owners.size > 0 ? "tokens" : jwt && "jwt";
   if (key !== undefined && tls === undefined && isOffLoopback(address, environment)) {
-    const message = `tokens come to ${address} in plaintext: whoever is on their way can take them`;
-    problems.push(warning("config/security", [...path, key], message, "give `tls`"));
+    const message = `tokens are sent to ${address} in plaintext and can be intercepted`;
+    problems.push(warning("config/security", [...path, key], message, "set `tls`"));
   }
   return problems;
 }

@@ -1,19 +1,18 @@
 /**
- * `host:port`, as listeners and sinks are addressed.
+ * Parses the `host:port` addresses of listeners and sinks.
  *
  * @module
  */
 
-/** A host and a port. */
 export interface HostPort {
-  /** A name or an IP address; IPv6 without brackets. */
+  /** A DNS name or an IP address; IPv6 without brackets. */
   readonly host: string;
   readonly port: number;
 }
 
 /**
- * The host and port of `host:port`, an IPv6 host in brackets; undefined where `text` is not that. The
- * port may be 0, which a listener takes as "any free one".
+ * Parses `host:port`, with an IPv6 host in brackets. Returns undefined if `text` is invalid. Port 0
+ * is accepted, because a listener uses it to pick a free port.
  */
 export function parseHostPort(text: string): HostPort | undefined {
   const match = /^(?:\[([0-9A-Fa-f:.]+(?:%[\w.-]+)?)\]|([^\s:[\]/@]+)):(\d{1,5})$/.exec(text);

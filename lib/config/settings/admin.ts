@@ -17,14 +17,16 @@ const adminAddress = address("Address of the admin listener.");
 /** The `admin` section. Without `tls` and `allow`, only the token in the store protects the port. */
 export const adminSchema = z.union([
   adminAddress,
-  z.literal(false).describe("No admin listener."),
+  z.literal(false).describe("Disables the admin listener."),
   mapping({
     address: adminAddress,
     tls: serverTls.optional(),
     ...bearerKeys,
     allow: orEmpty(adminAllow),
   }),
-]).describe("Health, metrics and status over HTTP; false: none.").prefault("127.0.0.1:15014")
+]).describe("HTTP listener for health, metrics and status. Set to false to disable it.").prefault(
+  "127.0.0.1:15014",
+)
   .transform((input): Pick<Settings, "admin" | "adminAccess"> => {
     if (input === false) return {};
     if (typeof input === "string") return { admin: input };
@@ -48,14 +50,15 @@ export function checkAdmin(
     ...checkTlsFiles(tls, ["admin", "tls"], environment),
   ];
   if (allow === undefined && (tokens ?? jwt) !== undefined) {
-    const message = "on `admin` tokens count only where `allow` names their holders";
+    const message = "tokens on `admin` have no effect without `allow` rules that name them";
     const hint = "add allow: [{ token: NAME }] or [{ jwt: SUBJECT }]";
     problems.push(problem("config/security", ["admin"], message, hint));
   }
   if (tls === undefined && isOffLoopback(address, environment)) {
-    const message = "`admin` can be reached from other machines, in plaintext: whoever is on the " +
-      "way can read the status, and take the token that confirms what is held";
-    const hint = "give `tls`, or keep it on loopback and reach it through a tunnel";
+    const message =
+      "`admin` is reachable from other machines in plaintext, so the status and the " +
+      "token that confirms held changes can be intercepted";
+    const hint = "set `tls`, or bind to loopback and connect through a tunnel";
     problems.push(warning("config/security", at, message, hint));
   }
   return problems;

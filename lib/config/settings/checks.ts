@@ -26,7 +26,7 @@ export function checkAddress(
     return [problem(rule, path, expanded.message, expanded.hint)];
   }
   if (expanded.port === 0 && !anyPort) {
-    return [problem("config/value", path, `${address} has no port that can be dialled`)];
+    return [problem("config/value", path, `cannot connect to ${address}: the port must not be 0`)];
   }
   return [];
 }
@@ -43,8 +43,8 @@ export function checkPath(
     return [problem("config/environment", path, expansion.message, expansion.hint)];
   }
   if (expansion.text !== "") return [];
-  const message = `${text} is empty, so it is no path`;
-  return [problem("config/value", path, message, "give its variables a value, or write the path")];
+  const message = `${text} expands to an empty path`;
+  return [problem("config/value", path, message, "set its variables, or use a literal path")];
 }
 
 /** Rejects a plaintext listener off loopback unless it sets `insecure`. */
@@ -55,8 +55,8 @@ export function checkPlaintext(
 ): Problem[] {
   if (insecure === true || !isOffLoopback(address, environment)) return [];
   const message =
-    `${address} is not loopback, and plaintext there can be read and changed on its way`;
-  const hint = `give \`tls\`, or, where plaintext is meant, write { address: "${address}", ` +
+    `${address} is not a loopback address, so plaintext traffic can be read or modified in transit`;
+  const hint = `set \`tls\`, or allow plaintext with { address: "${address}", ` +
     "insecure: true }";
   return [problem("config/security", path, message, hint)];
 }
@@ -79,7 +79,7 @@ export function addressPath(input: string | { readonly address: string }, path: 
 
 /** Warns that rule `index` of the list at `path` is unreachable behind rule `first`. */
 export function shadowed(path: Path, index: number, first: number, whom: string): Problem {
-  const message = `item ${index + 1} of \`${path.at(-1)}\` never counts: item ${first + 1} ` +
-    `matches ${whom}, and the first counts`;
-  return warning("config/never", [...path, index], message, "move it up, or take it out");
+  const message = `item ${index + 1} of \`${path.at(-1)}\` never applies: item ${first + 1} ` +
+    `matches ${whom} first`;
+  return warning("config/never", [...path, index], message, "move it up, or remove it");
 }

@@ -18,15 +18,18 @@ import { checkClientTls, clientTls } from "./tls.ts";
 
 /** The keys that configure a connection, apart from its address. */
 export const dialKeys = {
-  tls: clientTls("TLS: a folder, true, or the files one by one. Default: plaintext.").optional(),
-  tokenFile: path("File whose content is sent as a bearer token; read at each attempt.").optional(),
+  tls: clientTls("TLS settings: a folder, true, or individual files. Default: plaintext.")
+    .optional(),
+  tokenFile: path("File with a bearer token to send. It is read on each connection attempt.")
+    .optional(),
   proxy: text(
-    "HTTP CONNECT proxy, http://[user:password@]host:port, or env for HTTPS_PROXY and NO_PROXY. ${NAME} is an environment variable.",
+    "HTTP CONNECT proxy: http://[user:password@]host:port, or env to use HTTPS_PROXY and NO_PROXY. " +
+      "${NAME} expands to an environment variable.",
   ).optional(),
   headers: z.record(
-    z.string().regex(/^[0-9a-z_.-]+$/, "must be lower-case letters, digits, _ . and -"),
-    z.string().describe("Text. ${NAME} is an environment variable."),
-  ).describe("gRPC metadata sent with each stream, for example a token.").optional().transform((
+    z.string().regex(/^[0-9a-z_.-]+$/, "must contain only lower-case letters, digits, _, . and -"),
+    z.string().describe("Header value. ${NAME} expands to an environment variable."),
+  ).describe("gRPC metadata to send with each stream, such as a token.").optional().transform((
     headers,
   ) => headers ?? {}),
 };
@@ -74,7 +77,7 @@ function checkProxy(
   return [problem(rule, path, expanded.message, expanded.hint)];
 }
 
-const OWN_HEADERS = "names that begin with x-pinnace- are for Pinnace to send";
+const OWN_HEADERS = "the prefix x-pinnace- is reserved for Pinnace";
 
 function checkHeaders(
   headers: Readonly<Record<string, string>>,
@@ -83,21 +86,21 @@ function checkHeaders(
 ): Problem[] {
   return Object.entries(headers).flatMap(([name, value]) => {
     const at = [...path, name];
-    const message = `the header ${name} cannot be set`;
+    const message = `header ${name} cannot be set`;
     const reserved = ownHeader(name);
     if (reserved !== undefined) return [problem("config/value", at, message, reserved)];
     if (name === INSTANCE_HEADER) {
-      return [problem("config/value", at, message, "it is sent with `instance`; set that")];
+      return [problem("config/value", at, message, "set `instance` instead")];
     }
     if (name.startsWith("x-pinnace-")) return [problem("config/value", at, message, OWN_HEADERS)];
     const expansion = expand(value, environment);
     if (!expansion.ok) {
-      const redacted = withoutSecret(expansion, `the header ${name}`);
+      const redacted = withoutSecret(expansion, `header ${name}`);
       return [problem("config/environment", at, redacted.message, redacted.hint)];
     }
     if (/^[\x20-\x7e]*$/.test(expansion.text)) return checkLiteralHeader(name, value, at);
     // The message omits the value, which may be a secret.
-    return [problem("config/value", at, `the header ${name} holds more than printable ASCII`)];
+    return [problem("config/value", at, `header ${name} must be printable ASCII`)];
   });
 }
 
@@ -116,11 +119,11 @@ function checkToken(
   if (at === undefined) return [];
   const problems: Problem[] = [];
   if (tokenFile !== undefined && header !== undefined) {
-    const message = "`tokenFile` is sent as the header authorization, which is among `headers` too";
-    problems.push(problem("config/duplicate", header, message, "keep one of them"));
+    const message = "`tokenFile` sets the authorization header, which is also in `headers`";
+    problems.push(problem("config/duplicate", header, message, "remove one of them"));
   }
   if (leavesInPlaintext(input, address, environment)) {
-    problems.push(plainSecret(`the token for ${name}`, proxy, at));
+    problems.push(plainSecret(`token for ${name}`, proxy, at));
   }
   return problems;
 }
@@ -136,15 +139,15 @@ function checkPlainSecrets(
   return Object.keys(input.headers ?? {})
     .filter((header) => header !== "authorization" && looksSecret(header))
     .map((header) => {
-      const what = `the header ${header} for ${name}, which looks like a secret,`;
+      const what = `header ${header} for ${name}, which looks like a secret,`;
       return plainSecret(what, input.proxy, [...path, "headers", header]);
     });
 }
 
 function plainSecret(what: string, proxy: string | undefined, path: Path): Problem {
-  const way = proxy === undefined ? "" : ", through the proxy as well";
-  const message = `${what} travels in plaintext${way}: whoever is on its way can take it`;
-  return warning("config/security", path, message, "give `tls`");
+  const way = proxy === undefined ? "" : ", including through the proxy,";
+  const message = `${what} is sent in plaintext${way} and can be intercepted`;
+  return warning("config/security", path, message, "set `tls`");
 }
 
 function leavesInPlaintext(

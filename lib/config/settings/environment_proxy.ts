@@ -1,6 +1,6 @@
 /**
- * Selects a proxy from `HTTPS_PROXY`, `NO_PROXY` and related variables. Their values may hold a
- * password, so no message repeats them.
+ * Selects a proxy from `HTTPS_PROXY`, `NO_PROXY` and related variables. Their values may contain a
+ * password, so messages never quote them.
  *
  * @module
  */

@@ -12,20 +12,23 @@ import type { Problem } from "../problem.ts";
 import { warning } from "./checks.ts";
 import { mapping, text, toModel } from "./fields.ts";
 
-const OFFSET_RANGE = "must be a whole number from 0 to 65534";
+const OFFSET_RANGE = "must be an integer from 0 to 65534";
 
 /** The `envoy` section. */
 export const envoySchema = mapping({
-  bind: z.string().refine(isAddress, "must be an IP address, as in 127.0.0.1 or ::1").describe(
-    "IP address that outbound listeners bind to. Whoever reaches it reaches every " +
-      "service: there is no authentication.",
+  bind: z.string().refine(isAddress, "must be an IP address such as 127.0.0.1 or ::1").describe(
+    "IP address that outbound listeners bind to. They have no authentication, so any " +
+      "client that can reach this address can reach every service.",
   ).default("127.0.0.1"),
   portOffset: z.int(OFFSET_RANGE).min(0, OFFSET_RANGE).max(65534, OFFSET_RANGE)
-    .describe("Added to the port of a service to get that of its listener.").default(0),
+    .describe("Offset added to a service port to get its listener port.").default(0),
   trustedCa: text(
-    "File on the Envoy's machine with the authorities that vouch for endpoints of services with `subjectAltNames`.",
+    "CA bundle on the Envoy's machine, used to verify the endpoints of services " +
+      "with `subjectAltNames`.",
   ).default("/etc/ssl/certs/ca-certificates.crt"),
-}).describe("What Envoys are told that are served directly.").transform(toModel<EnvoySettings>())
+}).describe("Settings for Envoys that connect to Pinnace directly.").transform(
+  toModel<EnvoySettings>(),
+)
   .prefault({});
 
 function isAddress(text: string): boolean {
@@ -37,9 +40,10 @@ function isAddress(text: string): boolean {
 export function checkEnvoy(input: z.input<typeof envoySchema>): Problem[] {
   const bind = input?.bind;
   if (bind === undefined || isLoopback(bind)) return [];
-  const message = `Envoys listen on ${bind}, where other machines may reach them: such an Envoy ` +
-    "is an open proxy to every service";
-  const hint = "bind to loopback, or let a firewall keep others out";
+  const message =
+    `Envoys listen on ${bind}, which other machines may be able to reach; each Envoy ` +
+    "is then an open proxy to every service";
+  const hint = "bind to loopback, or restrict access with a firewall";
   return [warning("config/security", ["envoy", "bind"], message, hint)];
 }
 
@@ -47,7 +51,7 @@ const MAX_PORT = 65535;
 
 /** A problem with one service; its path is relative to that service. */
 export interface EnvoyProblem {
-  /** Index into the list given. */
+  /** The service's index in the input list. */
   readonly service: number;
   readonly problem: Problem;
 }
@@ -61,9 +65,9 @@ export function checkListenerPorts(
   return services.flatMap(({ ports }, service) =>
     ports.flatMap(({ number }, index) => {
       if (number + portOffset <= MAX_PORT) return [];
-      const message = `port ${number} and \`envoy.portOffset\` (${portOffset}) come to ` +
-        `${number + portOffset}, which is no port: Envoys get no listener for it`;
-      const hint = `choose an offset of at most ${MAX_PORT - number}, or another port`;
+      const message = `port ${number} plus \`envoy.portOffset\` (${portOffset}) is ` +
+        `${number + portOffset}, which is out of range; Envoys get no listener for it`;
+      const hint = `use an offset of at most ${MAX_PORT - number}, or another port`;
       const found = warning("config/port-offset", ["ports", index], message, hint);
       return [{ service, problem: found }];
     })

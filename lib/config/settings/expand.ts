@@ -1,36 +1,41 @@
 /**
- * `${NAME}` in a text of the configuration stands for an environment variable.
+ * Expands `${NAME}` references to environment variables in configuration strings.
  *
  * @module
  */
 
-/** Where variables are looked up; undefined: not set. */
+/** Returns the value of a variable, or undefined if it is not set. */
 export type Environment = (name: string) => string | undefined;
 
-/** What became of a text: its expansion, or what is wrong with it. */
+/** The expanded string, or the reason that expansion failed. */
 export type Expansion =
   | { readonly ok: true; readonly text: string }
   | {
     readonly ok: false;
     readonly message: string;
     readonly hint: string;
-    /** The variable that is not set; absent where a `$` begins none, which the message then repeats. */
+    /**
+     * The name of the unset variable. Absent for an invalid `$`, in which case `message` quotes it.
+     */
     readonly unset?: string;
   };
 
 /**
- * What is wrong with a text that may hold a secret, called `what` in a sentence: of such a text nothing
- * is repeated but the name of a variable.
+ * Redacts the failure for a string that may contain a secret, so that it reveals at most a variable
+ * name. `what` names the string in the message.
  */
 export function withoutSecret(
   failed: Extract<Expansion, { ok: false }>,
   what: string,
 ): Extract<Expansion, { ok: false }> {
   if (failed.unset !== undefined) return failed;
-  return { ...failed, message: `${what} holds a $ that begins no variable` };
+  return {
+    ...failed,
+    message: `${what} contains a $ that does not start a valid variable reference`,
+  };
 }
 
-/** The environment of this process. A variable that we are not permitted to read counts as not set. */
+/** The process environment. A variable that the process may not read is treated as unset. */
 export const processEnvironment: Environment = (name) => {
   try {
     return Deno.env.get(name);
@@ -41,8 +46,9 @@ export const processEnvironment: Environment = (name) => {
 };
 
 /**
- * Replaces each `${NAME}` by the variable's value and each `$$` by `$`. Nothing inside a value is
- * expanded again. An unset variable and any other `$` are errors, so that no secret turns out empty.
+ * Replaces each `${NAME}` with the variable's value and each `$$` with `$`. Values are not expanded
+ * recursively. An unset variable or any other `$` is an error, so that a secret never silently
+ * becomes empty.
  */
 export function expand(text: string, environment: Environment = processEnvironment): Expansion {
   let problem: Expansion | undefined;
@@ -51,8 +57,8 @@ export function expand(text: string, environment: Environment = processEnvironme
     if (name === undefined || !/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) {
       problem ??= {
         ok: false,
-        message: `${match} is not a variable`,
-        hint: "write ${NAME} for an environment variable and $$ for a dollar sign",
+        message: `invalid variable reference ${match}`,
+        hint: "use ${NAME} for an environment variable and $$ for a dollar sign",
       };
       return "";
     }
@@ -60,8 +66,8 @@ export function expand(text: string, environment: Environment = processEnvironme
     if (value === undefined) {
       problem ??= {
         ok: false,
-        message: `the environment variable ${name} is not set`,
-        hint: `set ${name}, or write the text itself`,
+        message: `environment variable ${name} is not set`,
+        hint: `set ${name}, or use a literal value`,
         unset: name,
       };
       return "";

@@ -1,33 +1,32 @@
 /**
- * An address as configured → the host and port that it stands for in this environment.
+ * Expands the variables in a configured address and parses it.
  *
  * @module
  */
 import { parseHostPort } from "./address.ts";
 import { type Environment, expand, processEnvironment } from "./expand.ts";
 
-/** What an address came to, or what is wrong with it. */
+/** The parsed address, or the reason that it is invalid. */
 export type ExpandedAddress =
   | {
     readonly ok: true;
-    /** A name or an IP address; IPv6 without brackets. */
+    /** A DNS name or an IP address; IPv6 without brackets. */
     readonly host: string;
-    /** May be 0, which a listener takes as "any free one". */
+    /** May be 0, which a listener uses to pick a free port. */
     readonly port: number;
-    /** `host:port` with its variables filled in. */
+    /** `host:port` after expansion. */
     readonly text: string;
   }
   | {
     readonly ok: false;
-    /** Whether a variable is amiss, or what the text expands to is no address. */
+    /** Whether expansion failed, or its result is not an address. */
     readonly reason: "variable" | "form";
-    /** What is wrong; never says what a variable holds, since that may be a secret. */
+    /** Never contains a variable's value, which may be a secret. */
     readonly message: string;
-    /** What would be right. */
     readonly hint: string;
   };
 
-/** Fills in the variables of `text` and takes it apart as `host:port`, an IPv6 host in brackets. */
+/** Expands the variables in `text` and parses it as `host:port`, with an IPv6 host in brackets. */
 export function expandAddress(
   text: string,
   environment: Environment = processEnvironment,
@@ -42,7 +41,7 @@ export function expandAddress(
   return {
     ok: false,
     reason: "form",
-    message: `${text === "" ? "an empty text" : text} is not an address`,
-    hint: "write host:port, as in 127.0.0.1:15010 or [::1]:15010",
+    message: `invalid address ${text === "" ? '""' : text}`,
+    hint: "use host:port, such as 127.0.0.1:15010 or [::1]:15010",
   };
 }

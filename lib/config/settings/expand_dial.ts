@@ -1,5 +1,5 @@
 /**
- * How someone is dialled, as configured → with nothing left to expand.
+ * Expands the variables and paths in the settings of an outbound connection.
  *
  * @module
  */
@@ -14,19 +14,21 @@ import {
 } from "./expand_files.ts";
 import { expandProxy, type Proxy } from "./proxy.ts";
 
-/** How someone is dialled: variables filled in, paths absolute, addresses taken apart. */
+/** Connection settings with variables expanded, paths made absolute and addresses parsed. */
 export interface ExpandedDial {
-  /** A name or an IP address; IPv6 without brackets. */
+  /** A DNS name or an IP address; IPv6 without brackets. */
   readonly host: string;
   readonly port: number;
-  /** Absent: plaintext. */
+  /** Absent for plaintext. */
   readonly tls?: ClientTlsSettings;
   readonly tokenFile?: string;
   readonly proxy?: Proxy;
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** Expands how a sink or a server to pull from is dialled. What is wrong never holds a variable's value, nor the proxy. */
+/**
+ * Expands a sink's or source's connection settings. Errors omit variable values and the proxy URL.
+ */
 export function expandDial(
   settings: DialSettings,
   options: ExpandOptions,
@@ -45,7 +47,7 @@ export function expandDial(
   const headers: [string, string][] = [];
   for (const [name, value] of Object.entries(settings.headers)) {
     const expansion = expand(value, environment);
-    if (!expansion.ok) return withoutSecret(expansion, `the header ${name}`);
+    if (!expansion.ok) return withoutSecret(expansion, `header ${name}`);
     headers.push([name, expansion.text]);
   }
   const dial = {

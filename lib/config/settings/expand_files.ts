@@ -1,5 +1,5 @@
 /**
- * Paths as configured → absolute ones.
+ * Expands the variables in configured paths and makes the paths absolute.
  *
  * @module
  */
@@ -7,22 +7,21 @@ import { resolve } from "node:path";
 import type { TlsFiles } from "../../model/settings.ts";
 import { type Environment, expand, processEnvironment } from "./expand.ts";
 
-/** What is wrong with something that was to be expanded, and what would be right. */
+/** A failed expansion. */
 export interface Unexpandable {
   readonly ok: false;
   readonly message: string;
   readonly hint: string;
 }
 
-/** What expansion starts from. */
 export interface ExpandOptions {
-  /** The folder of the configuration, absolute: relative paths start there. */
+  /** The absolute base of relative paths: the configuration's folder. */
   readonly folder: string;
-  /** Where `${NAME}` is looked up. Default: the environment of the process. */
+  /** Resolves `${NAME}`. Default: the process environment. */
   readonly environment?: Environment;
 }
 
-/** The absolute path behind a configured one. */
+/** Expands a configured path and makes it absolute. */
 export function expandFile(
   path: string,
   { folder, environment = processEnvironment }: ExpandOptions,
@@ -32,12 +31,12 @@ export function expandFile(
   if (expansion.text !== "") return { ok: true, path: resolve(folder, expansion.text) };
   return {
     ok: false,
-    message: `${path === "" ? "an empty text" : path} is no path: there is nothing in it`,
-    hint: "give its variables a value, or write the path",
+    message: `${path === "" ? '""' : path} expands to an empty path`,
+    hint: "set its variables, or use a literal path",
   };
 }
 
-/** The same files by absolute paths. */
+/** Expands each TLS path and makes it absolute. */
 export function expandTlsFiles(
   files: TlsFiles,
   options: ExpandOptions,

@@ -1,11 +1,13 @@
 /**
- * A URL as configured → one that can be called.
+ * Expands the variables in a configured HTTP URL and parses it.
  *
  * @module
  */
 import { type Environment, expand, type Expansion, withoutSecret } from "./expand.ts";
 
-/** The URL, or what is wrong with it, called `what` in a sentence: it may be a secret, and is not repeated. */
+/**
+ * Expands and parses a URL. It may be a secret, so messages call it `what` instead of quoting it.
+ */
 export function expandUrl(
   text: string,
   what: string,
@@ -15,9 +17,13 @@ export function expandUrl(
   if (!expansion.ok) return withoutSecret(expansion, what);
   const url = URL.parse(expansion.text);
   if (url === null || !["http:", "https:"].includes(url.protocol)) {
-    return { ok: false, message: `${what} is no URL`, hint: "begin it with http:// or https://" };
+    return {
+      ok: false,
+      message: `${what} is not a valid HTTP URL`,
+      hint: "start it with http:// or https://",
+    };
   }
   if (url.username === "" && url.password === "") return { ok: true, url };
-  const hint = "take them out; `tokenFile` gives a bearer token";
-  return { ok: false, message: `${what} holds a user or a password`, hint };
+  const hint = "remove them, and use `tokenFile` to send a bearer token";
+  return { ok: false, message: `${what} contains a user name or password`, hint };
 }

@@ -48,7 +48,7 @@ function unknownKey(
   const elsewhere = options.elsewhere;
   if (elsewhere !== undefined && Object.hasOwn(elsewhere, key)) {
     return {
-      message: `\`${key}\` does not belong here`,
+      message: `\`${key}\` is not allowed here`,
       params: { rule: "config/unknown-key", hint: elsewhere[key]! },
     };
   }
@@ -59,7 +59,7 @@ function unknownKey(
       rule: "config/unknown-key",
       hint: meant !== undefined
         ? `did you mean \`${meant}\`?`
-        : hintOfNeighbour(key, options) ?? `known here: ${known.join(", ")}`,
+        : hintOfNeighbour(key, options) ?? `valid keys: ${known.join(", ")}`,
     },
   };
 }
@@ -107,18 +107,26 @@ export function texts(description: string): z.ZodRecord<z.ZodString, z.ZodString
 
 /** A `host:port` string. Its syntax is checked later, after variables are expanded. */
 export function address(what: string): z.ZodString {
-  return text(`${what} host:port, an IPv6 host in brackets. \${NAME} is an environment variable.`)
+  return text(
+    `${what} Format: host:port, with an IPv6 host in brackets. ` +
+      "${NAME} expands to an environment variable.",
+  )
     .meta({ examples: ["127.0.0.1:15010", "[::1]:15010"] });
 }
 
 /** The path of a file or folder. */
 export function path(what: string): z.ZodString {
-  return text(`${what} Relative to the folder of --config. \${NAME} is an environment variable.`);
+  return text(
+    `${what} Relative to the --config folder. \${NAME} expands to an environment variable.`,
+  );
 }
 
 /** A name of letters and digits, with `-`, `_` and `.` in between. */
 export const plainName = z.string()
-  .regex(/^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/, "must be letters, digits, and -_. in between")
+  .regex(
+    /^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/,
+    "must be letters and digits, with -, _ or . in between",
+  )
   .max(253, "must be at most 253 characters long");
 
 /** Returns a builder for strings with a unit, which are converted to numbers within a range. */
@@ -130,7 +138,7 @@ function quantity(pattern: RegExp, parse: (text: string) => number | undefined, 
         const number = parse(value);
         return number === undefined || (number >= least && number <= most);
       }, `must be from ${min} to ${max}`)
-      .describe(`${description} From ${min} to ${max}.`)
+      .describe(`${description} Range: ${min} to ${max}.`)
       .transform((value) => parse(value)!);
   };
 }
@@ -139,14 +147,14 @@ function quantity(pattern: RegExp, parse: (text: string) => number | undefined, 
 export const duration = quantity(
   DURATION_PATTERN,
   parseDuration,
-  "is no duration; write a number and a unit, as in 100ms, 5s or 1m30s",
+  "must be a duration such as 100ms, 5s or 1m30s",
 );
 
 /** A size, converted to bytes. Set its default with `.prefault`. */
 export const size = quantity(
   SIZE_PATTERN,
   parseSize,
-  "is no size; write a number and a unit, as in 512KiB or 32MiB",
+  "must be a size such as 512KiB or 32MiB",
 );
 
 const PORT_RANGE = "must be a port number from 1 to 65535";
@@ -160,14 +168,15 @@ const WAVE_RANGE = "must be a number from 1 to 1000";
 
 /** The `wave` key of a sink or peer rule. */
 export const wave = z.int().min(1, WAVE_RANGE).max(1000, WAVE_RANGE)
-  .describe("In which wave it gets a change; 1 is the first.");
+  .describe("Rollout wave in which the peer receives changes. Wave 1 is first.");
 
 /** The `warmup` key of `receive` and of an `xds` include. */
 export const warmup = z.string().refine(
   (value) => value === "unlimited" || parseDuration(value) !== undefined,
   'must be a duration such as 90s or 5m, 0s for no warm-up, or "unlimited"',
 ).meta({
-  description: "How long a start without stored state withholds responses while sources sync.",
+  description:
+    "Maximum time to withhold responses while sources sync, after a start without stored state.",
   examples: ["5m", "0s", "unlimited"],
 });
 
@@ -181,7 +190,7 @@ const MOST_RULES = 1000;
 
 /** A list of rules or patterns, of limited length. */
 export function rules<T extends z.ZodType>(item: T): z.ZodArray<T> {
-  return z.array(item).max(MOST_RULES, `must hold at most ${MOST_RULES} items`);
+  return z.array(item).max(MOST_RULES, `must have at most ${MOST_RULES} items`);
 }
 
 /** Makes a list optional and empty if omitted, without offering `[]` to editors as a default. */
@@ -193,16 +202,16 @@ export function orEmpty<T extends z.ZodType>(list: z.ZodArray<T>) {
 export function namespacePatterns(description: string): z.ZodArray<z.ZodString> {
   const pattern = z.string().regex(
     /^[a-z0-9*](?:[-a-z0-9*]{0,61}[a-z0-9*])?$/,
-    "must be the name of a namespace, in which * stands for any text",
+    "must be a namespace name, with * as a wildcard",
   ).meta({ examples: ["shop", "team-*"] });
-  const empty = "must not be empty; leave it out for every namespace, or name those that are meant";
+  const empty = "must not be empty; list namespaces, or omit it to select all";
   return rules(pattern).min(1, empty).describe(description);
 }
 
 /** A non-empty list of Istio kinds. */
 export function kindNames(description: string) {
   return rules(z.enum(KINDS.map(({ kind }) => kind)))
-    .min(1, "must not be empty; leave it out for every kind, or name those that are meant")
+    .min(1, "must not be empty; list kinds, or omit it to select all")
     .describe(description);
 }
 
@@ -213,10 +222,12 @@ const collectionName = z.string().superRefine((name, context) => {
   const meant = nearestCollection(name);
   context.addIssue({
     code: "custom",
-    message: `${JSON.stringify(name.slice(0, 80))} is no collection that Pinnace knows`,
+    message: `unknown collection ${JSON.stringify(name.slice(0, 80))}`,
     params: {
       rule: "config/value",
-      hint: meant === undefined ? `known: ${COLLECTIONS.join(", ")}` : `did you mean ${meant}?`,
+      hint: meant === undefined
+        ? `valid collections: ${COLLECTIONS.join(", ")}`
+        : `did you mean ${meant}?`,
     },
   });
 }).meta({ enum: COLLECTIONS });
@@ -231,7 +242,7 @@ export function collections(description: string) {
         places.set(name, index);
         return;
       }
-      const message = `repeats item ${first + 1}; leave one of them out`;
+      const message = `duplicates item ${first + 1}; remove one of them`;
       context.addIssue({ code: "custom", path: [index], message });
     });
   }).meta({ description, uniqueItems: true }).default([]);

@@ -14,34 +14,44 @@ import { expandUrl } from "./expand_url.ts";
 import { duration, mapping, path, rules, text, toModel } from "./fields.ts";
 import { checkClientTls, clientTls } from "./tls.ts";
 
-const url = (what: string) => text(`${what} \${NAME} is an environment variable.`);
+const url = (what: string) => text(`${what} \${NAME} expands to an environment variable.`);
 
 const callKeys = {
-  tokenFile: path("File with a bearer token; read at each call.").optional(),
+  tokenFile: path("File with a bearer token to send. It is read for each request.").optional(),
   tls: clientTls("CA, client certificate and server name for an https:// URL, as in `sinks`.")
     .optional(),
 };
 
 const istiodSchema = mapping({
-  istiod: url("URL of its monitoring port.").meta({ examples: ["http://127.0.0.1:15014"] }),
-  node: text("Node id under which it dials us; * stands for any text.").default("*"),
+  istiod: url("URL of the istiod's monitoring port.").meta({
+    examples: ["http://127.0.0.1:15014"],
+  }),
+  node: text("Node ID that the istiod uses to connect to Pinnace, with * as a wildcard.").default(
+    "*",
+  ),
   ...callKeys,
-  every: duration("How often it is asked while nothing changes.", "1s", "24h").prefault("1m"),
-  within: duration("How long a difference may last before it counts.", "500ms", "10m")
+  every: duration("Polling interval while nothing changes.", "1s", "24h").prefault("1m"),
+  within: duration(
+    "How long a mismatch may last before it is treated as a rejection.",
+    "500ms",
+    "10m",
+  )
     .prefault("5s"),
 }).transform(({ istiod, ...rest }) => ({ url: istiod, ...rest }))
   .transform(toModel<VerifySettings>("url", "tokenFile", "tls"));
 
 /** The `verify` section. */
 export const verifySchema = z.union([istiodSchema, rules(istiodSchema)])
-  .describe("An istiod, or several, asked what it holds: a difference counts as a refusal.")
+  .describe(
+    "One or more istiods whose configuration is read back. A mismatch is treated as a rejection.",
+  )
   .transform((istiods) => [istiods].flat()).optional();
 
 /** The `alerts` section. */
 export const alertsSchema = mapping({
-  webhook: url("URL that each alert is posted to as JSON, when it begins and when it ends."),
+  webhook: url("URL that receives a JSON POST when an alert fires and when it resolves."),
   ...callKeys,
-}).describe("Who is told of alerts, besides log, metrics and status.")
+}).describe("Sends alerts to a webhook, in addition to the log, metrics and status.")
   .transform(({ webhook, ...rest }) => ({ url: webhook, ...rest }))
   .transform(toModel<HttpSettings>()).optional();
 
@@ -79,8 +89,8 @@ function checkCall(
   }
   if (holdsKey(url)) {
     const message =
-      `${what} seems to hold a secret as it is written, which stored snapshots would too`;
-    const hint = "write ${NAME}, with the URL or its secret part in the variable NAME";
+      `${what} appears to contain a literal secret, which would be saved in stored snapshots`;
+    const hint = "put the URL or its secret part in an environment variable and use ${NAME}";
     return [problem("config/security", path, message, hint)];
   }
   const isHttps = expanded.url.protocol === "https:";
@@ -94,8 +104,8 @@ function checkCall(
   const at = path.with(-1, "tokenFile");
   problems.push(...checkPath(tokenFile, at, environment));
   if (isHttps || isLoopback(urlAddress(expanded.url).host)) return problems;
-  const message = "the token leaves this machine in plaintext";
-  return [...problems, warning("config/security", at, message, "use https://, or a tunnel")];
+  const message = "token is sent to another machine in plaintext";
+  return [...problems, warning("config/security", at, message, "use https:// or a tunnel")];
 }
 
 /** Detects the keys that chat and paging services put into a URL's path or query. */

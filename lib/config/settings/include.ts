@@ -1,5 +1,6 @@
 /**
- * The `include` section: further files with services, xDS servers, and sources of other registered kinds.
+ * The `include` section: additional service files, xDS servers, and sources of other registered
+ * kinds.
  *
  * @module
  */
@@ -25,7 +26,7 @@ import { Kinds } from "./kinds.ts";
 const SCHEME = "xds://";
 
 const sourceKeys = {
-  namespaces: orEmpty(namespacePatterns("Namespaces that it may fill. Default: all.")),
+  namespaces: orEmpty(namespacePatterns("Namespaces that the source may write to. Default: all.")),
   warmup: warmup.transform(toWarmupLimit).optional(),
 };
 
@@ -39,7 +40,7 @@ export const sourceKinds = new Kinds<SourceSettings>((kind, keys) =>
 
 /** One `xds` entry in its long form. `xds://host:port` is short for `{ xds: "host:port" }`. */
 const xdsIncludeSchema = mapping({
-  xds: address("MCP-over-xDS server whose resources are served along with our own."),
+  xds: address("MCP-over-xDS server whose resources are served together with the local ones."),
   ...dialKeys,
   ...sourceKeys,
 }).transform(({ xds, ...rest }) => ({ url: SCHEME + xds, address: xds, ...rest }))
@@ -72,12 +73,15 @@ function xdsPath(entry: IncludeInput, path: Path): Path {
 /** The `include` section. It is limited because every load and poll looks up each entry. */
 export const includeSchema = z.array(z.lazy(() =>
   z.union([
-    text("A file, a folder (its *.yaml, *.yml and *.json), a pattern, or xds://host:port."),
+    text(
+      "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or xds://host:port.",
+    ),
     xdsIncludeSchema,
     ...sourceKinds.schemas as z.ZodType<SourceSettings, XdsInput>[],
   ])
-)).max(5000, "must have at most 5000 items; name a folder or a pattern instead")
-  .describe("Further files with services, relative to this file, and other servers.").optional();
+)).max(5000, "must have at most 5000 items; use a folder or a glob pattern instead")
+  .describe("Additional service files, relative to this file, and servers to pull from.")
+  .optional();
 
 function isFile(item: IncludeInput): boolean {
   return typeof item === "string" && !item.startsWith(SCHEME);
@@ -112,10 +116,15 @@ export function checkInclude(items: readonly IncludeInput[], environment: Enviro
     const first = firsts.get(server);
     firsts.set(server, first ?? index);
     if (first === undefined) return problems;
-    const message = `the items ${first + 1} and ${index + 1} of \`include\` are the same server`;
+    const message = `items ${first + 1} and ${index + 1} of \`include\` refer to the same server`;
     return [
       ...problems,
-      problem("config/duplicate", plugin ? path : xdsPath(item, path), message, "keep one of them"),
+      problem(
+        "config/duplicate",
+        plugin ? path : xdsPath(item, path),
+        message,
+        "remove one of them",
+      ),
     ];
   });
 }
@@ -123,7 +132,7 @@ export function checkInclude(items: readonly IncludeInput[], environment: Enviro
 function checkScheme(pattern: string, path: Path): Problem[] {
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\//.exec(pattern)?.[1];
   if (scheme === undefined) return [];
-  const message = `${scheme}:// is nothing that can be included`;
-  const hint = "write xds://host:port for an MCP-over-xDS server; all else is files";
+  const message = `unsupported scheme ${scheme}:// in \`include\``;
+  const hint = "use xds://host:port for an MCP-over-xDS server, or a path for files";
   return [problem("config/value", path, message, hint)];
 }

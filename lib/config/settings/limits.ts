@@ -27,32 +27,39 @@ function bytes(name: keyof Bounds, description: string, min: string, max: string
 
 /** The `limits` section. Limits on peers are kept only if they differ from their defaults. */
 export const limitsSchema = mapping({
-  file: size("Largest included file.", "1KiB", "256MiB").prefault(DEFAULT_FILE_LIMIT),
-  message: size("Largest message taken from a peer.", "64KiB", "1GiB").prefault("16MiB"),
-  connections: count("connections", "Connections of all listeners and the receiver together."),
-  connectionsPerAddress: count("connectionsPerAddress", "Connections of one address to one port."),
-  handshakes: count("handshakes", "Connections of one port that are still in their handshake."),
-  handshakeTime: time("handshakeTime", "Time for TLS and the HTTP/2 preface.", "100ms"),
-  firstRequest: time(
-    "firstRequest",
-    "Time to the first stream, and to its first message.",
+  file: size("Maximum size of an included file.", "1KiB", "256MiB").prefault(DEFAULT_FILE_LIMIT),
+  message: size("Maximum size of a message from a peer.", "64KiB", "1GiB").prefault("16MiB"),
+  connections: count("connections", "Maximum connections across all listeners and the receiver."),
+  connectionsPerAddress: count(
+    "connectionsPerAddress",
+    "Maximum connections per IP address and port.",
+  ),
+  handshakes: count("handshakes", "Maximum concurrent handshakes per port."),
+  handshakeTime: time(
+    "handshakeTime",
+    "Timeout for the TLS handshake and the HTTP/2 preface.",
     "100ms",
   ),
-  streams: count("streams", "Streams of one connection."),
-  requests: count("requests", "New streams and messages a second, of one connection."),
-  inbound: bytes("inbound", "What is read of one connection in a second.", "64KiB", "16GiB"),
-  resets: count("resets", "RST_STREAM frames a second, of one connection."),
-  settings: count("settings", "SETTINGS frames a second, of one connection."),
-  pings: count("pings", "PING frames a second, of one connection."),
-  emptyFrames: count("emptyFrames", "Frames that carry nothing, a second, of one connection."),
-  continuations: count("continuations", "CONTINUATION frames of one header block.", 16),
-  headers: bytes("headers", "Headers of one request.", "1KiB", "64KiB"),
-  types: count("types", "Types or collections that one stream subscribes to.", 10_000),
-  names: count("names", "Names of one subscription.", 300_000), // the decoder accepts no more
-  unacked: time("unacked", "Time for the ACK or NACK of a push; 0s: no limit.", "0"),
-  stalled: time("stalled", "Time that a peer may take nothing of a response.", "1s"),
-  adminConnections: count("adminConnections", "Connections of the admin listener.", 4096),
-}).describe("Bounds on what is read and taken.")
+  firstRequest: time(
+    "firstRequest",
+    "Timeout for a connection's first stream, and for a stream's first message.",
+    "100ms",
+  ),
+  streams: count("streams", "Maximum concurrent streams per connection."),
+  requests: count("requests", "Maximum new streams and messages per second per connection."),
+  inbound: bytes("inbound", "Maximum bytes read per second per connection.", "64KiB", "16GiB"),
+  resets: count("resets", "Maximum RST_STREAM frames per second per connection."),
+  settings: count("settings", "Maximum SETTINGS frames per second per connection."),
+  pings: count("pings", "Maximum PING frames per second per connection."),
+  emptyFrames: count("emptyFrames", "Maximum frames without payload per second per connection."),
+  continuations: count("continuations", "Maximum CONTINUATION frames per header block.", 16),
+  headers: bytes("headers", "Maximum size of the headers of a request.", "1KiB", "64KiB"),
+  types: count("types", "Maximum types or collections that one stream may subscribe to.", 10_000),
+  names: count("names", "Maximum names per subscription.", 300_000), // the decoder accepts no more
+  unacked: time("unacked", "Timeout for the ACK or NACK of a push. 0s disables it.", "0"),
+  stalled: time("stalled", "Timeout for a peer that has stopped reading a response.", "1s"),
+  adminConnections: count("adminConnections", "Maximum connections to the admin listener.", 4096),
+}).describe("Limits on files, connections and requests.")
   .transform(toModel<Required<LimitSettings>>(...BOUND_NAMES))
   .transform((limits): LimitSettings => {
     const defaults: Partial<LimitSettings> = DEFAULT_BOUNDS;

@@ -13,18 +13,20 @@ import { address, mapping, orEmpty, shorthand, toModel } from "./fields.ts";
 import { checkTlsFiles, serverTls } from "./tls.ts";
 
 const longListener = mapping({
-  address: address("Address of a listener."),
+  address: address("Address to listen on."),
   tls: serverTls.optional(),
   ...bearerKeys,
   allow: orEmpty(listenAllow),
-  insecure: z.boolean().describe("Whether plaintext that leaves this machine is meant.")
+  insecure: z.boolean().describe("Allows plaintext on an address other than loopback.")
     .default(false),
 }).transform(toModel<ListenSettings>("address", "tls", "allow"));
 
-const listenerSchema = shorthand(address("Address of a listener."), "address", longListener);
+const listenerSchema = shorthand(address("Address to listen on."), "address", longListener);
 
 /** The `listen` section. */
-export const listenSchema = z.array(listenerSchema).describe("Where sinks and clients connect.")
+export const listenSchema = z.array(listenerSchema).describe(
+  "Listeners that sinks and clients connect to.",
+)
   .prefault(["127.0.0.1:15010"]);
 
 type ListenInput = z.input<typeof listenerSchema>;
@@ -40,7 +42,7 @@ export function checkListen(items: readonly ListenInput[], environment: Environm
     problems.push(...checkAddress(address, path, environment, { anyPort: true }));
     // Port 0 may repeat, unless it has access rules: those are looked up by the written address.
     if (addresses.has(address) && (!address.endsWith(":0") || ruled.has(address))) {
-      problems.push(problem("config/duplicate", path, `${address} is listened on twice`));
+      problems.push(problem("config/duplicate", path, `duplicate listener address ${address}`));
     }
     addresses.add(address);
     problems.push(...checkSecurity(item, ["listen", index], environment));
@@ -58,7 +60,7 @@ function checkSecurity(item: ListenInput, path: Path, environment: Environment):
   }
   const files = checkTlsFiles(tls, [...path, "tls"], environment);
   if (insecure !== true) return [...files, ...allowed];
-  const message = "`insecure` has no effect beside `tls`: there is no plaintext on this address";
+  const message = "`insecure` has no effect when `tls` is set";
   return [...files, ...allowed, warning("config/security", [...path, "insecure"], message)];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Secrets that stand in the configuration as they are. Settings are kept with each snapshot, so such a
- * secret would be in the store as well: it is refused.
+ * Rejects secrets that are written literally in the configuration. Settings are stored with each
+ * snapshot, so such a secret would end up in the store.
  *
  * @module
  */
@@ -9,38 +9,38 @@ import { warning } from "./checks.ts";
 
 const SECRET = /^(proxy-)?authorization$|cookie|token|secret|passw|credential|key/i;
 
-/** Any other key may be one to route or shard by. */
+/** Excludes other names that contain "key", which may be routing or sharding keys. */
 const SURELY_SECRET =
   /^(proxy-)?authorization$|cookie|token|secret|passw|credential|(api|access|private)[-_]?key/i;
 
-/** Whether the header of this name holds a secret, to all appearances. */
+/** Returns whether a header's name suggests that its value is a secret. */
 export function looksSecret(name: string): boolean {
   return SECRET.test(name);
 }
 
-/** An error where the URL of a proxy holds a password as it is. The message repeats none of it. */
+/** Rejects a proxy URL with a literal password. The message does not quote the URL. */
 export function checkLiteralPassword(proxy: string, path: Path): Problem[] {
   const credentials = /^[^/]*:\/\/(.*)@/s.exec(proxy)?.[1] ?? "";
   const [, password = ""] = /:(.*)/s.exec(credentials) ?? [];
   if (!isLiteral(password)) return [];
-  const hint = "write http://user:${NAME}@host:port, with the password in the variable NAME";
-  return [problem("config/security", path, kept("`proxy` holds its password"), hint)];
+  const hint = "put the password in an environment variable and use http://user:${NAME}@host:port";
+  return [problem("config/security", path, kept("`proxy` contains a literal password"), hint)];
 }
 
-/** An error where a header holds its secret as it is; a warning where it may be none. The message does not repeat it. */
+/** Rejects a literal secret in a header, or warns if it may not be one. Messages omit the value. */
 export function checkLiteralHeader(name: string, value: string, path: Path): Problem[] {
   if (!looksSecret(name) || !isLiteral(value)) return [];
   const file = name.toLowerCase() === "authorization" ? ", or `tokenFile` for a bearer token" : "";
-  const hint = `write \${NAME}, with the secret in the variable NAME${file}`;
+  const hint = `put the secret in an environment variable and use \${NAME}${file}`;
   const say = SURELY_SECRET.test(name) ? problem : warning;
-  return [say("config/security", path, kept(`the header ${name} holds its secret`), hint)];
+  return [say("config/security", path, kept(`header ${name} contains a literal secret`), hint)];
 }
 
 function kept(what: string): string {
-  return `${what} as it is written, and so would the stored snapshots`;
+  return `${what}, which would be saved in stored snapshots`;
 }
 
-/** Whether there is a text, and none of it comes from a variable. */
+/** Returns whether `text` is non-empty and has no variable references. */
 function isLiteral(text: string): boolean {
   return text !== "" && !text.replaceAll("$$", "").includes("${");
 }

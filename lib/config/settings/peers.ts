@@ -25,22 +25,23 @@ function unlessEmpty(map: Record<string, string>): Record<string, string> | unde
 }
 
 const matchSchema = mapping({
-  id: text("Node id.").optional(),
-  annotations: texts("Annotations of an MCP sink's node.").transform(unlessEmpty).optional(),
-  metadata: texts("Texts of an xDS node's metadata, for example ISTIO_VERSION.")
+  id: text("Node ID.").optional(),
+  annotations: texts("Node annotations of an MCP sink.").transform(unlessEmpty).optional(),
+  metadata: texts("String values in an xDS node's metadata, such as ISTIO_VERSION.")
     .transform(unlessEmpty).optional(),
-  identity: text("SPIFFE URI or DNS name of the client's certificate.").optional(),
-  listener: text("Address of `listen` that it dialled, as written there.").optional(),
-  sink: text("Name of the sink, where we dialled.").optional(),
-}).describe("All that is given must match; * stands for any text. {}: every peer.")
+  identity: text("SPIFFE URI or DNS name in the client certificate.").optional(),
+  listener: text("Address of the listener that the peer connected to, as written in `listen`.")
+    .optional(),
+  sink: text("Name of the sink, for outbound connections.").optional(),
+}).describe("Conditions that must all match, with * as a wildcard. {} matches every peer.")
   .transform(toModel<PeerMatch>());
 
 const revisionText = z.string().regex(
   /^[A-Za-z0-9](?:[-\w.]*[A-Za-z0-9])?$/,
-  "must be a label's value: letters, digits, and -_. in between",
+  "must be a label value: letters and digits, with -, _ or . in between",
 ).max(63, "must be at most 63 characters long").describe(
-  "Its revision of Istio: objects labelled istio.io/rev with another are not for it. " +
-    "Default: what an istiod says of itself (ISTIO_REVISION).",
+  "Istio revision of the peer. It does not receive objects with a different istio.io/rev label. " +
+    "Default: the ISTIO_REVISION that an istiod reports.",
 );
 
 /** The `peers` section. */
@@ -48,15 +49,16 @@ export const peersSchema = rules(
   mapping({
     match: matchSchema,
     as: z.enum(["istio", "envoy", "grpc", "dubbo"])
-      .describe("What kind of client it is. Default: told by what it says of itself.").optional(),
-    namespaces: orEmpty(namespacePatterns("Namespaces that it gets. Default: all.")),
-    labels: texts("Labels that a resource must have. Values are text: put numbers in quotes.")
+      .describe("Client type. Default: detected from the node information that the peer sends.")
+      .optional(),
+    namespaces: orEmpty(namespacePatterns("Namespaces that the peer receives. Default: all.")),
+    labels: texts("Labels that a resource must have. Values must be strings, so quote numbers.")
       .default({}),
     revision: revisionText.optional(),
     // Stays absent if omitted, so that a sink's own wave applies.
     wave: wave.meta({ default: 1 }).optional(),
   }).transform(toModel<PeerRule>()),
-).describe("Rules for peers; the first that matches counts.").prefault([]);
+).describe("Rules that select what each peer receives. The first match applies.").prefault([]);
 
 /** Returns a key that is equal for equivalent matches, regardless of key order. */
 function keyOf(match: PeerMatch): string {
@@ -92,12 +94,12 @@ export function checkPeerPlaces({ peers, listen, sinks }: Settings): Problem[] {
     const path = ["peers", index, "match"];
     const problems: Problem[] = [];
     if (listener !== undefined && !addresses.some((one) => matchesPattern(listener, one))) {
-      const message = `${listener} is no address of \`listen\`, so nobody matches`;
+      const message = `rule never matches: ${listener} is not an address in \`listen\``;
       const at = [...path, "listener"];
       problems.push(warning("config/never", at, message, suggest(listener, addresses)));
     }
     if (sink !== undefined && !sink.includes("*") && !known.has(sink)) {
-      const message = `no sink is named ${sink}, so nobody matches`;
+      const message = `rule never matches: no sink is named ${sink}`;
       problems.push(warning("config/never", [...path, "sink"], message, suggest(sink, names)));
     }
     return problems;
@@ -108,9 +110,9 @@ const MAX_LISTED = 8;
 const MAX_COMPARED = 100;
 
 function suggest(word: string, names: readonly string[]): string {
-  if (names.length === 0) return "there are none";
+  if (names.length === 0) return "none are configured";
   const meant = nearest(word, names.slice(0, MAX_COMPARED));
   if (meant !== undefined) return `did you mean ${meant}?`;
   const listed = names.slice(0, MAX_LISTED).join(", ");
-  return `there is ${listed}${names.length > MAX_LISTED ? ", …" : ""}`;
+  return `configured: ${listed}${names.length > MAX_LISTED ? ", …" : ""}`;
 }

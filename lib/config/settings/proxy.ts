@@ -1,5 +1,5 @@
 /**
- * HTTP CONNECT proxies as they are configured.
+ * Parses the `proxy` setting, which selects an HTTP CONNECT proxy.
  *
  * @module
  */
@@ -8,17 +8,17 @@ import { type HostPort, parseHostPort } from "./address.ts";
 import { streamProxy } from "./environment_proxy.ts";
 import { type Environment, expand, processEnvironment, withoutSecret } from "./expand.ts";
 
-/** A proxy taken apart. */
+/** A parsed HTTP proxy URL. */
 export type Proxy = Omit<ProxyServer, "scheme">;
 
-/** What a proxy's URL came to, or what is wrong with it. No message repeats any of it: it may hold a password. */
+/** The parsed proxy, or an error. Messages never quote the URL, which may contain a password. */
 export type ParsedProxy =
   | { readonly ok: true; readonly proxy: Proxy }
   | {
     readonly ok: false;
     readonly message: string;
     readonly hint: string;
-    /** The variable that is not set, where that is what is wrong. */
+    /** The name of the unset variable, if that caused the error. */
     readonly unset?: string;
   };
 
@@ -45,37 +45,37 @@ export function selectProxy(
   return text === "env" ? streamProxy(target, environment) : parseProxy(text);
 }
 
-const FORM = "write http://host:port or http://user:password@host:port";
+const FORM = "use http://host:port or http://user:password@host:port";
 
-/** Takes `http://[user:password@]host:port` apart, variables filled in already; user and password are percent-decoded. */
+/** Parses an expanded `http://[user:password@]host:port` and percent-decodes the credentials. */
 export function parseProxy(url: string): ParsedProxy {
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\//.exec(url)?.[1]?.toLowerCase();
   if (scheme === undefined) {
-    return wrong("`proxy` does not begin with http://");
+    return wrong("`proxy` must start with http://");
   }
   if (scheme !== "http") {
-    return wrong("`proxy` is no http:// proxy; CONNECT over plain HTTP is the only kind there is");
+    return wrong("`proxy` must be an http:// URL; only CONNECT over plain HTTP is supported");
   }
   const rest = url.slice("http://".length).replace(/\/$/, "");
   const at = rest.lastIndexOf("@");
   const place = parseHostPort(rest.slice(at + 1));
   if (place === undefined || place.port === 0) {
-    return wrong("`proxy` names no host and port that can be dialled");
+    return wrong("`proxy` must have a valid host and a non-zero port");
   }
   if (at < 0) return { ok: true, proxy: place };
   const colon = rest.slice(0, at).indexOf(":");
-  if (colon < 0) return wrong("`proxy` has a user without a password");
+  if (colon < 0) return wrong("`proxy` has a user name but no password");
   const user = decoded(rest.slice(0, colon));
   const password = decoded(rest.slice(colon + 1, at));
   if (user === undefined || password === undefined) {
     return wrong(
-      "`proxy` has a % in its user or password that begins no escape",
-      "write %25 for %",
+      "`proxy` has an invalid percent-escape in its user name or password",
+      "use %25 for a literal %",
     );
   }
-  // The colon ends the user in what a proxy is sent, and line ends would end the header.
+  // In Basic authentication a colon ends the user name, and a line break would end the header.
   if (user.includes(":") || hasControl(user) || hasControl(password)) {
-    return wrong("`proxy` has a user or password with a character that a proxy cannot be sent");
+    return wrong("`proxy` has a colon in its user name or a control character in its credentials");
   }
   return { ok: true, proxy: { ...place, credentials: { user, password } } };
 }

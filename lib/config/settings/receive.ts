@@ -41,61 +41,70 @@ import { checkTlsFiles, serverTls } from "./tls.ts";
 
 const sourcePattern = z.string().regex(
   /^\S{1,512}$/,
-  "must be the name of a source, without spaces, in which * stands for any text",
+  "must be a source name without spaces, with * as a wildcard",
 ).meta({ examples: ["spiffe://example.org/edge/*", "edge-fra-*"] });
 
-const EMPTY_FROM =
-  "must not be empty: that could mean nobody or everybody; leave it out for every source, or take out `receive` for none";
+const EMPTY_FROM = "must not be empty, which could mean allow all or deny all; " +
+  "omit it to accept every source, or remove `receive` to accept none";
 
 const longSourceRule = mapping({
-  source: sourcePattern.describe("Names of sources."),
-  namespaces: orEmpty(namespacePatterns("Namespaces that they may fill. Default: all.")),
-  kinds: kindNames("Kinds that they may give. Default: all.").optional(),
+  source: sourcePattern.describe("Pattern for source names."),
+  namespaces: orEmpty(
+    namespacePatterns("Namespaces that matching sources may write to. Default: all."),
+  ),
+  kinds: kindNames("Kinds that matching sources may push. Default: all.").optional(),
   site: z.string().regex(/^[\w.-]{1,63}$/, "must be 1 to 63 letters, digits, '-', '_' or '.'")
     .describe("Groups the sources into a site (an HA pair). A connected member is served.")
     .optional(),
 }).transform(toModel<SourceRule>());
 
 const sourceRule = shorthand(
-  sourcePattern.describe("Sources that may fill every namespace."),
+  sourcePattern.describe("Pattern for the names of sources that may write to every namespace."),
   "source",
   longSourceRule,
 );
 
 const from = rules(sourceRule).min(1, EMPTY_FROM).describe(
-  "Which sources are taken in, and what they may fill; the first that matches counts. A source is named by its " +
-    "certificate's SPIFFE URI or DNS name, its token's name, jwt:SUBJECT, its instance or its address. Default: all.",
+  "Rules for which sources are accepted and what they may write. The first match applies. " +
+    "A source is named by its certificate's SPIFFE URI or DNS name, its token's name, " +
+    "jwt:SUBJECT, its instance or its address. Default: all sources.",
 );
 
 const longReceive = mapping({
-  address: address("Where sources dial in."),
+  address: address("Address that sources connect to."),
   tls: serverTls.optional(),
   insecure: z.boolean().describe(
-    "Whether it is meant that sources can prove nothing, or use plaintext.",
+    "Allows unauthenticated sources, and plaintext on an address other than loopback.",
   ).default(false),
   from: orEmpty(from),
   ...bearerKeys,
   tokens: bearerKeys.tokens.default({}),
   merge: z.enum(["endpoints", "refuse"]).describe(
-    "What becomes of equal hosts in entries of different names.",
+    "Handling of entries with different names but the same host: " +
+      "refuse keeps the first, and endpoints merges their endpoints.",
   ).default("refuse"),
   keep: duration(
-    "How long the set of a source that is away is kept. Default: for ever.",
+    "How long to keep the resources of a disconnected source. Default: forever.",
     "1s",
     "87600h",
   ).optional(),
   expect: rules(sourcePattern).describe(
-    "Sources and sites that warm-up waits for. Default: the literal names in `from` and `tokens`, else the first source.",
+    "Sources and sites that warm-up waits for. " +
+      "Default: the literal names in `from` and `tokens`, or otherwise the first source.",
   ).optional(),
   warmup: warmup.meta({ default: `${DEFAULT_WARMUP / 1000}s` }).transform(toWarmupLimit)
     .optional(),
-  collections: collections("MCP collections asked for; empty: all."),
-}, { elsewhere: { allow: "`from` says which sources are taken in" } })
+  collections: collections("MCP collections to request. Empty means all."),
+}, { elsewhere: { allow: "use `from` to select the sources that are accepted" } })
   .transform(toModel<ReceiveSettings>());
 
 /** The `receive` section. */
-export const receiveSchema = shorthand(address("Where sources dial in."), "address", longReceive)
-  .describe("Be a ResourceSink for other sources. Default: not.");
+export const receiveSchema = shorthand(
+  address("Address that sources connect to."),
+  "address",
+  longReceive,
+)
+  .describe("Accepts resources from other sources as an MCP ResourceSink. Default: disabled.");
 
 /** Validates the receiver's address, authentication and source rules. */
 export function checkReceive(
@@ -130,16 +139,18 @@ export function checkReceivePlace({ receive, listen, admin }: Settings): Problem
     ? "admin"
     : undefined;
   if (other === undefined) return [];
-  const message = `${address} is the address of \`${other}\` as well`;
-  return [problem("config/duplicate", ["receive"], message, "give one of them another port")];
+  const message = `${address} is also used by \`${other}\``;
+  return [
+    problem("config/duplicate", ["receive"], message, "use a different port for one of them"),
+  ];
 }
 
 /** TLS without a CA or tokens encrypts the connection but admits any source. */
 function checkIdentity({ tls, tokens, jwt, insecure }: ReceiveSettings, path: Path): Problem[] {
   if (tls?.kind !== "files" || tls.ca !== undefined) return [];
   if (insecure || jwt !== undefined || Object.keys(tokens).length > 0) return [];
-  const message = "`tls` has no `ca` and there are no `tokens`, so no source can prove who it is";
-  const hint = "give `ca` or `tokens`, or, where anybody may fill in anything, `insecure: true`";
+  const message = "sources cannot authenticate: `tls` has no `ca` and `tokens` is not set";
+  const hint = "set `ca` or `tokens`, or set `insecure: true` to accept unauthenticated sources";
   return [problem("config/security", [...path, "tls"], message, hint)];
 }
 
@@ -166,7 +177,7 @@ function checkExpect({ expect = [], from }: ReceiveSettings, path: Path): Proble
       (site !== undefined && [site, `site://${site}`].includes(name)) ||
       matchesPattern(source, name) || fitsIdentity(source, name);
     if (name.includes("*") || name.startsWith("xds://") || from.some(admits)) return [];
-    const message = `warm-up waits for ${JSON.stringify(name)}, which \`from\` does not admit`;
+    const message = `warm-up waits for ${JSON.stringify(name)}, which \`from\` does not allow`;
     return [
       warning("config/never", [...path, index], message, "correct the name, or add it to `from`"),
     ];

@@ -21,16 +21,20 @@ import { sinksSchema } from "./sinks.ts";
 
 /** All settings. The output has defaults applied and units converted. */
 export const settingsSchema = mapping({
-  instance: plainName.describe("Our name to peers. Default: the host name.").optional(),
+  instance: plainName.describe(
+    "Name that identifies this instance to peers. Default: the host name.",
+  ).optional(),
   defaults: mapping({
-    namespace: namespaceName("Namespace of services that name none.").default("default"),
+    namespace: namespaceName("Namespace of services that do not set one.").default("default"),
     domain: z.string().regex(
       /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/,
-      "must be a domain name in lower case, without a dot at the ends",
-    ).describe("Domain of hosts that are made from names.").default("svc.cluster.local"),
-    exportTo: z.array(text("A namespace, . for the service's own, * for all."))
-      .describe("Namespaces that see a service.").default(["*"]),
-  }).describe("What services get that do not say it themselves.")
+      "must be a lower-case domain name without a leading or trailing dot",
+    ).describe("Domain suffix of the hosts that are generated from service names.").default(
+      "svc.cluster.local",
+    ),
+    exportTo: z.array(text("A namespace, . for the service's namespace, or * for all."))
+      .describe("Namespaces in which a service is visible.").default(["*"]),
+  }).describe("Default values for services.")
     .transform(toModel<DefaultSettings>()).prefault({}),
   include: includeSchema,
   listen: listenSchema,
@@ -42,20 +46,25 @@ export const settingsSchema = mapping({
   alerts: alertsSchema,
   envoy: envoySchema,
   watch: mapping({
-    poll: duration("How often files are compared even without an event.", "100ms", "1h")
+    poll: duration(
+      "Interval at which files are checked for changes, even without a file system event.",
+      "100ms",
+      "1h",
+    )
       .prefault("5s"),
-  }).describe("How files are watched.").transform(toModel<WatchSettings>()).prefault({}),
+  }).describe("File watching.").transform(toModel<WatchSettings>()).prefault({}),
   limits: limitsSchema,
   admin: adminSchema,
   log: mapping({
-    level: z.enum(["debug", "info", "warn", "error"]).describe("Least level that is logged.")
+    level: z.enum(["debug", "info", "warn", "error"]).describe("Minimum level to log.")
       .default("info"),
-    format: z.enum(["text", "json"]).describe("Text for people or JSON lines.").default("text"),
-  }).describe("How and how much is logged.").transform(toModel<LogSettings>()).prefault({}),
+    format: z.enum(["text", "json"]).describe("Log format: human-readable text or JSON lines.")
+      .default("text"),
+  }).describe("Logging.").transform(toModel<LogSettings>()).prefault({}),
   mcp: mapping({
     unknownCollection: z.enum(["empty", "error"])
-      .describe("Answer to a request for a collection that is not served.").default("empty"),
-  }).describe("The MCP ResourceSource.").prefault({}),
+      .describe("Response to a request for a collection that is not served.").default("empty"),
+  }).describe("Settings of the MCP ResourceSource.").prefault({}),
 });
 
 /** Settings as written: well-formed, but without defaults or conversions. */
@@ -75,12 +84,12 @@ export const includedFileSchema = mapping({ services: z.array(z.unknown()) }, {
   elsewhere: Object.fromEntries(
     SETTING_KEYS.map((
       key,
-    ) => [key, "an included file holds `services` alone; settings go into the --config file"]),
+    ) => [key, "an included file may contain only `services`; move settings to the --config file"]),
   ),
 });
 
 /** A `--config` file including its services, for editors. */
 export const wholeFileSchema = mapping({
   ...settingsSchema.shape,
-  services: z.array(serviceSchema).describe("The services.").optional(),
+  services: z.array(serviceSchema).describe("Services to publish.").optional(),
 });

@@ -24,25 +24,27 @@ import { Kinds } from "./kinds.ts";
 const sinkName = z.string()
   .regex(
     /^[A-Za-z0-9](?:[\w.:-]*[A-Za-z0-9])?$/,
-    "must be letters, digits, and -_.: in between",
+    "must be letters and digits, with -, _, . or : in between",
   )
   .max(128, "must be at most 128 characters long");
 
 const longSink = mapping({
   name: sinkName.describe("Unique name in logs, metrics and status. Default: the address.")
     .optional(),
-  address: address("Every address behind the host gets a stream of its own."),
+  address: address(
+    "Address of the sink. Each IP address that the host resolves to gets its own stream.",
+  ),
   ...dialKeys,
-  heartbeat: duration("A stream idle this long is asked for a sign of life.", "100ms", "1h")
+  heartbeat: duration("Idle time after which a stream is sent a keepalive.", "100ms", "1h")
     .prefault("30s"),
-  collections: collections("MCP collections that the sink may have; empty: all."),
+  collections: collections("MCP collections that the sink may receive. Empty means all."),
   wave: wave.default(1),
 }).transform(({ name, ...sink }) => ({ name: name ?? sink.address, ...sink }))
   .transform(toModel<McpSinkSettings>());
 
 /** One MCP sink entry. */
 const mcpSinkSchema = shorthand(
-  address("Address of a sink, which is also its name."),
+  address("Address of the sink, which is also its name."),
   "address",
   longSink,
 );
@@ -71,7 +73,7 @@ const entrySchema = z.lazy(() => z.union([...mcpSinkSchema.options, ...sinkKinds
 /** The `sinks` section. */
 export const sinksSchema = orEmpty(
   z.array(entrySchema as z.ZodType<SinkSettings, McpSinkInput>)
-    .describe("The destinations that changes are pushed to."),
+    .describe("Destinations that changes are pushed to."),
 );
 
 /** Validates each entry, rejects duplicate names and warns of duplicate addresses. */
@@ -87,10 +89,12 @@ export function checkSinks(sinks: readonly McpSinkInput[], environment: Environm
     const namesake = names.get(sink.name);
     const neighbour = addresses.get(sink.address);
     if (namesake !== undefined) {
-      const message = `two sinks are named ${sink.name}, items ${namesake + 1} and ${index + 1}`;
-      problems.push(problem("config/duplicate", path, message, "give one of them another `name`"));
+      const message = `duplicate sink name ${sink.name} in items ${namesake + 1} and ${index + 1}`;
+      problems.push(
+        problem("config/duplicate", path, message, "set a different `name` for one of them"),
+      );
     } else if (neighbour !== undefined) {
-      const message = `the sinks ${neighbour + 1} and ${index + 1} have the same address`;
+      const message = `sinks ${neighbour + 1} and ${index + 1} have the same address`;
       problems.push(warning("config/duplicate", path, message));
     }
     names.set(sink.name, index);

@@ -20,27 +20,34 @@ function toFiles(input: string | FilePaths): TlsFiles {
 
 /** The `tls` key of a listener. */
 export const serverTls = z.union([
-  path("Folder with tls.crt, tls.key and, for client certificates, ca.crt."),
+  path("Folder with tls.crt, tls.key and, to verify client certificates, ca.crt."),
   mapping({
-    cert: path("Certificate, with those above it, as PEM."),
-    key: path("Its private key, as PEM."),
-    ca: path("Whose client certificates count, as PEM. Default: none is asked for.").optional(),
+    cert: path("PEM file with the certificate chain."),
+    key: path("PEM file with the private key."),
+    ca: path(
+      "PEM file with the CAs that verify client certificates. " +
+        "Default: no client certificate is requested.",
+    ).optional(),
   }),
-]).describe("TLS: a folder, or each file by its own path. Default: plaintext.").transform(toFiles);
+]).describe("TLS settings: a folder, or individual files. Default: plaintext.").transform(toFiles);
 
 /** The `tls` key of a client. */
 export const clientTls = (description: string) =>
   z.union([
-    path("Folder: ca.crt, if there, says whom to trust; tls.crt and tls.key are shown, if there."),
-    z.literal(true).describe("Trust the system's CAs."),
+    path(
+      "Folder with an optional ca.crt to trust, " +
+        "and an optional client certificate in tls.crt and tls.key.",
+    ),
+    z.literal(true).describe("Uses TLS with the system CAs."),
     mapping({
-      folder: path("Folder with the files, instead of `ca`, `cert` and `key`.").optional(),
-      ca: path("Whom to trust, as PEM. Default: the system's CAs.").optional(),
-      cert: path("Certificate that is shown, as PEM; only with `key`.").optional(),
-      key: path("Its private key, as PEM; only with `cert`.").optional(),
+      folder: path("Folder with the TLS files, as an alternative to `ca`, `cert` and `key`.")
+        .optional(),
+      ca: path("PEM file with the CAs to trust. Default: the system CAs.").optional(),
+      cert: path("PEM file with the client certificate. Requires `key`.").optional(),
+      key: path("PEM file with the private key. Requires `cert`.").optional(),
       serverName: z.string().max(253, "must be at most 253 characters long")
         .regex(/^[A-Za-z0-9_](?:[\w.:-]*[A-Za-z0-9])?$/, "must be a host name or IP address")
-        .describe("Name that the server's certificate must have. Default: the host dialled.")
+        .describe("Name to verify in the server certificate. Default: the host of the address.")
         .optional(),
     }),
   ]).describe(description).transform((input): ClientTlsSettings => {
@@ -75,14 +82,14 @@ export function checkClientTls(
   if (folder !== undefined) {
     problems.push(...checkPath(folder, [...path, "folder"], environment));
     if (written.length > 0) {
-      const message = `\`${written[0]}\` stands beside \`folder\`, which holds it already`;
-      const hint = "give the folder, or the files one by one";
+      const message = `\`${written[0]}\` cannot be combined with \`folder\``;
+      const hint = "set either `folder` or the individual files";
       problems.push(problem("config/value", [...path, written[0]!], message, hint));
     }
   } else if (written.includes("cert") !== written.includes("key")) {
     const [there, missing] = written.includes("cert") ? ["cert", "key"] : ["key", "cert"];
-    const message = `\`${there}\` stands without \`${missing}\``;
-    const hint = `give \`${missing}\` as well, or neither to show no certificate`;
+    const message = `\`${there}\` requires \`${missing}\``;
+    const hint = `set \`${missing}\` too, or remove both to connect without a client certificate`;
     problems.push(problem("config/value", [...path, there], message, hint));
   }
   return problems;

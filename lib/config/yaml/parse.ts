@@ -150,8 +150,8 @@ function oddScalar(
     const held = documents.get(document);
     const meaning = held && isManifest(held) ? meaningInYaml11(scalar) : undefined;
     if (meaning === undefined) continue;
-    const message =
-      `unquoted \`${scalar}\` is ambiguous: kubectl and Istio read it as ${meaning}, but Pinnace does not`;
+    const message = `unquoted \`${scalar}\` is ambiguous: ` +
+      `kubectl and Istio read it as ${meaning}, but Pinnace does not`;
     const hint = meaning === "true" || meaning === "false"
       ? `write ${meaning}, or quote it if it is a string`
       : "write it as a decimal number, or quote it if it is a string";

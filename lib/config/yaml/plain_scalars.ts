@@ -32,7 +32,7 @@ const NUMERIC =
 export function meaningInYaml11(text: string): string | undefined {
   if (BOOLEAN.test(text)) return /^(?:y|yes|on)$/i.test(text) ? "true" : "false";
   if (!OCTAL.test(text) && (!isNumberInYaml11(text) || NUMERIC.test(text))) return undefined;
-  return /^[-+]?0[0-7_]+$/.test(text) ? "an octal number" : "a number";
+  return /^[-+]?0[0-7_]+$/.test(text) ? "an octal number" : "a YAML 1.1 number";
 }
 
 /** Returns whether kubectl and Istio read a plain scalar as a number. */
