@@ -23,8 +23,8 @@ export const dialKeys = {
   tokenFile: path("File with a bearer token to send. It is read on each connection attempt.")
     .optional(),
   proxy: text(
-    "HTTP CONNECT proxy: http://[user:password@]host:port, or env to use HTTPS_PROXY and NO_PROXY. " +
-      "${NAME} expands to an environment variable.",
+    "HTTP CONNECT proxy: http://[user:password@]host:port, or env to use HTTPS_PROXY and " +
+      "NO_PROXY. ${NAME} expands to an environment variable.",
   ).optional(),
   headers: z.record(
     z.string().regex(/^[0-9a-z_.-]+$/, "must contain only lower-case letters, digits, _, . and -"),
