@@ -1,22 +1,21 @@
 /**
- * How long to wait before the next attempt: exponential with jitter, so that many dialers do not come
- * back together.
+ * Exponential backoff with jitter, so that many clients do not retry at the same time.
  *
  * @module
  */
 
-/** Bounds of a back-off. Milliseconds. */
+/** The initial and maximum delay, in milliseconds. */
 export interface Backoff {
   readonly first: number;
   readonly most: number;
 }
 
-/** What dial-outs use: from 1 s to 30 s. */
+/** The backoff for outbound connections: 1 s to 30 s. */
 export const DIAL_BACKOFF: Backoff = { first: 1000, most: 30_000 };
 
 /**
- * The delay before attempt number `attempt` (1 is the first retry), in milliseconds: the exponential
- * value, of which up to a half is taken off by `random` (0 to 1).
+ * Returns the delay in milliseconds before retry number `attempt`, starting at 1. `random` (0 to 1)
+ * reduces the exponential delay by up to half.
  */
 export function backoffDelay(attempt: number, random: number, bounds: Backoff): number {
   const whole = Math.min(bounds.most, bounds.first * 2 ** Math.min(attempt - 1, 30));

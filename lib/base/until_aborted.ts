@@ -1,12 +1,15 @@
 /**
- * Waiting that can be given up.
+ * Helpers for waiting with an abort signal.
  *
  * @module
  */
 
-/** What the promise comes to, or a rejection with the signal's reason as soon as it is aborted; what comes later is nobody's. */
+/**
+ * Settles like `promise`, or rejects with the signal's reason as soon as it is aborted. A later
+ * result is discarded.
+ */
 export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  promise.catch(() => {}); // it may fail when nobody waits any more
+  promise.catch(() => {}); // Avoid an unhandled rejection after the abort.
   if (signal.aborted) return Promise.reject(signal.reason);
   return new Promise((resolve, reject) => {
     const abort = () => reject(signal.reason);

@@ -1,5 +1,5 @@
 /**
- * The admin listener with what protects it: TLS, tokens and `allow`.
+ * The admin listener and its protection: TLS, tokens and `allow` rules.
  *
  * @module
  */
@@ -15,15 +15,14 @@ import { TlsServer } from "../net/tls/tls_server.ts";
 import { Keyring } from "../net/auth/keyring.ts";
 import type { ListenersOptions, OpenPort } from "../net/listen/listeners.ts";
 
-/** Where the door finds its files, and whom it tells what happens. */
 export interface AdminListenerOptions extends Pick<ListenersOptions, "folder" | "hooks" | "ports"> {
-  /** `limits.adminConnections`, as in effect. Absent: its default. */
+  /** Returns the current `limits.adminConnections`. If absent, the default applies. */
   readonly connections?: () => number;
 }
 
 const NO_RULES: AdminAccess = { allow: [] };
 
-/** One admin listener. Disposing it closes it. */
+/** Serves the admin API on one port. Disposing it closes the port. */
 export class AdminListener implements AsyncDisposable {
   readonly #configured: string;
   readonly #options: AdminListenerOptions;
@@ -33,7 +32,7 @@ export class AdminListener implements AsyncDisposable {
   #tls: TlsServer | undefined;
   #server: AdminServer | undefined;
 
-  /** `configured` is the address as written. */
+  /** `configured` is the address as written in the configuration. */
   constructor(configured: string, options: AdminListenerOptions) {
     this.#configured = configured;
     this.#options = options;
@@ -43,14 +42,17 @@ export class AdminListener implements AsyncDisposable {
     });
   }
 
-  /** The port, once it is open. */
+  /** The port, or undefined until it is open. */
   get port(): OpenPort | undefined {
     const tls = this.#tls && { tls: this.#tls.status() };
     return this.#server &&
       { configured: this.#configured, address: this.#server.address, alive: true, ...tls };
   }
 
-  /** Listens, once. Rejects with an AdminListenError; then it is disposed of. */
+  /**
+   * Opens the port. Call it once. On failure, disposes the listener and rejects with an
+   * AdminListenError.
+   */
   async open(admin: AdminOptions, access = NO_RULES): Promise<void> {
     this.allow(access);
     const options = { ...admin, rules: this.#rules() };
@@ -68,7 +70,7 @@ export class AdminListener implements AsyncDisposable {
     }
   }
 
-  /** These rules hold from the next request on. */
+  /** Sets the access rules, which apply from the next request. */
   allow(access = NO_RULES): void {
     this.#access = access;
     void this.#keyring.configure(access);
@@ -102,7 +104,8 @@ export class AdminListener implements AsyncDisposable {
     if (!expanded.ok) throw new TlsFilesError(expanded.message, expanded.hint);
     return await TlsServer.open({
       files: expanded.files,
-      certificate: "request", // health probes and the token in the store need none
+      // Health probes and callers with the store's token need no certificate.
+      certificate: "request",
       protocol: "http/1.1",
       onProblem: (problem) => ports.tlsProblem(this.#configured, problem),
       onRotated: (certificate) => ports.rotated(this.#configured, certificate),

@@ -1,6 +1,5 @@
 /**
- * What people and monitoring see of the running program: metrics, health, status, and the admin
- * listener that shows them.
+ * Collects the daemon's metrics, health and status, and serves them on the admin listener.
  *
  * @module
  */
@@ -34,42 +33,42 @@ import { fixedPart } from "../net/listen/live_access.ts";
 import type { ReloadState } from "./config/reloader.ts";
 import { VERSION } from "../base/version.ts";
 
-/** What is shown. */
+/** Accessors for the state that the admin endpoints report. */
 export interface OfficeSources {
   readonly door: () => AdminListenerOptions;
   readonly cache: SnapshotCache;
   readonly store: SnapshotStore;
   readonly publisher: () => Publisher;
   readonly rollout: () => Rollout;
-  /** Why discovery responses and pushes are withheld. */
+  /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld: () => readonly WithholdingReason[];
-  /** All that are firing. */
+  /** All firing alerts. */
   readonly alerts: () => readonly Alert[];
-  /** What came of notices to the webhook, counted. */
+  /** Counts of webhook notifications by outcome. */
   readonly notices: () => Readonly<Record<string, number>>;
   readonly reload: () => ReloadState | undefined;
   readonly sessions: () => readonly SessionInfo[];
   readonly sinks: () => readonly SinkStatus[];
-  /** Ports that peers dial, and those that sources do. */
+  /** The discovery ports (`listen`) and the receiver ports (`receive`). */
   readonly ports: () => {
     readonly listen: readonly OpenPort[];
     readonly receive: readonly OpenPort[];
   };
-  /** What we show to those whom we dial. */
+  /** The certificates presented on outbound connections. */
   readonly clientCertificates: () => readonly StatusCertificate[];
-  /** What gives us resources besides our own configuration. */
+  /** All sources other than the local configuration. */
   readonly sources: () => readonly StatusSource[];
   readonly forget: AdminSources["forget"];
   readonly events: () => EventLog;
-  /** What is to be said besides what loading and the store have to say. */
+  /** Findings other than those of the config loader and the store. */
   readonly findings: () => readonly Finding[];
   readonly connections: () => number;
   readonly pushLoop: () => PushLoop;
-  /** Says what a person should see to. */
+  /** Logs a warning. */
   readonly warn: (message: string) => void;
 }
 
-/** Shows what there is to see. Disposing it closes the admin listener. */
+/** Serves status, metrics and health. Disposing it closes the admin listener. */
 export class AdminService implements AsyncDisposable {
   readonly metrics: Metrics;
   readonly #sources: OfficeSources;
@@ -105,23 +104,26 @@ export class AdminService implements AsyncDisposable {
     });
   }
 
-  /** Where the admin listener is, as bound. */
+  /** The bound address of the admin listener. */
   get address(): string | undefined {
     return this.#server?.port?.address;
   }
 
-  /** The same, as a URL. */
+  /** The URL of the admin listener. */
   get url(): string | undefined {
     const port = this.#server?.port;
     return port && `${port.tls === undefined ? "http" : "https"}://${port.address}/`;
   }
 
-  /** Who may read and act from the next request on. */
+  /** Sets the access rules, which apply from the next request. */
   allow({ adminAccess }: Settings): void {
     this.#server?.allow(adminAccess);
   }
 
-  /** Opens the admin listener that the settings name, and no other. Rejects with an AdminListenError that names the setting to change. */
+  /**
+   * Opens the configured admin listener and closes any previous one. Rejects with an
+   * AdminListenError that names the setting to change.
+   */
   async open({ admin, adminAccess, instance, listen }: Settings): Promise<void> {
     this.#instance = instance;
     this.#hasPorts = listen.length > 0;
@@ -171,7 +173,7 @@ export class AdminService implements AsyncDisposable {
       return door;
     } catch (error) {
       if (!(error instanceof AdminListenError)) throw error;
-      throw new AdminListenError(`${error.message}; \`admin\` in the configuration changes it`, {
+      throw new AdminListenError(`${error.message}; change \`admin\` in the configuration`, {
         cause: error,
       });
     }
@@ -179,22 +181,22 @@ export class AdminService implements AsyncDisposable {
 
   async #token(): Promise<AdminToken> {
     const { store, warn } = this.#sources;
-    if (!store.durable) return { kind: "none", reason: "there is none without a store on disk" };
+    if (!store.durable) return { kind: "none", reason: "the store is not on disk" };
     const token = await loadToken(store.place);
-    if (token.kind === "none") warn(`there is no admin token: ${token.reason}`);
+    if (token.kind === "none") warn(`admin token is unavailable: ${token.reason}`);
     return token;
   }
 
   #ready(): Health {
     const { cache, ports } = this.#sources;
     const { listen, receive } = ports();
-    if (cache.current === undefined) return { ok: false, reason: "there is nothing to serve yet" };
-    // None is needed where sinks are only dialled.
+    if (cache.current === undefined) return { ok: false, reason: "no snapshot to serve yet" };
+    // An instance that only dials sinks needs no port.
     if (this.#hasPorts && listen.length === 0) return { ok: false, reason: "no port is open" };
     const dead = [...listen, ...receive].find(({ alive }) => !alive);
     if (dead === undefined) return { ok: true };
     if (dead.waits !== undefined) return { ok: false, reason: dead.waits };
-    return { ok: false, reason: `${dead.address} takes no connections; it is being opened anew` };
+    return { ok: false, reason: `${dead.address} is not accepting connections; reopening it` };
   }
 
   #status(): Status {
@@ -226,7 +228,7 @@ export class AdminService implements AsyncDisposable {
     });
   }
 
-  /** What ports show to those who dial, and what we show to those whom we do. */
+  /** Returns the server certificates of all ports and the outbound client certificates. */
   #certificates(): StatusCertificate[] {
     const { listen, receive } = this.#sources.ports();
     const of = (use: string) => ({ configured, tls, waits }: OpenPort): StatusCertificate[] => {
@@ -264,6 +266,6 @@ export class AdminService implements AsyncDisposable {
 
 const shown = (use: StatusListen["use"]) => (port: OpenPort): StatusListen => {
   const { address, tls, alive, waits } = port;
-  // Only what is to have TLS waits.
+  // Only a TLS port can be waiting to open.
   return { address, use, tls: tls !== undefined || waits !== undefined, alive, problem: waits };
 };

@@ -1,5 +1,5 @@
 /**
- * Alerts as they begin and end: a line in the log, and a notice to the webhook.
+ * Logs alerts and notifies the webhook when they fire and resolve.
  *
  * @module
  */
@@ -12,19 +12,21 @@ import { postJson } from "../net/http/json_call.ts";
 import { Webhook } from "./webhook.ts";
 import { httpTarget } from "../net/http/target.ts";
 
-/** How often alerts are looked at; one that comes and goes in between is told to nobody. Milliseconds. */
+/**
+ * Milliseconds between alert checks. An alert that fires and resolves between two checks is not
+ * reported.
+ */
 const EVERY = 1000;
 
-/** What {@link Alerting} works with. */
 export interface AlertingOptions {
   readonly log: Log;
-  /** Folder that relative paths start from. Absolute. */
+  /** Absolute base folder for relative paths. */
   readonly folder: string;
-  /** All that there are now. */
+  /** Returns all firing alerts. */
   readonly alerts: () => readonly Alert[];
 }
 
-/** Tells of alerts, from when it is configured until it is disposed. */
+/** Reports alerts from the first call of `configure` until it is disposed. */
 export class Alerting implements AsyncDisposable {
   readonly webhook: Webhook;
   readonly #alerts: AlertingOptions["alerts"];
@@ -44,13 +46,15 @@ export class Alerting implements AsyncDisposable {
         if (webhook !== undefined) await postJson(httpTarget(webhook, folder), notice, signal);
       },
       onFailure: (error, dropped) => {
-        if (dropped) this.#logger.error("a notice to the webhook is given up", { error });
-        else this.#logger.warn("the webhook took no notice; it is tried again", { error });
+        if (dropped) this.#logger.error("webhook notification dropped", { error });
+        else this.#logger.warn("webhook notification failed; retrying", { error });
       },
     });
   }
 
-  /** Takes the settings in force. A webhook that is new is told what is firing already. */
+  /**
+   * Applies the settings. If the webhook URL changed, sends it the alerts that are already firing.
+   */
   configure(settings: Settings): void {
     const isNew = settings.webhook?.url !== this.#settings?.webhook?.url;
     this.#settings = settings;
@@ -73,7 +77,7 @@ export class Alerting implements AsyncDisposable {
   #tell(status: "firing" | "resolved", alert: Alert): void {
     this.#post(status, alert);
     const { kind, subject, message: what } = alert;
-    // The others are logged where they come about, and so is each refusal.
+    // Other alert kinds are logged at their origin, and so is each NACK.
     if (!LOGGED_ALERTS.some((one) => one === kind)) return;
     if (status === "resolved") this.#logger.info(status, { kind, subject });
     else if (kind !== "refused") this.#logger.warn(status, { kind, subject, what });
@@ -82,7 +86,7 @@ export class Alerting implements AsyncDisposable {
   #post(status: "firing" | "resolved", alert: Alert): void {
     const { webhook, instance } = this.#settings!;
     if (webhook === undefined) return;
-    // Chat services read markup in `text`, and peers have a say in messages.
+    // Chat services interpret markup in `text`, and a message can contain peer input.
     const plain = alert.message.replaceAll("<", "‹").replaceAll("@", "＠");
     this.webhook.send({
       id: crypto.randomUUID(),

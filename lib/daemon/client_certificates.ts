@@ -1,6 +1,6 @@
 /**
- * The certificates that we show to those whom we dial, for the status: looked at now and then, since
- * they are read for good at each attempt to dial.
+ * Polls the client certificates of outbound connections for the status. The connections themselves
+ * read the files on each attempt.
  *
  * @module
  */
@@ -13,14 +13,17 @@ import { readClientFiles } from "../net/tls/client_tls.ts";
 import { dateOf } from "../net/tls/date_of.ts";
 import type { OwnCertificate } from "../net/tls/tls_files.ts";
 
-/** Where a certificate of ours is shown, and the files that it is in, by absolute paths. */
+/** One use of a client certificate, with the absolute paths of its files. */
 export interface ClientUse {
   /** `sink NAME`, `pull URL`, `verify N` or `webhook`. */
   readonly use: string;
   readonly files: TlsFiles;
 }
 
-/** Who is shown a certificate of ours, as far as it is known without a look at the files; `folder`, absolute, is where relative paths start. */
+/**
+ * Returns the connections that may present a client certificate, without reading any file. `folder`
+ * is the absolute base for relative paths.
+ */
 export function clientUses(
   { sinks, pull, verify = [], webhook }: Settings,
   folder: string,
@@ -42,7 +45,7 @@ function mayHoldOurs(files: TlsFiles): boolean {
   return files.kind === "folder" || files.cert !== undefined || files.key !== undefined;
 }
 
-/** How often files are looked at. Milliseconds. */
+/** Milliseconds between reads of the files. */
 const EVERY = 60_000;
 
 interface Found {
@@ -50,11 +53,11 @@ interface Found {
   readonly problem?: string;
 }
 
-/** Knows the certificates. Disposing it ends the looking. */
+/** Tracks the client certificates. Disposing it stops the polling. */
 export class ClientCertificates implements Disposable {
   readonly #clock: Clock;
   #uses: readonly ClientUse[] = [];
-  /** By files. */
+  /** Keyed by `keyOf(files)`. */
   #found: ReadonlyMap<string, Found> = new Map();
   #round = new AbortController();
 
@@ -62,7 +65,7 @@ export class ClientCertificates implements Disposable {
     this.#clock = clock;
   }
 
-  /** Looks at these from now on, and at once if they are others than before. */
+  /** Sets the certificates to poll, and reads them immediately if the list changed. */
   configure(uses: readonly ClientUse[]): void {
     if (JSON.stringify(uses) === JSON.stringify(this.#uses)) return;
     this.#uses = uses;
@@ -71,7 +74,10 @@ export class ClientCertificates implements Disposable {
     if (uses.length > 0) void this.#follow(this.#round.signal);
   }
 
-  /** What was found last. Nothing of those that have not been looked at, and of folders without a certificate. */
+  /**
+   * Returns the results of the last poll. Omits files that have not been read yet and folders
+   * without a certificate.
+   */
   list(): readonly StatusCertificate[] {
     return this.#uses.flatMap(({ use, files }): StatusCertificate[] => {
       const { own, problem } = this.#found.get(keyOf(files)) ?? {};

@@ -1,6 +1,6 @@
 /**
- * The running program: every part, put together. Starts from the store if the files are unchanged or
- * broken, otherwise from the files, and then keeps in step with them.
+ * Wires and runs the process. It starts from the store if the config files are unchanged or
+ * invalid, and from the files otherwise, then follows changes to the files.
  *
  * @module
  */
@@ -46,27 +46,26 @@ import { folderOf } from "./config/store_place.ts";
 import { MergeController } from "../publish/merge/merge_controller.ts";
 import { openOnes, refuseIdle } from "../net/listen/waiting_port.ts";
 
-/** What the program is started with. */
 export interface DaemonOptions extends Pick<ConfigStateOptions, "config" | "record" | "records"> {
   readonly store: SnapshotStore;
-  /** Where the sets of other sources are kept. */
+  /** Stores the resources received from other sources. */
   readonly sources: SourceStore;
   readonly warmup: WarmupMarker;
-  /** Where it is kept which wave has what. */
+  /** Stores the snapshot that each wave is served. */
   readonly rollouts: RolloutStore;
   readonly workerUrl: string;
   readonly log: Log;
 }
 
-/** Neither the configuration nor the store gives anything to serve. The findings say why. */
+/** Neither the configuration nor the store provides anything to serve. The findings explain why. */
 export class NothingToServeError extends Error {
   override readonly name = "NothingToServeError";
 }
 
-/** How long peers may take to notice that we go. Milliseconds. */
+/** Milliseconds that peers get to disconnect at shutdown. */
 const DRAIN = 3000;
 
-/** The running program. Disposing it drains it, within 5 s. */
+/** The running process. Disposing it drains connections within 5 s. */
 export class Daemon implements AsyncDisposable {
   readonly #options: DaemonOptions;
   readonly #log: Log;
@@ -84,7 +83,7 @@ export class Daemon implements AsyncDisposable {
   ];
   readonly #files: ConfigFollower;
   readonly #configState: ConfigState;
-  /** Of all ports that peers and sources dial. */
+  /** Connection limit shared by the discovery and receiver ports. */
   readonly #limiter = new ConnectionLimiter();
   readonly #sender = new Sender({ now: () => performance.now() });
   readonly #serving = new ServingState();
@@ -98,14 +97,17 @@ export class Daemon implements AsyncDisposable {
   readonly #merge: MergeController;
   readonly #clientCertificates = new ClientCertificates(systemClock);
   #settings: Settings | undefined;
-  /** As configured; what is fixed at the start may differ from what is in effect. */
+  /** The configured settings. Those that need a restart may differ from the ones in effect. */
   #configured: Settings | undefined;
-  /** As last read. Who may come in, and within which limits, follows the files: no guard, wave or pin may hold up or undo a withdrawal. */
+  /**
+   * Port settings from the last load. Access rules and limits follow the files directly, so that no
+   * guard, wave or pin can delay or undo a revocation.
+   */
   #ports: Ports | undefined;
   #bounds = boundsOf();
   #started = false;
 
-  /** Puts the parts together; nothing runs before {@link Daemon.start}. */
+  /** Wires the components. Nothing runs before {@link Daemon.start}. */
   constructor(options: DaemonOptions) {
     const { log } = options;
     this.#options = options;
@@ -159,32 +161,32 @@ export class Daemon implements AsyncDisposable {
     this.#sources = this.#makeSourceManager();
   }
 
-  /** Loads the configuration now, whether or not a file seems to have changed. Does not reject. */
+  /** Reloads the configuration even if no file appears to have changed. Does not reject. */
   reload(): Promise<void> {
     return this.#files.reload(monotonicClock.now());
   }
 
-  /** Where sinks and clients can dial us. */
+  /** The open discovery addresses, for sinks and clients. */
   get addresses(): readonly string[] {
     return openOnes(this.#discovery.ports);
   }
 
-  /** Where sources can dial us. */
+  /** The open receiver addresses, for sources. */
   get receiving(): readonly string[] {
     return openOnes(this.#sources.ports);
   }
 
-  /** URL of the admin listener. */
+  /** The URL of the admin listener. */
   get admin(): string | undefined {
     return this.#adminService.url;
   }
 
-  /** What is served. */
+  /** The current publication. */
   get publication(): Publication | undefined {
     return this.#cache.current;
   }
 
-  /** Where each dial-out stands. */
+  /** The status of each configured sink. */
   get sinks(): readonly SinkStatus[] {
     return this.#sinks.status();
   }
@@ -209,9 +211,9 @@ export class Daemon implements AsyncDisposable {
   }
 
   /**
-   * Starts, once. Rejects with a {@link NothingToServeError} where there is neither a usable
-   * configuration nor a stored snapshot, with a ListenError where a port cannot be had, and with an
-   * AbortError when disposed meanwhile.
+   * Starts the daemon. Call it once. Rejects with a {@link NothingToServeError} if there is neither
+   * a usable configuration nor a stored snapshot, with a ListenError if a port cannot be opened,
+   * and with an AbortError if disposed during startup.
    */
   async start(): Promise<void> {
     await this.#restore();
@@ -221,13 +223,14 @@ export class Daemon implements AsyncDisposable {
     const current = this.#cache.current;
     if (current === undefined) {
       await this.#files.settled();
-      throw new NothingToServeError("there is nothing to serve: see the findings above");
+      throw new NothingToServeError("nothing to serve; see the findings above");
     }
     const { settings } = current.snapshot;
     await this.#apply(withPorts(settings, this.#ports ?? settings));
     this.#started = true;
     this.#cache.subscribe(({ snapshot }) => this.#reconfigure(snapshot.settings));
-    this.#reconfigure(this.#cache.current!.snapshot.settings); // what came while ports were opened
+    // Apply anything published while the ports were opening.
+    this.#reconfigure(this.#cache.current!.snapshot.settings);
   }
 
   /** Restores the store. Its ports, sinks and credentials are used only if the files are unchanged. */
@@ -236,14 +239,15 @@ export class Daemon implements AsyncDisposable {
     const stored = await this.#publisher.restore({ held: this.#options.record?.held ?? false });
     await this.#configState.begin(stored);
     {
-      using _ = this.#publisher.pause(); // all sources go out as one
+      using _ = this.#publisher.pause(); // Publish all sources in one snapshot.
       await this.#sources.load(stored?.snapshot);
       this.#merge.settle();
     }
-    // A source may have been told that something is kept before a snapshot had it: nobody is to see less.
+    // A push may have been ACKed before any snapshot included it. Publish it before serving, so
+    // that no peer sees older data.
     await this.#publisher.idle();
     if (stored === undefined || !this.#configState.isUnchanged(stored.snapshot)) return;
-    // A port that cannot be had is tried again after the first load.
+    // A port that cannot be opened is retried after the first load.
     try {
       await this.#apply(stored.snapshot.settings);
     } catch (error) {
@@ -252,7 +256,7 @@ export class Daemon implements AsyncDisposable {
     }
   }
 
-  /** Puts settings into effect at start, those too that are fixed from then on. */
+  /** Applies the settings at startup, including those that later need a restart to change. */
   async #apply(settings: Settings): Promise<void> {
     this.#configured = settings;
     this.#applyLive(settings);
@@ -267,7 +271,7 @@ export class Daemon implements AsyncDisposable {
     this.#restartNeeds.applied(settings);
   }
 
-  /** Puts settings into effect that may change at any time, and says which may not. */
+  /** Applies the settings that can change at run time, and logs changes that need a restart. */
   #reconfigure(settings: Settings): void {
     if (this.#configured === settings) return;
     this.#configured = settings;
@@ -283,7 +287,7 @@ export class Daemon implements AsyncDisposable {
   #follow(published: Settings): void {
     const before = this.#settings!;
     const wanted = this.#ports ?? before;
-    // Who we are changes at a start only, for those who have met us.
+    // Peers identify this process by `instance`, so changing it needs a restart.
     const settings = {
       ...withPorts(published, withAccess(before, wanted)),
       instance: before.instance,

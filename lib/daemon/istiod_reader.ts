@@ -1,6 +1,7 @@
 /**
- * Asks one istiod what it holds (`/debug/configz`): after each change that it ACKed, and now and then.
- * There an object's `resourceVersion` is the version that its source gave it, so ours are content hashes.
+ * Reads an istiod's objects from `/debug/configz`, after each change that it ACKs and periodically.
+ * istiod reports the source's version as `resourceVersion`, which for Pinnace's objects is the
+ * content hash.
  *
  * @module
  */
@@ -15,28 +16,27 @@ import { HttpCallError } from "../net/http/json_call.ts";
 import type { DesiredState } from "../server/session/membership.ts";
 import type { SessionInfo } from "../server/session/session_info.ts";
 
-/** Pause between two looks at whether a reading is due, and after one that failed. Milliseconds. */
+/** Milliseconds between checks for a due read: normally, and after a failure. */
 const PAUSE = { usual: 500, failed: 2000 };
 
-/** What an {@link IstiodReader} works with. */
 export interface IstiodReaderOptions
   extends Pick<VerifySettings, "url" | "node" | "every" | "within"> {
-  /** The JSON of `/debug/configz`. Rejects with an `HttpCallError`. */
+  /** Fetches the JSON of `/debug/configz`. Rejects with an `HttpCallError`. */
   readonly ask: (signal: AbortSignal) => Promise<unknown>;
   readonly sessions: () => readonly SessionInfo[];
   readonly clock: Clock;
-  /** Told, once, of each difference that lasts. Must not throw. */
+  /** Called once for each persistent mismatch. Must not throw. */
   readonly onRefusal: (message: string) => void;
 }
 
-/** Reads back from when it is made until it is disposed. */
+/** Verifies one istiod from construction until disposal. */
 export class IstiodReader implements AsyncDisposable {
   readonly #options: IstiodReaderOptions;
   readonly #end = new AbortController();
   readonly #loop: Promise<void>;
-  /** Steps are counted by wave. */
+  /** Reset when the wave changes, because each wave numbers its own steps. */
   #known: { readonly wave: number; readonly readBack: ReadBack } | undefined;
-  /** The last reading: when, and for which streams. */
+  /** The time of the last read and the keys of the streams it covered. */
   #last = { at: -Infinity, streams: "" };
   #seenAt: number;
   #problem: { readonly since: number; readonly message: string } | undefined;
@@ -51,12 +51,14 @@ export class IstiodReader implements AsyncDisposable {
     return this.#options.url;
   }
 
-  /** Why nothing can be read back, as long as that is so; `since` in milliseconds since the epoch. */
+  /**
+   * The reason that verification is failing, if it is. `since` is in milliseconds since the epoch.
+   */
   get problem(): { readonly since: number; readonly message: string } | undefined {
     return this.#problem;
   }
 
-  /** A stream's member with what was read back, where the stream is this istiod's. */
+  /** Returns `member` with the read-back result applied, if the stream belongs to this istiod. */
   of(session: SessionInfo, member: Member): Member {
     if (!this.#isMeant(session)) return member;
     if (this.#known?.wave !== member.wave) return { ...member, answered: 0 };
@@ -84,19 +86,19 @@ export class IstiodReader implements AsyncDisposable {
     }
   }
 
-  /** Reads where that is due; gives back what stands in the way. */
+  /** Reads from istiod if a read is due. Returns the problem that prevents verification, if any. */
   async #look(): Promise<string | undefined> {
     const { sessions, clock, every, node, within } = this.#options;
     const streams = sessions().filter((one) => this.#isMeant(one) && one.goal !== undefined);
     const goal = streams[0]?.goal;
     if (goal === undefined) {
       if (clock.now() - this.#seenAt < every) return undefined;
-      return `no istiod whose node id fits ${node} is connected`;
+      return `no connected istiod has a node id that matches ${node}`;
     }
     this.#seenAt = clock.now();
     if (streams.some((one) => one.wave !== goal.wave || one.goal!.view !== goal.view)) {
-      return `the istiods whose node id fits ${node} are served differently; ` +
-        "say by `node` which of them answers there";
+      return `the istiods whose node id matches ${node} are served different resources; ` +
+        "set `node` to match only the one at this URL";
     }
     if (this.#known?.wave !== goal.wave) {
       this.#known = { wave: goal.wave, readBack: new ReadBack(within) };
@@ -121,17 +123,17 @@ export class IstiodReader implements AsyncDisposable {
   async #read(): Promise<readonly HeldObject[] | string> {
     try {
       return heldIn(await this.#options.ask(this.#end.signal)) ??
-        "its answer is no list of Istio objects; is that istiod's monitoring port?";
+        "the response is not a list of Istio objects; check that this is istiod's monitoring port";
     } catch (error) {
       if (!(error instanceof HttpCallError)) throw error;
       if (error.status !== 401 && error.status !== 403) return error.message;
-      return `${error.message}; \`tokenFile\` must hold a service account token of istiod's namespace ` +
-        "with the audience istio-ca";
+      return `${error.message}; \`tokenFile\` must contain a service account token ` +
+        "from istiod's namespace with the audience istio-ca";
     }
   }
 }
 
-/** An older istiod knows fewer kinds. */
+/** Returns the collections that the stream subscribed to. An older istiod requests fewer kinds. */
 function askedFor(
   session: SessionInfo,
   { view }: DesiredState,

@@ -1,5 +1,5 @@
 /**
- * The rollout among the other parts: streams are its members, istiods are read back, the log hears of it.
+ * Connects the rollout to sessions, sinks, istiod verification and the log.
  *
  * @module
  */
@@ -16,21 +16,20 @@ import { IstiodReader } from "./istiod_reader.ts";
 import type { SessionInfo, SessionObserver } from "../server/session/session.ts";
 import { httpTarget } from "../net/http/target.ts";
 
-/** What {@link RolloutController} works with. */
 export interface RolloutControllerOptions
   extends Pick<RolloutOptions, "cache" | "store" | "history"> {
   readonly log: Log;
-  /** Folder that relative paths start from. Absolute. */
+  /** Absolute base folder for relative paths. */
   readonly folder: string;
   readonly sessions: () => readonly SessionInfo[];
   /** The members that are not discovery streams. */
   readonly sinks: () => readonly Member[];
 }
 
-/** Runs the rollout and what reads back for it. */
+/** Runs the rollout and its istiod readers. */
 export class RolloutController implements AsyncDisposable {
   readonly rollout: Rollout;
-  /** Tells the rollout of each NACK. */
+  /** Forwards each NACK to the rollout. */
   readonly observer: SessionObserver = {
     ...observers(),
     event: (session, { kind }) => {
@@ -51,23 +50,23 @@ export class RolloutController implements AsyncDisposable {
       ...options,
       clock: monotonicClock,
       members: () => this.#membersOf(options.sessions()),
-      onServed: (wave, id) => logger.info("a wave is served", { wave, id }),
+      onServed: (wave, id) => logger.info("serving snapshot to wave", { wave, id }),
     });
   }
 
-  /** Reads back from these istiods from now on, and from no others. */
+  /** Starts and stops istiod readers to match `verify`. */
   configure({ verify = [] }: Settings): void {
     this.#readers.configure(verify);
   }
 
-  /** What a person should see to. */
+  /** Returns the rollout alerts and the verification failures. */
   alerts(): Alert[] {
     const unread = this.#readers.tasks.flatMap(({ url, problem }): Alert[] => {
       if (problem === undefined) return [];
-      const message = `${url} cannot be read back: ${problem.message}`;
+      const message = `cannot verify ${url}: ${problem.message}`;
       return [{ kind: "verifyFailed", subject: url, since: problem.since, message }];
     });
-    // Asked every second, so not of thousands who never refused anything.
+    // This runs every second, so skip the many sessions that never sent a NACK.
     const verifies = this.#readers.tasks.length > 0;
     const suspects = this.#options.sessions().filter((one) => verifies || this.#nacked.has(one));
     return [...this.rollout.status(this.#membersOf(suspects)).alerts, ...unread];
@@ -96,7 +95,10 @@ export class RolloutController implements AsyncDisposable {
       return await getJson(target, signal);
     };
     const onRefusal = (what: string) =>
-      log.logger("rollout").warn("refused by the peer (read back)", { istiod: settings.url, what });
+      log.logger("rollout").warn("rejected by the peer (verification failed)", {
+        istiod: settings.url,
+        what,
+      });
     return new IstiodReader({ ...settings, clock: monotonicClock, sessions, ask, onRefusal });
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Runs the entries of `sinks`, each by the plugin of its kind.
+ * Runs each entry of `sinks` with the plugin for its kind.
  *
  * @module
  */
@@ -38,7 +38,7 @@ export class SinkManager implements AsyncDisposable {
     return this.#sinks.tasks.map((sink) => sink.status());
   }
 
-  /** The rollout members that are not discovery streams. */
+  /** Returns the rollout members that are not discovery streams. */
   members(): Member[] {
     return this.#sinks.tasks.flatMap((sink) => sink.member() ?? []);
   }

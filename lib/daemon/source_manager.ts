@@ -1,6 +1,6 @@
 /**
- * Everything that other sources give us: who dials our ResourceSink, whom we pull from, and the
- * registry of what they gave.
+ * Runs the remote sources: the ResourceSink receiver, the pulls, and the registry of their
+ * resources.
  *
  * @module
  */
@@ -27,14 +27,13 @@ import * as kinds from "../sources/mod.ts";
 import { sourceStatuses } from "./source_status.ts";
 import { ReceiverListener, type ReceiverListenerOptions } from "../sources/mcp/listener.ts";
 
-/** What the intake works with. */
 export interface SourceManagerOptions extends Omit<ReceiverListenerOptions, "registry" | "judge"> {
   readonly store: SourceStore;
   readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
-  /** Puts what a source gives into effect; `Publisher.offer` does. */
+  /** Publishes a source's resources; see `Publisher.offer`. */
   readonly offer: SourcesOptions["offer"];
   readonly pause: SourcesOptions["pause"];
-  /** Told which namespaces a source may fill. */
+  /** Called with the namespaces that a source may write to. */
   readonly allowed: SourcesOptions["allowed"];
   readonly onEvent: (event: SourceEvent) => void;
   readonly workerUrl: string;
@@ -42,7 +41,7 @@ export interface SourceManagerOptions extends Omit<ReceiverListenerOptions, "reg
   readonly streams: Omit<SourceStreams, "registry" | "judge" | "sender">;
 }
 
-/** Takes what other sources give. Disposing it ends all streams. */
+/** Receives resources from remote sources. Disposing it closes all streams. */
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
   readonly #warmup: Warmup;
@@ -79,12 +78,12 @@ export class SourceManager implements AsyncDisposable {
     });
   }
 
-  /** Ports that sources can dial. */
+  /** The receiver ports. */
   get ports(): readonly OpenPort[] {
     return this.#listener.ports;
   }
 
-  /** Where each source stands; `held`: sets of sources that wait for a person. */
+  /** Returns the status of each source. `held` lists the updates that await confirmation. */
   statuses(held: readonly HeldCandidate[]): readonly StatusSource[] {
     return sourceStatuses({
       known: this.sources.status(),
@@ -100,7 +99,7 @@ export class SourceManager implements AsyncDisposable {
     return [...this.#warmup.alerts(), ...stale];
   }
 
-  /** Puts into effect what is stored of sources. `restored` is what is served meanwhile. */
+  /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */
   async load(restored: Snapshot | undefined): Promise<void> {
     if (restored !== undefined) this.sources.configure(rulesOf(restored.settings));
     const { collections = NOTHING, origins = NOTHING } = restored ?? {};
@@ -108,7 +107,7 @@ export class SourceManager implements AsyncDisposable {
     await this.#warmup.load(restored === undefined ? 0 : resourceCount(restored));
   }
 
-  /** Puts settings into effect that may change at any time: whom to pull from, and who may fill what. */
+  /** Applies the settings that can change at run time: the pulls and the write permissions. */
   configure(settings: Settings): void {
     const { pull, instance } = settings;
     this.sources.configure(rulesOf(settings));
@@ -117,12 +116,15 @@ export class SourceManager implements AsyncDisposable {
     this.#pulls.configure(pull.map(({ warmup: _, ...config }) => ({ config, instance })));
   }
 
-  /** Who may come in at the open port from now on; open streams are held to it too. */
+  /** Sets the receiver's access rules. They also apply to open streams. */
   allow({ receive }: Settings): void {
     this.#listener.allow(receive);
   }
 
-  /** Opens the port that sources dial, if there is to be one, and no other. Rejects with a ListenError that names the setting to change. */
+  /**
+   * Opens the configured receiver port, if any, and closes any previous one. Rejects with a
+   * ListenError that names the setting to change.
+   */
   async open(settings: Settings): Promise<void> {
     await this.#listener.open(settings);
   }

@@ -1,5 +1,5 @@
 /**
- * Sources, for status: what the registry knows of each, with its stream or its pull.
+ * Builds the status of each source from its registry entry and its streams or pull.
  *
  * @module
  */
@@ -10,7 +10,6 @@ import type { HeldCandidate } from "../publish/publishing.ts";
 import type { PullStatus } from "../plugin/source.ts";
 import type { ReceivedStreamInfo } from "../sources/mcp/receiver_observer.ts";
 
-/** What the status is made of. */
 export interface SourceFacts {
   readonly known: readonly SourceStatus[];
   readonly streams: readonly ReceivedStreamInfo[];
@@ -18,7 +17,9 @@ export interface SourceFacts {
   readonly held: readonly HeldCandidate[];
 }
 
-/** Every source: those that gave something, and those that are pulled from and have given nothing yet. */
+/**
+ * Returns the status of every registered source and of each pull that has delivered nothing yet.
+ */
 export function sourceStatuses({ known, streams, pulls, held }: SourceFacts): StatusSource[] {
   const byName: FactsByName = {
     streams: Map.groupBy(streams, ({ source }) => source),
@@ -30,7 +31,7 @@ export function sourceStatuses({ known, streams, pulls, held }: SourceFacts): St
   return [...known.map((source) => ofKnown(source, byName)), ...newly.map(ofPull)];
 }
 
-/** What there is of each source, since there may be a thousand, with a stream each. */
+/** Indexed by source name, because there may be a thousand sources with a stream each. */
 interface FactsByName {
   readonly streams: ReadonlyMap<string, readonly ReceivedStreamInfo[]>;
   readonly pulls: ReadonlyMap<string, PullStatus>;
@@ -62,18 +63,18 @@ function ofKnown(source: SourceStatus, { streams, pulls, held }: FactsByName): S
   };
 }
 
-/** What a source that is connected is not asked for now. */
+/** Describes the collections that are currently not requested from a connected source. */
 function notAsked(streams: readonly ReceivedStreamInfo[]): string | undefined {
   const kinds = streams.flatMap((stream) => stream.collections()).flatMap((one) =>
     one.askedAgainAt === undefined ? [] : [kindByCollection(one.collection)?.kind ?? one.collection]
   );
   if (kinds.length === 0) return undefined;
   const more = kinds.length > FEW ? ` and ${kinds.length - FEW} more` : "";
-  return `not asked for now: ${kinds.slice(0, FEW).join(", ")}${more}; ` +
-    "it ended earlier streams at these";
+  return `temporarily not requested: ${kinds.slice(0, FEW).join(", ")}${more}; ` +
+    "the source closed earlier streams on these";
 }
 
-/** Kinds that are named. */
+/** Maximum number of kinds to list by name. */
 const FEW = 3;
 
 function ofPull(pull: PullStatus): StatusSource {
@@ -89,7 +90,7 @@ function ofPull(pull: PullStatus): StatusSource {
   };
 }
 
-/** The stream of a pull, while it lives. */
+/** Returns the stream of a pull, or none if it is disconnected. */
 function pulled({ address, state, types }: PullStatus): StatusSource["streams"] {
   if (address === undefined || state.kind !== "up") return [];
   const nacks = types.reduce((sum, type) => sum + type.nacks, 0);

@@ -1,5 +1,6 @@
 /**
- * Delivers notices to a webhook: in their order, each until it is taken or has been tried often enough.
+ * Delivers notifications to a webhook in order, retrying each until it is accepted or runs out of
+ * attempts.
  *
  * @module
  */
@@ -7,28 +8,27 @@ import type { Clock } from "../base/clock.ts";
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { HttpCallError } from "../net/http/json_call.ts";
 
-/** Notices that may wait; beyond that the oldest is dropped. */
+/** Maximum number of queued notifications. Beyond it, the oldest is dropped. */
 export const MOST_WAITING = 100;
 
-/** Attempts at one notice: together they last about ten minutes. */
+/** Maximum attempts per notification. Together they take about ten minutes. */
 export const ATTEMPTS = 20;
 
 const RETRY: Backoff = { first: 1000, most: 60_000 };
 
-/** What a {@link Webhook} works with. */
 export interface WebhookOptions {
-  /** One attempt, at where the webhook is now. Rejects with an `HttpCallError`. */
+  /** Makes one attempt at the currently configured URL. Rejects with an `HttpCallError`. */
   readonly post: (notice: unknown, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
-  /** From 0 to 1. */
+  /** Returns a number from 0 to 1. */
   readonly random: () => number;
-  /** Told why a notice was not taken, and whether it is given up. Must not throw. */
+  /** Called when an attempt fails or a notification is dropped. Must not throw. */
   readonly onFailure: (reason: string, dropped: boolean) => void;
 }
 
-/** A bounded queue before a webhook. Disposing it gives up what waits. */
+/** A bounded delivery queue for a webhook. Disposing it discards the queued notifications. */
 export class Webhook implements AsyncDisposable {
-  /** Notices that were taken and given up, and attempts that failed. */
+  /** Counts of delivered and dropped notifications, and of failed attempts. */
   readonly counts = { delivered: 0, failed: 0, dropped: 0 };
   readonly #options: WebhookOptions;
   readonly #waiting: unknown[] = [];
@@ -39,12 +39,12 @@ export class Webhook implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** Has a notice delivered; waits for nothing. */
+  /** Queues a notification and returns immediately. */
   send(notice: unknown): void {
     if (this.#end.signal.aborted) return;
     if (this.#waiting.push(notice) > MOST_WAITING) {
       this.#waiting.shift();
-      this.#drop(`more than ${MOST_WAITING} wait`);
+      this.#drop(`more than ${MOST_WAITING} notifications are queued`);
     }
     this.#running ??= this.#run();
   }
@@ -85,7 +85,10 @@ export class Webhook implements AsyncDisposable {
   }
 }
 
-/** The notice itself is refused; a token or a URL, in contrast, may be corrected meanwhile. */
+/**
+ * Whether the webhook rejected the notification itself. Other errors are retried, because a token
+ * or URL may be corrected in the meantime.
+ */
 function isHopeless({ status = 0 }: HttpCallError): boolean {
   return [400, 413, 415, 422].includes(status);
 }

@@ -1,13 +1,13 @@
 /**
- * The program as a worker, off the main thread. What it is to do is the worker's name; only that is
- * loaded, since a worker costs memory by what it loads.
+ * The entry point of worker threads. The worker's name selects its role, and only that role's
+ * modules are imported, to save memory.
  *
  * @module
  */
 
-/** A worker's global scope, as far as it is used. */
+/** The used subset of a worker's global scope. */
 export interface WorkerThread {
-  /** What the worker is to do. */
+  /** The worker's role. */
   readonly name: string;
   addEventListener(type: "message", listener: (event: MessageEvent) => void): void;
   postMessage(message: unknown, transfer: Transferable[]): void;
@@ -15,10 +15,14 @@ export interface WorkerThread {
   dispatchEvent(event: MessageEvent): boolean;
 }
 
-/** What workers do: load the configuration, judge what other sources push, watch folders. */
+/**
+ * A worker loads the configuration, validates pushes from sources (`judge`), or watches folders.
+ */
 export type WorkerRole = "load" | "judge" | "watch";
 
-/** Gives what starts to answer the messages of a role. Throws TypeError for a name that is none. */
+/**
+ * Imports a role and returns the function that starts it. Throws a TypeError for an unknown role.
+ */
 export async function workerOf(role: string): Promise<(thread: WorkerThread) => void> {
   switch (role as WorkerRole) {
     case "load": {
@@ -35,5 +39,5 @@ export async function workerOf(role: string): Promise<(thread: WorkerThread) => 
     case "watch":
       return (await import("../config/watch/watch_thread.ts")).startWatching;
   }
-  throw new TypeError(`no worker is named ${role}`);
+  throw new TypeError(`unknown worker role ${role}`);
 }

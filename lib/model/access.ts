@@ -1,105 +1,114 @@
 /**
- * Who may come in at a port, and what they may do there.
+ * Authorization rules for ports: which callers are admitted, and what they may do.
  *
  * @module
  */
 import { fitsIdentity } from "./identity_pattern.ts";
 import { matchesPattern } from "../base/pattern.ts";
 
-/** Which resources someone may read, or as a source write. */
+/** The resources that a caller may read, or that a source may write. */
 export interface Rights {
-  /** Patterns of namespaces; absent: all. */
+  /** Namespace patterns. If absent, every namespace is allowed. */
   readonly namespaces?: readonly string[];
-  /** Names of Istio's kinds; absent: all. */
+  /** Istio kinds. If absent, every kind is allowed. */
   readonly kinds?: readonly string[];
 }
 
-/** An item of `allow`. All of `identity`, `token` and `jwt` that is given must match; none given: anyone does. */
+/**
+ * An entry of `allow`. Each of `identity`, `token` and `jwt` that is set must match. If none is
+ * set, the rule matches every caller.
+ */
 export interface AllowRule extends Rights {
-  /** Pattern of a URI or DNS name in the client's certificate. */
+  /** Pattern for a URI or DNS name in the client's certificate. */
   readonly identity?: string;
-  /** Pattern of a name in `tokens`. */
+  /** Pattern for a name in `tokens`. */
   readonly token?: string;
-  /** Pattern of the subject of a JWT. */
+  /** Pattern for the subject of a JWT. */
   readonly jwt?: string;
-  /** On the admin listener: whether actions are allowed besides reading. */
+  /** Whether the caller may run actions as well as read. Applies only to the admin listener. */
   readonly act?: boolean;
 }
 
-/** Which JWTs count. */
+/** The requirements for a valid JWT. */
 export interface JwtSettings {
-  /** File with the issuer's public keys (RFC 7517), as written. */
+  /** Path of the issuer's public keys (RFC 7517), as written in the configuration. */
   readonly jwks: string;
   readonly issuer: string;
   readonly audience: string;
 }
 
-/** Which bearer tokens a port knows. Holds paths, never tokens. */
+/** The bearer tokens that a port accepts. Contains paths, never the tokens themselves. */
 export interface BearerSettings {
-  /** Files with tokens, by the name of their holder. */
+  /** Token files, keyed by the holder's name. */
   readonly tokens?: Readonly<Record<string, string>>;
   readonly jwt?: JwtSettings;
 }
 
-/** Who may come in at a port. It may change while the port is open. */
+/** The access rules of a port. They can change while the port is open. */
 export interface Access extends BearerSettings {
-  /** The first that matches counts; a text is short for `{ identity }`. Empty: whoever proves what the port asks for. */
+  /**
+   * The first matching rule applies. A string is short for `{ identity }`. An empty list admits
+   * every caller that authenticates as the port requires.
+   */
   readonly allow: readonly (string | AllowRule)[];
 }
 
-/** Whom a bearer token proves. */
+/** The identity that a bearer token authenticates. */
 export interface Bearer {
   readonly by: "token" | "jwt";
-  /** The name in `tokens`, or the subject. */
+  /** The name in `tokens`, or the JWT's subject. */
   readonly name: string;
 }
 
-/** What a caller has proved. */
+/** A caller's verified identities. */
 export interface Proofs {
-  /** URIs and DNS names of its verified certificate; undefined: it showed none. */
+  /** The URIs and DNS names in the verified certificate. Undefined if none was presented. */
   readonly certified: readonly string[] | undefined;
   readonly bearer: Bearer | undefined;
 }
 
-/** A caller may come in. */
+/** The decision to admit a caller. */
 export interface Grant {
   readonly bearer?: Bearer;
-  /** The item of `allow` that let it in; absent: nothing limits what it reads. */
+  /** The matching entry of `allow`. If absent, the caller may read everything. */
   readonly rule?: AllowRule;
 }
 
-/** A caller may not come in. The message is for the caller and the log, and holds no secret. */
+/**
+ * The decision to reject a caller. The message is sent to the caller and logged, and contains no
+ * secrets.
+ */
 export interface Denial {
   readonly code: "UNAUTHENTICATED" | "PERMISSION_DENIED";
   readonly message: string;
 }
 
-/** Whether a port looks at bearer tokens. */
+/** Whether a port accepts bearer tokens. */
 export function takesBearers({ tokens = {}, jwt }: BearerSettings): boolean {
   return jwt !== undefined || Object.keys(tokens).length > 0;
 }
 
-/** Whether there are resources that these rights leave out. */
+/** Whether the permissions are restricted to certain namespaces or kinds. */
 export function isLimited(rights: Rights | undefined): rights is Rights {
   return rights?.namespaces !== undefined || rights?.kinds !== undefined;
 }
 
-/** Equal for rights that cover the same resources, in whatever order they are written. */
+/** Returns a key that is equal for equal permissions, regardless of list order. */
 export function rightsKey({ namespaces, kinds }: Rights = {}): string {
   return JSON.stringify([namespaces?.toSorted(), kinds?.toSorted()]);
 }
 
-/** `token:NAME` or `jwt:SUBJECT`: how a bearer is called in logs, status and patterns. */
+/** Returns `token:NAME` or `jwt:SUBJECT`, the name used in logs, status and patterns. */
 export function bearerName({ by, name }: Bearer): string {
   return `${by}:${name}`;
 }
 
-/** The token in an `authorization` header (RFC 6750, section 2.1). */
+/** Extracts the token from an `authorization` header (RFC 6750, section 2.1). */
 export function bearerToken(header: string | undefined): string | undefined {
   return /^Bearer +(\S+)$/i.exec(header ?? "")?.[1];
 }
 
-/** Decides on a caller whose certificate and token, if any, are verified. */
+/** Authorizes a caller. Its certificate and token, if any, must already be verified. */
 export function decide(access: Access, proofs: Proofs): Grant | Denial {
   const { certified, bearer } = proofs;
   const proven = certified !== undefined || bearer !== undefined;
@@ -109,16 +118,16 @@ export function decide(access: Access, proofs: Proofs): Grant | Denial {
   if (rule !== undefined) return { ...who, rule };
   if (!proven) {
     const message = takesBearers(access)
-      ? "a token (authorization: Bearer …) or a client certificate is needed here, and neither came"
-      : "a client certificate is needed here";
+      ? "a token (authorization: Bearer …) or a client certificate is required"
+      : "a client certificate is required";
     return { code: "UNAUTHENTICATED", message };
   }
   const names = [...certified ?? [], ...bearer === undefined ? [] : [bearerName(bearer)]];
   const called = names.join(", ") || "a certificate without names";
-  return { code: "PERMISSION_DENIED", message: `no item of \`allow\` is for ${called}` };
+  return { code: "PERMISSION_DENIED", message: `no \`allow\` rule matches ${called}` };
 }
 
-/** What can be decided in the TLS handshake, before any token is seen. */
+/** Returns the checks that the TLS handshake can enforce before any token is seen. */
 export function handshakePolicy(
   access: Access,
 ): { readonly certificate: "require" | "request"; readonly allow: readonly string[] } {
@@ -131,7 +140,7 @@ export function handshakePolicy(
     : { certificate: "request", allow: [] };
 }
 
-/** An item of `allow` in its long form. */
+/** Expands an entry of `allow` to its long form. */
 export function longRule(item: string | AllowRule): AllowRule {
   return typeof item === "string" ? { identity: item } : item;
 }

@@ -1,23 +1,23 @@
 /**
- * Who sees what: `exportTo`, as Istio reads it.
+ * Namespace visibility, following Istio's `exportTo` semantics.
  *
  * @module
  */
 
-/** Something that is seen by some namespaces. */
+/** An object whose visibility `exportTo` controls. */
 export interface Exported {
   readonly namespace: string;
-  /** Namespaces, `.` for its own, `*` for all, `~` for none; empty: all. */
+  /** Namespaces, with `.` for the object's own, `*` for all and `~` for none. Empty means all. */
   readonly exportTo: readonly string[];
 }
 
-/** Whether clients of this namespace see it. */
+/** Whether the object is visible to clients in the namespace `viewer`. */
 export function isSeenBy({ namespace, exportTo }: Exported, viewer: string): boolean {
   if (exportTo.length === 0 || exportTo.includes("*")) return true;
   return exportTo.includes(viewer) || (namespace === viewer && exportTo.includes("."));
 }
 
-/** Namespaces that see it; `*`: all of them. */
+/** Returns the namespaces in which the object is visible, or `*` for all. */
 export function audienceOf({ namespace, exportTo }: Exported): "*" | readonly string[] {
   if (exportTo.length === 0 || exportTo.includes("*")) return "*";
   return exportTo.filter((entry) => entry !== "~")

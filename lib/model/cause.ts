@@ -1,32 +1,35 @@
 /**
- * Why something was pushed: kept with each publication, so that a person can tell what caused it.
+ * The causes of a publication, which are kept with it so that operators can trace a push.
  *
  * @module
  */
 
-/** One reason of a push. */
+/** One cause of a publication. */
 export type Cause =
   | {
     readonly kind: "file";
-    /** Relative to the folder of the configuration, with `/`. */
+    /** Relative to the configuration folder, with `/` separators. */
     readonly name: string;
     readonly what: "added" | "changed" | "removed";
   }
-  /** Another source pushed, came back or went. */
+  /** A remote source pushed, returned or was removed. */
   | { readonly kind: "source"; readonly name: string }
-  /** A setting changed, or the whole configuration was loaded anew. */
+  /** A setting changed, or the whole configuration was reloaded. */
   | { readonly kind: "settings" }
-  /** A person let pass what the guard held back. */
+  /** An operator confirmed a change that the guard held. */
   | { readonly kind: "confirmed"; readonly id: string }
-  /** The process started: it is what the store had, or what was loaded first. */
+  /** The process started and published the stored snapshot or its first load. */
   | { readonly kind: "start" }
-  /** Further reasons that are no longer listed. */
+  /** The number of further causes that are not listed. */
   | { readonly kind: "more"; readonly count: number };
 
-/** Reasons of one push that are listed. */
+/** Maximum number of causes listed for one publication. */
 export const MAX_CAUSES = 100;
 
-/** The reasons of two changes that go out as one; each once, at most {@link MAX_CAUSES}, then their number. */
+/**
+ * Merges the causes of two changes that are published together. Removes duplicates, lists up to
+ * {@link MAX_CAUSES} and counts the rest.
+ */
 export function mergeCauses(a: readonly Cause[], b: readonly Cause[]): readonly Cause[] {
   if (b.length === 0) return a;
   if (a.length === 0 && b.length <= MAX_CAUSES) return b; // the usual case

@@ -1,10 +1,10 @@
 /**
- * What changed in one collection, as it travels from the thread that loads to the one that serves.
+ * The format in which the loader thread sends changes to the main thread.
  *
  * @module
  */
 
-/** What changed in one collection: an index and one buffer that holds all bodies, end to end. */
+/** The changes to one collection: an index and one buffer with all bodies concatenated. */
 export interface CollectionChange {
   readonly kind: string;
   readonly names: readonly string[];

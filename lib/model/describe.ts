@@ -1,10 +1,10 @@
 /**
- * Values out of YAML, and the places where they stand, in the middle of a sentence.
+ * Formats YAML values and paths for use in messages.
  *
  * @module
  */
 
-/** A value: `the number 5`, `"text"`, `a list`. */
+/** Describes a value: `the number 5`, `"text"`, `a list`. */
 export function describe(value: unknown): string {
   if (value === null || value === undefined) return "nothing";
   if (Array.isArray(value)) return "a list";
@@ -13,12 +13,12 @@ export function describe(value: unknown): string {
   return typeof value === "number" ? `the number ${value}` : String(value);
 }
 
-/** The text; of one longer than `most` characters its beginning. */
+/** Truncates a string that is longer than `maxLength` and appends an ellipsis. */
 export function shorten(text: string, most = 60): string {
   return text.length > most ? `${text.slice(0, most - 3)}…` : text;
 }
 
-/** The last part of a path: `` `ports` ``, `` item 2 of `ports` ``. */
+/** Describes the last segment of a path: `` `ports` ``, `` item 2 of `ports` ``. */
 export function nameOf(path: readonly (string | number)[]): string {
   const last = path.at(-1);
   if (last === undefined) return "this";

@@ -1,37 +1,43 @@
 /**
- * A finding: what Pinnace has to say to the person who wrote the configuration. Findings are data;
- * they are collected, never thrown.
+ * Findings are errors and warnings about the configuration. They are collected as data and never
+ * thrown.
  *
  * @module
  */
 
-/** `error`: what it is about is not published. `warning`: published, but likely not what was meant. */
+/**
+ * With an `error`, the subject is not published. With a `warning`, it is published but is probably
+ * a mistake.
+ */
 export type Severity = "error" | "warning";
 
-/** A place in a file. Lines and columns count from 1, columns in UTF-16 code units. */
+/** A position in a file. Lines and columns start at 1, and columns count UTF-16 code units. */
 export interface Position {
   readonly file: string;
   readonly line?: number;
   readonly column?: number;
 }
 
-/** One thing that is wrong, where, and what would be right. */
+/** One problem, with its location and remedy. */
 export interface Finding {
   readonly severity: Severity;
-  /** Stable name of the rule: `istio/…` gives Istio's own verdict, `pinnace/…` is ours, `config/…` is about the file. */
+  /**
+   * Stable rule id. `istio/…` mirrors Istio's validation, `pinnace/…` is Pinnace's own check, and
+   * `config/…` concerns the file.
+   */
   readonly rule: string;
-  /** What is wrong, one sentence without a full stop. */
+  /** The problem, as one sentence without a full stop. */
   readonly message: string;
-  /** What would be right, where that can be said. */
+  /** The suggested fix, if there is one. */
   readonly hint?: string;
   readonly position?: Position;
-  /** The resource or service it is about, as `namespace/name`. */
+  /** The affected resource or service, as `namespace/name`. */
   readonly subject?: string;
-  /** Path inside the document, for example `["services", 3, "ports", 0]`; gives the position. */
+  /** Path within the document, such as `["services", 3, "ports", 0]`. Used to find the position. */
   readonly path?: readonly (string | number)[];
 }
 
-/** `file:line:column: severity: message [rule]`, the form that editors and people both read. */
+/** Formats a finding as `file:line:column: severity: message [rule]`, which editors can parse. */
 export function formatFinding(finding: Finding): string {
   const { position } = finding;
   const place = position === undefined

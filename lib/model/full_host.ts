@@ -1,10 +1,13 @@
 /**
- * Hosts as rules name them, made whole.
+ * Expands short host names in traffic rules.
  *
  * @module
  */
 
-/** The host in lower case; one without a dot is a service of the namespace, as Istio has it. */
+/**
+ * Returns the fully qualified host in lower case. As in Istio, a host without a dot names a service
+ * in `namespace`.
+ */
 export function fullHost(host: string, namespace: string, domain: string): string {
   const small = host.toLowerCase();
   return small.includes(".") || small === "*" ? small : `${small}.${namespace}.${domain}`;

@@ -1,6 +1,5 @@
 /**
- * Patterns of names that certificates prove: those of URIs fit URIs, those of DNS names DNS names, which
- * have no case.
+ * Matches certificate identities and source names against patterns.
  *
  * @module
  */
@@ -17,9 +16,9 @@ export interface SourceRule {
 }
 
 /**
- * Whether a name out of a certificate fits a pattern of names. A pattern with `:` or `/` is one of URIs,
- * any other one of DNS names, whatever the case of either; else `*.example.org` would let in
- * `spiffe://…/sa/x.example.org`. Nothing but `*` fits both.
+ * Whether a name from a certificate matches a pattern. A pattern with `:` or `/` matches only URIs.
+ * Any other matches only DNS names, ignoring case. Without this split, `*.example.org` would admit
+ * `spiffe://…/sa/x.example.org`. Only `*` matches both.
  */
 export function fitsIdentity(pattern: string, name: string): boolean {
   if (/^\*+$/.test(pattern)) return true;
@@ -29,9 +28,9 @@ export function fitsIdentity(pattern: string, name: string): boolean {
 }
 
 /**
- * Whether the name of a source fits a pattern: as {@link fitsIdentity} says where a certificate named it
- * (`namedBy` is `uri` or `dns`), else to the letter. An issuer of JWTs chooses its subjects freely, so they
- * fit only patterns that are meant for them (`jwt:…`), and `*`.
+ * Whether a source name matches a pattern. A name from a certificate (`namedBy` is `uri` or `dns`)
+ * follows {@link fitsIdentity}; any other is matched case-sensitively. A JWT issuer can choose any
+ * subject, so JWT names match only `jwt:…` patterns and `*`.
  */
 export function fitsSource(pattern: string, name: string, namedBy: string | undefined): boolean {
   if (namedBy === "jwt" && !/^(?:jwt:|\*+$)/.test(pattern)) return false;
@@ -39,7 +38,10 @@ export function fitsSource(pattern: string, name: string, namedBy: string | unde
   return certified ? fitsIdentity(pattern, name) : matchesPattern(pattern, name);
 }
 
-/** The first rule of `from` for a source; undefined: none admits it. Without rules every source may fill everything. */
+/**
+ * Returns the first rule of `from` that matches a source, or undefined if none admits it. If there
+ * are no rules, every source may write everything.
+ */
 export function sourceRule(
   from: readonly SourceRule[],
   name: string,

@@ -1,16 +1,16 @@
 /**
- * Which endpoints of a service take new requests, and in which order of preference.
+ * Determines which endpoints of a service receive new requests, and their failover priority.
  *
  * @module
  */
 import type { Endpoint, Service } from "./service.ts";
 
-/** The part of a service that says which endpoints are in service. */
+/** The fields of a service that determine whether `drain` applies. */
 export type Operated = Pick<Service, "endpoints" | "minHealthy">;
 
 /**
- * Whether `drain` counts for this service: not where every endpoint drains, nor where the share of
- * those that do not is below `minHealthy`; then all of them are in service.
+ * Whether `drain` applies to this service. If every endpoint is draining, or the share of the
+ * others is below `minHealthy`, it is ignored and all endpoints stay in service.
  */
 export function honoursDrain({ endpoints, minHealthy = 0 }: Operated): boolean {
   const staying = endpoints.filter(({ drain }) => drain !== true).length;
@@ -18,9 +18,9 @@ export function honoursDrain({ endpoints, minHealthy = 0 }: Operated): boolean {
 }
 
 /**
- * The priority of each endpoint, 0 the first to be used: the place in `failover` of the first locality
- * that the endpoint's own falls under, by whole segments; of those under none, one more. Without gaps:
- * a place that no endpoint has does not count.
+ * Returns each endpoint's priority, with 0 the highest. Endpoints rank by the first entry of
+ * `failover` that contains their locality, comparing whole segments; those that match none rank
+ * last. Priorities have no gaps: an entry without endpoints is skipped.
  */
 export function prioritiesOf(
   endpoints: readonly Pick<Endpoint, "locality">[],
@@ -34,7 +34,7 @@ export function prioritiesOf(
   return places.map((place) => taken.indexOf(place));
 }
 
-/** Whether a locality (`region/zone/subzone`) is another, or part of it. */
+/** Whether a locality (`region/zone/subzone`) equals `outer` or lies within it. */
 export function isWithin(locality: string, outer: string): boolean {
   return locality === outer || locality.startsWith(`${outer}/`);
 }

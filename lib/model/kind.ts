@@ -1,21 +1,23 @@
 /**
- * THE table of kinds: what a person calls an Istio object, what MCP calls its collection, and what
- * xDS calls its type. Every other place that needs one of these names asks here.
+ * The single table of Istio kinds, with each kind's Kubernetes name, MCP collection and xDS type
+ * URLs.
  *
  * @module
  */
 
-/** How one kind of Istio object is named by everyone who speaks of it. */
+/** The names of one Istio kind in each API. */
 export interface Kind {
   /** Kubernetes kind, for example `ServiceEntry`. */
   readonly kind: string;
   /** API group, for example `networking.istio.io`. */
   readonly group: string;
-  /** Every served API version, newest first. Each gives a type URL of its own. */
+  /** The served API versions, newest first. Each has its own type URL. */
   readonly versions: readonly string[];
   /** MCP v1alpha1 collection, for example `istio/networking/v1alpha3/serviceentries`. */
   readonly collection: string;
-  /** Full name of the message in the resource body, whatever the version asked for. */
+  /**
+   * Full name of the protobuf message in the resource body. It is the same for every API version.
+   */
   readonly message: string;
   /** Whether names are `namespace/name` (true) or a bare `name` (false). */
   readonly namespaced: boolean;
@@ -50,7 +52,7 @@ const extension = (kind: string, plural: string): Kind => ({
 
 const ALL_NETWORKING = ["v1", "v1beta1", "v1alpha3"];
 
-/** Every kind that today's istiod asks of a configuration source, MeshConfig apart. */
+/** Every kind that current istiod versions request from a config source, except MeshConfig. */
 export const KINDS: readonly Kind[] = [
   networking("ServiceEntry", "serviceentries", ALL_NETWORKING),
   networking("WorkloadEntry", "workloadentries", ALL_NETWORKING),
@@ -76,18 +78,21 @@ export const KINDS: readonly Kind[] = [
   extension("TrafficExtension", "trafficextensions"),
 ];
 
-/** The type URL under which istiod asks for the mesh-wide settings; answered empty. */
+/** The type URL with which istiod requests the mesh config. The response is always empty. */
 export const MESH_CONFIG_TYPE_URL = "core/v1alpha1/MeshConfig";
 
-/** The collection that a source names to make a ResourceSink speak first (dial-out). */
+/** The collection name that a source sends on dial-out to make a ResourceSink send its requests. */
 export const TRIGGER_COLLECTION = "$triggerCollection";
 
-/** Whether a message of this collection is a source's trigger; before 2019-04-17 it had no name. */
+/**
+ * Whether a collection name marks a source's trigger message. In Istio before 2019-04-17, the name
+ * was empty.
+ */
 export function isTrigger(collection: string): boolean {
   return collection === TRIGGER_COLLECTION || collection === "";
 }
 
-/** `type_url` of the Any around a `google.protobuf.Any`-wrapped MCP resource in an xDS response. */
+/** The `type_url` of the `google.protobuf.Any` that wraps an MCP resource in an xDS response. */
 export const MCP_RESOURCE_TYPE_URL = "type.googleapis.com/istio.mcp.v1alpha1.Resource";
 
 const byName = new Map(KINDS.map((k) => [k.kind, k]));
@@ -96,25 +101,28 @@ const byTypeUrl: ReadonlyMap<string, Kind> = new Map(
   KINDS.flatMap((k) => k.versions.map((v) => [`${k.group}/${v}/${k.kind}`, k] as const)),
 );
 
-/** The kind of this Kubernetes name, for example `ServiceEntry`. */
+/** Looks up a kind by its Kubernetes name, such as `ServiceEntry`. */
 export function kindByName(name: string): Kind | undefined {
   return byName.get(name);
 }
 
-/** The kind behind an MCP collection name. */
+/** Looks up a kind by its MCP collection. */
 export function kindByCollection(collection: string): Kind | undefined {
   return byCollection.get(collection);
 }
 
-/** The kind behind an xDS type URL such as `networking.istio.io/v1/ServiceEntry`, any served version. */
+/**
+ * Looks up a kind by an xDS type URL of any served version, such as
+ * `networking.istio.io/v1/ServiceEntry`.
+ */
 export function kindByTypeUrl(typeUrl: string): Kind | undefined {
   return byTypeUrl.get(typeUrl);
 }
 
 /**
- * Whether a type URL belongs to Istio's configuration (any group of `*.istio.io`, or MeshConfig), so
- * that it is answered with an empty set even if nothing is known of it. An istiod opens its own port
- * only after every type it asked for was answered.
+ * Whether a type URL names Istio configuration: any `*.istio.io` group, or MeshConfig. Such a type
+ * gets an empty response even if it is unknown, because istiod opens its own port only after every
+ * requested type has been answered.
  */
 export function isIstioTypeUrl(typeUrl: string): boolean {
   return typeUrl === MESH_CONFIG_TYPE_URL || /^[a-z0-9.-]+\.istio\.io\/[^/]+\/[^/]+$/.test(typeUrl);

@@ -1,13 +1,15 @@
 /**
- * Istio objects that a person wrote as such, beside our own services.
+ * Istio objects that are written directly as manifests, rather than generated from services.
  *
  * @module
  */
 
-/** A manifest and the file it was read from: what the snapshot keeps of it, as JSON, named `Kind namespace/name`. */
+/** A manifest and its file. The snapshot stores it as JSON under the name `Kind namespace/name`. */
 export interface ManifestRecord {
-  /** Relative to the folder of the `--config` file (or to the `--config` folder), with `/`. */
+  /** Relative to the configuration folder, with `/` separators. */
   readonly file: string;
-  /** As written, with its namespace; without what only a cluster knows. */
+  /**
+   * The object as written, with its namespace set and without the fields that a cluster manages.
+   */
   readonly object: Readonly<Record<string, unknown>>;
 }

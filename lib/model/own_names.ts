@@ -1,27 +1,29 @@
 /**
- * What Istio objects a service becomes besides its ServiceEntry, by their names: asked wherever the
- * objects of a service have to be found again.
+ * The names of the Istio objects that are generated from a service, for code that must find them
+ * again.
  *
  * @module
  */
 import type { Service } from "./service.ts";
 
-/** Kinds that our own services become. */
+/** The kinds that are generated from services. */
 export const OWN_KINDS = ["ServiceEntry", "VirtualService", "DestinationRule"] as const;
 
-/** A kind that our own services become. */
 export type OwnKind = (typeof OWN_KINDS)[number];
 
-/** The part of a service that names its objects. */
+/** The fields of a service that determine the names of its objects. */
 export type Named = Pick<Service, "name" | "hosts" | "subsets" | "split" | "failover">;
 
-/** What the names of labels begin with that put endpoints in the order of `failover`. */
+/** Prefix of the labels that order endpoints by `failover`. */
 export const FAILOVER_LABEL = "pinnace-failover-";
 
-/** Longest name of an object. */
+/** Maximum length of a Kubernetes object name. */
 const MOST_CHARACTERS = 253;
 
-/** Names (without the namespace) of the objects that a service may become, of each kind; without `split` no VirtualService, and so on. */
+/**
+ * Returns the names, without the namespace, of the objects that a service may generate for each
+ * kind.
+ */
 export function ownNames(service: Named): Readonly<Record<OwnKind, readonly string[]>> {
   const { name, hosts, subsets, split, failover } = service;
   return {
@@ -33,7 +35,10 @@ export function ownNames(service: Named): Readonly<Record<OwnKind, readonly stri
   };
 }
 
-/** A DestinationRule has one host: that of the first is named as the service, each further one by its place. */
+/**
+ * Each host needs its own DestinationRule. The first takes the service's name, and the others add a
+ * numbered suffix.
+ */
 function destinationRuleName(name: string, index: number): string {
   if (index === 0) return name;
   const suffix = `-host-${index + 1}`;

@@ -1,10 +1,9 @@
 /**
- * A forward proxy, as a URL describes it.
+ * The types of a forward proxy's URL.
  *
  * @module
  */
 
-/** The supported kinds of proxy. */
 export const PROXY_SCHEMES = ["http", "https", "socks5", "socks5h"] as const;
 
 /** A parsed proxy URL. */

@@ -1,46 +1,52 @@
 /**
- * Regular expressions in the syntax that every RE2 takes: Go's, C++'s (Envoy, gRPC in Python and C++),
- * Java's and the one of grpc-js. They are read, not compiled: what an expression costs is known before
- * anything pays for it.
+ * Parses the regular expression syntax common to all RE2 implementations: Go, C++ (Envoy, and gRPC
+ * for Python and C++), Java and grpc-js. Parsing without compiling bounds the cost of an expression
+ * before it is incurred.
  *
  * @module
  */
 
-/** An expression that every RE2 can compile. */
+/** An expression that every RE2 implementation can compile. */
 export interface Re2Expression {
-  /** Without the names of groups, which are written in more ways than one and mean nothing here. */
+  /** The expression without group names, whose syntax varies and which are not used. */
   readonly text: string;
-  /** The same with all counted repetitions cut to one, so that compiling it costs what its length does. */
+  /**
+   * `text` with every counted repetition reduced to `{1}`, so that its compile cost is proportional
+   * to its length.
+   */
   readonly bare: string;
-  /** At most so many instructions of RE2's compiled program, whose bytes are UTF-8. */
+  /** Upper bound on the instructions in the compiled RE2 program, in UTF-8 mode. */
   readonly size: number;
-  /** Whether it means something else, or is refused, where letters are bytes: Envoy's RE2 reads Latin-1. */
+  /**
+   * Whether the expression changes meaning or is rejected if characters are bytes. Envoy runs RE2
+   * in Latin-1 mode.
+   */
   readonly wide: boolean;
 }
 
-/** Nothing longer is looked at. UTF-16 units. */
+/** Maximum length of an expression, in UTF-16 code units. */
 const LONGEST = 5000;
-/** Groups within groups; Go and C++ take 1000. */
+/** Maximum nesting depth of groups. Go and C++ allow 1000. */
 const DEEPEST = 100;
-/** RE2 repeats nothing more often, in repetitions of repetitions together. */
+/** RE2's limit on a repetition count, and on the product of nested counts. */
 const MAX_REPEAT = 1000;
 
-/** Instructions of every program. */
+/** Instructions in every program. */
 const BASE = 5;
-/** Of a repetition, of a group, and of a choice more: marks and jumps. */
+/** Instructions for the marks and jumps of a repetition, a group or an extra alternative. */
 const JUMPS = 3;
-/** Of everything that is not ASCII, as UTF-8. */
+/** Instructions to match any non-ASCII character in UTF-8. */
 const NOT_ASCII = 6;
-/** Of a range beyond ASCII, as UTF-8. */
+/** Instructions to match a non-ASCII range in UTF-8. */
 const WIDE_RANGE = 30;
-/** Of a class of Unicode: the largest have about 700 ranges. */
+/** Instructions to match a Unicode class. The largest have about 700 ranges. */
 const UNICODE = 1000;
 
-/** Ranges in ASCII of the classes of Perl and POSIX: at most so many. */
+/** Maximum number of ASCII ranges in a Perl or POSIX class. */
 const RANGES = 4;
 const POSIX =
   /\[:\^?(?:alnum|alpha|ascii|blank|cntrl|digit|graph|lower|print|punct|space|upper|word|xdigit):\]/y;
-/** Classes of Unicode that every version has. */
+/** The Unicode classes that every implementation supports. */
 const UNICODE_CLASS =
   /[pP](?:[CLMNPSZ]|\{(?:C|Cc|Cf|Co|L|Ll|Lm|Lo|Lt|Lu|M|Mc|Me|Mn|N|Nd|Nl|No|P|Pc|Pd|Pe|Pf|Pi|Po|Ps|S|Sc|Sk|Sm|So|Z|Zl|Zp|Zs|Arabic|Armenian|Cyrillic|Devanagari|Georgian|Greek|Han|Hangul|Hebrew|Hiragana|Katakana|Latin|Thai)\})/y;
 const NAMED_GROUP = /\(\?P?<[A-Za-z_]\w*>/y;
@@ -50,23 +56,26 @@ const COUNTS = /\{(\d+)(?:(,)(\d*))?\}/y;
 const HEX = /x(?:([0-9A-Fa-f]{2})|\{([0-9A-Fa-f]{1,6})\})/y;
 const OCTAL = /0([0-7]{0,2})/y;
 
-/** What part of an expression costs. */
+/** The cost of a subexpression. */
 interface Part {
   readonly size: number;
-  /** How often repetitions within repeat, at most. */
+  /** The largest product of nested repetition counts within it. */
   readonly repeats: number;
 }
 
-/** What can be repeated, or cannot. */
+/** A subexpression that a repetition operator may follow. */
 interface Atom extends Part {
   readonly repeatable: boolean;
-  /** A letter of several bytes: where letters are bytes, the last of them alone would be repeated. */
+  /** Set for a multi-byte character. In Latin-1 mode, only its last byte would be repeated. */
   readonly bytes?: boolean;
 }
 
 class NoExpression extends Error {}
 
-/** Reads an expression; undefined where some RE2 refuses it, or where it is too long to look at. */
+/**
+ * Parses an expression. Returns undefined if it is too long or any RE2 implementation would reject
+ * it.
+ */
 export function readRe2(text: string): Re2Expression | undefined {
   if (text.length > LONGEST || !text.isWellFormed()) return undefined;
   try {
@@ -79,7 +88,7 @@ export function readRe2(text: string): Re2Expression | undefined {
 
 class Reader {
   readonly #text: string;
-  /** Whether letters may be of either case: somewhere is enough. */
+  /** Whether case folding is enabled anywhere in the expression. */
   readonly #folds: boolean;
   #at = 0;
   #depth = 0;
@@ -100,7 +109,7 @@ class Reader {
     return { text: this.#plain, bare: this.#bare, size: size + BASE, wide: this.#wide };
   }
 
-  /** Ends at a closing parenthesis, or where the text does. */
+  /** Parses alternatives up to a closing parenthesis or the end of the input. */
   #choice(): Part {
     let { size, repeats } = this.#sequence();
     while (this.#take("|")) {
@@ -137,7 +146,10 @@ class Reader {
     return { size: atom.size * times + JUMPS * optional, repeats };
   }
 
-  /** How often, from and to; without the latter: without end. Undefined: nothing is repeated here. */
+  /**
+   * Parses a repetition operator into `[min, max]`, where `max` is undefined if unbounded. Returns
+   * undefined if there is no operator.
+   */
   #repetition(): readonly [number, number | undefined] | undefined {
     if (this.#take("*")) return [0, undefined];
     if (this.#take("+")) return [1, undefined];
@@ -146,7 +158,7 @@ class Reader {
     const counts = this.#match(COUNTS);
     if (counts === undefined) return undefined;
     const [, least = "", comma, most = ""] = counts;
-    // Some read a zero that leads as part of the number, others take all of it literally.
+    // With a leading zero, some implementations read a number and others a literal.
     if (/^0\d/.test(least) || /^0\d/.test(most)) throw new NoExpression();
     const from = Number(least);
     const to = comma === undefined ? from : most === "" ? undefined : Number(most);
@@ -172,7 +184,7 @@ class Reader {
     }
     if (letter === "{" && this.#match(COUNTS) !== undefined) throw new NoExpression();
     this.#at += letter.length;
-    // Java's RE2 takes no repetition of a brace that stands for itself.
+    // Java's RE2 rejects a repetition of a literal brace.
     if ("^${".includes(letter)) return { ...atom(JUMPS), repeatable: false };
     if (letter === ".") return atom(2 + NOT_ASCII);
     if (letter === "\\") return this.#escape();
@@ -198,7 +210,7 @@ class Reader {
     return { size: captures ? size + JUMPS : size, repeats, repeatable: true };
   }
 
-  /** Outside of classes, after the backslash. */
+  /** Parses an escape outside a character class, starting after the backslash. */
   #escape(): Atom {
     const known = this.#escapedClass();
     if (known !== undefined) return atom(known);
@@ -211,12 +223,18 @@ class Reader {
     return atom(code >= 0x80 ? WIDE_RANGE : this.#letterSize(String.fromCharCode(code)));
   }
 
-  /** Of an ASCII letter. Two have a third form, beyond ASCII: the Kelvin sign and the long s. */
+  /**
+   * Returns the size of an ASCII character. `k` and `s` also fold to the non-ASCII Kelvin sign and
+   * long s.
+   */
   #letterSize(letter: string): number {
     return this.#folds && /[ks]/i.test(letter) ? NOT_ASCII : 1;
   }
 
-  /** The size of `\d`, `\pL` and their like, after the backslash; undefined: it is no class. */
+  /**
+   * Parses a class such as `\d` or `\pL`, starting after the backslash. Returns its size, or
+   * undefined if the escape is not a class.
+   */
   #escapedClass(): number | undefined {
     const letter = this.#text[this.#at] ?? "";
     if (this.#match(UNICODE_CLASS) !== undefined) {
@@ -229,7 +247,7 @@ class Reader {
     return letter < "a" ? ranges + 1 + NOT_ASCII : ranges + (this.#folds ? NOT_ASCII : 0);
   }
 
-  /** The code point of one letter, after the backslash. */
+  /** Parses an escaped character, starting after the backslash, and returns its code point. */
   #escapedLetter(): number {
     const hex = this.#match(HEX);
     if (hex !== undefined) {
@@ -246,12 +264,12 @@ class Reader {
     return letter.charCodeAt(0);
   }
 
-  /** The size of a class in brackets. */
+  /** Parses a bracketed class and returns its size. */
   #class(): number {
     this.#at++;
     const negated = this.#take("^");
     let size = 0;
-    // A bracket that comes first stands for itself.
+    // A closing bracket in the first position is a literal.
     for (const first = this.#at; this.#at === first || this.#text[this.#at] !== "]";) {
       size += this.#classItem();
     }
@@ -305,7 +323,7 @@ class Reader {
     return found;
   }
 
-  /** Copies what comes before, then writes something else in place of a piece. */
+  /** Copies the input up to `from` to both outputs, then writes the replacements for `piece`. */
   #replace(from: number, piece: string, bare: string, plain = piece): void {
     const before = this.#text.slice(this.#copied, from);
     this.#plain += before + plain;

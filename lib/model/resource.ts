@@ -1,10 +1,10 @@
 /**
- * A resource: one object as sinks get it, encoded once.
+ * A resource is one object, encoded once in the form that sinks receive.
  *
  * @module
  */
 
-/** One encoded object. Immutable; shared by every snapshot and peer that has it. */
+/** An immutable encoded object, shared by all snapshots and peers that have it. */
 export interface Resource {
   /** `namespace/name`, exactly one slash; unique in its collection. */
   readonly name: string;
@@ -14,5 +14,5 @@ export interface Resource {
   readonly bytes: Uint8Array;
 }
 
-/** The label that says for which revision an object is. */
+/** The label that assigns an object to an Istio revision. */
 export const REVISION_LABEL = "istio.io/rev";

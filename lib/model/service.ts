@@ -1,6 +1,6 @@
 /**
- * A service as the configuration says it, with every default filled in: the one form that
- * conversion, views and rules read, whichever of the short or long forms a person wrote.
+ * The normalised form of a configured service, with short forms expanded and defaults applied.
+ * Conversion, views and rules read only this form.
  *
  * @module
  */
@@ -11,34 +11,36 @@ export type Location = "MESH_EXTERNAL" | "MESH_INTERNAL";
 /** Istio's ServiceEntry.Resolution. */
 export type Resolution = "NONE" | "STATIC" | "DNS" | "DNS_ROUND_ROBIN" | "DYNAMIC_DNS";
 
-/** One port of a service. */
 export interface ServicePort {
   readonly name: string;
   readonly number: number;
   /** Upper case, as Istio writes it: HTTP, HTTPS, GRPC, HTTP2, MONGO, TCP, TLS, … */
   readonly protocol: string;
-  /** Port of the endpoints, where it differs. */
+  /** The port on the endpoints, if it differs from `number`. */
   readonly targetPort?: number;
 }
 
-/** One endpoint of a service: a ServiceEntry's WorkloadEntry, plus what only Pinnace knows. */
+/** An endpoint of a service: the fields of Istio's WorkloadEntry, plus Pinnace's own. */
 export interface Endpoint {
   readonly address: string;
   readonly ports: Readonly<Record<string, number>>;
   readonly labels: Readonly<Record<string, string>>;
   readonly network: string;
   readonly locality: string;
-  /** 1 or more; undefined means Istio's default. 0 was dropped, with a finding. */
+  /**
+   * 1 or more, or undefined for Istio's default. An endpoint with weight 0 is dropped with a
+   * finding.
+   */
   readonly weight?: number;
   readonly serviceAccount: string;
   /**
-   * It is being taken out of service: it gets no new requests, what it has goes on. Absent: it is in
-   * service. Istio is not told of it at all; an Envoy gets it with health status DRAINING.
+   * Set if the endpoint is being taken out of service: it gets no new requests, but current ones
+   * continue. It is omitted for Istio, and sent to Envoy with health status DRAINING.
    */
   readonly drain?: true;
 }
 
-/** A service, normalised. */
+/** A normalised service. */
 export interface Service {
   readonly name: string;
   readonly namespace: string;
@@ -54,19 +56,25 @@ export interface Service {
   readonly subjectAltNames: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
-  /** Further names for clients that are served by xDS directly. */
+  /** Additional names for direct xDS clients. */
   readonly aliases: readonly string[];
-  /** Labels of the endpoints of each subset, by its name. Absent: none. */
+  /** The endpoint labels of each subset, keyed by subset name. */
   readonly subsets?: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  /** Weights of subsets, by their names; each names one of `subsets`. Absent: traffic goes to all endpoints alike. */
+  /** Weights, keyed by names from `subsets`. If absent, traffic is not split by subset. */
   readonly split?: Readonly<Record<string, number>>;
-  /** Localities (`region`, `region/zone` or `region/zone/subzone`), the preferred first; what is in none comes last. Absent: all alike. */
+  /**
+   * Localities (`region`, `region/zone` or `region/zone/subzone`) in order of preference. Endpoints
+   * in none of them come last. If absent, there is no preference.
+   */
   readonly failover?: readonly string[];
-  /** Share (0 to 1) of the endpoints in service below which those that drain are used as well. Absent: 0. */
+  /**
+   * If the share (0 to 1) of endpoints in service falls below this, draining endpoints are used
+   * too. Default 0.
+   */
   readonly minHealthy?: number;
 }
 
-/** What of a service, or of a ServiceEntry that a person wrote, can stand in others' way. */
+/** The fields of a service or a ServiceEntry manifest that can conflict with other services. */
 export type Neighbour = Pick<
   Service,
   | "name"
@@ -80,17 +88,20 @@ export type Neighbour = Pick<
   | "failover"
 >;
 
-/** A service and the file it was read from: what the snapshot keeps of it, as JSON. */
+/** A service and its file. The snapshot stores it as JSON. */
 export interface ServiceRecord {
-  /** Relative to the folder of the `--config` file (or to the `--config` folder), with `/`. */
+  /** Relative to the configuration folder, with `/` separators. */
   readonly file: string;
   readonly service: Service;
 }
 
-/** The newest IP addresses of DNS names, for clients that cannot look names up. */
+/** The latest IP addresses of DNS names, for clients that cannot resolve names. */
 export interface Addresses {
-  /** Sorted; undefined: not known yet, or the name has none. */
+  /** Returns the sorted addresses, or undefined if the name is not resolved yet or has none. */
   get(host: string): readonly string[] | undefined;
-  /** Whether the first look-up of the name is under way, so that a view without its addresses is not to go out yet. Absent: never. */
+  /**
+   * Whether the name's first lookup is in progress, in which case a view that needs it must wait.
+   * If absent, nothing is pending.
+   */
   pending?(host: string): boolean;
 }

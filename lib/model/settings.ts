@@ -66,7 +66,7 @@ interface EntrySettings extends Partial<Pick<DialSettings, "address" | "tls" | "
 export interface SinkSettings extends EntrySettings {
   readonly name: string;
   readonly wave: number;
-  /** The MCP collections that it may get; empty or absent: all. */
+  /** The MCP collections that the sink may receive. If empty or absent, it may receive all. */
   readonly collections?: readonly string[];
 }
 

@@ -1,19 +1,20 @@
 /**
- * How we say who we are to those whom we dial.
+ * Pinnace's own gRPC metadata headers.
  *
  * @module
  */
 
-/** Metadata of a stream by which a source, or a client, says what it is called. */
+/** The header in which a source or client sends its instance name. */
 export const INSTANCE_HEADER = "x-pinnace-instance";
 
 /**
- * The header in which a Pinnace that dials out says (`1`) that it heeds `initial_resource_versions`. Any
- * source can have a name; only who heeds these may be asked for a difference from what is held.
+ * A Pinnace that dials out sets this header to `1` to declare that it honours
+ * `initial_resource_versions`. Any source can send a name, but only one that sets this may be asked
+ * for a diff against the stored resources.
  */
 export const RESUMES_HEADER = "x-pinnace-resumes";
 
-/** The longest time that a source leaves its stream idle. Milliseconds, as a decimal number. */
+/** The longest time that a source leaves its stream idle, as a decimal number of milliseconds. */
 export const HEARTBEAT_HEADER = "x-pinnace-heartbeat";
 
 /** Response header that tells a client why it gets no response yet. Printable ASCII. */

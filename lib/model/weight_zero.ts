@@ -1,12 +1,13 @@
 /**
- * Weight 0 of an endpoint. On the wire of Istio's API it is the same as no weight, which gets a full share;
- * a person means none. Only what was written tells the two apart.
+ * Detects an explicit endpoint weight of 0. Its author means no traffic, but Istio's wire format
+ * encodes it like an unset weight, which gets a full share. Only the object as written
+ * distinguishes the two.
  *
  * @module
  */
 import { isMapping } from "../base/is_mapping.ts";
 
-/** Whether a WorkloadEntry, or an endpoint of a ServiceEntry, says that its weight is 0; as it was written. */
+/** Whether a WorkloadEntry or ServiceEntry endpoint, as written, sets its weight to 0. */
 export function saysWeightZero(entry: unknown): boolean {
   if (!isMapping(entry)) return false;
   const { weight } = entry;

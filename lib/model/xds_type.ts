@@ -1,29 +1,34 @@
 /**
- * THE table of the xDS types that Envoys and proxyless clients are served: what each is called, in
- * which order changes of them go out, and which service serves it alone.
+ * The single table of xDS types served to Envoy and proxyless clients, with their names, push order
+ * and per-type gRPC services.
  *
  * @module
  */
 
-/** Short name of an xDS type; a client view keeps its collections under it. */
+/** The message name of an xDS type. Client views key their collections by it. */
 export type XdsTypeName = "Cluster" | "ClusterLoadAssignment" | "Listener" | "RouteConfiguration";
 
-/** One xDS type. */
 export interface XdsType {
   readonly name: XdsTypeName;
-  /** What clients ask for, and `type_url` of each resource. */
+  /** The `type_url` of requests and resources. */
   readonly typeUrl: string;
-  /** CDS, EDS, LDS or RDS, as people and logs call it. */
+  /** The abbreviation used in logs and output. */
   readonly shortName: "CDS" | "EDS" | "LDS" | "RDS";
-  /** Full name of the service that serves this type alone. */
+  /** Full name of the gRPC service that serves only this type. */
   readonly service: string;
-  /** The rest of its methods' names: `StreamClusters`, `DeltaClusters`, `FetchClusters`. */
+  /**
+   * The suffix of that service's method names, as in `StreamClusters`, `DeltaClusters` and
+   * `FetchClusters`.
+   */
   readonly method: string;
-  /** Whether naming nothing asks for all, and a name that is left out of an answer is gone (protocols.md section 3). */
+  /**
+   * Whether a request without names subscribes to all resources, and a resource missing from a
+   * response is deleted. See https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
+   */
   readonly wildcard: boolean;
 }
 
-/** Every xDS type, in the order in which changes go out: CDS, EDS, LDS, RDS. */
+/** Every xDS type, in push order: CDS, EDS, LDS, RDS. */
 export const XDS_TYPES: readonly XdsType[] = [
   {
     name: "Cluster",
@@ -62,12 +67,12 @@ export const XDS_TYPES: readonly XdsType[] = [
 const byTypeUrl = new Map(XDS_TYPES.map((type) => [type.typeUrl, type]));
 const byName = new Map(XDS_TYPES.map((type) => [type.name, type]));
 
-/** The xDS type of this type URL. */
+/** Looks up an xDS type by its type URL. */
 export function xdsTypeByUrl(typeUrl: string): XdsType | undefined {
   return byTypeUrl.get(typeUrl);
 }
 
-/** The xDS type of this name. */
+/** Looks up an xDS type by its name. */
 export function xdsType(name: XdsTypeName): XdsType {
   return byName.get(name)!;
 }

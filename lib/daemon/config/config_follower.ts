@@ -1,6 +1,6 @@
 /**
- * Follows the files of the configuration: loads them in a worker when they change, hands what changed
- * to the publisher, and says what is wrong with them.
+ * Watches the config files, reloads them in a worker, passes the changes to the publisher and logs
+ * the findings.
  *
  * @module
  */
@@ -17,31 +17,33 @@ import { logLoad, logUnfinished } from "../telemetry/load_log.ts";
 import { Reloader, type ReloadState } from "./reloader.ts";
 import type { WorkerRole } from "../worker.ts";
 
-/** What following works with. */
 export interface ConfigFollowerOptions {
-  /** File or folder, absolute. */
+  /** Absolute path of the config file or folder. */
   readonly config: string;
   readonly workerUrl: string;
   readonly log: Log;
   readonly publisher: Publisher;
-  /** What is published, as the last good configuration. */
+  /** Returns the published snapshot as the last good configuration. */
   readonly seed: () => Seed | undefined;
-  /** Settings in effect; undefined before any are. */
+  /** Returns the settings in effect, or undefined before the first are applied. */
   readonly settings: () => Settings | undefined;
   /** Whether anything is published. */
   readonly serving: () => boolean;
-  /** `instance` where none is written. */
+  /** Returns the default of `instance`. */
   readonly hostName: () => string;
-  /** Told of each load. Must not throw. */
+  /** Called after each load. Must not throw. */
   readonly loaded: (result: LoadResult) => void;
-  /** Told the settings of each load, whether or not it gets published. Must not throw. */
+  /** Called with the settings of each load, even if it is not published. Must not throw. */
   readonly read: (settings: Settings) => void;
 }
 
-/** Until the configuration says otherwise. */
+/** Used until the configuration provides its own values. */
 const FIRST_TIMES: WatchTimes = { quiet: 100, max: 1000, poll: 5000 };
 
-/** Keeps the publisher in step with the files. Nothing happens before the first load. Disposing it ends its workers. */
+/**
+ * Keeps the publisher in sync with the files, starting with the first load. Disposing it stops its
+ * workers.
+ */
 export class ConfigFollower implements AsyncDisposable {
   readonly #options: ConfigFollowerOptions;
   readonly #loader: ConfigLoader;
@@ -82,17 +84,20 @@ export class ConfigFollower implements AsyncDisposable {
       watchFs: watchInWorker({ createWorker: () => this.#worker("watch") }),
       onError: (error) => {
         const fields = { error: explain(error) };
-        log.logger("config").warn("files are compared now and then, no events come", fields);
+        log.logger("config").warn("file events are unavailable; falling back to polling", fields);
       },
     });
   }
 
-  /** How the last load went. */
+  /** The result of the last load. */
   get state(): ReloadState | undefined {
     return this.#reloader.state;
   }
 
-  /** The first load; it waits for files that are being written. Rejects with an AbortError when disposed meanwhile. */
+  /**
+   * Runs the first load, waiting for files that are still being written. Rejects with an AbortError
+   * if disposed in the meantime.
+   */
   async first(): Promise<void> {
     do {
       if (this.#wait !== undefined) await monotonicClock.sleep(this.#wait, this.#waiting.signal);
@@ -105,24 +110,28 @@ export class ConfigFollower implements AsyncDisposable {
     return this.#loader.digest().catch(() => undefined);
   }
 
-  /** Loads, whether or not a file seems to have changed; `changedAt`: milliseconds since the epoch. Does not reject. */
+  /**
+   * Reloads even if no file appears to have changed. `changedAt` is in milliseconds since the
+   * epoch. Does not reject.
+   */
   async reload(changedAt: number): Promise<void> {
     try {
       await this.#reloader.reload(changedAt);
     } catch (error) {
-      if (error instanceof DOMException && error.name === "AbortError") return; // we are stopping
+      if (error instanceof DOMException && error.name === "AbortError") return; // Shutting down.
       this.#options.log.logger("config").error("loading failed", { error: explain(error) });
     }
   }
 
-  /** Resolves when what is wrong with the files has been said. */
+  /** Resolves when the findings have been logged. */
   settled(): Promise<void> {
     return this.#findings.settled();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#waiting.abort();
-    const watcher = this.#watcher[Symbol.asyncDispose](); // waits for a load, which the loader ends
+    // Waits for a running load, which disposing the loader aborts.
+    const watcher = this.#watcher[Symbol.asyncDispose]();
     await this.#loader[Symbol.asyncDispose]();
     await watcher;
     this.#findings[Symbol.dispose]();
@@ -132,7 +141,7 @@ export class ConfigFollower implements AsyncDisposable {
     const { log, settings, serving, loaded } = this.#options;
     const inEffect = settings();
     if (inEffect === undefined && result.settings !== undefined) {
-      log.configure(result.settings.log); // the first lines are in the form asked for, too
+      log.configure(result.settings.log); // Apply the log settings to the first lines too.
     }
     this.#waiting.abort();
     const { signal } = this.#waiting = new AbortController();

@@ -34,11 +34,10 @@ const OUTDATED =
   "the store was restored or lost its newest snapshot, so sinks may have newer data; " +
   "they are not dialled until the configuration loads without errors and nothing is held";
 
-/** Dependencies of {@link ConfigState}. */
 export interface ConfigStateOptions {
   /** `--config`, absolute. */
   readonly config: string;
-  /** The record found at the start. */
+  /** The record found at startup. */
   readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
   readonly cache: SnapshotCache;
@@ -58,7 +57,7 @@ export class ConfigState implements AsyncDisposable {
   #record: ConfigRecord;
   /** Whether a load has had content for every file, in this process or an earlier one. */
   #complete = false;
-  /** Why responses are withheld. */
+  /** The reason that responses are withheld. */
   #lacking: string | undefined;
   #hasLoaded = false;
   readonly #since = monotonicClock.now();
@@ -90,12 +89,15 @@ export class ConfigState implements AsyncDisposable {
     return this.#record.instance;
   }
 
-  /** False while a restored store stands in for files: sinks may have newer data than that. */
+  /** False while a restored store substitutes for the files, because sinks may have newer data. */
   get mayDial(): boolean {
     return !this.#record.outdated;
   }
 
-  /** Fires while responses are withheld, or sinks not dialled, because of the configuration. */
+  /**
+   * Returns an alert while the configuration causes responses to be withheld or sinks not to be
+   * dialled.
+   */
   alerts(): readonly Alert[] {
     const hasSinks = (this.#options.cache.current?.snapshot.settings.sinks.length ?? 0) > 0;
     const isPaused = this.#hasLoaded && hasSinks && !this.mayDial;
@@ -114,17 +116,20 @@ export class ConfigState implements AsyncDisposable {
     const outdated = this.#record.outdated || superseded;
     this.#record = { ...this.#record, instance, incomplete, outdated };
     const saving = this.#save();
-    if (incomplete) await saving; // before a partial snapshot can be saved
+    if (incomplete) await saving; // Record the flag before a partial snapshot can be saved.
   }
 
-  /** Whether the files are those that `stored` was made of, so it may be served before they are parsed. */
+  /**
+   * Whether `stored` was built from the current files, so that it can be served before they are
+   * parsed.
+   */
   isUnchanged(stored: Snapshot): boolean {
     const { loaded, incomplete } = this.#record;
     return !incomplete && loaded?.published === localHash(stored) &&
       loaded.all === readDigest(this.#options.config, stored.settings.include)?.all;
   }
 
-  /** Called after the publisher has taken a load. */
+  /** Called after the publisher has applied a load. */
   loaded({ id, ok, usable, lacking, unfinished }: LoadResult): void {
     this.#cleanLoad = ok && unfinished === undefined ? id : undefined;
     clearTimeout(this.#timer);
@@ -138,14 +143,14 @@ export class ConfigState implements AsyncDisposable {
     this.#options.withhold(this.#lacking);
   }
 
-  /** Follows holds and saves of the publisher. */
+  /** Tracks the publisher's hold and save events. */
   observe(event: PublisherEvent): void {
     const isOwnHold = (event.kind === "held" || event.kind === "released") && !event.part;
     const isPending = event.kind === "saved" && this.#record.incomplete;
     if (isOwnHold || isPending) queueMicrotask(() => void this.#updateFlags());
   }
 
-  /** Records the last load now. */
+  /** Records the last load immediately. */
   async flush(): Promise<void> {
     const { digest, cache } = this.#options;
     clearTimeout(this.#timer);
@@ -194,7 +199,7 @@ export class ConfigState implements AsyncDisposable {
   }
 }
 
-/** Hash of the part of a snapshot that the local files determine. */
+/** Hashes the part of a snapshot that the local files determine. */
 function localHash({ services, manifests, settings }: Snapshot): string {
   return contentHash([services.version, manifests?.version ?? "", canonicalJson(settings)]);
 }

@@ -1,5 +1,5 @@
 /**
- * Conversion as the loader wants it: the two parts know nothing of each other.
+ * Adapts `lib/convert` to the loader's `Converter` interface, so that neither imports the other.
  *
  * @module
  */
@@ -11,7 +11,10 @@ import { convertManifest } from "../../convert/manifest/manifest.ts";
 import { memoize } from "../../convert/memoize.ts";
 import { checkTogether } from "../../convert/together.ts";
 
-/** Turns services and manifests into Istio's objects, by its rules and ours. For one reader: it keeps what it read of objects. */
+/**
+ * Returns a converter that turns services and manifests into validated Istio objects. It caches
+ * results, so each config reader needs its own.
+ */
 export function istioConverter(): Converter {
   const analysis = new Analysis();
   return {

@@ -1,5 +1,5 @@
 /**
- * Makes the registered sources and sinks known to the configuration schema.
+ * Registers the source and sink kinds with the configuration schema.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { sinkKinds } from "../../config/settings/sinks.ts";
 import * as sinks from "../../sinks/mod.ts";
 import * as sources from "../../sources/mod.ts";
 
-/** Call it before a thread first reads a configuration. */
+/** Must be called in each thread before it first reads a configuration. */
 export function registerKinds(): void {
   sinkKinds.register(sinks);
   sourceKinds.register(sources);

@@ -1,5 +1,5 @@
 /**
- * Keeps what is published in step with the files: one load at a time, whatever asks for it.
+ * Runs configuration loads one at a time and passes each result to the publisher.
  *
  * @module
  */
@@ -9,31 +9,32 @@ import type { LoadResult } from "../../config/worker/messages.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Publisher } from "../../publish/publisher.ts";
 
-/** How the last load went, for status and metrics. Times in milliseconds. */
+/** The result of the last load, for status and metrics. */
 export interface ReloadState {
-  /** Since the epoch. */
+  /** Milliseconds since the epoch. */
   readonly at: number;
   readonly ok: boolean;
   readonly durationMs: number;
   readonly findings: readonly Finding[];
 }
 
-/** What a reloader works with. */
 export interface ReloaderOptions {
   readonly loader: Pick<ConfigLoader, "load">;
   readonly publisher: Pick<Publisher, "taking">;
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   readonly now: () => number;
-  /** Told of each load, after the publisher took it. Must not throw. */
+  /** Called after the publisher has applied each load. Must not throw. */
   readonly onLoaded: (result: LoadResult, state: ReloadState) => void;
 }
 
-/** Loads when asked; requests that come while a load runs become one further load. */
+/** Loads on request. Requests that arrive during a load are coalesced into one further load. */
 export class Reloader {
   readonly #options: ReloaderOptions;
   #state: ReloadState | undefined;
   #lastId = -1;
-  /** What last came with line and column. It may overtake the load that it is of. */
+  /**
+   * The latest findings with lines and columns. They may arrive before the result of their load.
+   */
   #placed: { readonly id: number; readonly findings: readonly Finding[] } | undefined;
   #running: Promise<void> | undefined;
   #wanted: number | undefined;
@@ -42,14 +43,15 @@ export class Reloader {
     this.#options = options;
   }
 
-  /** How the last load went. */
+  /** The result of the last load. */
   get state(): ReloadState | undefined {
     return this.#state;
   }
 
   /**
-   * Loads, or makes sure that a load begins after now. `changedAt`: when the change was noticed,
-   * milliseconds since the epoch. Rejects with an AbortError when the loader is closed meanwhile.
+   * Ensures that a load starts after this call. `changedAt` is when the change was detected, in
+   * milliseconds since the epoch. Rejects with an AbortError if the loader is closed in the
+   * meantime.
    */
   reload(changedAt: number): Promise<void> {
     this.#wanted = Math.min(changedAt, this.#wanted ?? changedAt);
@@ -57,8 +59,8 @@ export class Reloader {
   }
 
   /**
-   * Takes the findings of a load with line and column. Whether they are of the last load taken; those
-   * of one that is still to be taken become part of its state.
+   * Records a load's findings with lines and columns, and returns whether that load is the last one
+   * applied. If it has not been applied yet, the findings become part of its state later.
    */
   place(id: number, findings: readonly Finding[]): boolean {
     this.#placed = { id, findings };
@@ -76,7 +78,8 @@ export class Reloader {
       try {
         await this.#take(result, changedAt);
       } catch (error) {
-        // Changes that do not fit what the publisher has: what does not matter then is how that came about.
+        // The changes do not apply to the publisher's state. A full load recovers whatever the
+        // cause.
         if (!(error instanceof RangeError || error instanceof TypeError)) throw error;
         await this.#take(await loader.load({ full: true }), changedAt);
       }

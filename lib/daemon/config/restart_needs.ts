@@ -1,5 +1,5 @@
 /**
- * Settings that take effect only at a start, and what a person is told who changes one of them.
+ * Detects and logs changes to settings that need a restart.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { BOUND_NAMES, boundsOf } from "../../model/bounds.ts";
 import type { Settings } from "../../model/settings.ts";
 import { fixedPart } from "../../net/listen/live_access.ts";
 
-/** What the program is built with and cannot change while it runs. */
+/** The settings that cannot change at run time. */
 const FROZEN = {
   instance: ({ instance }: Settings) => instance,
   listen: ({ listen }: Settings) => listen.map((port) => fixedPart(port)),
@@ -22,7 +22,7 @@ const FROZEN = {
 
 type Values = ReadonlyMap<string, string>;
 
-/** Remembers what is in effect; says of each change that waits for a start, once. */
+/** Tracks the values in effect and logs each change that needs a restart once. */
 export class RestartNeeds {
   readonly #logger: Logger;
   #inEffect: Values | undefined;
@@ -32,20 +32,20 @@ export class RestartNeeds {
     this.#logger = logger;
   }
 
-  /** These are in effect from now on. */
+  /** Records the settings that are in effect. */
   applied(settings: Settings): void {
     this.#inEffect = this.#waiting = valuesOf(settings);
   }
 
-  /** These are configured now. */
+  /** Records newly configured settings and logs the differences. */
   configured(settings: Settings): void {
     const before = this.#waiting;
     const now = this.#waiting = valuesOf(settings);
     for (const [key, value] of now) {
       if (value === before?.get(key)) continue;
       if (value === this.#inEffect?.get(key)) {
-        this.#logger.info(`\`${key}\` is as it was at the start; no restart is needed for it`);
-      } else this.#logger.warn(`a change of \`${key}\` takes effect at the next start`);
+        this.#logger.info(`\`${key}\` is back to its startup value; no restart is needed for it`);
+      } else this.#logger.warn(`changing \`${key}\` requires a restart`);
     }
   }
 }

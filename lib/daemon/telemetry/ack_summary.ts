@@ -1,48 +1,50 @@
 /**
- * What a person who saved a file wants to know: that every peer has the change. One line a change,
- * however many peers there are; a peer that does not answer is said once and then waited for apart, so
- * that it holds up the news of no other change.
+ * Summarises the peers' responses to a change in one log line, however many peers there are. An
+ * unresponsive peer is reported once and then tracked separately, so that it does not delay the
+ * summaries of later changes.
  *
  * @module
  */
 import { type Clock, monotonicClock } from "../../base/clock.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 
-/** How a change fared with the peers connected. */
+/** The responses of the connected peers to a change. */
 export interface Summary {
   readonly acks: number;
   readonly nacks: number;
-  /** Pushes whose stream ended before an answer came. */
+  /** Pushes whose stream ended before a response arrived. */
   readonly lost: number;
-  /** Pushes that have gone unanswered for too long; there will be another summary when they no longer are. */
+  /** Pushes that timed out. Another summary follows when all of them have settled. */
   readonly waiting: number;
-  /** Whether this is of those that had been waited for. */
+  /** Whether this summary covers pushes that had timed out. */
   readonly late: boolean;
-  /** From the change noticed to the last answer. Milliseconds. */
+  /** Milliseconds from detecting the change to the last response. */
   readonly slowest: number;
 }
 
-/** How answers are summed up. Times in milliseconds. */
+/** Times are in milliseconds. */
 export interface SummaryOptions {
   readonly clock?: Clock;
-  /** How long a push may go unanswered before the others are reported without it. Default 10 s. */
+  /** How long to wait for a response before reporting the others without it. Default 10 s. */
   readonly patience?: number;
-  /** How long to wait, once all is answered, for pushes of the same change that are still to begin. Default 50 ms. */
+  /**
+   * How long to wait after the last response for further pushes of the same change. Default 50 ms.
+   */
   readonly settle?: number;
 }
 
 const NONE: Summary = { acks: 0, nacks: 0, lost: 0, waiting: 0, late: false, slowest: 0 };
 
-/** Stands for the pushes of one type on one stream. */
+/** Identifies the pushes of one type on one stream. */
 type Slot = object;
 
-/** Pushes whose answers are summed up together. */
+/** Pushes that are reported in one summary. */
 class Batch {
-  /** When each was sent. */
+  /** The send time of each unanswered push. */
   readonly outstanding = new Map<Slot, number>();
   summary = NONE;
 
-  /** Counts what became of a push; false if it is not of this batch. */
+  /** Counts the outcome of a push. Returns false if the push is not in this batch. */
   settle(push: Slot, add: Partial<Summary>): boolean {
     if (!this.outstanding.delete(push)) return false;
     const { acks, nacks, lost, slowest } = this.summary;
@@ -58,8 +60,8 @@ class Batch {
 }
 
 /**
- * Counts answers to pushes that carry a change. `say` is called when all of them have come, and, where
- * one is missing for too long, before that as well. Disposing it ends its timers.
+ * Counts the responses to pushes that carry a change. Calls `report` when all have arrived, and
+ * also earlier if one times out. Disposing the observer cancels its timers.
  */
 export function summariseAcks(
   say: (summary: Summary) => void,
@@ -75,9 +77,9 @@ class AckSummary implements SessionObserver, Disposable {
   readonly #settle: number;
   readonly #end = new AbortController();
   #current = new Batch();
-  /** What was too late to be waited for. */
+  /** Pushes that timed out. */
   #late = new Batch();
-  /** By session and type. */
+  /** Keyed by session, then by type. */
   readonly #slots = new Map<number, Map<string, Slot>>();
   #watching = false;
   #settling = false;
@@ -134,7 +136,7 @@ class AckSummary implements SessionObserver, Disposable {
     }
   }
 
-  /** Says what there is once nothing is outstanding any more and stays so for a moment. */
+  /** Reports the batch if nothing is outstanding, both before and after the settle time. */
   async #conclude(): Promise<void> {
     if (this.#current.outstanding.size > 0 || this.#settling) return;
     this.#settling = true;
@@ -146,12 +148,12 @@ class AckSummary implements SessionObserver, Disposable {
     this.#say(summary);
   }
 
-  /** Sees to it that no push is waited for too long. */
+  /** Enforces the timeout on outstanding pushes. */
   async #watch(): Promise<void> {
     if (this.#watching) return;
     this.#watching = true;
     const { signal } = this.#end;
-    // The first is the oldest: each was put at the end when it was sent.
+    // Each push is appended when it is sent, so the first is the oldest.
     for (let [oldest] = this.#current.outstanding.values(); oldest !== undefined;) {
       await this.#clock.sleep(oldest + this.#patience - this.#clock.now(), signal);
       if (signal.aborted) break;
@@ -161,7 +163,7 @@ class AckSummary implements SessionObserver, Disposable {
     this.#watching = false;
   }
 
-  /** Moves what is too late to where it is waited for apart, and says how things stand. */
+  /** Moves timed-out pushes to the late batch and reports the counts so far. */
   #setAside(): void {
     const { outstanding, summary } = this.#current;
     const before = this.#clock.now() - this.#patience;

@@ -1,15 +1,15 @@
 /**
- * Why something was published, in a few words.
+ * Formats the causes and changes of a publication as short strings.
  *
  * @module
  */
 import type { Cause } from "../../model/cause.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 
-/** Causes that are named; of further ones only their number is said. */
+/** Maximum number of causes or resources to list by name. The rest are counted. */
 const NAMED = 3;
 
-/** The first few causes, then how many there are besides: `shop.yaml, edge-1 and 7 more`. */
+/** Lists the first few causes and counts the rest: `shop.yaml, edge-1 and 7 more`. */
 export function causesOf(causes: readonly Cause[]): string {
   const named = causes.filter((cause) => cause.kind !== "more");
   const shown = named.slice(0, NAMED).map(wordsOf);
@@ -19,8 +19,9 @@ export function causesOf(causes: readonly Cause[]): string {
 }
 
 /**
- * What became different, as a count of what came, became another and went, and the first few names:
- * `+1 ~0 -2: shop/a, shop/b, shop/c`; empty where nothing did. ServiceEntries go by their name alone.
+ * Formats the counts of added, changed and removed resources with the first few names: `+1 ~0 -2:
+ * shop/a, shop/b, shop/c`. Names have a kind prefix, except for ServiceEntries. Returns an empty
+ * string if nothing changed.
  */
 export function changeOf(before: Snapshot, after: Snapshot): string {
   const names: string[] = [];
@@ -52,7 +53,7 @@ function wordsOf(cause: Cause): string {
     case "confirmed":
       return `confirmed ${cause.id}`;
     case "start":
-      return "the start";
+      return "startup";
     case "settings":
       return "settings";
     case "more":

@@ -1,5 +1,5 @@
 /**
- * Tells the history of events how peers answer: which push carries which of them, and what came of it.
+ * Records in the event log which events each push carries and how the peer responded.
  *
  * @module
  */
@@ -7,15 +7,15 @@ import { type Answer, type EventLog, EVENTS_KEPT } from "../../admin/events.ts";
 import { kindByCollection, kindByTypeUrl } from "../../model/kind.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 
-/** What a peer was sent of one type. */
+/** The pushes of one type to one peer. */
 interface Told {
-  /** The newest event by then. */
+  /** The newest event at the time of the last push. */
   seq: number;
-  /** Events of pushes that are not answered yet. */
+  /** The events carried by unanswered pushes. */
   waiting: readonly number[];
 }
 
-/** Counts the answers to pushes that carry changes. */
+/** Returns an observer that counts the responses to pushes that carry changes. */
 export function recordAnswers(events: EventLog): SessionObserver {
   const sessions = new Map<number, Map<string, Told>>();
   const settle = (told: Told, answer: Answer) => {
@@ -28,12 +28,12 @@ export function recordAnswers(events: EventLog): SessionObserver {
       const types = sessions.get(key) ?? new Map<string, Told>();
       sessions.set(key, types);
       const told = types.get(type);
-      const seq = events.seqOf(goal?.id); // a later wave is not at the newest
+      const seq = events.seqOf(goal?.id); // A later wave may be behind the newest event.
       const carried = change && told !== undefined
         ? events.since(told.seq, kindOf(type)).filter((one) => one <= seq)
         : [];
       events.sent(carried);
-      // A push that another replaced before its answer came is answered along with that.
+      // If a push supersedes an unanswered one, its response counts for both.
       const waiting = [...told?.waiting ?? [], ...carried].slice(-EVENTS_KEPT);
       types.set(type, { seq, waiting });
     },
@@ -52,7 +52,9 @@ export function recordAnswers(events: EventLog): SessionObserver {
   };
 }
 
-/** The kind that is asked for by this name; undefined: a type that is made of several. */
+/**
+ * Returns the kind of a collection or type URL, or undefined for a type built from several kinds.
+ */
 function kindOf(type: string): string | undefined {
   return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind;
 }

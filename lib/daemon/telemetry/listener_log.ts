@@ -1,29 +1,35 @@
 /**
- * What the log says of connections that were turned away or ended for breaking the rules.
+ * Logs rejected connections, exceeded limits and protocol violations.
  *
  * @module
  */
 import { type Log, Throttle } from "../../log/log.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
 
-/** Of each client and reason there is one line in this time. Milliseconds. */
+/** The throttling period in milliseconds. Each client and reason gets one line per period. */
 const QUIET = 10_000;
 
-/** Lines of one address in this time: one may stand for many clients, and one client may call itself many things. */
+/**
+ * Maximum lines per address, reason and period. Many clients may share an address, and one client
+ * may use many names.
+ */
 const PER_ADDRESS = 5;
 
-/** Lines of one reason in this time. */
+/** Maximum lines per reason and period. */
 const PER_REASON = 50;
 
-/** Clients that are told apart. */
+/** Maximum number of clients to track. */
 const KEYS = 10_000;
 
-/** Characters of a detail by which clients are told apart: it may hold all that a certificate does. */
+/**
+ * Number of leading characters of a detail that identify a client. A detail may contain all the
+ * names in a certificate.
+ */
 const TELLING = 300;
 
 /**
- * What the log says of them: each client gets a line of its own, so that none hides another, up to a
- * bound beyond which their number is said. `now`: milliseconds, only differences count.
+ * Returns hooks that log each client separately, so that one cannot hide another. Beyond the line
+ * budget, events are only counted. `now` is a monotonic clock in milliseconds.
  */
 export function logListeners(
   log: Log,
@@ -41,7 +47,7 @@ export function logListeners(
       if (fits) logger.warn(what, { reason, peer: address, detail, ...more(unsaid) });
       else {
         others.run(`${what} ${reason}`, (unsaid) => {
-          logger.warn(`${what}: too many to name each`, { reason, ...more(unsaid) });
+          logger.warn(`${what}: too many to log individually`, { reason, ...more(unsaid) });
         });
       }
     });
@@ -49,16 +55,16 @@ export function logListeners(
     refused: (reason, address, detail) => {
       if (reason !== "deadline") say("connection refused", reason, address, detail);
     },
-    limited: (limit, address) => say("a peer reached a limit", `limits.${limit}`, address),
+    limited: (limit, address) => say("peer reached a limit", `limits.${limit}`, address),
     violation: ({ reason, detail }, address) => {
-      // Whoever is not speaking HTTP/2 is a probe more often than not.
+      // A client that does not speak HTTP/2 is usually a probe.
       if (reason === "preface") logger.debug("not HTTP/2", { peer: address });
-      else say("connection ended: its peer broke the rules of HTTP/2", reason, address, detail);
+      else say("connection closed: peer violated the HTTP/2 protocol", reason, address, detail);
     },
   };
 }
 
-/** How much may be said of each in 10 s. */
+/** Limits the number of log lines per key in each 10 s period. */
 export class Budget {
   readonly #taken = new Map<string, number>();
   readonly #now: () => number;
@@ -68,7 +74,7 @@ export class Budget {
     this.#now = now;
   }
 
-  /** Whether there is some left of so much. */
+  /** Uses one line of the key's budget. Returns false if none is left. */
   take(key: string, of: number): boolean {
     if (this.#now() - this.#since >= QUIET) {
       this.#taken.clear();

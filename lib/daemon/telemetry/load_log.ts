@@ -1,5 +1,5 @@
 /**
- * What the log says of a load of the configuration.
+ * Logs configuration loads.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { LoadResult } from "../../config/worker/messages.ts";
 import type { Log } from "../../log/log.ts";
 import type { ReloadState } from "../config/reloader.ts";
 
-/** Says how a load went; `serving`: whether anything is published. */
+/** Logs the outcome of a load. `serving` is whether anything is published. */
 export function logLoad(log: Log, result: LoadResult, state: ReloadState, serving: boolean): void {
   const logger = log.logger("config");
   const { files, filesParsed, services, manifests } = result.stats;
@@ -25,7 +25,7 @@ export function logLoad(log: Log, result: LoadResult, state: ReloadState, servin
   logger.warn(`loaded with errors; ${consequence(result, serving)}`, { ...fields, ...held });
 }
 
-/** Logs which files are not used yet because they may still be being written. */
+/** Logs the files that are not used yet because they may still be being written. */
 export function logUnfinished(
   log: Log,
   { files, wait }: NonNullable<LoadResult["unfinished"]>,
@@ -37,7 +37,7 @@ export function logUnfinished(
 }
 
 function consequence({ usable, kept }: LoadResult, serving: boolean): string {
-  if (usable && kept.length > 0) return "the last good content of these files stays";
-  if (usable) return "what is refused is not served";
-  return serving ? "what is published stays" : "nothing of it can be used";
+  if (usable && kept.length > 0) return "keeping the last good content of these files";
+  if (usable) return "rejected entries are not served";
+  return serving ? "keeping the published snapshot" : "the configuration is unusable";
 }

@@ -1,5 +1,5 @@
 /**
- * What is counted of all that happens below. Everything here is called by parts that know no metrics.
+ * Observers that turn events into metrics, so that the other components do not depend on metrics.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type { ListenerHooks } from "../../net/listen/listener.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 
-/** Counts what happens on sessions. */
+/** Counts session events. */
 export function meterSessions(metrics: Metrics): SessionObserver {
   return {
     opened: ({ protocol }) => metrics.opened(protocol),
@@ -29,12 +29,12 @@ export function meterSessions(metrics: Metrics): SessionObserver {
   };
 }
 
-/** Counts what happens on dial-outs. */
+/** Counts failed connections to sinks. */
 export function meterLinks(metrics: Metrics): LinkObserver {
   return { up: () => {}, down: (sink) => metrics.dialFailed(sink) };
 }
 
-/** Counts whom the doors turned away. */
+/** Counts rejected connections, protocol violations and exceeded limits. */
 export function meterListeners(metrics: Metrics): ListenerHooks {
   return {
     refused: (reason) => {
@@ -50,7 +50,7 @@ export function meterListeners(metrics: Metrics): ListenerHooks {
   };
 }
 
-/** Counts what becomes of snapshots. */
+/** Counts published, held and saved snapshots, and failed saves. */
 export function meterPublisher(metrics: Metrics): (event: PublisherEvent) => void {
   return (event) => {
     if (event.kind === "published") {
@@ -61,7 +61,7 @@ export function meterPublisher(metrics: Metrics): (event: PublisherEvent) => voi
   };
 }
 
-/** Counts what sources give, whether they dial us or we pull. */
+/** Counts pushes, rejections and failed saves of both received and pulled sources. */
 export function meterSources(metrics: Metrics): (event: SourceEvent) => void {
   return ({ kind, name }) => {
     if (kind === "pushed" || kind === "refused") metrics.sourcePushed(name);
@@ -70,7 +70,7 @@ export function meterSources(metrics: Metrics): (event: SourceEvent) => void {
   };
 }
 
-/** Counts what happens on streams on which we are the sink, besides what {@link meterSources} counts. */
+/** Counts received bytes and denied streams. {@link meterSources} counts the rest. */
 export function meterReceiver(metrics: Metrics): ReceiverObserver {
   return {
     opened: () => {},
@@ -82,7 +82,7 @@ export function meterReceiver(metrics: Metrics): ReceiverObserver {
   };
 }
 
-/** Counts what happens on streams to servers that we pull from, besides what {@link meterSources} counts. */
+/** Counts failed pull connections. {@link meterSources} counts the rest. */
 export function meterPulls(metrics: Metrics): PullObserver {
   return { up: () => {}, down: (url) => metrics.pullFailed(url) };
 }

@@ -1,5 +1,5 @@
 /**
- * One to tell, several who hear: the log and the metrics listen to the same parts.
+ * Combines observers, so that the log and the metrics receive the same events.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
 import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 
-/** One observer of dial-outs that tells several. */
+/** Returns an observer that forwards sink connection events to `all`. */
 export function linkObservers(...all: readonly LinkObserver[]): LinkObserver {
   return {
     up: (...told) => all.forEach((one) => one.up(...told)),
@@ -16,7 +16,7 @@ export function linkObservers(...all: readonly LinkObserver[]): LinkObserver {
   };
 }
 
-/** One set of hooks of listeners that tells several. */
+/** Returns hooks that forward listener events to `all`. */
 export function listenerHooks(...all: readonly ListenerHooks[]): ListenerHooks {
   return {
     refused: (...told) => all.forEach((one) => one.refused?.(...told)),
@@ -27,7 +27,7 @@ export function listenerHooks(...all: readonly ListenerHooks[]): ListenerHooks {
   };
 }
 
-/** One observer of streams on which we are the sink that tells several. */
+/** Returns an observer that forwards receiver stream events to `all`. */
 export function receiverObservers(...all: readonly ReceiverObserver[]): ReceiverObserver {
   return {
     opened: (...told) => all.forEach((one) => one.opened(...told)),
@@ -39,7 +39,7 @@ export function receiverObservers(...all: readonly ReceiverObserver[]): Receiver
   };
 }
 
-/** One observer of servers that we pull from that tells several. */
+/** Returns an observer that forwards pull events to `all`. */
 export function pullObservers(...all: readonly PullObserver[]): PullObserver {
   return {
     up: (...told) => all.forEach((one) => one.up(...told)),

@@ -1,6 +1,5 @@
 /**
- * What the log says of peers: their streams and answers, and dial-outs. Everything here is called by
- * parts that know no log.
+ * Observers that log peers' streams and responses, and connections to sinks.
  *
  * @module
  */
@@ -13,18 +12,18 @@ import { Budget } from "./listener_log.ts";
 import { keptStream } from "../../server/session/duplicate_streams.ts";
 import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";
 
-/** Warnings that a peer can cause at will are said this often per cause. Milliseconds. */
+/** Minimum milliseconds between repeats of a warning that a peer can trigger at will. */
 const QUIET = 10_000;
 
-/** Lines of one sort about one address in that time: a peer chooses its node id and types freely. */
+/** Maximum lines per category, address and period. A peer can choose any node id and types. */
 const PER_ADDRESS = 200;
 
 const OVERDUE =
-  "the client did not follow from the old clusters to the new ones in time; it gets all that is new at once";
+  "client did not move to the new clusters in time; sending all remaining updates at once";
 
 /**
- * What the log says of sessions: a NACK is one warning, with the reason; of one peer and type there is
- * one in 10 s, and as often the end of a peer's stream and a transition that it did not follow. `now`: milliseconds, only differences count.
+ * Returns an observer that logs session events. NACKs are logged once per peer and type every 10 s;
+ * ended streams and overdue transitions once per peer. `now` is a monotonic clock in milliseconds.
  */
 export function logSessions(
   log: Log,
@@ -43,19 +42,19 @@ export function logSessions(
     event: (session, event, latency) => {
       if (event.kind === "opened" && !fits("subscriptions", session)) return;
       if (event.kind !== "nack") return logEvent(logger, session, event, latency);
-      // A peer may refuse again and again, on one stream or many; what it says is much the same.
+      // A peer may NACK repeatedly, on one stream or many, usually for the same reason.
       refusals.run(`${whoIs(session)} ${event.type}`, (unsaid) => {
         if (fits("NACKs", session)) logRefusal(logger, session, event, unsaid);
       });
     },
-    paced: (session) => logger.debug("it asks in a tight loop: answers wait", fieldsOf(session)),
+    paced: (session) => logger.debug("request loop; delaying responses", fieldsOf(session)),
     overdue: (session, phase) => {
       late.run(whoIs(session), (unsaid) => {
         const fields = { ...fieldsOf(session), phase, ...(unsaid > 0 ? { unsaid } : {}) };
         logger.warn(OVERDUE, fields);
       });
     },
-    cut: (session) => logger.warn("ended: the peer takes nothing", fieldsOf(session)),
+    cut: (session) => logger.warn("stream ended: peer is not reading", fieldsOf(session)),
     closed: (session, reason) => {
       const fields = fieldsOf(session);
       const standby = session.sink !== undefined && keptStream(reason ?? "") !== undefined;
@@ -68,7 +67,10 @@ export function logSessions(
   };
 }
 
-/** Whether one more line of a sort may be said of a session's address; says once in a while that not. */
+/**
+ * Returns a function that checks the line budget of a category and a session's address. It
+ * periodically logs that a budget is exhausted.
+ */
 function lineBudget(logger: Logger, now: () => number) {
   const budget = new Budget(now);
   const others = new Throttle({ period: QUIET, now });
@@ -76,7 +78,7 @@ function lineBudget(logger: Logger, now: () => number) {
     const peer = address.replace(/:\d+$/, "");
     if (budget.take(`${sort} ${peer}`, PER_ADDRESS)) return true;
     others.run(sort, (unsaid) => {
-      logger[sort === "NACKs" ? "warn" : "info"](`${sort}: too many to name each`, {
+      logger[sort === "NACKs" ? "warn" : "info"](`${sort}: too many to log individually`, {
         peer,
         ...(unsaid > 0 ? { unsaid } : {}),
       });
@@ -94,7 +96,7 @@ function logRefusal(
   const { type, nonce, version, code, message, names } = event;
   const fields = { ...fieldsOf(session), type, nonce, version, code, reason: message };
   const more = unsaid > 0 ? { unsaid } : {};
-  logger.warn("refused by the peer (NACK)", { ...fields, resources: names.join(" "), ...more });
+  logger.warn("rejected by the peer (NACK)", { ...fields, resources: names.join(" "), ...more });
 }
 
 function logEvent(
@@ -112,14 +114,18 @@ function logEvent(
   else logger.info("subscribed", fields);
 }
 
-/** The same for each stream of a peer: it comes from another port every time. */
+/**
+ * Returns a key that is the same for all streams of a peer. It omits the port, which changes with
+ * each connection.
+ */
 function whoIs({ address, peer, sink }: SessionInfo): string {
   return JSON.stringify([address.replace(/:\d+$/, ""), peer?.id, sink]);
 }
 
 function fieldsOf(session: SessionInfo): Fields {
   const { address: peer, peer: introduction, protocol, sink, identity } = session;
-  return { peer, node: introduction?.id, identity, protocol, sink }; // what is undefined is left out
+  // The logger omits undefined fields.
+  return { peer, node: introduction?.id, identity, protocol, sink };
 }
 
 function pushFields(session: SessionInfo, push: Push): Fields {
@@ -130,28 +136,33 @@ function pushFields(session: SessionInfo, push: Push): Fields {
   return { ...fieldsOf(session), type, nonce, version, ...resources };
 }
 
-/** What the log says once every peer has answered a change, or some have not for too long. */
+/**
+ * Returns a function that logs when all peers have responded to a change, or some have timed out.
+ */
 export function logSummaries(log: Log): (summary: Summary) => void {
   const logger = log.logger("peer");
   return ({ acks, nacks, lost, waiting, late, slowest }) => {
     const fields = { acks, ...(nacks > 0 ? { nacks } : {}), ...(lost > 0 ? { lost } : {}) };
     const ms = Math.round(slowest);
     if (waiting > 0) {
-      logger.warn("the change goes unanswered by some peers", { ...fields, waiting, ms });
+      logger.warn("some peers have not responded to the change", { ...fields, waiting, ms });
     } else if (late) {
-      logger.info("the peers that were waited for have answered or are gone", { ...fields, ms });
-    } else logger.info("every peer has answered the change", { ...fields, ms });
+      logger.info("slow peers have responded or disconnected", { ...fields, ms });
+    } else logger.info("all peers have responded to the change", { ...fields, ms });
   };
 }
 
-/** What the log says of dial-outs: each change of state once, failures in between at debug level. */
+/**
+ * Returns an observer that logs each change of a sink's connection state. Repeated failures are
+ * logged at debug level.
+ */
 export function logLinks(log: Log, down: KnownDown = new KnownDown()): LinkObserver {
   const logger = log.logger("sink");
   return {
     up: (sink, address, standbyFor) => {
       down.up(`${sink} ${address}`);
       if (standbyFor === undefined) logger.info("sink connected", { sink, address });
-      else {logger.info("address leads to a connected receiver; standing by", {
+      else {logger.info("receiver is already connected through another address; standing by", {
           sink,
           address,
           standbyFor,
@@ -160,19 +171,19 @@ export function logLinks(log: Log, down: KnownDown = new KnownDown()): LinkObser
     down: (sink, address, reason, retryInMs) => {
       const fields = { sink, address, reason, retryInMs: Math.round(retryInMs) };
       const known = down.failed(`${sink} ${address}`, retryInMs);
-      if (known) logger.debug("sink still not reached", fields);
-      else logger.warn("sink not reached; it is dialled again and again", fields);
+      if (known) logger.debug("still cannot connect to sink", fields);
+      else logger.warn("cannot connect to sink; retrying", fields);
     },
   };
 }
 
-/** What the log says of a name that does not resolve: once in a while. */
+/** Returns a function that logs DNS failures at most once a minute per sink. */
 export function logUnresolved(log: Log): (sink: string, host: string, reason: string) => void {
   const logger = log.logger("sink");
   const throttle = new Throttle({ period: 60_000 });
   return (sink, host, reason) =>
     throttle.run(sink, () => {
-      logger.warn("the sink's name does not resolve; it is looked up again and again", {
+      logger.warn("cannot resolve the sink's host; retrying", {
         sink,
         host,
         reason,

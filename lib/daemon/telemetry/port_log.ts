@@ -1,19 +1,19 @@
 /**
- * What the log says of the ports that this process has open.
+ * Logs the state of listening ports and their TLS and key files.
  *
  * @module
  */
 import type { Log } from "../../log/log.ts";
 import type { Exposure, PortObserver } from "../../net/listen/listeners.ts";
 
-/** Both are warned of at each start, so that nobody forgets them. */
+/** Logged at every start, so that these settings are not forgotten. */
 const EXPOSED: Readonly<Record<Exposure, string>> = {
   plaintext:
-    "plaintext off loopback, as `insecure: true` has it: it can be read and changed on its way",
-  unproven: "no source need prove who it is, as `insecure: true` has it: each is believed its name",
+    "plaintext on a non-loopback address (insecure: true); traffic can be read and modified",
+  unproven: "source authentication is disabled (insecure: true); any source can claim any name",
 };
 
-/** What the log says of ports; `use` is the setting that names them. */
+/** Returns an observer that logs port events. `use` is the setting that configures the ports. */
 export function logPorts(log: Log, use: "listen" | "receive" | "admin"): PortObserver {
   const tls = log.logger("tls");
   const logger = log.logger("listener");
@@ -23,7 +23,7 @@ export function logPorts(log: Log, use: "listen" | "receive" | "admin"): PortObs
       const port = `${use} ${address}`;
       if (problem === undefined) {
         if (troubled.delete(address)) {
-          tls.info("the TLS files are as they should be again", { use: port });
+          tls.info("TLS files are valid again", { use: port });
         }
         return;
       }
@@ -33,23 +33,23 @@ export function logPorts(log: Log, use: "listen" | "receive" | "admin"): PortObs
     },
     keyProblem: (address, setting, problem) => {
       if (problem !== undefined) logger.error(problem, { [use]: address, setting });
-      else logger.info("the file is as it should be again", { [use]: address, setting });
+      else logger.info("file is valid again", { [use]: address, setting });
     },
     rotated: (address, { subject, notAfter }) => {
       const until = new Date(notAfter);
-      tls.info("new TLS files are in use", { use: `${use} ${address}`, subject, notAfter: until });
+      tls.info("reloaded TLS files", { use: `${use} ${address}`, subject, notAfter: until });
     },
     exposed: (address, exposure) => logger.warn(EXPOSED[exposure], { [use]: address }),
     dead: (address) =>
-      logger.error("the port takes no connections; it is opened anew until it does", {
+      logger.error("port is not accepting connections; reopening it", {
         [use]: address,
       }),
-    revived: (address) => logger.info("the port takes connections again", { [use]: address }),
+    revived: (address) => logger.info("port is accepting connections again", { [use]: address }),
     waits: (address, reason) =>
-      logger.error("the port is not open; it is opened as soon as that is mended", {
+      logger.error("cannot open port; retrying", {
         [use]: address,
         reason,
       }),
-    opened: (address) => logger.info("the port is open now", { [use]: address }),
+    opened: (address) => logger.info("port opened", { [use]: address }),
   };
 }

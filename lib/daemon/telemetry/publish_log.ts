@@ -1,5 +1,5 @@
 /**
- * What the log says of snapshots: what was published, why, and what is held back.
+ * Logs published, held and saved snapshots.
  *
  * @module
  */
@@ -9,10 +9,12 @@ import type { PublisherEvent } from "../../publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../snapshot/snapshot.ts";
 import { causesOf, changeOf } from "./causes.ts";
 
-/** What gRPC takes unless it is told otherwise; Pilots of old have that bound. Bytes. */
+/** gRPC's default maximum message size in bytes, which old Pilot versions use. */
 const GRPC_DEFAULT = 4 * 1024 * 1024;
 
-/** Warns, once, when a full response comes near to what a sink takes by default. */
+/**
+ * Returns a function that warns once when a kind's full response nears the default message limit.
+ */
 function warnOfSize(logger: Logger): (snapshot: Snapshot) => void {
   const large = new Set<string>();
   return (snapshot) => {
@@ -20,11 +22,11 @@ function warnOfSize(logger: Logger): (snapshot: Snapshot) => void {
       if (byteLength < 0.8 * GRPC_DEFAULT) large.delete(kind);
       else if (!large.has(kind)) {
         large.add(kind);
-        logger.warn("all resources of this kind are near or above what sinks take by default", {
+        logger.warn("resources of this kind are near or above the default gRPC message limit", {
           kind,
           bytes: byteLength,
           default: GRPC_DEFAULT,
-          hint: "a Pilot up to 1.7 refuses more in one message",
+          hint: "Pilot 1.7 and earlier reject larger messages",
         });
       }
     }
@@ -32,8 +34,8 @@ function warnOfSize(logger: Logger): (snapshot: Snapshot) => void {
 }
 
 /**
- * What the log says of snapshots. What a source makes us hold back again and again is said once in a
- * while, the last always: a person has to know what there is to confirm.
+ * Returns a function that logs publisher events. Repeated holds for one source are throttled, but
+ * the last is always logged because the operator needs its id to confirm it.
  */
 export function logPublisher(log: Log, changes: Throttle): (event: PublisherEvent) => void {
   const logger = log.logger("snapshot");
@@ -44,9 +46,9 @@ export function logPublisher(log: Log, changes: Throttle): (event: PublisherEven
         lookAtSize(event.publication.snapshot);
         return sayPublished(logger, event);
       case "restored":
-        return logger.info("found in the store", { id: event.stored.snapshot.id });
+        return logger.info("restored from the store", { id: event.stored.snapshot.id });
       case "restoreFailed":
-        return logger.error("the store cannot be read", { error: explain(event.error) });
+        return logger.error("cannot read the store", { error: explain(event.error) });
       case "held":
       case "released":
         if (event.part === undefined) return sayHeld(logger, event, 0);
@@ -54,7 +56,7 @@ export function logPublisher(log: Log, changes: Throttle): (event: PublisherEven
       case "saved":
         return logger.debug("saved", { id: event.id, ...event.report, ms: Math.round(event.ms) });
       case "saveFailed":
-        return logger.error("not saved; it is served all the same", {
+        return logger.error("cannot save snapshot; serving it anyway", {
           id: event.id,
           failures: event.failing.failures,
           error: explain(event.error),
@@ -84,15 +86,15 @@ function sayHeld(logger: Logger, event: Guarded, unsaid: number): void {
   const { id, part: source } = event;
   const more = unsaid > 0 ? { unsaid } : {};
   if (event.kind === "released") {
-    return logger.info("no longer held back", { id, source, why: event.why, ...more });
+    return logger.info("update is no longer held", { id, source, why: event.why, ...more });
   }
   const { removed, of, limit: guard } = event.verdict;
-  const hint = `if that is meant: pinnace snapshots confirm ${id}`;
+  const hint = `if this is intended, run: pinnace snapshots confirm ${id}`;
   const fields = { id, source, removed, of, guard, hint, ...more };
-  logger.warn("held back: it would remove too much", fields);
+  logger.warn("update needs confirmation: it deletes too many resources", fields);
 }
 
-/** Causes by sort: files, sources, and what else there was. */
+/** Groups causes into log fields: files, sources and all others. */
 function causeFields(causes: readonly Cause[]): Fields {
   const of = (kinds: readonly Cause["kind"][]) => {
     const some = causesOf(causes.filter(({ kind }) => kinds.includes(kind)));

@@ -1,5 +1,5 @@
 /**
- * What the log says of what other sources give us, and of whom we cannot dial.
+ * Observers that log events of remote sources, both received and pulled.
  *
  * @module
  */
@@ -10,13 +10,13 @@ import type { ReceivedStreamInfo, ReceiverObserver } from "../../sources/mcp/rec
 import type { Withholding } from "../../server/session/withholding.ts";
 import { KnownDown } from "../../log/known_down.ts";
 
-/** Warnings that a source can cause at will are said this often per cause. Milliseconds. */
+/** Minimum milliseconds between repeats of a warning that a source can trigger at will. */
 const QUIET = 10_000;
 
 /**
- * What the log says of sources: who comes and goes, and what is refused, held back and not saved. A
- * source that does one of these again and again is a line in a while, which counts the others; of its
- * coming and going the last is always said.
+ * Returns a function that logs source events: connections, and rejected, held and unsaved updates.
+ * Repeated events are throttled and counted, but the last change of connection state is always
+ * logged.
  */
 export function logSources(log: Log, changes: Throttle): (event: SourceEvent) => void {
   const logger = log.logger("source");
@@ -33,20 +33,20 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
       case "pushed": {
         const { type, version, resources, removed } = event;
         const fields = { source, type, version, resources, removed };
-        if (!event.held) return logger.debug("taken from a source", fields);
+        if (!event.held) return logger.debug("push accepted", fields);
         return throttle.run(`${source} ${type} held`, (unsaid) => {
-          const what = "taken, and held back: it would remove too much";
+          const what = "source update needs confirmation: it deletes too many resources";
           logger.warn(what, { ...fields, ...counted(unsaid) });
         });
       }
       case "refused":
         return throttle.run(`${source} ${event.type}`, (unsaid) => {
           const fields = { source, type: event.type, reason: event.message, ...counted(unsaid) };
-          logger.warn("a source's push is refused (NACK)", fields);
+          logger.warn("rejected a push from the source (NACK)", fields);
         });
       case "recovered": {
         const { resources } = event;
-        return logger.warn("a source's set is lost; what was served of it stays", {
+        return logger.warn("source's stored set is lost; rebuilt it from the snapshot", {
           source,
           resources,
         });
@@ -54,7 +54,7 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
       case "saveFailed":
         return throttle.run(`${source} save`, (unsaid) => {
           const fields = { source, error: explain(event.error), ...counted(unsaid) };
-          logger.error("what a source gave is not saved; it is served all the same", fields);
+          logger.error("cannot save the source's resources; serving them anyway", fields);
         });
     }
   };
@@ -69,16 +69,16 @@ function sayPresence(logger: Logger, event: Presence, unsaid: number): void {
     const { address, instance, namedBy } = event;
     logger.info("source connected", { source, address, instance, namedBy, ...more });
   } else if (event.kind === "disconnected") {
-    logger.warn("source away; what it gave last stays", { source, ...more });
+    logger.warn("source disconnected; keeping its resources", { source, ...more });
   } else logger.info("source forgotten", { source, why: event.why, ...more });
 }
 
-/** How many like it went unsaid, where any did. */
+/** Returns the field that counts suppressed lines, or no field if there were none. */
 function counted(unsaid: number): { readonly unsaid?: number } {
   return unsaid > 0 ? { unsaid } : {};
 }
 
-/** What the log says of streams on which we are the sink; refusals are {@link logSources}' to say. */
+/** Returns an observer that logs receiver streams. {@link logSources} warns of rejected pushes. */
 export function logReceiver(log: Log): ReceiverObserver {
   const logger = log.logger("source");
   const throttle = new Throttle({ period: QUIET });
@@ -89,7 +89,7 @@ export function logReceiver(log: Log): ReceiverObserver {
       const collections = notAsked(stream);
       if (collections.length === 0) return;
       throttle.run(`not asked ${source}`, (unsaid) => {
-        const what = "a source is asked later for collections at which it ended earlier streams";
+        const what = "source closed earlier streams on these collections; retrying later";
         logger.warn(what, { source, collections, ...counted(unsaid) });
       });
     },
@@ -115,9 +115,9 @@ export function logReceiver(log: Log): ReceiverObserver {
       }
     },
     denied: (address, reason) =>
-      // By who it is, since the reason may hold what it chose.
+      // Throttle by address, because the client can influence the reason.
       throttle.run(`denied ${address.replace(/:\d+$/, "")}`, (unsaid) => {
-        logger.warn("a source is not let in", { peer: address, reason, ...counted(unsaid) });
+        logger.warn("access denied for source", { peer: address, reason, ...counted(unsaid) });
       }),
   };
 }
@@ -132,7 +132,10 @@ function fieldsOf({ source, address: peer, instance }: ReceivedStreamInfo) {
   return { source, peer, ...(instance === source ? {} : { instance }) };
 }
 
-/** What the log says of servers that we pull from: each change of state once, failures in between at debug level. */
+/**
+ * Returns an observer that logs each change of a pull's connection state. Repeated failures are
+ * logged at debug level.
+ */
 export function logPulls(log: Log, down: KnownDown = new KnownDown()): PullObserver {
   const logger = log.logger("pull");
   const throttle = new Throttle({ period: QUIET });
@@ -144,24 +147,27 @@ export function logPulls(log: Log, down: KnownDown = new KnownDown()): PullObser
     down: (url, address, reason, retryInMs) => {
       const fields = { url, address, reason, retryInMs: Math.round(retryInMs) };
       const known = down.failed(url, retryInMs);
-      if (known) logger.debug("still not reached", fields);
-      else logger.warn("not reached; it is dialled again and again, what it gave stays", fields);
+      if (known) logger.debug("still cannot connect to source", fields);
+      else logger.warn("cannot connect to source; keeping its resources and retrying", fields);
     },
     learned: (url, address, reason) =>
       throttle.run(url, (unsaid) => {
         const fields = { url, address, reason, ...counted(unsaid) };
-        logger.info("dialled again with what was learned of the server", fields);
+        logger.info("server does not support a request; reconnecting without it", fields);
       }),
   };
 }
 
-/** What the log says of the token files of sources: what is wrong with one, and when it is over (undefined). */
+/**
+ * Returns a function that logs a problem with a source's token file, or its recovery if `problem`
+ * is undefined.
+ */
 export function logTokenProblems(log: Log): (source: string, problem: string | undefined) => void {
   const logger = log.logger("source");
   return (source, problem) =>
     problem === undefined
-      ? logger.info("the token is as it should be again", { source })
-      : logger.warn("the source's token cannot be used", { source, problem });
+      ? logger.info("source token is usable again", { source })
+      : logger.warn("cannot use the source token", { source, problem });
 }
 
 /** Returns a function that logs the progress of warm-up and applies it to `withholding`. */

@@ -1,5 +1,5 @@
 /**
- * Everyone who is told what happens: the log, the metrics, the history of events.
+ * Fans events out to the log, the metrics and the event log.
  *
  * @module
  */
@@ -33,7 +33,7 @@ import { logLinks, logSessions, logSummaries } from "./peer_log.ts";
 import { logPublisher } from "./publish_log.ts";
 import { logPulls, logReceiver, logSources } from "./source_log.ts";
 
-/** Whom each part tells. Disposing it ends what waits to be said. */
+/** The observer for each component. Disposing it cancels pending log lines. */
 export interface Telemetry extends Disposable {
   readonly events: EventLog;
   readonly sessions: SessionObserver;
@@ -45,7 +45,10 @@ export interface Telemetry extends Disposable {
   readonly sources: (event: SourceEvent) => void;
 }
 
-/** Puts observers together. To be called before anything else follows the hub: the history has to know a change before it is sent. */
+/**
+ * Creates the observers. Call it before anything else subscribes to `cache`, because the event log
+ * must record a change before it is pushed.
+ */
 export function observe(log: Log, metrics: Metrics, cache: SnapshotCache): Telemetry {
   const events = new EventLog({ now: monotonicClock.now });
   const following = cache.subscribe((publication) => void events.published(publication));
