@@ -1,5 +1,5 @@
 /**
- * What MCP collections stand for.
+ * Resolvers that map MCP collection names to resource kinds.
  *
  * @module
  */
@@ -11,7 +11,10 @@ const RESOLVERS: Readonly<Record<UnknownCollection, Resolver>> = {
   error: collectionResolver({ unknownCollection: "error" }),
 };
 
-/** What collections stand for, by how unknown ones are answered: one resolver for all streams, so that they share what is made from nothing. */
+/**
+ * Returns the resolver for an unknown-collection policy. All streams use the same instance, so that
+ * they share its empty collections.
+ */
 export function collectionsFor(unknown: UnknownCollection): Resolver {
   return RESOLVERS[unknown];
 }

@@ -1,5 +1,5 @@
 /**
- * The doors of the process: the gRPC server that peers dial and the ports that lead to it.
+ * The gRPC server for xDS and MCP clients, and the ports that it listens on.
  *
  * @module
  */
@@ -29,21 +29,20 @@ import {
 } from "../net/listen/listeners.ts";
 import { fixedPart } from "../net/listen/live_access.ts";
 
-/** What the doors lead to. */
 export interface DiscoveryListenersOptions extends Omit<ListenersOptions, "server"> {
   readonly sessions: Sessions;
-  /** What MCP collections stand for now. */
+  /** Returns the current resolver for MCP collections. */
   readonly collections: () => Resolver;
-  /** What health checks are answered with. */
+  /** The state that gRPC health checks report. */
   readonly state: ServingState;
-  /** What each client holds. */
+  /** Tracks the resources of each xDS client for the client status service. */
   readonly watch: ClientWatch;
 }
 
-/** How long streams of a server that another replaces may take to end. Milliseconds. */
+/** Time to drain a server that is being replaced, in milliseconds. */
 const REPLACE = 500;
 
-/** Opens what the settings say; made once, opened when there is something to serve. */
+/** Binds the `listen` ports. Created once, and opened when there is something to serve. */
 export class DiscoveryListeners {
   readonly #options: DiscoveryListenersOptions;
   #unacked: Disposable | undefined;
@@ -56,20 +55,20 @@ export class DiscoveryListeners {
     this.#options = options;
   }
 
-  /** The ports that are open, and those that wait for their TLS files. */
+  /** The open ports, and those waiting for their TLS files. */
   get ports(): readonly OpenPort[] {
     return this.#listeners?.ports ?? [];
   }
 
-  /** Connections of those who dialled. */
+  /** The number of inbound connections. */
   get connections(): number {
     return this.#server?.connections ?? 0;
   }
 
   /**
-   * Listens on what the settings say, and nowhere else. What a server is made with (`instance`,
-   * `limits`, its ports) may differ from before only at start, between the stored settings and those read: then
-   * there is another server. Rejects with a ListenError that names the setting to change.
+   * Listens on exactly the configured ports. Replaces the server if `instance`, `limits` or the
+   * ports changed, which happens only at startup, when the loaded settings differ from the stored
+   * ones. Rejects with a ListenError that names the setting to change.
    */
   async open(settings: Settings): Promise<void> {
     const bounds = boundsOf(settings.limits);
@@ -92,19 +91,19 @@ export class DiscoveryListeners {
       await this.#listeners!.configure(settings.listen.map(portOf));
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
-      throw new ListenError(`${error.message}; \`listen\` in the configuration changes it`, {
+      throw new ListenError(`${error.message}; change \`listen\` in the configuration`, {
         cause: error,
       });
     }
   }
 
-  /** Who may come in at the open ports from now on; open streams are held to it too. */
+  /** Updates the access rules of the open ports. They also apply to open streams. */
   allow(listen: readonly ListenSettings[]): void {
     this.#listeners?.allow(listen.map(portOf));
     this.#access?.configure(listen);
   }
 
-  /** Lets nobody in any more and ends all streams, within `ms` milliseconds. */
+  /** Stops accepting connections and ends all streams within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
     this.#unacked?.[Symbol.dispose]();
     await this.#listeners?.[Symbol.asyncDispose]();

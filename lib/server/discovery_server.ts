@@ -1,6 +1,5 @@
 /**
- * Everything towards those who get resources from us: their sessions, what each kind of client is to
- * see, and the doors that they come in by.
+ * The discovery server, which ties together sessions, client views and listeners.
  *
  * @module
  */
@@ -20,19 +19,18 @@ import { DiscoveryListeners } from "./discovery_listeners.ts";
 import type { ListenersOptions, OpenPort } from "../net/listen/listeners.ts";
 import { ViewManager } from "./view_manager.ts";
 
-/** What the front is made with. */
 export interface DiscoveryServerOptions extends Omit<ListenersOptions, "server"> {
   readonly log: Log;
   readonly targets: Targets;
   readonly sender: Sender;
   readonly observer: SessionObserver;
-  /** What MCP collections stand for now. */
+  /** Returns the current resolver for MCP collections. */
   readonly collections: () => Resolver;
-  /** What health checks are answered with. */
+  /** The state that gRPC health checks report. */
   readonly state: ServingState;
 }
 
-/** Serves what is published. Made once, opened when there is something to serve. */
+/** Serves published snapshots. Created once, and opened when there is something to serve. */
 export class DiscoveryServer implements AsyncDisposable {
   readonly sessions: Sessions;
   readonly #viewing: ViewManager;
@@ -52,32 +50,35 @@ export class DiscoveryServer implements AsyncDisposable {
     this.#doors = new DiscoveryListeners({ ...options, sessions: this.sessions, watch });
   }
 
-  /** The ports that are open, and those that wait for their TLS files. */
+  /** The open ports, and those waiting for their TLS files. */
   get ports(): readonly OpenPort[] {
     return this.#doors.ports;
   }
 
-  /** Connections of those who dialled. */
+  /** The number of inbound connections. */
   get connections(): number {
     return this.#doors.connections;
   }
 
-  /** What is to be said of what clients get. */
+  /** Returns the findings from building client views. */
   findings(): readonly Finding[] {
     return this.#viewing.findings();
   }
 
-  /** Listens on what the settings say, and nowhere else. Rejects with a ListenError that names the setting to change. */
+  /**
+   * Listens on exactly the configured ports. Rejects with a ListenError that names the setting to
+   * change.
+   */
   open(settings: Settings): Promise<void> {
     return this.#doors.open(settings);
   }
 
-  /** Who may come in at the open ports from now on; open streams are held to it too. */
+  /** Updates the access rules of the open ports. They also apply to open streams. */
   allow({ listen }: Settings): void {
     this.#doors.allow(listen);
   }
 
-  /** Lets nobody in any more and ends all streams, within `ms` milliseconds. */
+  /** Stops accepting connections and ends all streams within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
     await Promise.all([this.#doors.drain(ms), this.#viewing[Symbol.asyncDispose]()]);
   }

@@ -1,5 +1,5 @@
 /**
- * Who may open streams at each port of `listen`.
+ * Access control for the `listen` ports.
  *
  * @module
  */
@@ -13,11 +13,11 @@ import type { ListenersOptions } from "../net/listen/listeners.ts";
 
 type Options = Pick<ListenersOptions, "folder" | "hooks" | "ports">;
 
-/** Holds the streams of one server to the rules of the ports that they came in at. Disposing it ends that. */
+/** Authorizes each stream of a server against the rules of its port, until disposed. */
 export class ListenerAccess implements AsyncDisposable {
   readonly warden: StreamAuthorizer;
   readonly #options: Options;
-  /** By address; addresses change only at the start. */
+  /** Keyed by listen address. Addresses change only at startup. */
   readonly #keyrings = new Map<string, Keyring>();
   #listen: readonly ListenSettings[] = [];
 
@@ -30,7 +30,7 @@ export class ListenerAccess implements AsyncDisposable {
     });
   }
 
-  /** These rules hold from now on, for open streams too. */
+  /** Applies new rules to both new and open streams. */
   configure(listen: readonly ListenSettings[]): void {
     if (JSON.stringify(listen) === JSON.stringify(this.#listen)) return;
     this.#listen = listen;
@@ -56,7 +56,7 @@ export class ListenerAccess implements AsyncDisposable {
 
   async #decide({ peer, metadata }: PushStream): Promise<Grant | Denial> {
     const port = this.#listen.find(({ address }) => address === peer.listener);
-    // Who came in by stored settings must not outlast them.
+    // A stream admitted under the stored settings must end when they are replaced.
     if (port === undefined) {
       return { code: "PERMISSION_DENIED", message: "this port is no longer configured" };
     }

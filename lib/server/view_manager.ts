@@ -1,6 +1,5 @@
 /**
- * Client views at work: made by recipes, with addresses that are looked up for them, and what there is
- * to say of them said.
+ * Builds client views, resolves the DNS names that they need, and reports their findings.
  *
  * @module
  */
@@ -15,22 +14,21 @@ import { systemSlices } from "../base/slices.ts";
 import { FindingLog } from "../log/finding_log.ts";
 import { CLIENT_NAMES, VIEW_MAKERS } from "../view/view_makers.ts";
 
-/** Findings of one kind of client that are shown; of more, how many there are. */
+/** Maximum findings listed per client kind. Any others are only counted. */
 const SHOWN = 100;
 
-/** Options of {@link ViewManager}. */
 export interface ViewManagerOptions {
   readonly log: Log;
-  /** Views are to be asked for again: one is ready, or addresses of names changed. */
+  /** Called when views must be fetched again, because one is ready or DNS results changed. */
   readonly onChange: () => void;
 }
 
-/** Makes client views as long as it lives. Disposing it ends all look-ups. */
+/** Owns the client views and their DNS cache. Disposing it cancels all lookups. */
 export class ViewManager implements AsyncDisposable {
   readonly views: ClientViews;
   readonly #book: DnsCache;
   readonly #findings: FindingLog;
-  /** Names that are wanted and beyond what is looked up. */
+  /** The number of names that are not resolved because they exceed the DNS cache's limit. */
   #leftOut = 0;
 
   constructor({ log, onChange }: ViewManagerOptions) {
@@ -53,7 +51,7 @@ export class ViewManager implements AsyncDisposable {
     });
   }
 
-  /** What is to be said of the views that clients have. */
+  /** Returns the findings for the views in use. */
   findings(): readonly Finding[] {
     const ofViews = [...this.views.findings()].flatMap(([kind, found]) => ofKind(kind, found));
     return [...ofViews, ...ofNames(this.#book.failing(), this.#leftOut)];
@@ -75,7 +73,7 @@ export class ViewManager implements AsyncDisposable {
 }
 
 function ofKind(kind: ViewKind, found: readonly ViewFinding[]): Finding[] {
-  // Views of several waves or rules mostly have the same to say.
+  // Views of different waves or rules usually produce the same findings.
   const distinct = new Map(found.map((one) => [`${one.key} ${one.rule} ${one.message}`, one]));
   const all = [...distinct.values()].map(({ key, rule, message }): Finding => ({
     severity: "warning",
@@ -87,13 +85,13 @@ function ofKind(kind: ViewKind, found: readonly ViewFinding[]): Finding[] {
   const rest = {
     severity: "warning",
     rule: "view/more",
-    message: `for ${CLIENT_NAMES[kind]}: ${all.length - SHOWN} findings more`,
-    hint: `\`pinnace render --as ${kind}\` shows all`,
+    message: `for ${CLIENT_NAMES[kind]}: ${all.length - SHOWN} more findings`,
+    hint: `run \`pinnace render --as ${kind}\` to see them all`,
   } as const;
   return [...all.slice(0, SHOWN), rest];
 }
 
-/** What is to be said of names that are looked up for clients that cannot do so. */
+/** Returns the findings for names resolved on behalf of clients that cannot use DNS. */
 function ofNames(
   failing: readonly (readonly [host: string, status: NameStatus])[],
   leftOut: number,
@@ -101,16 +99,16 @@ function ofNames(
   const unfound = failing.slice(0, SHOWN).map(([host, { addresses, failure }]): Finding => ({
     severity: "warning",
     rule: "view/name-not-found",
-    message: `the name ${host} of an endpoint is not found: ${failure}`,
+    message: `cannot resolve endpoint host ${host}: ${failure}`,
     hint: addresses === undefined
-      ? "clients that cannot look names up do not get the endpoint until it is"
-      : "clients that cannot look names up go on with the addresses that it had",
+      ? "clients that cannot resolve names do not get this endpoint until it resolves"
+      : "clients that cannot resolve names keep its last known addresses",
   }));
   if (leftOut === 0) return unfound;
   return [...unfound, {
     severity: "warning",
     rule: "view/too-many-names",
-    message: `${leftOut} names of endpoints are not looked up, since there are too many`,
-    hint: "give IP addresses, or spread the services over several Pinnaces",
+    message: `too many endpoint hosts: ${leftOut} are not resolved`,
+    hint: "use IP addresses, or split the services across several Pinnace instances",
   }];
 }

@@ -1,9 +1,9 @@
 /**
- * `istio.v1.auth.IstioCertificateService`: what clients of Istio's ask for certificates. Nothing is
- * signed here; who asks is told what to set instead.
+ * A stub of `istio.v1.auth.IstioCertificateService` that signs nothing and tells the caller what to
+ * configure instead.
  *
- * A Dubbo application asks before it opens a channel to its `xds://` registry, unless the registry's
- * address says `secure=plaintext`, and writes the status to its log.
+ * A Dubbo application calls it before opening a channel to its `xds://` registry, unless the
+ * registry address has `secure=plaintext`, and logs the returned status.
  *
  * @module
  */
@@ -11,12 +11,12 @@ import { CallError, type PushServer } from "../../net/grpc/server.ts";
 
 const CREATE_CERTIFICATE = "/istio.v1.auth.IstioCertificateService/CreateCertificate";
 
-const ADVICE = "Pinnace signs no certificates. A Dubbo application needs none: add " +
-  "`secure=plaintext` to the address of its registry, as in xds://HOST:PORT?secure=plaintext, where " +
-  "HOST:PORT is a plaintext address of Pinnace's `listen`. Whoever needs a certificate has to ask " +
-  "an authority that signs them: for a Dubbo application and an istio-agent, CA_ADDR names it";
+const ADVICE = "Pinnace does not sign certificates. A Dubbo application does not need one: add " +
+  "`secure=plaintext` to its registry address, as in xds://HOST:PORT?secure=plaintext, where " +
+  "HOST:PORT is a plaintext `listen` address of Pinnace. A client that needs a certificate must " +
+  "request it from a CA: for a Dubbo application or an istio-agent, set CA_ADDR";
 
-/** Adds the service to a server: every call of it ends with UNIMPLEMENTED and says what to set. */
+/** Registers the service. Every call fails with UNIMPLEMENTED and configuration advice. */
 export function addCertificateService(server: PushServer): void {
   server.addUnary(
     CREATE_CERTIFICATE,

@@ -1,6 +1,6 @@
 /**
- * What a client holds, as `envoy.service.status.v3` tells it: an entry for each resource where the
- * client names what it wants, else one for each type.
+ * Builds the `envoy.service.status.v3` entries for one client: one per resource if the client
+ * subscribes by name, otherwise one per type.
  *
  * @module
  */
@@ -10,24 +10,23 @@ import type { SubscriptionStatus } from "../../protocol/stream.ts";
 import type { Any, GenericXdsConfig, Partially, Timestamp } from "../../wire/messages.ts";
 import type { SentContent, WatchedType } from "./client_watch.ts";
 
-/** An entry. */
 export type ClientEntry = Partially<GenericXdsConfig>;
 
-/** How much is told: resources with their contents, resources, or types alone. */
+/** The level of detail: resources with their contents, resource names, or only types. */
 export type Detail = "contents" | "names" | "types";
 
-/** What is known of one type at one client. */
+/** The state of one resource type for one client. */
 export interface ClientType {
   readonly status: SubscriptionStatus;
   readonly watched: WatchedType;
-  /** What it asks for by name; absent: everything. */
+  /** The subscribed names. Absent for a wildcard subscription. */
   readonly names?: ReadonlySet<string>;
 }
 
-/** Names of one type beyond which only the type is told. */
+/** A subscription with more names than this is reported as a single entry for its type. */
 const MOST_NAMES = 1000;
 
-/** Entries of one type at one client. */
+/** Returns a client's entries for one type. */
 export function entriesOf(type: ClientType, detail: Detail): Iterable<ClientEntry> {
   const { names } = type;
   if (detail === "types" || names === undefined || names.size > MOST_NAMES) {
@@ -36,7 +35,7 @@ export function entriesOf(type: ClientType, detail: Detail): Iterable<ClientEntr
   return entriesOfNames(type, names, detail === "contents");
 }
 
-/** About how long an entry is, never much less. Bytes. */
+/** Estimates the encoded size of an entry in bytes, without underestimating it by much. */
 export function lengthOf(
   { typeUrl, name, versionInfo, xdsConfig, errorState }: ClientEntry,
 ): number {
@@ -45,7 +44,7 @@ export function lengthOf(
   return texts.reduce((sum, text) => sum + sizeOf(text ?? ""), contents + FRAME);
 }
 
-/** What an entry has besides texts and contents: tags, lengths, states, times. Bytes. */
+/** Bytes per entry besides strings and contents: tags, lengths, statuses and timestamps. */
 const FRAME = 48;
 
 function sizeOf(text: string): number {
@@ -106,14 +105,14 @@ function standingOf(
     return { clientStatus: "ACKED", configStatus: underWay ? "STALE" : "SYNCED" };
   }
   if (underWay) return { clientStatus: "REQUESTED", configStatus: "STALE" };
-  // An answer without a listener or a cluster that was asked for says that there is none.
+  // If a response omits a requested listener or cluster, that resource does not exist.
   const gone = accepted !== undefined && xdsTypeByUrl(status.type)?.wildcard === true;
   return gone
     ? { clientStatus: "DOES_NOT_EXIST", configStatus: "SYNCED" }
     : { clientStatus: "REQUESTED", configStatus: "NOT_SENT" };
 }
 
-/** Whether what was refused is still held back, or was the last that the client answered. */
+/** Whether rejected resources are still parked, or the client's last response was a NACK. */
 function refusedNow(status: SubscriptionStatus, { refused, answered }: WatchedType): boolean {
   return refused !== undefined && (status.parked > 0 || answered === "nack");
 }

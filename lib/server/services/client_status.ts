@@ -1,6 +1,6 @@
 /**
- * `envoy.service.status.v3.ClientStatusDiscoveryService`: what each xDS client of this process holds.
- * Only whoever dials from this machine is told: others would learn who all clients are.
+ * Implements `envoy.service.status.v3.ClientStatusDiscoveryService` (CSDS), which reports the
+ * resources of each xDS client. It serves only loopback callers, because it reveals every client.
  *
  * @module
  */
@@ -25,30 +25,31 @@ import type { PushServer } from "../../net/grpc/server.ts";
 import type { SessionInfo } from "../session/session_info.ts";
 import { readRequest } from "../../net/grpc/side_request.ts";
 
-/** What the status of clients is made of. */
 export interface ClientStatusOptions {
   readonly sender: Sender;
-  /** The live sessions, oldest first. */
+  /** Returns the live sessions, oldest first. */
   readonly sessions: () => readonly SessionInfo[];
   readonly watch: ClientWatch;
-  /** The largest answer. Bytes; default 4 MiB, which is what a gRPC client takes unless told otherwise. */
+  /**
+   * Maximum response size in bytes. Defaults to 4 MiB, the default receive limit of gRPC clients.
+   */
   readonly largest?: number;
 }
 
 const SERVICE = "/envoy.service.status.v3.ClientStatusDiscoveryService";
 
-/** The largest request. Bytes. */
+/** Maximum request size in bytes. */
 const LARGEST_REQUEST = 256 * 1024;
 
-/** The largest answer. Bytes. */
+/** Default maximum response size in bytes. */
 const LARGEST_ANSWER = 4 * 1024 * 1024;
 
 const LIMITED: EndStatus = {
   code: "PERMISSION_DENIED",
-  message: "what clients hold is told only to those who may read all namespaces and kinds",
+  message: "client status requires permission to read all namespaces and kinds",
 };
 
-/** Adds ClientStatusDiscoveryService to a server. */
+/** Registers ClientStatusDiscoveryService on a server. */
 export function addClientStatus(server: PushServer, options: ClientStatusOptions): void {
   const { sender } = options;
   const answer = (bytes: Uint8Array, { peer }: PushStream) =>
@@ -65,7 +66,7 @@ export function addClientStatus(server: PushServer, options: ClientStatusOptions
   }, { largest: LARGEST_REQUEST });
 }
 
-/** The answer to one request of whoever dials from this address. */
+/** Returns the encoded response, or an error status, for a request from `address`. */
 export function answerTo(
   bytes: Uint8Array,
   address: string,
@@ -73,7 +74,7 @@ export function answerTo(
 ): Uint8Array | EndStatus {
   if (!isLoopback(address)) {
     const message =
-      `you dial from ${address}: what clients hold is told to this machine alone; dial a loopback address`;
+      `client status is not served to remote address ${address}; connect to a loopback address`;
     return { code: "PERMISSION_DENIED", message };
   }
   const request = readRequest(bytes, clientStatusRequestCodec);
@@ -88,7 +89,7 @@ export function answerTo(
   return tell(request.read, clientsOf(options.sessions(), test), options);
 }
 
-/** An xDS client: the streams of one node on one connection. */
+/** An xDS client, identified as the streams of one node on one connection. */
 interface Client {
   readonly node: BriefNode;
   readonly sessions: SessionInfo[];
@@ -107,7 +108,7 @@ function clientsOf(sessions: readonly SessionInfo[], test: NodeTest): readonly C
   return [...clients].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, client]) => client);
 }
 
-/** In as much detail as there is room for. */
+/** Encodes the response at the highest level of detail that fits the size limit. */
 function tell(
   { excludeResourceContents }: ClientStatusRequest,
   clients: readonly Client[],
@@ -120,19 +121,19 @@ function tell(
     const bytes = clientStatusResponseCodec.encode({ config });
     if (bytes.length <= largest) return bytes;
   }
-  const message = `what ${clients.length} clients hold is more than ${largest} bytes; ` +
-    "ask for some of them by node_matchers";
+  const message = `the status of ${clients.length} clients exceeds ${largest} bytes; ` +
+    "select fewer clients with node_matchers";
   return { code: "RESOURCE_EXHAUSTED", message };
 }
 
 interface Telling {
   readonly watch: ClientWatch;
   readonly detail: Detail;
-  /** Bytes. */
+  /** Size limit in bytes. */
   readonly room: number;
 }
 
-/** Undefined where there is no room for all. */
+/** Returns the config of each client, or undefined if they exceed the size limit. */
 function configsOf(
   clients: readonly Client[],
   { watch, detail, room }: Telling,

@@ -1,6 +1,6 @@
 /**
- * What each xDS client was sent, accepted and refused last, of every type: what a session itself does
- * not keep and the status of clients tells.
+ * Tracks the last content that each xDS client was sent, ACKed and NACKed, per type. The client
+ * status service needs this, and sessions do not keep it.
  *
  * @module
  */
@@ -9,36 +9,36 @@ import type { Clock } from "../../base/clock.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import type { SessionInfo, SessionObserver } from "../session/session_info.ts";
 
-/** Content that a client was sent, and when. Milliseconds since the epoch. */
+/** Content sent to a client. `at` is in milliseconds since the epoch. */
 export interface SentContent {
   readonly version: string;
   readonly collection: Collection;
   readonly at: number;
 }
 
-/** Content that a client refused. */
+/** Content that a client NACKed. */
 export interface RefusedContent {
   readonly version: string;
-  /** What the client said. */
+  /** The client's error message. */
   readonly message: string;
-  /** Names of what was new in it; at most 20. */
+  /** Names of the changed resources, at most 20. */
   readonly names: readonly string[];
   readonly at: number;
 }
 
-/** How one type fares at one client. */
+/** The delivery state of one type for one client. */
 export interface WatchedType {
-  /** What it holds. Read names and versions only: bytes may be missing. */
+  /** The last ACKed content. Read only names and versions, because the bytes may be missing. */
   readonly accepted?: SentContent;
-  /** What it has not answered yet. */
+  /** Content that awaits an ACK or NACK. */
   readonly pending?: SentContent;
-  /** The newest that it refused. */
+  /** The last NACKed content. */
   readonly refused?: RefusedContent;
-  /** How it answered last. */
+  /** The client's last response. */
   readonly answered?: "ack" | "nack";
 }
 
-/** Watches the xDS clients among all sessions; to be among the observers of sessions. */
+/** Tracks xDS sessions. It must be registered as a session observer. */
 export class ClientWatch implements SessionObserver {
   readonly #clock: Pick<Clock, "now">;
   readonly #sessions = new Map<number, Map<string, WatchedType>>();
@@ -47,7 +47,7 @@ export class ClientWatch implements SessionObserver {
     this.#clock = clock;
   }
 
-  /** How this type fares on the session of this key; undefined: nothing was sent. */
+  /** Returns the state of a type on a session, or undefined if nothing was sent. */
   of(key: number, type: string): WatchedType | undefined {
     return this.#sessions.get(key)?.get(type);
   }
@@ -97,7 +97,7 @@ export class ClientWatch implements SessionObserver {
   }
 }
 
-/** Whether a session of this protocol is an xDS client's. */
+/** Whether the protocol is a variant of xDS. */
 export function isXds(protocol: SessionInfo["protocol"]): boolean {
   return protocol === "ads" || protocol === "ads-delta";
 }

@@ -1,5 +1,5 @@
 /**
- * One answer without a stream: what a client would get first if it opened one.
+ * Unary xDS Fetch calls, which return the first response that a stream would get.
  *
  * @module
  */
@@ -16,20 +16,19 @@ import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 import type { SessionCodec } from "../session/session_info.ts";
 import type { Sessions } from "../session/sessions.ts";
 
-/** What a fetch is answered with. */
 export interface FetchOptions {
   readonly sessions: Sessions;
   readonly limits: StreamLimits;
   readonly type: XdsType;
   readonly codec: SessionCodec<DiscoveryRequest>;
-  /** What a client is served, by its kind. */
+  /** Returns the resolver for a client kind. */
   readonly resolverOf: XdsResolvers;
 }
 
 /**
- * Answers one request in full, whatever version it says that it has, and ends the call. The answer is
- * made when it can be written, and counts with all that is on its way to peers; it waits until there is
- * something to serve to that kind of client.
+ * Answers one request with the full state, ignoring its version, and ends the call. The response is
+ * built only when it can be written, and counts towards the sender's in-flight data. The call waits
+ * until there is something to serve to this kind of client.
  */
 export function fetchOnce(stream: PushStream, bytes: Uint8Array, options: FetchOptions): void {
   const { sessions } = options;
@@ -38,7 +37,7 @@ export function fetchOnce(stream: PushStream, bytes: Uint8Array, options: FetchO
   stream.signal.addEventListener("abort", () => waiting[Symbol.dispose](), { once: true });
 }
 
-/** The answer; undefined where what there is to be is not known yet. */
+/** Returns the response or an error status, or undefined if no snapshot is available yet. */
 function fetch(
   stream: PushStream,
   bytes: Uint8Array,
@@ -50,7 +49,7 @@ function fetch(
   if (!type.wildcard && request.resourceNames.length === 0) {
     return refused(
       "INVALID_ARGUMENT",
-      `${type.shortName} is asked for by resource_names: give some`,
+      `${type.shortName} must be requested by name; set resource_names`,
     );
   }
   const view = sessions.view(factsOf({
@@ -69,11 +68,11 @@ function fetch(
   const push = machine.next();
   if (push !== undefined) return codec.compose(push);
   const names = request.resourceNames.length === 0
-    ? "give resource_names"
-    : "none of these resource_names is one";
+    ? "set resource_names"
+    : "resource_names has no usable name";
   return refused(
     "INVALID_ARGUMENT",
-    `a client of kind ${view.kind} names what it wants: ${names}`,
+    `a client of kind ${view.kind} must request resources by name: ${names}`,
   );
 }
 
@@ -82,11 +81,11 @@ function decoded(
   codec: SessionCodec<DiscoveryRequest>,
 ): DiscoveryRequest | { readonly refused: EndStatus } {
   try {
-    // Whatever it claims to have, or to accept, is of no account: there is nothing to go on from.
+    // A fetch has no earlier state, so the client's version and nonce are ignored.
     return { ...codec.decode(bytes), versionInfo: "", responseNonce: "" };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    return { refused: refused("INVALID_ARGUMENT", `not a valid request: ${error.message}`) };
+    return { refused: refused("INVALID_ARGUMENT", `invalid request: ${error.message}`) };
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * The methods that sources of configuration serve, by the paths that HTTP/2 knows them by.
+ * HTTP/2 paths of the xDS and MCP gRPC methods.
  *
  * @module
  */
@@ -8,16 +8,15 @@ import type { AdsVariant } from "../../protocol/xds/ads_client.ts";
 
 const ADS = "/envoy.service.discovery.v3.AggregatedDiscoveryService";
 
-/** The methods of ADS, by variant. */
 export const ADS_PATHS: Readonly<Record<AdsVariant, string>> = {
   sotw: `${ADS}/StreamAggregatedResources`,
   delta: `${ADS}/DeltaAggregatedResources`,
 };
 
-/** The method that a source of MCP serves. */
+/** The streaming method of MCP's ResourceSource service. */
 export const RESOURCE_SOURCE_PATH = "/istio.mcp.v1alpha1.ResourceSource/EstablishResourceStream";
 
-/** The methods of the service that serves one xDS type alone. */
+/** Returns the method paths of the discovery service for a single xDS type. */
 export function xdsPaths(
   { service, method }: XdsType,
 ): Readonly<Record<"stream" | "delta" | "fetch", string>> {
@@ -28,5 +27,5 @@ export function xdsPaths(
   };
 }
 
-/** The method that a ResourceSink serves. */
+/** The streaming method of MCP's ResourceSink service. */
 export const RESOURCE_SINK_PATH = "/istio.mcp.v1alpha1.ResourceSink/EstablishResourceStream";

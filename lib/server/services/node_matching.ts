@@ -1,6 +1,6 @@
 /**
- * Which clients a question is about: node matchers (`envoy.type.matcher.v3`), made ready once and asked
- * of each node. Regular expressions are RE2's, whose time is bounded by the length of the text.
+ * Compiles the `envoy.type.matcher.v3` node matchers that select clients in a status request.
+ * Regular expressions use RE2, so matching time is linear in the input length.
  *
  * @module
  */
@@ -17,25 +17,24 @@ import type {
 } from "../../wire/messages.ts";
 import type { BriefNode } from "../session/brief_node.ts";
 
-/** Asked of a node. */
 export type NodeTest = (node: BriefNode) => boolean;
 
-/** A matcher cannot be used; the message says which and why. */
+/** Thrown for an invalid or unsupported matcher. The message gives its path and the cause. */
 export class NodeMatcherError extends Error {
   override readonly name = "NodeMatcherError";
 }
 
-/** Node matchers of one question. */
+/** Maximum node matchers per request. */
 const MOST_MATCHERS = 100;
 
-/** The longest regular expression. Characters. */
+/** Maximum length of a regular expression, in characters. */
 const LONGEST_REGEX = 1000;
 
-/** The largest program (instructions of RE2, about) that an expression may become, and those of a question together. */
+/** Maximum program size in approximate RE2 instructions, per expression and per request. */
 const LARGEST_REGEX = 1000;
 const LARGEST_TOGETHER = 4000;
 
-/** What expressions of a question may still take. */
+/** The RE2 instructions that remain for a request's expressions. */
 interface Budget {
   left: number;
 }
@@ -43,13 +42,14 @@ interface Budget {
 type Test<T> = (value: T) => boolean;
 
 /**
- * Makes the test of a list of matchers: any of them must fit; an empty list fits every node. Texts and
- * metadata are tested as far as {@link BriefNode} has them. Throws {@link NodeMatcherError}.
+ * Compiles matchers into a predicate that passes if any of them matches, or if the list is empty.
+ * It sees only the strings and metadata that {@link BriefNode} keeps. Throws
+ * {@link NodeMatcherError}.
  */
 export function nodeTest(matchers: readonly NodeMatcher[]): NodeTest {
   if (matchers.length > MOST_MATCHERS) {
     throw new NodeMatcherError(
-      `${matchers.length} node_matchers; at most ${MOST_MATCHERS} are taken`,
+      `too many node_matchers: ${matchers.length}; the limit is ${MOST_MATCHERS}`,
     );
   }
   const budget = { left: LARGEST_TOGETHER };
@@ -95,7 +95,7 @@ function valueAt(struct: Struct | undefined, path: readonly string[]): Value | u
   return value;
 }
 
-/** A value that is not there fits no matcher, as in Envoy. */
+/** Compiles a value matcher. As in Envoy, a missing value never matches. */
 function valueTest(matcher: ValueMatcher, where: string, budget: Budget): Test<Value | undefined> {
   const { doubleMatch, stringMatch, boolMatch, presentMatch, listMatch, orMatch } = matcher;
   if (stringMatch !== undefined) {
@@ -120,7 +120,7 @@ function valueTest(matcher: ValueMatcher, where: string, budget: Budget): Test<V
     );
     return (value) => tests.some((test) => test(value));
   }
-  throw new NodeMatcherError(`${where} says nothing that is known here`);
+  throw new NodeMatcherError(`${where} has no supported match pattern`);
 }
 
 function textTest(matcher: StringMatcher, where: string, budget: Budget): Test<string> {
@@ -135,25 +135,25 @@ function textTest(matcher: StringMatcher, where: string, budget: Budget): Test<s
   if (prefix !== undefined) return test(prefix, (text, pattern) => text.startsWith(pattern));
   if (suffix !== undefined) return test(suffix, (text, pattern) => text.endsWith(pattern));
   if (contains !== undefined) return test(contains, (text, pattern) => text.includes(pattern));
-  throw new NodeMatcherError(`${where} says nothing that is known here`);
+  throw new NodeMatcherError(`${where} has no supported match pattern`);
 }
 
 function regexTest(regex: string, where: string, budget: Budget): Test<string> {
   if (regex.length > LONGEST_REGEX) {
     throw new NodeMatcherError(`${where} is longer than ${LONGEST_REGEX} characters`);
   }
-  // Read first: it is compiling what is repeated that costs time and memory.
+  // Check the size first, because compiling repetitions costs time and memory.
   const size = readRe2(regex)?.size;
   if (size === undefined) {
-    throw new NodeMatcherError(`${where} is no expression in the syntax that every RE2 takes`);
+    throw new NodeMatcherError(`${where} is not a valid regular expression in portable RE2 syntax`);
   }
   if (size > LARGEST_REGEX) {
-    throw new NodeMatcherError(`${where} is too large: at most ${LARGEST_REGEX} instructions`);
+    throw new NodeMatcherError(`${where} is too large: the limit is ${LARGEST_REGEX} instructions`);
   }
   budget.left -= size;
   if (budget.left < 0) {
     throw new NodeMatcherError(
-      `${where}: all expressions together are too large: at most ${LARGEST_TOGETHER} instructions`,
+      `${where}: the expressions exceed the combined limit of ${LARGEST_TOGETHER} instructions`,
     );
   }
   try {

@@ -1,5 +1,5 @@
 /**
- * The gRPC services that Pinnace serves, each a protocol state machine behind a method.
+ * Registers the ADS and MCP services. Each stream runs its own protocol state machine.
  *
  * @module
  */
@@ -28,20 +28,22 @@ import type { Sessions } from "../session/sessions.ts";
 
 const MESH_CONFIG = "/istio.mcp.v1alpha1.AggregatedMeshConfigService";
 
-/** What the services work with. */
 export interface ServiceOptions {
   readonly sessions: Sessions;
-  /** Our name, `control_plane.identifier` in each xDS response. */
+  /** The instance name, sent as `control_plane.identifier` in each xDS response. */
   readonly instance: string;
-  /** What type URLs stand for: to everyone alike, or by what kind of client asks. */
+  /** Resolves type URLs, either for all clients or per client kind. */
   readonly typeUrls: Resolver | XdsResolvers;
-  /** What one stream may subscribe to. Default: {@link STREAM_LIMITS}. */
+  /** Subscription limits per stream. Defaults to {@link STREAM_LIMITS}. */
   readonly limits?: StreamLimits;
-  /** Asked at each new stream, since the answer to unknown collections is a live setting. */
+  /** Called for each new stream, because the unknown-collection policy can change on reload. */
   readonly collections: () => Resolver;
 }
 
-/** Adds MCP ResourceSource, its older form AggregatedMeshConfigService, and ADS to a server; of the latter two both variants. */
+/**
+ * Registers MCP ResourceSource, its predecessor AggregatedMeshConfigService, and ADS. The last two
+ * are served in both their state-of-the-world and incremental variants.
+ */
 export function addServices(server: PushServer, options: ServiceOptions): void {
   const { sessions, typeUrls, collections, limits = STREAM_LIMITS } = options;
   const resolvers = typeof typeUrls === "function" ? typeUrls : () => typeUrls;
@@ -66,7 +68,7 @@ export function addServices(server: PushServer, options: ServiceOptions): void {
   addMeshConfig(server, options);
 }
 
-/** AggregatedMeshConfigService, which the sinks of Istio 1.0 and 1.1 speak. */
+/** Registers AggregatedMeshConfigService, which Istio 1.0 and 1.1 sinks use. */
 function addMeshConfig(server: PushServer, options: ServiceOptions): void {
   const { sessions, collections, limits = STREAM_LIMITS } = options;
   const whole = meshConfigCodec();

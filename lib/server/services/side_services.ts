@@ -1,6 +1,6 @@
 /**
- * The services that every server has beside what it is for: health and reflection, and, where there
- * are clients, what each of them holds.
+ * Auxiliary gRPC services: health and reflection on every server, and client status on servers that
+ * have xDS clients.
  *
  * @module
  */
@@ -11,18 +11,17 @@ import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
 import type { ServingState } from "../../net/grpc/serving_state.ts";
 
-/** What the side services work with. */
 export interface SideServicesOptions {
-  /** Whether there is something to serve; to be set to false before the server drains. */
+  /** Whether there is something to serve. Set it to false before draining the server. */
   readonly state: ServingState;
   readonly sender: Sender;
-  /** The clients whose status is told, to this machine alone. Absent: the server has none. */
+  /** The clients to report to loopback callers. If absent, client status is not served. */
   readonly clients?: Omit<ClientStatusOptions, "sender">;
 }
 
 /**
- * Adds gRPC health, reflection and, where there are clients, ClientStatusDiscoveryService. The first two
- * tell of every service on the server, whenever it was added.
+ * Registers gRPC health, reflection and, if `clients` is set, ClientStatusDiscoveryService. Health
+ * and reflection cover every service on the server, including those added later.
  */
 export function addSideServices(server: PushServer, options: SideServicesOptions): void {
   const { state, sender, clients } = options;

@@ -1,6 +1,6 @@
 /**
- * The services beside ADS: CDS, EDS, LDS and RDS, each of which serves one type on streams of its own
- * (state of the world and delta), or once, in answer to a Fetch.
+ * The single-type xDS services: CDS, EDS, LDS and RDS. Each has a state-of-the-world stream, a
+ * delta stream and a unary Fetch.
  *
  * @module
  */
@@ -19,18 +19,17 @@ import type { PushServer } from "../../net/grpc/server.ts";
 import type { SessionCodec } from "../session/session_info.ts";
 import type { Sessions } from "../session/sessions.ts";
 
-/** What the services beside ADS work with. */
 export interface XdsServicesOptions {
   readonly sessions: Sessions;
-  /** Our name, `control_plane.identifier` in each response. */
+  /** The instance name, sent as `control_plane.identifier` in each response. */
   readonly instance: string;
-  /** What type URLs stand for: to everyone alike, or by what kind of client asks. */
+  /** Resolves type URLs, either for all clients or per client kind. */
   readonly typeUrls: Resolver | XdsResolvers;
-  /** What one stream may subscribe to. Default: {@link STREAM_LIMITS}. */
+  /** Subscription limits per stream. Defaults to {@link STREAM_LIMITS}. */
   readonly limits?: StreamLimits;
 }
 
-/** Adds CDS, EDS, LDS and RDS to a server; of each the stream, the delta stream and the fetch. */
+/** Registers the Stream, Delta and Fetch methods of CDS, EDS, LDS and RDS. */
 export function addXdsServices(server: PushServer, options: XdsServicesOptions): void {
   for (const type of XDS_TYPES) addXdsService(server, type, options);
 }
@@ -57,7 +56,7 @@ function addXdsService(server: PushServer, type: XdsType, options: XdsServicesOp
   });
 }
 
-/** On a stream of one type a request need not say which. */
+/** Wraps a codec to fill in the type URL, which is optional on a single-type stream. */
 function typed<Request extends { readonly typeUrl: string }>(
   codec: SessionCodec<Request>,
   { typeUrl }: XdsType,

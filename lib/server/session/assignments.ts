@@ -1,6 +1,6 @@
 /**
- * What each peer is to get of the newest publication: its rule says which view, and rules may change
- * with any publication.
+ * Maps each peer to its view of the latest publication, using the `peers` rules. The rules can
+ * change with any publication.
  *
  * @module
  */
@@ -15,64 +15,65 @@ import { LimitedSelects, type Select, Views } from "../../view/select.ts";
 import { SidecarScopes } from "../../view/rules/sidecar_scopes.ts";
 import type { SidecarScope } from "../../view/rules/sidecars.ts";
 
-/** What is settled for one peer. */
+/** The result of applying the `peers` rules to one peer. */
 export interface Assignment {
-  /** Which of the rules of `peers` matched, counted from 1; absent: none. */
+  /** The 1-based index of the matching rule. Absent if none matched. */
   readonly rule?: number;
   readonly kind: ClientKind;
-  /** In which wave its rule puts it; absent: no rule does. */
+  /** The wave that the rule sets, if any. */
   readonly wave?: number;
   readonly select: Select;
-  /** Where the client says that it is; absent: it does not, or is no client with a view of its own. */
+  /** The location that the client reports. Absent if it reports none, or its kind is `istio`. */
   readonly place?: ClientPlace;
 }
 
 const EVERYTHING: Select = { namespaces: [], labels: {} };
 
-/** What holds for a peer of which nothing is known yet. */
+/** The assignment of a peer before its first request. */
 export const UNASSIGNED: Assignment = { kind: "istio", select: EVERYTHING };
 
-/** What peers of one select get of the newest publication, by the kind of client and what it sees. */
+/** The views of one selector, keyed by client kind and sidecar scope. */
 type ByKind = Map<string, Snapshot>;
 
-/** A view that was asked for. */
 type Asked = readonly [kind: ViewKind, select: Select, reach?: SidecarScope];
 
-/** Knows the newest publication and its rules, and makes each view once for all peers that share it. */
+/**
+ * Holds the latest publication and its rules. Builds each view once for all peers that share it.
+ */
 export class Assignments {
   readonly #views: Views;
   readonly #clientViews: ClientViews | undefined;
   readonly #current = new Map<Select, ByKind>();
-  /** Client views that were asked for since the newest publication. */
+  /** The client views requested since the latest publication. */
   readonly #asked = new Map<Select, Map<string, Asked>>();
   readonly #limited = new LimitedSelects();
   readonly #reaches = new SidecarScopes();
   readonly #revisions = new Revisions();
-  /** Selects of a rule (or of none), by the revision of the peer. */
+  /** Selectors by matching rule (undefined for none), then by the peer's revision. */
   readonly #selects = new Map<PeerRule | undefined, Map<string, Select>>();
   #publication: Publication | undefined;
   #rules: readonly PeerRule[] = [];
 
-  /** Without client views every peer gets Istio's kinds alone. */
+  /** Without `clientViews`, every peer gets only Istio resources. */
   constructor(clientViews?: ClientViews, views: Views = new Views()) {
     this.#views = views;
     this.#clientViews = clientViews;
   }
 
-  /** What is published, if anything was. */
+  /** The latest publication, if any. */
   get publication(): Publication | undefined {
     return this.#publication;
   }
 
-  /** The rules in force: the same object as long as they say the same of every peer. */
+  /** The current rules. The array keeps its identity until an assignment may have changed. */
   get rules(): readonly PeerRule[] {
     return this.#rules;
   }
 
-  /** Takes a new publication. */
+  /** Switches to a new publication. */
   take(publication: Publication): void {
     this.#publication = publication;
-    // Every peer there is asks at every publication: what none asked for at the last one is not needed.
+    // Every peer requests its view at each publication, so views unused since the last one can go.
     this.#views.retain(this.#current.keys(), this);
     this.#clientViews?.retain(this.#used());
     this.#asked.clear();
@@ -85,7 +86,7 @@ export class Assignments {
     this.#selects.clear();
   }
 
-  /** What the rules in force say of a peer. */
+  /** Applies the current rules to a peer. */
   assign(peer: PeerFacts): Assignment {
     const rule = ruleFor(this.#rules, peer);
     const kind = clientKind(rule, peer);
@@ -98,7 +99,10 @@ export class Assignments {
     return { rule: this.#rules.indexOf(rule) + 1, kind, ...wave, select, ...placed };
   }
 
-  /** One object for all peers that are limited alike; revisions that no object names are alike. */
+  /**
+   * Returns a selector that is shared by all peers with the same filter. Revisions that no resource
+   * refers to are equivalent.
+   */
   #selectOf(rule: PeerRule | undefined, revision: string | undefined): Select {
     const { inUse } = this.#revisions;
     if (revision === undefined || inUse.size === 0) return rule ?? EVERYTHING;
@@ -111,8 +115,8 @@ export class Assignments {
   }
 
   /**
-   * What a peer of this assignment is to get of the newest publication; undefined before the first, and
-   * as long as the view that it needs is being made for the first time.
+   * Returns the view of the latest publication for an assignment. Returns undefined before the
+   * first publication, and while the view is being built for the first time.
    */
   snapshotOf({ select, kind, place }: Assignment): Snapshot | undefined {
     if (this.#publication === undefined) return undefined;
@@ -137,12 +141,15 @@ export class Assignments {
     return view;
   }
 
-  /** Whether a view that {@link snapshotOf} gave is of the newest publication, and no earlier one that stands in. */
+  /**
+   * Whether a view from {@link snapshotOf} reflects the latest publication, rather than being an
+   * older one that is served in the meantime.
+   */
   isCurrent({ select }: Assignment, view: Snapshot): boolean {
     return this.#current.get(select)?.values().some((one) => one === view) ?? false;
   }
 
-  /** Client views are to be made again of the same publication: addresses of names changed. */
+  /** Invalidates the cached client views, for example because DNS results changed. */
   refresh(): void {
     for (const views of this.#current.values()) {
       for (const kind of views.keys()) if (kind !== "istio") views.delete(kind);

@@ -1,12 +1,11 @@
 /**
- * What is kept of an xDS node for as long as its stream lives: who it is and what it says of itself,
- * but not at any length.
+ * A size-limited copy of an xDS node, kept for the lifetime of its stream.
  *
  * @module
  */
 import type { Locality, Node, StringMap, Struct, Value } from "../../wire/messages.ts";
 
-/** A part of a node. */
+/** The retained fields of an xDS node. */
 export interface BriefNode {
   readonly id: string;
   readonly cluster: string;
@@ -16,16 +15,16 @@ export interface BriefNode {
   readonly metadata?: Struct;
 }
 
-/** Values kept of the metadata, at all depths together. */
+/** Maximum metadata values kept, across all nesting levels. */
 const MOST_VALUES = 64;
 
-/** How deep the values kept may be. */
+/** Maximum nesting depth of the metadata. */
 const DEEPEST = 8;
 
-/** Longest part of a text that is kept. UTF-16 code units. */
+/** Maximum string length, in UTF-16 code units. */
 const LONGEST = 256;
 
-/** The part of a node that is kept; of its metadata the first 64 values, each text cut at 256 characters. */
+/** Copies a node, keeping the first 64 metadata values and 256 characters of each string. */
 export function briefNode(node: Node): BriefNode {
   const { id, cluster, userAgentName, userAgentVersion, locality, metadata } = node;
   return {
@@ -38,7 +37,7 @@ export function briefNode(node: Node): BriefNode {
   };
 }
 
-/** A text of a peer, cut where it is very long. */
+/** Truncates a string and replaces any lone surrogate. */
 function briefText(text: string): string {
   return text.slice(0, LONGEST).toWellFormed();
 }
@@ -47,7 +46,7 @@ function briefLocality({ region, zone, subZone }: Locality): Locality {
   return { region: briefText(region), zone: briefText(zone), subZone: briefText(subZone) };
 }
 
-/** Counts what is kept of one node. */
+/** Copies the metadata of one node until the value limit is reached. */
 class Brief {
   #left = MOST_VALUES;
 
@@ -74,7 +73,7 @@ class Brief {
   }
 }
 
-/** Sets a key that may be called anything, `__proto__` too. */
+/** Sets an own property. Safe for any key, including `__proto__`. */
 function set(map: StringMap<Value>, key: string, value: Value): void {
   Object.defineProperty(map, key, { value, enumerable: true, configurable: true, writable: true });
 }

@@ -1,5 +1,5 @@
 /**
- * How each protocol's requests are read and its pushes laid out.
+ * Request decoders and push encoders for each protocol.
  *
  * @module
  */
@@ -37,7 +37,7 @@ import type { PeerIntroduction, SessionCodec } from "./session.ts";
 const decodeSotw = sharingNames(discoveryRequestCodec.decode, "resourceNames");
 const decodeDelta = sharingNames(deltaDiscoveryRequestCodec.decode, "resourceNamesSubscribe");
 
-/** xDS v3, state of the world. `controlPlane` is our name in each response. */
+/** Returns the codec for state-of-the-world xDS v3. `controlPlane` is sent in each response. */
 export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> {
   return {
     protocol: "ads",
@@ -48,7 +48,7 @@ export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> 
   };
 }
 
-/** xDS v3, delta. */
+/** Returns the codec for delta xDS v3. */
 export function deltaCodec(controlPlane: string): SessionCodec<DeltaDiscoveryRequest> {
   return {
     protocol: "ads-delta",
@@ -71,7 +71,7 @@ export function deltaCodec(controlPlane: string): SessionCodec<DeltaDiscoveryReq
   };
 }
 
-/** MCP v1alpha1; the same messages whoever dialled. */
+/** Returns the codec for MCP v1alpha1. The messages are the same whichever side dialled. */
 export function mcpCodec(protocol: "mcp-source" | "mcp-sink"): SessionCodec<RequestResources> {
   return {
     protocol,
@@ -90,7 +90,7 @@ export function mcpCodec(protocol: "mcp-source" | "mcp-sink"): SessionCodec<Requ
   };
 }
 
-/** AggregatedMeshConfigService, state of the world. */
+/** Returns the codec for state-of-the-world AggregatedMeshConfigService. */
 export function meshConfigCodec(): SessionCodec<MeshConfigRequest> {
   return {
     protocol: "mesh-config",
@@ -100,7 +100,7 @@ export function meshConfigCodec(): SessionCodec<MeshConfigRequest> {
   };
 }
 
-/** AggregatedMeshConfigService, incremental. */
+/** Returns the codec for incremental AggregatedMeshConfigService. */
 export function incrementalMeshConfigCodec(): SessionCodec<IncrementalMeshConfigRequest> {
   return {
     protocol: "mesh-config-incremental",
@@ -122,7 +122,7 @@ export function incrementalMeshConfigCodec(): SessionCodec<IncrementalMeshConfig
   };
 }
 
-/** What a source sends first on a dial-out, so that the sink speaks (protocols.md section 1). */
+/** Returns the message that a source sends first on a dial-out to prompt the sink's requests. */
 export function triggerMessage(): Message {
   return composeMcp({ type: TRIGGER_COLLECTION, version: "", nonce: "" }, []);
 }
@@ -165,10 +165,10 @@ function identifySink(node: SinkNode | undefined): PeerIntroduction | undefined 
   };
 }
 
-/** Texts kept of a peer's annotations or metadata. */
+/** Maximum entries kept from a peer's annotations, metadata or labels. */
 const TEXTS_KEPT = 64;
 
-/** What a peer says of itself is kept for as long as its stream, so not at any length. */
+/** Truncates a peer-supplied string, because it is kept for the lifetime of the stream. */
 function brief(text: string): string {
   return text.slice(0, 256);
 }

@@ -1,12 +1,14 @@
 /**
- * Gets Dubbo applications going whose start has stopped half-way.
+ * Works around Dubbo applications that stall during startup.
  *
- * While it starts, an application asks on one thread and acknowledges on another, and what it sends on
- * both at once gets lost or garbled within it (seen in up to half of all starts on a busy machine).
- * Then it waits for ever for the answer to a request that it never sent. It sends all of its requests
- * again on a new stream, and opens one 3 s after the old one has ended. So a stream on which a start
- * goes quiet before endpoints were asked for is ended without an error, a few times at most: an
- * application that only provides something never asks for any, and is no different otherwise.
+ * A starting application sends requests on one thread and ACKs on another, and loses or corrupts
+ * messages that it sends on both at once (up to half of all startups on a busy machine). It then
+ * waits forever for the response to a request that it never sent. However, it opens a new stream
+ * 3 s after the old one ends, and resends all its requests.
+ *
+ * So a stream that goes idle during startup, before requesting endpoints, is ended with status OK.
+ * This is done only a few times, because a provider-only application never requests endpoints and
+ * is otherwise indistinguishable.
  *
  * @module
  */
@@ -15,35 +17,35 @@ import { xdsType } from "../../model/xds_type.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 
-/** How long a start may be quiet. Milliseconds. */
+/** Idle time after which a startup counts as stalled, in milliseconds. */
 export const QUIET = 4000;
 
-/** How long a start may take. What comes later from the same place is no part of it. Milliseconds. */
+/** Maximum duration of a startup, in milliseconds. Later streams are not considered part of it. */
 export const START = 60_000;
 
-/** Streams that may be ended for the sake of one start. */
+/** Maximum streams ended per startup. */
 export const ENDS = 3;
 
-/** Starts that are remembered. */
+/** Maximum startups tracked. */
 const MOST = 1000;
 
-/** A start begins with this; who comes back asks for routes first. */
+/** The first type requested at startup. A reconnecting application requests routes first. */
 const FIRST = xdsType("Listener").typeUrl;
-/** With this it is through. */
+/** A request for this type completes the startup. */
 const LAST = xdsType("ClusterLoadAssignment").typeUrl;
 
-/** What is left to a place where something starts. Applications at one place may be indistinguishable. */
+/** A startup at one address and node id, which several applications may share. */
 interface Starting {
   readonly since: number;
-  /** Streams that may still be ended. */
+  /** The number of streams that may still be ended. */
   readonly ends: number;
 }
 
-/** The starts that are under way, by where: what the streams of a server share. */
+/** The startups in progress, keyed by address and node id. Shared by all streams of a server. */
 export class DubboStarts {
   readonly #byPlace = new Map<string, Starting>();
 
-  /** Something starts here now. */
+  /** Records the beginning of a startup. */
   begin(place: string, now: number): void {
     const before = this.#current(place, now)?.ends ?? 0;
     this.#byPlace.delete(place);
@@ -52,12 +54,12 @@ export class DubboStarts {
     if (this.#byPlace.size > MOST) this.#byPlace.delete(oldest!);
   }
 
-  /** Whether a start is under way here, so that a stream may be ended. */
+  /** Whether a startup is in progress and may have another stream ended. */
   isUnderWay(place: string, now: number): boolean {
     return (this.#current(place, now)?.ends ?? 0) > 0;
   }
 
-  /** A stream is ended for its sake. */
+  /** Records that a stream was ended for this startup. */
   count(place: string): void {
     const { since, ends } = this.#byPlace.get(place)!;
     this.#byPlace.set(place, { since, ends: ends - 1 });
@@ -69,25 +71,24 @@ export class DubboStarts {
   }
 }
 
-/** What the watch over one stream works with. */
 export interface DubboStartOptions {
   readonly clock: Clock;
   readonly starts: DubboStarts;
-  /** The stream that may have to be ended. */
+  /** The stream to end if the startup stalls. */
   readonly stream: Pick<PushStream, "signal" | "end" | "peer">;
 }
 
-/** A request, as far as it tells how a start goes. */
+/** The parts of a request that indicate startup progress. */
 export interface StartRequest {
-  /** What the peer counts as by now. */
+  /** The client kind, as detected so far. */
   readonly kind: ClientKind;
-  /** Node id; the same for all that run at one address without Kubernetes. */
+  /** The node id. Outside Kubernetes, all applications at one address have the same id. */
   readonly id: string;
-  /** Type URL. */
+  /** The type URL. */
   readonly type?: string | undefined;
 }
 
-/** Watches the start of whoever is at the other end of one stream. */
+/** Watches one stream for a stalled Dubbo startup. */
 export class DubboStart {
   readonly #options: DubboStartOptions;
   #state: "unheard" | "starting" | "over" = "unheard";
@@ -97,7 +98,7 @@ export class DubboStart {
     this.#options = options;
   }
 
-  /** Takes note of a request. */
+  /** Records a request. */
   heard({ kind, id, type }: StartRequest): void {
     if (this.#state === "over") return;
     const { clock, starts, stream } = this.#options;

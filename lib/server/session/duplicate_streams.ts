@@ -12,6 +12,7 @@ export const STREAM_HEADER = "x-pinnace-stream";
 
 const ID = "([0-9a-f-]{36})";
 const LABEL = new RegExp(`^${ID} ${ID}(?: ${ID})?$`);
+// Edges parse this message, including older releases. Do not change it.
 const DECLINED = "this source is already connected by stream";
 const DECLINED_FAILURE = new RegExp(`^ALREADY_EXISTS: ${DECLINED} ${ID}$`);
 
@@ -27,7 +28,7 @@ export function formatLabel({ process, id, replaces }: StreamLabel): string {
   return `${process} ${id} ${replaces ?? ""}`.trimEnd();
 }
 
-/** How a new stream relates to the live stream of the same source. */
+/** The relation of a new stream to the live stream of the same source. */
 export type Relation =
   | { readonly kind: "unrelated" | "replacement" }
   | { readonly kind: "duplicate"; readonly status: EndStatus };

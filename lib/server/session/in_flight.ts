@@ -1,5 +1,5 @@
 /**
- * Pushes on their way to an ACK: how old each is, and how long the change that it carries has taken.
+ * Tracks unacknowledged pushes, to report their age and the propagation latency of changes.
  *
  * @module
  */
@@ -7,17 +7,17 @@ import type { Event, Push } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 
-/** The last push of a type. */
+/** The last push of one type. */
 interface Flight {
-  /** Undefined once it is answered. */
+  /** Undefined once the push is ACKed or NACKed. */
   nonce: string | undefined;
   readonly sentAt: number;
   readonly publication: Publication;
-  /** Whether it carries a change, as the first answer to a subscription does not. */
+  /** Whether the push carries a change. False for the first response to a subscription. */
   readonly change: boolean;
 }
 
-/** The pushes of one stream that were not answered yet. */
+/** The unanswered pushes of one stream. */
 export class InFlight {
   readonly #clock: Clock;
   readonly #byType = new Map<string, Flight>();
@@ -26,7 +26,7 @@ export class InFlight {
     this.#clock = clock;
   }
 
-  /** Milliseconds since the epoch at which the oldest of them was written; undefined: there is none. */
+  /** When the oldest unanswered push, if any, was written, in milliseconds since the epoch. */
   get oldest(): number | undefined {
     let oldest: number | undefined;
     for (const { nonce, sentAt } of this.#byType.values()) {
@@ -35,12 +35,12 @@ export class InFlight {
     return oldest;
   }
 
-  /** Out of which publication the last push of a type was made. */
+  /** Returns the publication from which the last push of a type was built. */
   sourceOf(type: string): Publication | undefined {
     return this.#byType.get(type)?.publication;
   }
 
-  /** Notes that a push out of this publication is written; true where it carries a change. */
+  /** Records a push built from `publication`. Returns whether it carries a change. */
   sent({ type, nonce }: Push, publication: Publication): boolean {
     const before = this.sourceOf(type);
     const change = before !== undefined && before !== publication;
@@ -48,7 +48,10 @@ export class InFlight {
     return change;
   }
 
-  /** Notes that a push was answered, if the event says so; gives the latency of the change it carried. Milliseconds. */
+  /**
+   * Marks a push as answered if `event` is its ACK or NACK. If the push carried a change, returns
+   * the milliseconds since that change.
+   */
   settle(event: Event): number | undefined {
     if (event.kind !== "ack" && event.kind !== "nack") return undefined;
     const pending = this.#byType.get(event.type);

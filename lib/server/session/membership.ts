@@ -1,5 +1,5 @@
 /**
- * A stream as a member of its wave: up to which step it has answered, and what it refuses.
+ * Tracks a stream as a member of its rollout wave: the last step that it answered, and any NACK.
  *
  * @module
  */
@@ -8,22 +8,22 @@ import type { Member } from "../../rollout/member.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 
-/** What a stream is to bring its peer to. */
+/** The state that a stream is to deliver to its peer. */
 export interface DesiredState {
   readonly wave: number;
   readonly step: number;
-  /** Id of the wave's snapshot. */
+  /** The id of the wave's snapshot. */
   readonly id: string;
-  /** What this peer gets of that. */
+  /** This peer's view of that snapshot. */
   readonly view: Snapshot;
 }
 
-/** The last word of a stream. */
+/** The last step that a stream fully answered, and its NACK, if any. */
 export type AckState = Pick<Member, "answered" | "refusal">;
 
 const NO_WORD: AckState = { answered: 0 };
 
-/** Keeps the last word of one stream. Costs nothing until it is asked, or a NACK comes. */
+/** Holds the {@link AckState} of one stream. It is computed only on demand or on a NACK. */
 export class Membership {
   readonly #answers: () => Answers;
   #goal: DesiredState | undefined;
@@ -34,35 +34,36 @@ export class Membership {
     this.#answers = answers;
   }
 
-  /** Absent until there is a view for the peer. */
+  /** Undefined until a view exists for the peer. */
   get goal(): DesiredState | undefined {
     return this.#goal;
   }
 
   /**
-   * Whether the peer is to get the `sound` form of its wave's publication. One that came while something is
-   * parked, and refuses all for it, would else have nothing, and could judge no further change.
+   * Updates and returns whether the peer gets the `sound` variant of its wave's publication, which
+   * omits parked changes. A peer that connects while a change is parked, and rejects the whole push
+   * because of it, would otherwise have no resources and could not test later changes.
    */
   spares({ sound }: Pick<Publication, "sound"> = {}): boolean {
     const spared = sound !== undefined && (this.#spared || this.#answers().refusal?.total === true);
-    if (spared !== this.#spared) this.#goal = undefined; // its word was on something else
+    if (spared !== this.#spared) this.#goal = undefined; // earlier ACKs were for the other variant
     return this.#spared = spared;
   }
 
-  /** The stream's machine has been given this. */
+  /** Records the state that was passed to the stream's state machine. */
   aim(goal: DesiredState): void {
     if (goal.wave !== this.#goal?.wave) this.#word = NO_WORD;
     this.#goal = goal;
   }
 
-  /** A push that was made at this step was refused: that counts before all else is answered. */
+  /** Records a NACK of a push from `step`. It takes effect before the other pushes are answered. */
   refused(step: number | undefined): void {
     const { refusal } = this.#answers();
     if (step === undefined || refusal === undefined) return;
     this.#word = { ...this.#word, refusal: { ...refusal, step, spared: this.#spared } };
   }
 
-  /** The last word on the steps of a wave. */
+  /** Returns the stream's ACK state for the steps of `wave`. */
   wordOn(wave: number): AckState {
     if (this.#goal?.wave !== wave) return NO_WORD;
     const { step } = this.#goal;

@@ -1,5 +1,5 @@
 /**
- * What is known of a peer, gathered for the rules of `peers`.
+ * Collects the attributes of a peer that the `peers` rules match on.
  *
  * @module
  */
@@ -8,18 +8,17 @@ import type { PeerFacts } from "../../view/peer_rules.ts";
 import type { Peer } from "../../net/grpc/push_stream.ts";
 import type { PeerIntroduction, ProtocolName } from "./session_info.ts";
 
-/** Where what is known of a peer comes from. */
 export interface FactSources {
   readonly protocol: ProtocolName;
   readonly peer: Peer;
   readonly introduction: PeerIntroduction | undefined;
-  /** Name of the sink, where we dialled. */
+  /** The sink name, for a dial-out. */
   readonly sink: string | undefined;
-  /** Type URL that an xDS client asked for first. */
+  /** The first type URL that an xDS client requested. */
   readonly firstType?: string | undefined;
 }
 
-/** What is known of a peer. */
+/** Returns the attributes of a peer for rule matching. */
 export function factsOf({ protocol, peer, introduction, sink, firstType }: FactSources): PeerFacts {
   const { id = "", userAgent, annotations = {}, metadata = {}, labels } = introduction ?? {};
   const { listener } = peer;
@@ -39,7 +38,10 @@ export function factsOf({ protocol, peer, introduction, sink, firstType }: FactS
   };
 }
 
-/** URIs, then DNS names of the peer's certificate, then whom its token proves; empty where it proved nothing. */
+/**
+ * Returns the certificate's URIs, then its DNS names, then the token's identity. The list is empty
+ * for an unauthenticated peer.
+ */
 export function identitiesOf({ identity, grant }: Peer): readonly string[] {
   const { uris = [], dnsNames = [] } = identity ?? {};
   return [...uris, ...dnsNames, ...grant?.bearer === undefined ? [] : [bearerName(grant.bearer)]];

@@ -1,27 +1,26 @@
 /**
- * Keeps a peer that asks anew or refuses in a tight loop from being answered in one (cases M16): its
- * answers wait, the newest state goes out then.
+ * Delays responses to a peer that resubscribes or NACKs in a tight loop. The peer gets the latest
+ * state when the delay ends.
  *
  * @module
  */
 import type { Clock } from "../../base/clock.ts";
 import { type Rate, TokenBucket } from "../../base/token_bucket.ts";
 
-/** Reopenings and refusals that are answered at once. Changes that are accepted do not count. */
+/** The rate of resubscriptions and NACKs that is answered without delay. ACKs do not count. */
 const PACE: Rate = { burst: 20, perSecond: 2 };
 
-/** What pacing works with. */
 export interface PacingOptions {
   readonly clock: Clock;
-  /** Aborted when the stream is over. */
+  /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
-  /** Called when answers begin to wait. Must not throw. */
+  /** Called when throttling starts. Must not throw. */
   readonly held: () => void;
-  /** Called when they may go. Must not throw. */
+  /** Called when throttling ends. Must not throw. */
   readonly resumed: () => void;
 }
 
-/** The pace of one stream. */
+/** Throttles the responses of one stream. */
 export class ResponseThrottle {
   readonly #options: PacingOptions;
   readonly #allowance = new TokenBucket(PACE);
@@ -31,12 +30,12 @@ export class ResponseThrottle {
     this.#options = options;
   }
 
-  /** Whether answers are to wait. */
+  /** Whether responses must wait. */
   get holding(): boolean {
     return this.#holding;
   }
 
-  /** Counts a reopening or a refusal. While answers wait, those that come share one answer. */
+  /** Records a resubscription or NACK. Those that arrive while throttled share one response. */
   count(): void {
     const { clock } = this.#options;
     if (this.#holding || this.#allowance.spend(clock.now())) return;

@@ -1,6 +1,6 @@
 /**
- * A session: one stream, its protocol state machine and its place with the sender. The same for a
- * sink that dialled us and for one that we dialled; what differs is handed in.
+ * A session connects one stream to its protocol state machine and to the sender. The same class
+ * handles inbound streams and dial-outs.
  *
  * @module
  */
@@ -34,11 +34,10 @@ import type { Withholding } from "./withholding.ts";
 
 export type * from "./session_info.ts";
 
-/** What a session is made of. */
 export interface SessionParts<Request> {
   readonly key: number;
   readonly stream: PushStream;
-  /** Makes the state machine; it may ask what kind of client the peer is, once that has said something. */
+  /** Creates the state machine. `kind` is meaningful only after the peer's first request. */
   readonly machine: (kind: () => ClientKind) => StreamMachine<Request>;
   readonly codec: SessionCodec<Request>;
   readonly sender: Sender;
@@ -48,13 +47,13 @@ export interface SessionParts<Request> {
   readonly starts: DubboStarts;
   readonly withholding: Withholding;
   readonly sink?: string;
-  /** In which wave the peer is where no rule says it. Default 1. */
+  /** The peer's wave if no rule sets one. Defaults to 1. */
   readonly wave?: number;
-  /** Sent before the machine's first push, and whenever {@link Session.trigger} is called. */
+  /** Sent before the first push, and whenever {@link Session.trigger} is called. */
   readonly opening?: Message;
 }
 
-/** One stream at work. It ends with its stream. */
+/** Serves one stream, and ends with it. */
 export class Session<Request> implements SessionInfo {
   readonly key: number;
   readonly protocol: ProtocolName;
@@ -67,10 +66,10 @@ export class Session<Request> implements SessionInfo {
   readonly #transitions: TransitionTimer;
   readonly #start: DubboStart;
   readonly #membership = new Membership(() => this.#machine.answers());
-  /** Types asked for so far. As many as the machine allows. */
+  /** The types requested so far. The state machine limits their number. */
   readonly #opened = new Set<string>();
   #assignment: Assignment = UNASSIGNED;
-  /** By which rules it was assigned; undefined before the first request. */
+  /** The rules that produced the assignment. Undefined before the first request. */
   #rules: readonly PeerRule[] | undefined;
   #publication: Publication | undefined;
   #peer: PeerIntroduction | undefined;
@@ -177,9 +176,9 @@ export class Session<Request> implements SessionInfo {
     return this.#machine.names?.(type);
   }
 
-  /** Makes what is published now, as far as its rule goes, the state that the peer is to get. */
+  /** Sets the peer's desired state to its view of the current publication. */
   retarget(): void {
-    if (this.#rules === undefined) return; // who it is decides what it gets
+    if (this.#rules === undefined) return; // the view depends on the peer's first request
     if (this.#rules !== this.#parts.assignments.of(this.wave).rules && !this.#reassign()) return;
     if (this.#parts.withholding.active) return;
     const waves = this.#parts.assignments;
@@ -199,13 +198,13 @@ export class Session<Request> implements SessionInfo {
     this.#attachment.wake();
   }
 
-  /** Sends the opening message again: a heartbeat that draws an answer. */
+  /** Resends the opening message as a heartbeat, which the peer answers. */
   trigger(): void {
     this.#openingDue = this.#parts.opening !== undefined;
     this.#attachment.wake();
   }
 
-  /** Waits at most `ms` milliseconds for the next request. One waiter at a time. */
+  /** Waits up to `ms` milliseconds for the next request. Supports one waiter at a time. */
   async hears(ms: number): Promise<"request" | "silence" | "over"> {
     const { stream, clock } = this.#parts;
     if (stream.signal.aborted) return "over";
@@ -220,7 +219,7 @@ export class Session<Request> implements SessionInfo {
     return this.#requests > before ? "request" : "silence";
   }
 
-  /** Ends the stream; the reason is logged. */
+  /** Ends the stream. The reason is logged. */
   end(code: "UNAVAILABLE" | "DEADLINE_EXCEEDED" | "CANCELLED", reason: string): void {
     this.#reason ??= reason;
     this.#parts.stream.end({ code, message: reason });
@@ -234,7 +233,7 @@ export class Session<Request> implements SessionInfo {
     try {
       request = codec.decode(bytes);
     } catch (error) {
-      this.#reason = `not a valid request: ${errorMessage(error)}`;
+      this.#reason = `invalid request: ${errorMessage(error)}`;
       return stream.end({ code: "INVALID_ARGUMENT", message: this.#reason });
     }
     this.#identify(request);
@@ -251,7 +250,8 @@ export class Session<Request> implements SessionInfo {
         this.#membership.refused(this.#inFlight.sourceOf(event.type)?.step);
       }
       const latency = this.#inFlight.settle(event);
-      if (latency !== undefined) stream.solicited?.(); // how often things change is not its doing
+      // The peer does not control the rate of changes, so these replies are not rate limited.
+      if (latency !== undefined) stream.solicited?.();
       observer.event(this, event, latency);
       if (event.kind === "nack" || this.#isReopening(event)) this.#pacing.count();
       if (event.kind === "nack" && this.#publication?.sound !== undefined) this.retarget();
@@ -259,7 +259,7 @@ export class Session<Request> implements SessionInfo {
     this.#attachment.wake();
   }
 
-  /** The first request, and the first that says who sends it, tell which rule the peer falls under. */
+  /** Assigns the peer on its first request, and again on the first request that has a node. */
   #identify(request: Request): void {
     const known = this.#peer;
     const { codec } = this.#parts;
@@ -279,7 +279,10 @@ export class Session<Request> implements SessionInfo {
     this.#rules = assignments.of(this.wave).rules;
   }
 
-  /** Asks the rules again; false where the stream had to end, for what was asked for on it is another kind of client's. */
+  /**
+   * Reapplies the rules. Ends the stream and returns false if the client kind changed, because its
+   * subscriptions belong to the old kind.
+   */
   #reassign(): boolean {
     const before = this.kind;
     this.#assign();
@@ -287,23 +290,24 @@ export class Session<Request> implements SessionInfo {
     if (codec.typeOf === undefined || before === this.kind) return true;
     if (this.#machine.status().length === 0) return true;
     const reason =
-      `the rules of \`peers\` now say that this client is ${this.kind}, not ${before}; ` +
-      "what it asks for again is answered as that";
+      `the \`peers\` rules changed the kind of this client from ${before} to ${this.kind}; ` +
+      "reconnect to be served as the new kind";
     this.end("UNAVAILABLE", reason);
     return false;
   }
 
-  /** A transition has taken too long. */
+  /** Handles a transition that timed out. */
   #expire(transition: number): void {
     const { observer } = this.#parts;
     const phase = this.#machine.transition?.phase;
     this.#machine.expire?.(transition);
-    // That it keeps what is old while nobody asks for it, as gRPC programs may, is no concern of anybody's.
+    // A client may keep old resources while they are unused, as gRPC clients do, so a timeout in
+    // the removal phase is not reported.
     if (phase !== undefined && phase !== "removal") observer.overdue(this, phase);
     this.#attachment.wake();
   }
 
-  /** Whether a type that was asked for on this stream before is asked for anew. */
+  /** Whether the event resubscribes to a type that was already requested on this stream. */
   #isReopening(event: Event): boolean {
     if (event.kind !== "opened") return false;
     if (this.#opened.has(event.type)) return true;
@@ -324,7 +328,7 @@ export class Session<Request> implements SessionInfo {
     const message = codec.compose(push);
     this.#bytesSent += message.length;
     const change = this.#inFlight.sent(push, this.#publication!);
-    // Once every peer of this turn has been written to, and before any can have answered.
+    // Notify the observer after all writes of this turn, but before any peer can respond.
     void Promise.resolve().then(() => {
       if (!this.#parts.stream.signal.aborted) {
         observer.sent(this, push, { bytes: message.length, change });

@@ -1,5 +1,5 @@
 /**
- * What there is to know of a session, and who is told of it.
+ * The read-only view of a session, and the interfaces for its codec and observers.
  *
  * @module
  */
@@ -19,99 +19,114 @@ export type ProtocolName =
   | "mesh-config"
   | "mesh-config-incremental";
 
-/** How a protocol's requests are read and its pushes laid out. */
+/** Decodes the requests and encodes the pushes of one protocol. */
 export interface SessionCodec<Request> {
   readonly protocol: ProtocolName;
-  /** Throws where the bytes are no such message. */
+  /** Throws if the bytes are not a valid request. */
   decode(bytes: Uint8Array): Request;
   compose(push: Push): Message;
-  /** What the request says of who sends it, if it does. */
+  /** Returns the peer's description of itself, if the request has one. */
   identify(request: Request): PeerIntroduction | undefined;
-  /** Type URL of an xDS request, which tells what kind of client it is that says nothing of itself. Absent: it tells nothing. */
+  /**
+   * Returns the type URL of an xDS request, which is used to detect the kind of a client that does
+   * not describe itself. Absent for other protocols.
+   */
   typeOf?(request: Request): string;
 }
 
-/** What a peer says of itself in its requests. No identity: that is the transport's. */
+/**
+ * A peer's unverified description of itself. Its authenticated identity comes from the transport.
+ */
 export interface PeerIntroduction {
   readonly id: string;
   /** For example `envoy` or `gRPC Go`. */
   readonly userAgent?: string;
-  /** Of an MCP sink's node, if there are any; the first 64, each cut at 256 characters. */
+  /** The annotations of an MCP sink's node, if any: the first 64, truncated to 256 characters. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Top-level texts of an xDS node's metadata, bounded alike. */
+  /** The top-level strings in an xDS node's metadata, with the same limits. */
   readonly metadata?: Readonly<Record<string, string>>;
-  /** Texts of `LABELS` in an xDS node's metadata, if there are any; bounded alike. */
+  /** The strings under `LABELS` in an xDS node's metadata, if any, with the same limits. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** What is kept of an xDS node. */
+  /** A size-limited copy of the xDS node. */
   readonly node?: BriefNode;
 }
 
-/** What there is to say of a push besides what it holds. */
+/** Details of a push that was written. */
 export interface Sent {
   readonly bytes: number;
-  /** Whether it carries a change; else it is the first answer to a subscription. */
+  /** Whether the push carries a change. False for the first response to a subscription. */
   readonly change: boolean;
 }
 
-/** Told what happens on sessions: for logs, metrics, status. Must not throw. */
+/** Receives session events for logs, metrics and status. Its methods must not throw. */
 export interface SessionObserver {
   opened(session: SessionInfo): void;
   sent(session: SessionInfo, push: Push, sent: Sent): void;
-  /** `latency`: milliseconds from the change noticed to this ACK, where the push carried a change. */
+  /**
+   * `latency` is the milliseconds from detecting a change to this response, if the push had one.
+   */
   event(session: SessionInfo, event: Event, latency?: number): void;
-  /** The stream is ended since the peer took nothing for too long; `closed` follows. */
+  /** Called when the stream is ended because the peer stopped reading. `closed` follows. */
   cut(session: SessionInfo): void;
-  /** The peer asks anew or refuses in a tight loop: its answers wait for a moment. */
+  /** Called when responses are delayed because the peer resubscribes or NACKs in a tight loop. */
   paced(session: SessionInfo): void;
-  /** The client did not follow from one set of clusters to the next in time, and gets the newest as it is. `phase`: what it was at. */
+  /**
+   * Called when a transition between cluster sets times out in `phase`. The client then gets the
+   * latest state directly.
+   */
   overdue(session: SessionInfo, phase: TransitionPhase): void;
-  /** `reason` is absent where the peer simply left. */
+  /** `reason` is absent if the peer disconnected normally. */
   closed(session: SessionInfo, reason?: string): void;
 }
 
-/** A transition from one set of clusters to another that is under way. */
+/** A transition in progress from one set of clusters to another. */
 export interface SessionTransition {
   readonly phase: TransitionPhase;
-  /** When it began. Milliseconds since the epoch. */
+  /** The start time, in milliseconds since the epoch. */
   readonly since: number;
 }
 
-/** What is known of a session. */
+/** A read-only view of a session. */
 export interface SessionInfo {
   readonly key: number;
   readonly protocol: ProtocolName;
   readonly address: string;
-  /** Node id as the peer gives it, once it did. */
+  /** The node id and metadata, once the peer has sent them. */
   readonly peer: PeerIntroduction | undefined;
-  /** Name of the sink, for dial-out. */
+  /** The sink name, for a dial-out. */
   readonly sink: string | undefined;
-  /** Which of the rules of `peers` it falls under, counted from 1; absent: none, or it said nothing yet. */
+  /**
+   * The 1-based index of the matching `peers` rule. Absent if none, or before the first request.
+   */
   readonly rule?: number | undefined;
-  /** As its rule says, or as the peer says of itself. */
+  /** Set by the matching rule, or detected from the peer's requests. */
   readonly kind: ClientKind;
-  /** In which wave it gets a change; 1 is the first. */
+  /** The rollout wave, starting at 1. */
   readonly wave: number;
-  /** First URI or DNS name of its certificate. */
+  /** The first URI or DNS name in the peer's certificate, or else its token's identity. */
   readonly identity?: string | undefined;
-  /** `listen` address that it dialled, as configured. */
+  /** The `listen` address that the peer connected to, as configured. */
   readonly listener?: string | undefined;
   /** Milliseconds since the epoch. */
   readonly openedAt: number;
   readonly bytesSent: number;
-  /** Milliseconds since the epoch at which the oldest push without ACK was written. */
+  /** When the oldest unanswered push was written, in milliseconds since the epoch. */
   readonly oldestUnacked: number | undefined;
-  /** The transition under way; absent: none. */
+  /** The transition in progress, if any. */
   readonly transition?: SessionTransition | undefined;
-  /** What it is to bring its peer to; absent: there is nothing for it yet. */
+  /** The state to deliver to the peer. Absent until there is a view for it. */
   readonly goal?: DesiredState | undefined;
-  /** What a rollout is to know of it; undefined before its first request. */
+  /** Returns the session's rollout state, or undefined before its first request. */
   member?(): Member | undefined;
   subscriptions(): readonly SubscriptionStatus[];
-  /** What the peer asks for by name of a type; undefined: nothing, or everything. Not to be kept: it changes with requests. */
+  /**
+   * Returns the subscribed names of a type, or undefined for a wildcard or no subscription. Do not
+   * keep the set, because later requests change it.
+   */
   names?(type: string): ReadonlySet<string> | undefined;
 }
 
-/** One observer that tells several. */
+/** Returns an observer that forwards every event to each of `all`. */
 export function observers(...all: readonly SessionObserver[]): SessionObserver {
   return {
     opened: (session) => all.forEach((one) => one.opened(session)),

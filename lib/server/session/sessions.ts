@@ -1,5 +1,5 @@
 /**
- * Every live session of the process: new publications reach them all, status reads from here.
+ * The registry of live sessions. It passes new publications to them and lists them for status.
  *
  * @module
  */
@@ -22,31 +22,35 @@ import { UnackedWatch } from "./unacked_watch.ts";
 import { type Targets, WaveAssignments } from "./wave_assignments.ts";
 import { Withholding } from "./withholding.ts";
 
-/** What all sessions share. */
+/** Dependencies shared by all sessions. */
 export interface SessionsOptions {
   readonly targets: Targets;
   readonly sender: Sender;
   readonly observer: SessionObserver;
   readonly clock: Clock;
-  /** What clients get that are no istiod. Absent: Istio's kinds alone are served. */
+  /** Views for clients other than istiod. If absent, only Istio resources are served. */
   readonly views?: ClientViews;
 }
 
-/** What one peer is to get. */
+/** The client kind of one peer and the snapshot to serve to it. */
 export interface PeerView {
   readonly kind: ClientKind;
-  /** Absent before the first publication, while withholding, and as long as its view is being made for the first time. */
+  /**
+   * Absent before the first publication, while withholding, and while the view is being built for
+   * the first time.
+   */
   readonly snapshot?: Snapshot;
 }
 
-/** A live session, and what may be asked of it. */
 interface Live extends Sibling {
   readonly traffic: Traffic;
   readonly retarget: () => void;
   readonly expire: (reason: string) => void;
 }
 
-/** The live sessions. Disposing it stops new publications from reaching them; it ends no stream. */
+/**
+ * The live sessions. Disposing it stops new publications from reaching them, but ends no stream.
+ */
 export class Sessions implements Disposable {
   /** While active, no stream or fetch is given a snapshot. */
   readonly withholding: Withholding = new Withholding();
@@ -56,7 +60,7 @@ export class Sessions implements Disposable {
   readonly #assignments: WaveAssignments;
   readonly #starts = new DubboStarts();
   readonly #subscription: Disposable;
-  /** Of this run: a nonce of an earlier one, still on its way at a peer, must not equal one of ours. */
+  /** Makes nonces unique to this run, because a peer may still echo one from an earlier run. */
   readonly #run: string;
   readonly #listeners = new Set<() => void>();
   #keys = 0;
@@ -73,15 +77,15 @@ export class Sessions implements Disposable {
     this.withholding.subscribe(() => this.#retarget());
   }
 
-  /** Has client views asked for again: one is ready, or addresses of names changed. */
+  /** Fetches client views again. Call it when a view is ready or DNS results changed. */
   refresh(): void {
     this.#assignments.refresh();
     this.#retarget();
   }
 
   /**
-   * Makes a stream a session. `machine` gets a prefix that is its own, for its nonces, and what kind of
-   * client the peer is, to be asked once it has said something.
+   * Starts a session on a stream. `machine` receives a unique nonce prefix and a function that
+   * returns the client kind, which is meaningful only after the peer's first request.
    */
   open<Request>(
     stream: PushStream,
@@ -116,14 +120,14 @@ export class Sessions implements Disposable {
       retarget: () => session.retarget(),
       renew: (type, names) => {
         made?.renew?.(type, names);
-        session.retarget(); // which wakes it
+        session.retarget(); // wakes the sender
       },
     });
     stream.signal.addEventListener("abort", () => this.#live.delete(key), { once: true });
     return session;
   }
 
-  /** What a peer of whom this is known is to get now, where it asks without a stream. */
+  /** Returns the current view for a peer that has no stream, such as a Fetch caller. */
   view(peer: PeerFacts): PeerView {
     const assignment = this.#assignments.assign(peer);
     if (this.withholding.active) return { kind: assignment.kind };
@@ -132,8 +136,9 @@ export class Sessions implements Disposable {
   }
 
   /**
-   * Returns the wave and the desired state of a sink that has no stream. With `spare`, the state
-   * leaves out parked changes. There is no state before the first publication or while withholding.
+   * Returns the wave and the desired state of a sink that has no stream. With `omitParked`, the
+   * state leaves out parked changes. There is no state before the first publication or while
+   * withholding.
    */
   assignSink(
     { name, wave: configured }: Pick<SinkSettings, "name" | "wave">,
@@ -155,14 +160,19 @@ export class Sessions implements Disposable {
     return ++this.#keys;
   }
 
-  /** Calls `changed`, which must not throw, whenever {@link view} may give something else, until disposed. */
+  /**
+   * Calls `changed`, which must not throw, whenever {@link view} may have changed, until disposed.
+   */
   onChange(changed: () => void): Disposable {
-    const listener = () => changed(); // one's own, whoever else gave the same function
+    const listener = () => changed(); // a distinct entry, even for the same function
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => this.#listeners.delete(listener) };
   }
 
-  /** Until disposed, ends sessions that leave a push unanswered for `limit` milliseconds, and tells of each. */
+  /**
+   * Ends sessions that leave a push unanswered for `limit` milliseconds, and calls `ended` for
+   * each, until disposed.
+   */
   limitUnacked(limit: number, ended: (session: SessionInfo) => void): Disposable {
     const watch = new UnackedWatch(limit);
     const timer = setInterval(() => {
@@ -170,23 +180,23 @@ export class Sessions implements Disposable {
       for (const { info, expire, traffic } of this.#live.values()) {
         if (!watch.overdue(info, now, traffic.delivered)) continue;
         ended(info);
-        expire(`a push got neither ACK nor NACK within ${limit / 1000} s (limits.unacked)`);
+        expire(`push was not ACKed or NACKed within ${limit / 1000} s (limits.unacked)`);
       }
     }, watch.every);
     return { [Symbol.dispose]: () => clearInterval(timer) };
   }
 
-  /** A prefix for nonces that no session has. */
+  /** Returns a nonce prefix that no session uses. */
   prefix(): string {
     return `${this.#run}-${this.nextKey()}-`;
   }
 
-  /** Who writes when, for all that is sent. */
+  /** The sender that schedules all writes. */
   get sender(): Sender {
     return this.#options.sender;
   }
 
-  /** The live sessions, oldest first. */
+  /** Returns the live sessions, oldest first. */
   list(): SessionInfo[] {
     return [...this.#live.values()].map(({ info }) => info);
   }

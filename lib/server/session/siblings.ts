@@ -1,7 +1,7 @@
 /**
- * Streams of one client that depend on each other. An Envoy that asks for clusters on a stream of their
- * own waits, after each change of a cluster, for its endpoints on another stream, where nothing changed:
- * there they are sent again (on one stream that is the machine's business).
+ * Resends endpoints to a client that uses separate CDS and EDS streams. After a cluster changes,
+ * Envoy waits for its endpoints even if they are unchanged. On a single ADS stream, the state
+ * machine handles this itself.
  *
  * @module
  */
@@ -13,24 +13,24 @@ import type { SessionInfo, SessionObserver } from "./session_info.ts";
 const CLUSTERS = xdsType("Cluster").typeUrl;
 const ENDPOINTS = xdsType("ClusterLoadAssignment").typeUrl;
 
-/** A live session. */
+/** A live session that can resend resources. */
 export interface Sibling {
   readonly info: SessionInfo;
-  /** Sends again what it has of this type under these names, as far as it was asked for. */
+  /** Resends those of the named resources that the peer subscribes to. */
   renew(type: string, names: readonly string[]): void;
 }
 
-/** Watches sessions for changes that others of the same client wait for. */
+/** Watches for cluster changes that require a resend on another stream of the same client. */
 export class Siblings {
   readonly #live: () => Iterable<Sibling>;
-  /** The clusters that were accepted last on each stream without endpoints, by its key. */
+  /** The last ACKed clusters of each stream that has no EDS subscription, by session key. */
   readonly #accepted = new Map<number, Collection>();
 
   constructor(live: () => Iterable<Sibling>) {
     this.#live = live;
   }
 
-  /** An observer that tells `inner` of everything and hears of it after that. */
+  /** Returns an observer that forwards each event to `inner` and then handles it. */
   beside(inner: SessionObserver): SessionObserver {
     return {
       opened: (session) => inner.opened(session),
@@ -49,7 +49,10 @@ export class Siblings {
     };
   }
 
-  /** Only once clusters are accepted does the client wait for their endpoints: what comes before is for the old ones. */
+  /**
+   * Resends endpoints when changed clusters are ACKed. The client would apply any earlier response
+   * to the old clusters.
+   */
   #heard(session: SessionInfo, event: Event): void {
     if (event.kind !== "ack" || event.type !== CLUSTERS) return;
     if (session.names?.(ENDPOINTS) !== undefined) return;
@@ -57,7 +60,7 @@ export class Siblings {
     this.#accepted.set(session.key, event.collection);
     if (before === undefined) return;
     const changed = event.collection.diff(before).changed.map(({ name }) => name)
-      .filter((name) => before.get(name) !== undefined); // new ones are asked for anew
+      .filter((name) => before.get(name) !== undefined); // the client requests new ones itself
     if (changed.length === 0) return;
     for (const { info, renew } of this.#live()) {
       if (info.key !== session.key && isSame(info, session)) renew(ENDPOINTS, changed);
@@ -65,7 +68,9 @@ export class Siblings {
   }
 }
 
-/** Whether two streams are one client's, as far as can be told: the same node at the same address. */
+/**
+ * Whether two streams appear to belong to one client: they have the same node id and IP address.
+ */
 function isSame(one: SessionInfo, other: SessionInfo): boolean {
   return one.peer !== undefined && one.peer.id === other.peer?.id &&
     hostOf(one.address) === hostOf(other.address);

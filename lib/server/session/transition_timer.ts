@@ -1,28 +1,27 @@
 /**
- * Ends transitions that a client does not answer in time: its routes must not stay old for ever since
- * it refuses a cluster.
+ * Times out cluster transitions, so that a client that rejects a cluster does not keep its old
+ * routes forever.
  *
  * @module
  */
 import type { TransitionStatus } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 
-/** How long a client may take from one set of clusters to the next. Milliseconds. */
+/** Time allowed for a client to move from one set of clusters to the next, in milliseconds. */
 export const TRANSITION_LIMIT = 10_000;
 
-/** What the timer works with. */
 export interface TransitionTimerOptions {
   readonly clock: Clock;
-  /** Aborted when the stream is over. */
+  /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
-  /** Ends the transition of this number. Must not throw. */
+  /** Ends the transition with this number. Must not throw. */
   readonly expire: (transition: number) => void;
 }
 
-/** Watches the transitions of one stream. */
+/** Times the transitions of one stream. */
 export class TransitionTimer {
   readonly #options: TransitionTimerOptions;
-  /** The transition under way and when it began. */
+  /** The transition in progress and its start time. */
   #current: { readonly number: number; readonly since: number } | undefined;
   #watching = false;
 
@@ -30,12 +29,12 @@ export class TransitionTimer {
     this.#options = options;
   }
 
-  /** When the transition under way began. Milliseconds since the epoch; undefined: none is. */
+  /** When the current transition, if any, began, in milliseconds since the epoch. */
   get since(): number | undefined {
     return this.#current?.since;
   }
 
-  /** Takes what is under way now. To be called whenever that may have changed. */
+  /** Records the current transition. Call it whenever the transition may have changed. */
   note(transition: TransitionStatus | undefined): void {
     if (transition?.number === this.#current?.number) return;
     this.#current = transition === undefined
@@ -44,7 +43,7 @@ export class TransitionTimer {
     if (this.#current !== undefined && !this.#watching) void this.#watch();
   }
 
-  /** One sleeper a stream, whatever number of transitions come and go meanwhile. */
+  /** Waits for the deadline, using one timer per stream however often the transition changes. */
   async #watch(): Promise<void> {
     const { clock, signal, expire } = this.#options;
     this.#watching = true;

@@ -1,42 +1,41 @@
 /**
- * Ends streams whose peer takes a push and never answers it: nothing more of that type would reach
- * it, and a new stream starts afresh.
+ * Detects peers that receive a push and never ACK or NACK it. Such a peer would get no further
+ * pushes of that type, so its stream is ended to make it start over.
  *
  * @module
  */
 import type { SessionInfo } from "./session_info.ts";
 
-/** What is needed of a session. */
 export type Watched = Pick<SessionInfo, "oldestUnacked" | "bytesSent" | "subscriptions">;
 
 /** The oldest unanswered push of a session. */
 interface Seen {
   readonly push: number;
-  /** The stream offset by which the push is delivered. Bytes. */
+  /** The stream offset, in bytes, at which the push is fully delivered. */
   readonly end: number;
   delivered: number;
   /** When the push was first seen, or last made progress. */
   at: number;
 }
 
-/** Finds such sessions by looking now and then, so that pushes and ACKs cost no timer. */
+/** Detects overdue pushes by polling, so that pushes and ACKs need no timers. */
 export class UnackedWatch {
   readonly #limit: number;
   readonly #seen = new WeakMap<Watched, Seen>();
 
-  /** `limit`: milliseconds. */
+  /** `limit` is in milliseconds. */
   constructor(limit: number) {
     this.#limit = limit;
   }
 
-  /** How often each session is to be looked at. Milliseconds. */
+  /** The interval at which to check each session, in milliseconds. */
   get every(): number {
     return Math.max(50, Math.min(5000, this.#limit / 10));
   }
 
   /**
-   * Whether the session is to be ended. `now` is monotonic, in milliseconds. `delivered` counts the
-   * bytes that the peer has confirmed: the time that a push spends in transit is not counted.
+   * Whether the session must be ended. `now` is monotonic, in milliseconds. `delivered` counts the
+   * bytes that the peer has confirmed, so that time in transit does not count against the limit.
    */
   overdue(session: Watched, now: number, delivered = 0): boolean {
     const push = session.oldestUnacked;

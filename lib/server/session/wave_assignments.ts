@@ -1,6 +1,6 @@
 /**
- * Assignments wave by wave: each wave may be at another snapshot, so each has client views of its own, which
- * follow its snapshots in their order.
+ * Keeps separate assignments for each wave. Waves can be at different snapshots, so each has its
+ * own client views, which follow that wave's snapshots in order.
  *
  * @module
  */
@@ -10,20 +10,23 @@ import type { PeerFacts } from "../../view/peer_rules.ts";
 import { Views } from "../../view/select.ts";
 import { type Assignment, Assignments } from "./assignments.ts";
 
-/** Where the state that peers are to get comes from: a rollout, or a hub, which gives all waves the same. */
+/**
+ * Provides each wave's publication. A rollout can give each wave a different one, while a snapshot
+ * cache gives them all the same.
+ */
 export interface Targets {
-  /** What the peers of a wave are to get; undefined before the first publication. */
+  /** Returns the publication for a wave, or undefined before the first publication. */
   of(wave: number): Publication | undefined;
-  /** Calls `changed` whenever that may be another, until disposed. */
+  /** Calls `changed` whenever a wave's publication may have changed, until disposed. */
   subscribe(changed: () => void): Disposable;
 }
 
-/** The assignments of every wave that had a peer; the configuration bounds their number. */
+/** The assignments of every wave that has had a peer. The configuration bounds their number. */
 export class WaveAssignments {
   readonly #targets: Targets;
   readonly #views: ClientViews | undefined;
   readonly #selected = new Views();
-  /** Those of the spared under the negative number. */
+  /** Keyed by wave. The key `-wave` holds the variant without parked changes. */
   readonly #byWave = new Map<number, Assignments>();
 
   constructor(targets: Targets, views: ClientViews | undefined) {
@@ -31,7 +34,7 @@ export class WaveAssignments {
     this.#views = views;
   }
 
-  /** Those of one wave; `spared`: of its peers that get nothing that is parked. */
+  /** Returns the assignments of a wave, optionally for the variant without parked changes. */
   of(wave: number, spared = false): Assignments {
     const key = spared ? -wave : wave;
     let assignments = this.#byWave.get(key);
@@ -43,14 +46,14 @@ export class WaveAssignments {
     return assignments;
   }
 
-  /** What the rules say of a peer, which is in `wave` unless they name another. */
+  /** Applies the rules to a peer. The peer is in `wave` unless its rule sets another. */
   assign(peer: PeerFacts, wave = 1): Assignment {
     const assignment = this.of(wave).assign(peer);
-    // The rules are the same in every wave; which revisions objects name is not.
+    // All waves have the same rules, but their resources may refer to different revisions.
     return (assignment.wave ?? wave) === wave ? assignment : this.of(assignment.wave!).assign(peer);
   }
 
-  /** Takes what the targets give now. */
+  /** Updates every wave to its current publication. */
   follow(): void {
     for (const [key, assignments] of this.#byWave) {
       const whole = this.#targets.of(Math.abs(key));
@@ -59,7 +62,7 @@ export class WaveAssignments {
     }
   }
 
-  /** As {@link Assignments.refresh}, of every wave. */
+  /** Calls {@link Assignments.refresh} for every wave. */
   refresh(): void {
     for (const assignments of this.#byWave.values()) assignments.refresh();
   }

@@ -16,7 +16,7 @@ import type { SinkContext, SinkStatus } from "../../plugin/sink.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
 import { type LinkContext, SinkLink, type SinkTarget } from "./link.ts";
 
-/** The time between lookups after a success and after a failure. Milliseconds. */
+/** Delay before the next lookup after a success and after a failure, in milliseconds. */
 const LOOKUP_INTERVAL = 30_000;
 const LOOKUP_RETRY = 2000;
 

@@ -4,7 +4,7 @@
  * @module
  */
 
-/** What is known about a stream that the other side ended. */
+/** Describes a stream that the other side ended. */
 export interface SinkEnd {
   /** Absent if the stream ended with status OK. */
   readonly failure: string | undefined;
@@ -12,11 +12,11 @@ export interface SinkEnd {
   readonly answered: boolean;
   /** Whether a push was unanswered. */
   readonly pushing: boolean;
-  /** Size of all pushes on the stream. Bytes. */
+  /** Total size of all pushes on the stream, in bytes. */
   readonly bytesSent: number;
 }
 
-/** The default `client_max_body_size` of nginx, which counts the whole stream. Bytes. */
+/** The default `client_max_body_size` of nginx in bytes, which applies to the whole stream. */
 const PROXY_BODY_LIMIT = 1_048_576;
 
 /** Returns the error for the log and the status. */

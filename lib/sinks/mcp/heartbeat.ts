@@ -7,12 +7,12 @@
 import type { Session } from "../../server/session/session.ts";
 import type { Traffic } from "../../net/http2/traffic.ts";
 
-/** How long a sink may take to answer a trigger, or to accept a stream. Milliseconds. */
+/** Time allowed for a sink to answer a trigger or accept a stream, in milliseconds. */
 export const ANSWER_DEADLINE = 5000;
 
 /**
- * Sends a trigger after `heartbeat` milliseconds without a message, and calls `heard` as messages
- * arrive. Resolves when the stream is over, with the reason if it was ended here.
+ * Sends a trigger after `heartbeat` milliseconds without a message, and calls `onMessage` as
+ * messages arrive. Resolves when the stream ends, with the reason if it timed out.
  */
 export async function watchHeartbeat(
   session: Pick<Session<unknown>, "hears" | "trigger" | "end">,

@@ -14,7 +14,7 @@ export class LagTracker {
   readonly #collections: readonly string[];
   #since: number | undefined;
 
-  /** `collections` are those configured for the sink; empty means all. It is behind from `now`. */
+  /** `collections` are those configured for the sink; empty means all. The lag starts at `now`. */
   constructor(collections: readonly string[], now: number) {
     this.#collections = collections;
     this.#since = now;
@@ -27,7 +27,7 @@ export class LagTracker {
 
   /** Returns the lag on a live stream, or undefined if the sink is current. */
   connected(session: LagSession, now: number): Lag | undefined {
-    // There is no goal while pushes are withheld on purpose.
+    // There is no desired state while pushes are deliberately withheld.
     if (session.goal === undefined) return this.#since = undefined;
     const obstacle = this.#obstacle(session);
     if (obstacle !== undefined) return this.#behind(obstacle, now);
@@ -43,7 +43,7 @@ export class LagTracker {
     this.#since = this.connected(session, now)?.since ?? now;
   }
 
-  /** Forgets since when the sink is behind. */
+  /** Clears the start time of the lag. */
   reset(): void {
     this.#since = undefined;
   }
@@ -58,7 +58,7 @@ export class LagTracker {
     );
     if (missing.length === 0) return undefined;
     return `it has not requested ${missing.map(({ kind }) => kind).join(", ")}; ` +
-      "if that is intended, list the collections that it takes in sinks[].collections";
+      "if that is intended, list the collections that it accepts in sinks[].collections";
   }
 
   #behind(reason: string, now: number): Lag {

@@ -32,17 +32,20 @@ import { LagTracker } from "./lag.ts";
 import { explainSinkEnd } from "./failure.ts";
 import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
 
-/** How often a standby address is redialled, as it may lead to another replica by then. Milliseconds. */
+/**
+ * Interval for redialling a standby address, in milliseconds. By then the address may lead to a
+ * different replica.
+ */
 const STANDBY_CHECK = 30_000;
 
-/** A sink, how it is dialled and what it gets; nothing is left to expand. */
+/** The fully expanded settings of a sink. */
 export interface SinkTarget extends DialTarget {
   readonly name: string;
-  /** Milliseconds. */
+  /** The heartbeat interval, in milliseconds. */
   readonly heartbeat: number;
-  /** MCP collections that it may have; empty: all. */
+  /** The MCP collections that the sink may request. Empty means all. */
   readonly collections: readonly string[];
-  /** In which wave it gets a change. */
+  /** The rollout wave. */
   readonly wave: number;
 }
 
@@ -57,15 +60,15 @@ interface OpenStream {
   /** See {@link SinkLink.receiver}. */
   receiver: string;
   readonly session: SessionInfo;
-  /** Aborted when the stream is over. */
+  /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
 }
 
-/** What the links of one process know of each other. */
+/** State shared by all links of one process. */
 interface LinkGroup {
-  /** A UUID. */
+  /** A UUID that identifies the process. */
   readonly process: string;
-  /** By stream id. */
+  /** Keyed by stream id. */
   readonly streams: Map<string, OpenStream>;
 }
 
@@ -113,7 +116,6 @@ export class SinkLink implements AsyncDisposable {
     return this.#receiver;
   }
 
-  /** Where this link stands. */
   status(): LinkStatus {
     return {
       ...this.#loop.status(this.#address),
@@ -121,7 +123,7 @@ export class SinkLink implements AsyncDisposable {
     };
   }
 
-  /** Returns how the sink at this address is behind, or undefined if it is current. */
+  /** Returns the lag of the sink at this address, or undefined if it is current. */
   lag(): Lag | undefined {
     const now = this.#context.clock.now();
     const lag = this.#carrier === undefined
@@ -130,7 +132,7 @@ export class SinkLink implements AsyncDisposable {
     return lag && { since: lag.since, reason: `${this.#address}: ${lag.reason}` };
   }
 
-  /** Forgets the lag, because another link reaches the same receiver. */
+  /** Clears the lag. Called when another link reaches the same receiver. */
   resetLag(): void {
     this.#lag.reset();
   }
@@ -152,11 +154,11 @@ export class SinkLink implements AsyncDisposable {
       const id = keptStream(reason);
       if (id === undefined) return { reason };
       const kept = this.#group.streams.get(id);
-      // One immediate retry replaces a stream that we abandoned. More would bypass the backoff.
+      // One immediate retry replaces an abandoned stream. More would bypass the backoff.
       if (kept === undefined && replaces !== undefined) return { reason };
       if (kept !== undefined && !carriesAlike(kept.target, this.#target)) {
         const reason =
-          `the sink ${kept.target.name} leads to the same receiver, which takes one stream ` +
+          `sink ${kept.target.name} connects to the same receiver, which accepts one stream ` +
           "per source; give both the same `collections` and `wave`, or remove one";
         return { reason };
       }
@@ -176,7 +178,7 @@ export class SinkLink implements AsyncDisposable {
     await this.#loop.wait(signal);
   }
 
-  /** Dials and stays until the stream is over; gives the reason. */
+  /** Dials and runs one stream until it ends. Returns the reason. */
   async #once(replaces: string | undefined, signal: AbortSignal): Promise<string> {
     const id = crypto.randomUUID();
     const label = formatLabel({ process: this.#group.process, id, replaces });
@@ -216,7 +218,7 @@ export class SinkLink implements AsyncDisposable {
       session,
       signal: stream.signal,
     };
-    const end = () => session.end("CANCELLED", "Pinnace ends this dial-out");
+    const end = () => session.end("CANCELLED", "Pinnace is closing this dial-out");
     signal.addEventListener("abort", end, { once: true });
     this.#group.streams.set(id, open);
     try {
@@ -243,7 +245,7 @@ export class SinkLink implements AsyncDisposable {
     if (this.#carrier === carrier) return;
     this.#carrier = carrier;
     this.#standbyFor = standbyFor;
-    // Two streams that are accepted side by side no longer share a receiver.
+    // If two streams are accepted at the same time, they lead to different receivers.
     const split = standbyFor === undefined &&
       this.#group.streams.values().some((other) =>
         other !== carrier && other.receiver === carrier.receiver && other.session.goal !== undefined

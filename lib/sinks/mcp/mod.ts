@@ -1,5 +1,5 @@
 /**
- * MCP dial-out: pushes to a remote ResourceSink. It is the kind of an entry that names no other.
+ * MCP dial-out: pushes to a remote ResourceSink. This is the default kind of sink.
  *
  * @module
  */

@@ -1,22 +1,22 @@
 /**
- * Responses that wait to be judged, bounded. Of full ones only the newest of a type: it makes those
- * before it pointless.
+ * A bounded queue of responses awaiting validation. A state-of-the-world response replaces any
+ * queued response of the same type.
  *
  * @module
  */
 import type { AdsVariant } from "../../protocol/xds/ads_client.ts";
 import type { DiscoveryHead } from "../../wire/discovery_head.ts";
 
-/** A response, read as far as its head. */
+/** A response with only its head decoded. */
 export interface UnjudgedResponse {
   readonly head: DiscoveryHead;
   readonly bytes: Uint8Array;
 }
 
-/** Most that may wait; a single response may be larger. Bytes. */
+/** Maximum total size of the queue, in bytes. A single response may exceed it. */
 const MOST_BYTES = 64 * 1024 * 1024;
 
-/** Most that may wait. Responses. */
+/** Maximum number of queued responses. */
 const MOST_RESPONSES = 1000;
 
 /** A queue with one reader. */
@@ -29,7 +29,7 @@ export class PullInbox {
     this.#variant = variant;
   }
 
-  /** Puts a response in; false if there is no room. */
+  /** Adds a response. Returns false if the queue is full. */
   put(response: UnjudgedResponse): boolean {
     if (this.#variant === "sotw") this.#supersede(response.head.type);
     if (this.#waiting.length > 0 && this.#bytes + response.bytes.length > MOST_BYTES) return false;
@@ -39,7 +39,7 @@ export class PullInbox {
     return true;
   }
 
-  /** Takes the next one out. */
+  /** Removes and returns the oldest response. */
   take(): UnjudgedResponse | undefined {
     const response = this.#waiting.shift();
     if (response !== undefined) this.#bytes -= response.bytes.length;

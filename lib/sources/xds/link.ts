@@ -1,6 +1,6 @@
 /**
- * One server of MCP over xDS that is pulled from: dialled, kept, dialled again for ever. One stream,
- * to any of the addresses behind its name; where that fails, the next is tried.
+ * Keeps one stream open to an MCP-over-xDS server, reconnecting indefinitely. After a failure, it
+ * tries the next address that the server's name resolves to.
  *
  * @module
  */
@@ -22,9 +22,9 @@ import type { PullStatus, SourceContext, SourceStreams } from "../../plugin/sour
 import { PullStream } from "./stream.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 
-/** A server to pull from; nothing is left to expand. */
+/** The fully expanded settings of a server to pull from. */
 export interface PullTarget extends DialTarget {
-  /** `xds://host:port`; unique; names the source. */
+  /** `xds://host:port`, which is also the unique name of the source. */
   readonly url: string;
 }
 
@@ -38,13 +38,13 @@ export interface XdsStatus extends PullStatus {
   readonly types: readonly AdsTypeStatus[];
 }
 
-/** How long opening a stream may take. Milliseconds. */
+/** Time allowed to open a stream, in milliseconds. */
 const DIAL_DEADLINE = 10_000;
 
-/** How soon to dial again with what was learned. Milliseconds. */
+/** Delay before redialling after learning a server's capabilities, in milliseconds. */
 const SOON = 100;
 
-/** How long a server that serves none of our types is left alone. Milliseconds. */
+/** Delay before redialling a server that serves no supported type, in milliseconds. */
 const NOTHING_SERVED = 300_000;
 
 /** Implements `Source.run`. */
@@ -67,13 +67,13 @@ export class PullLink implements AsyncDisposable {
   readonly #abort = new AbortController();
   readonly #done: Promise<void>;
   readonly #lookUp: NameLookUp;
-  /** By address. */
+  /** Keyed by address. */
   #knowledge = new Map<string, ServerCapabilities>();
-  /** Counts up at each failure, so that the next address is tried. */
+  /** Incremented on each failure, to rotate to the next address. */
   #turn = 0;
-  /** Addresses behind the name. */
+  /** The number of addresses that the name resolves to. */
   #behind = 1;
-  /** Addresses in a row that serve none of our types. */
+  /** The number of consecutive addresses that served no supported type. */
   #barren = 0;
   #address: string | undefined;
   #stream: PullStream | undefined;
@@ -94,7 +94,6 @@ export class PullLink implements AsyncDisposable {
     }, signal);
   }
 
-  /** Where this link stands. */
   status(): XdsStatus {
     const withheld = this.#stream?.withheld?.slice(0, 500);
     const lastError = withheld
@@ -114,11 +113,14 @@ export class PullLink implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#abort.abort();
-    this.#stream?.end("Pinnace pulls from here no longer");
+    this.#stream?.end("Pinnace stopped pulling from this server");
     await this.#done;
   }
 
-  /** Dials and stays until the stream is over; gives the reason and, where back-off is not to decide, the delay. */
+  /**
+   * Dials and runs one stream until it ends. Returns the reason, and a retry delay if that
+   * overrides the backoff.
+   */
   async #once(signal: AbortSignal): Promise<Disconnect> {
     let knowledge: ServerCapabilities | undefined;
     try {
@@ -138,15 +140,15 @@ export class PullLink implements AsyncDisposable {
     }
   }
 
-  /** The next address may serve more; only where none does, all are left alone. */
+  /** Moves on to the next address. The long delay applies only if no address serves any type. */
   #servesNothing(): Disconnect {
     this.#turn++;
     this.#barren++;
     const retry = this.#barren % this.#behind === 0 ? NOTHING_SERVED : SOON;
-    return { reason: "the server serves none of Istio's types", retry };
+    return { reason: "the server does not serve any Istio types", retry };
   }
 
-  /** The address to dial now; none where a proxy looks the name up. */
+  /** Returns the address to dial, or undefined if a proxy resolves the name. */
   async #pick(signal: AbortSignal): Promise<string | undefined> {
     if (this.target.proxy !== undefined) return undefined;
     const found = await this.#lookUp.find(signal);
@@ -167,7 +169,7 @@ export class PullLink implements AsyncDisposable {
     return knowledge;
   }
 
-  /** Opens a stream to `host`, in time. */
+  /** Opens a stream to `host` within the dial deadline. */
   async #dial(host: string | undefined, path: string, signal: AbortSignal): Promise<PushStream> {
     const { clock, dial, instance } = this.#context;
     const target = {
@@ -202,7 +204,7 @@ export class PullLink implements AsyncDisposable {
     try {
       const pull = this.#open(stream, source, knowledge);
       end = (reason) => pull.end(reason);
-      if (signal.aborted) end("Pinnace pulls from here no longer");
+      if (signal.aborted) end("Pinnace stopped pulling from this server");
       const over = await pull.run();
       if (knowledge.learn(over, clock.now())) return { reason: over.reason, retry: SOON };
       this.#turn++;

@@ -1,5 +1,5 @@
 /**
- * Who we are to a server that is pulled from, and whether it is ourselves.
+ * The xDS node that Pinnace presents to an upstream server, and the detection of pull loops.
  *
  * @module
  */
@@ -7,8 +7,8 @@ import type { Node } from "../../wire/messages.ts";
 import type { SessionInfo } from "../../server/session/session_info.ts";
 
 /**
- * What an istiod says that asks for configuration (protocols.md section 2), so that any server of MCP
- * over xDS knows what is wanted.
+ * Returns a node like the one that istiod sends to a config source, so that any MCP-over-xDS server
+ * recognizes the request.
  */
 export function pullNode(instance: string): Partial<Node> {
   return {
@@ -19,34 +19,34 @@ export function pullNode(instance: string): Partial<Node> {
   };
 }
 
-/** The node id of a Pinnace that pulls, from its instance. */
+/** Returns the node id with which a Pinnace instance pulls. */
 export function pullNodeId(instance: string): string {
   const name = instance.replaceAll(/[^\w.-]/g, "-");
-  // An istiod that is asked wants an address there; it makes nothing of it for this kind of client.
+  // istiod requires an IP address in the id, but ignores it for this kind of client.
   return `sidecar~127.0.0.1~${name}.pinnace~pinnace.svc.cluster.local`;
 }
 
-/** Whether a client with this node id takes from us now, at this IP address: {@link takesFromUs} of the live sessions. */
+/** {@link hasAdsClient}, bound to the live sessions. */
 export type Serves = (nodeId: string, address: string) => boolean;
 
-/** What is known of ourselves. */
+/** The local side of the loop check. */
 export interface Ourselves {
   readonly instance: string;
   readonly serves: Serves;
 }
 
-/** A server that is pulled from. */
+/** The remote side of the loop check. */
 export interface PulledServer {
-  /** As it says; empty where it says nothing. */
+  /** The server's `control_plane.identifier`. Empty if it sends none. */
   readonly name: string;
-  /** IP address that was dialled, or, where a proxy dials, the host that it was asked for. */
+  /** The dialled IP address, or the host name if a proxy is used. */
   readonly address: string;
 }
 
 /**
- * Whether a client of ADS with this node id takes from us, from this IP address. Anybody can say any
- * node id, but not be heard from an address that is not its own; so a stranger ends no pull. Behind a
- * proxy or a translated address nobody is known.
+ * Whether an ADS client with this node id is connected from this IP address. Any client can claim a
+ * node id, so the address check keeps a third party from ending a pull. Clients behind a proxy or
+ * NAT are not recognized.
  */
 export function takesFromUs(
   sessions: readonly Pick<SessionInfo, "protocol" | "peer" | "address">[],
@@ -61,9 +61,9 @@ export function takesFromUs(
 }
 
 /**
- * Why nothing may be taken from a server; undefined: it may. What goes round in a circle
- * is given by everyone to the next, so it never goes away. Of two that pull from each other the one
- * whose name comes later gives way. Longer circles are not seen.
+ * Returns an error message if pulling from the server would form a loop, in which resources could
+ * never be deleted. If two instances pull from each other, the one whose name sorts later stops.
+ * Longer loops are not detected.
  */
 export function circleWith(
   { name: server, address }: PulledServer,
@@ -71,15 +71,15 @@ export function circleWith(
 ): string | undefined {
   if (server === "") return undefined;
   if (server === instance) {
-    return `the server is this Pinnace itself, or another whose \`instance\` is ${server} too: what ` +
-      "is pulled from oneself would never go away; give each Pinnace its own `instance`";
+    return `the server is this Pinnace, or another with the same \`instance\` (${server}), so ` +
+      "pulled resources could never be deleted; give each Pinnace a unique `instance`";
   }
   if (server > instance || !serves(pullNodeId(server), address)) return undefined;
-  return `the server, ${server}, pulls from this Pinnace, ${instance}: what one removes the other ` +
-    "would give back; let only one of them pull";
+  return `the server (${server}) also pulls from this Pinnace (${instance}), so each would ` +
+    "restore what the other deletes; pull in one direction only";
 }
 
-/** Without brackets; an IPv4 address as such, where the system writes it as one of IPv6. */
+/** Removes IPv6 brackets and converts an IPv4-mapped address to IPv4. */
 function plainHost(host: string): string {
   return host.replace(/^\[(.*)\]$/, "$1").replace(/^::ffff:(?=\d+\.)/i, "");
 }

@@ -1,12 +1,12 @@
 /**
- * What was learned of a server that is pulled from: which variant of ADS it speaks, and which types it
- * serves. Pure.
+ * Learns which ADS variant and which types an upstream server supports. Performs no I/O.
  *
- * Of each kind the newest version is asked for, as today's istiod does, and an older one only where a
- * server does not have that: it ends the stream at the type, or answers with nothing. A server that ends
- * the stream at a kind's last version is not asked for the kind. All is forgotten when the server was
- * away, since another may have come back; and a type that was refused is asked for again by the first
- * stream an hour later.
+ * Like current istiod, the client requests the newest API version of each kind. It falls back to an
+ * older version only if the server ends the stream on that type or returns no resources. If the
+ * server rejects every version, the kind is not requested.
+ *
+ * All of this is reset when the server is unreachable, because a different server may come back. A
+ * rejected type is requested again on the first stream that opens an hour or more later.
  *
  * @module
  */
@@ -14,30 +14,30 @@ import { type Kind, kindByTypeUrl, KINDS } from "../../model/kind.ts";
 import type { AdsType, AdsVariant } from "../../protocol/xds/ads_client.ts";
 import type { StatusName } from "../../net/grpc/push_stream.ts";
 
-/** How a stream ended. */
+/** The cause of a stream's end. */
 export type StreamEnd =
-  /** By the server, or by what is in between. */
+  /** Ended by the server or an intermediary. */
   | {
     readonly kind: "ended";
-    /** Absent: the connection broke. */
+    /** Absent if the connection broke. */
     readonly code?: StatusName;
     readonly reason: string;
-    /** Whether any response came. */
+    /** Whether any response arrived. */
     readonly answered: boolean;
-    /** Types asked for and not answered. */
+    /** The types that were requested but not answered. */
     readonly unanswered: readonly string[];
   }
-  /** By us, since no response came for too long. */
+  /** Ended locally because the first response timed out. */
   | { readonly kind: "silent"; readonly reason: string }
-  /** By us, since the server pays no heed to what we said that we hold. */
+  /** Ended locally because the server ignores `initial_resource_versions`. */
   | { readonly kind: "unheeded"; readonly reason: string }
-  /** By us, for whatever else. */
+  /** Ended locally for any other reason. */
   | { readonly kind: "ours"; readonly reason: string };
 
-/** How long a type that a server refused is not asked for. Milliseconds. */
+/** Time before a rejected type is requested again, in milliseconds. */
 const REFUSED_FOR = 3_600_000;
 
-/** How a server says that it does not serve the delta variant, or cannot take what we hold. */
+/** Codes with which a server rejects delta xDS or the initial resource versions. */
 const NO_DELTA: ReadonlySet<StatusName> = new Set([
   "UNIMPLEMENTED",
   "INVALID_ARGUMENT",
@@ -45,7 +45,7 @@ const NO_DELTA: ReadonlySet<StatusName> = new Set([
   "RESOURCE_EXHAUSTED",
 ]);
 
-/** How a server says that it does not serve a type, where it names it. */
+/** Codes that indicate an unsupported type if the status message names the type. */
 const NO_TYPE: ReadonlySet<StatusName> = new Set([
   "UNIMPLEMENTED",
   "INVALID_ARGUMENT",
@@ -53,38 +53,43 @@ const NO_TYPE: ReadonlySet<StatusName> = new Set([
   "UNKNOWN",
 ]);
 
-/** The same where it names none: the others are said by whatever serves no ADS at all. */
+/**
+ * Codes that indicate an unsupported type even if the message names none. The other codes above are
+ * also returned by servers that have no ADS at all.
+ */
 const NO_NAMED_TYPE: ReadonlySet<StatusName> = new Set(["INVALID_ARGUMENT", "NOT_FOUND"]);
 
-/** After so many streams without any response it is not the types that a server refuses. */
+/** After this many streams without a response, the requested types are not the cause. */
 const MOST_FRUITLESS = 12;
 
-/** The knowledge of one server's address. */
+/** The capabilities learned for one server address. */
 export class ServerCapabilities {
   #variant: AdsVariant = "delta";
   #oneByOne = false;
-  /** Streams in a row without any response, though types were left out. */
+  /** The number of consecutive streams without a response, despite dropping types. */
   #fruitless = 0;
-  /** Type URLs refused, and until when they are not asked for. */
+  /** Rejected type URLs, each with the time at which it may be requested again. */
   readonly #refused = new Map<string, number>();
-  /** By kind, the type URL under which the server has something. */
+  /** The type URL under which the server has resources, for each kind. */
   readonly #serves = new Map<Kind, string>();
-  /** Type URLs asked for only since another version of the kind was empty. */
+  /** Type URLs requested only because another version of the kind was empty. */
   readonly #extra = new Set<string>();
-  /** Whether such are asked for. */
+  /** Whether to request another version of a kind after an empty response. */
   #asksOthers = true;
 
-  /** Which variant to speak. */
+  /** The ADS variant to use. */
   get variant(): AdsVariant {
     return this.#variant;
   }
 
-  /** Whether to ask for one type at a time, so that it is plain which the server ends the stream for. */
+  /**
+   * Whether to request one type at a time, to find out which one makes the server end the stream.
+   */
   get oneByOne(): boolean {
     return this.#oneByOne;
   }
 
-  /** The types to ask for at this time (milliseconds): one of each kind that the server may serve. */
+  /** Returns the types to request at `now` (milliseconds): one for each kind not yet ruled out. */
   types(now: number): AdsType[] {
     for (const [url, until] of this.#refused) if (until <= now) this.#refused.delete(url);
     return KINDS.flatMap((kind) => {
@@ -93,7 +98,9 @@ export class ServerCapabilities {
     });
   }
 
-  /** The version of a kind to ask for after this one, which is empty; undefined: there is none. */
+  /**
+   * Returns the version to request after `typeUrl` came back empty, or undefined if there is none.
+   */
   after(typeUrl: string): string | undefined {
     const kind = kindByTypeUrl(typeUrl);
     if (kind === undefined || !this.#asksOthers) return undefined;
@@ -103,15 +110,15 @@ export class ServerCapabilities {
     return next;
   }
 
-  /** The server has something under this type URL, so that the next stream asks for it. */
+  /** Records that the server has resources under this type URL, so the next stream requests it. */
   serves(typeUrl: string): void {
     const kind = kindByTypeUrl(typeUrl);
     if (kind !== undefined) this.#serves.set(kind, typeUrl);
   }
 
   /**
-   * Learns from the end of a stream. True where the next one will be another, so that it should be
-   * tried soon; after that many a time there is nothing left to learn.
+   * Updates the capabilities from the way that a stream ended. Returns true if the next stream will
+   * differ and should be opened soon. That can happen only a bounded number of times in a row.
    */
   learn(end: StreamEnd, now: number): boolean {
     if (end.kind === "ours") return false;
@@ -135,7 +142,7 @@ export class ServerCapabilities {
     return true;
   }
 
-  /** Forgets everything: the server was away. */
+  /** Forgets everything, because a different server may answer next time. */
   away(): void {
     this.#variant = "delta";
     this.#oneByOne = false;
@@ -146,7 +153,7 @@ export class ServerCapabilities {
     this.#asksOthers = true;
   }
 
-  /** Type URLs of a kind in the order in which they are asked for. */
+  /** Returns the type URLs of a kind in the order in which to request them. */
   #order(kind: Kind): string[] {
     const known = this.#serves.get(kind);
     const all = new Set([...known === undefined ? [] : [known], ...typeUrlsOf(kind)]);
@@ -165,7 +172,7 @@ export class ServerCapabilities {
   #refuse(urls: readonly string[], now: number): boolean {
     for (const url of urls) {
       this.#refused.set(url, now + REFUSED_FOR);
-      // It would end a stream at each kind that it has nothing of.
+      // Otherwise the server would end a stream for every kind that has no resources.
       if (this.#extra.has(url)) this.#asksOthers = false;
     }
     return true;
@@ -176,7 +183,7 @@ function typeUrlsOf({ group, versions, kind }: Kind): string[] {
   return versions.map((version) => `${group}/${version}/${kind}`);
 }
 
-/** Whether a text names this type URL, and not only one that begins alike. */
+/** Whether `text` contains this exact type URL, rather than a longer one with the same prefix. */
 function names(text: string, url: string): boolean {
   for (let at = text.indexOf(url); at >= 0; at = text.indexOf(url, at + 1)) {
     if (!/\w/.test(text.charAt(at + url.length))) return true;

@@ -1,6 +1,6 @@
 /**
- * One stream to a server that is pulled from: asks, has each response judged and kept, and answers it
- * when it is. Responses go one after the other, in the order in which they came.
+ * Runs one ADS stream to an upstream server. Each response is validated, stored and then ACKed or
+ * NACKed, one at a time and in order of arrival.
  *
  * @module
  */
@@ -27,7 +27,6 @@ import type { ServerCapabilities, StreamEnd } from "./server_capabilities.ts";
 import { type PushStream, STATUS_CODES, type StatusName } from "../../net/grpc/push_stream.ts";
 import type { Attachment, Sender } from "../../net/grpc/sender.ts";
 
-/** What a stream works with. */
 export interface PullStreamParts {
   readonly stream: PushStream;
   readonly source: SourceConnection;
@@ -35,25 +34,25 @@ export interface PullStreamParts {
   readonly judge: PushValidator;
   readonly sender: Sender;
   readonly clock: Clock;
-  /** Our name: a server that has it too is ourselves. */
+  /** The local instance name, used to detect pull loops. */
   readonly instance: string;
   readonly serves: Serves;
-  /** Told once, of the first response. */
+  /** Called once, on the first response. */
   readonly answered: () => void;
 }
 
-/** How long a server may take to send the first response. Milliseconds. */
+/** Time allowed for the first response, in milliseconds. */
 const FIRST_ANSWER = 30_000;
 
-/** How long the next type waits for the one before, where one is asked for after the other. Milliseconds. */
+/** Time to wait for a response when requesting types one at a time, in milliseconds. */
 const ONE_BY_ONE = 5000;
 
-/** Responses of other types are ignored, so they fill no queue and need a limit of their own. */
+/** Responses of unrequested types are ignored and fill no queue, so they need their own limit. */
 const UNASKED_RATE = { burst: 1000, perSecond: 100 };
 
 type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
-/** One stream at work, until it is over. */
+/** Pulls resources over one stream until it ends. */
 export class PullStream {
   readonly #parts: PullStreamParts;
   readonly #machine: AdsClientMachine;
@@ -61,15 +60,15 @@ export class PullStream {
   readonly #attachment: Attachment;
   readonly #inbox: PullInbox;
   readonly #versions: PullVersions;
-  /** Types of which a difference was refused, so that the next builds upon what we do not have. */
+  /** Types with a rejected delta. Any later delta would build on state that was not stored. */
   readonly #inDoubt = new Set<string>();
   readonly #unasked = new TokenBucket(UNASKED_RATE);
   #wake: () => void = () => {};
   #answered = false;
-  /** Whether answers of older versions are no longer waited for, and that is to be acted on. */
+  /** Set when the wait for older API versions has expired and empty responses must be applied. */
   #overdue = false;
   #end: StreamEnd | undefined;
-  /** Why the stream is to end once what is due was written. */
+  /** If set, the stream ends with this reason once the pending requests are written. */
   #endWhenAnswered: string | undefined;
 
   constructor(parts: PullStreamParts) {
@@ -90,7 +89,7 @@ export class PullStream {
     this.#attachment = sender.attach(stream, () => this.#next());
   }
 
-  /** Each type, as far as it got. */
+  /** Returns the subscription status of each type. */
   status(): AdsTypeStatus[] {
     return this.#machine.status();
   }
@@ -105,7 +104,7 @@ export class PullStream {
     this.#finish({ kind: "ours", reason });
   }
 
-  /** Works until the stream is over; says how it ended. */
+  /** Processes responses until the stream ends, and returns how it ended. */
   async run(): Promise<StreamEnd> {
     const { stream } = this.#parts;
     const { signal } = stream;
@@ -118,7 +117,9 @@ export class PullStream {
     } finally {
       signal.removeEventListener("abort", over);
       this.#attachment[Symbol.dispose]();
-      if (!signal.aborted) stream.end({ code: "CANCELLED", message: "Pinnace ends this stream" });
+      if (!signal.aborted) {
+        stream.end({ code: "CANCELLED", message: "Pinnace is closing this stream" });
+      }
     }
     return this.#end ?? this.#endOf(stream.failure);
   }
@@ -136,17 +137,17 @@ export class PullStream {
     try {
       head = readDiscoveryHead(bytes, this.#variant);
     } catch (error) {
-      return this.end(`the server sent ${errorMessage(error)}`);
+      return this.end(`cannot read the server's response: ${errorMessage(error)}`);
     }
     const { address } = this.#parts.stream.peer;
     const circle = circleWith({ name: head.controlPlane, address }, this.#parts);
     if (circle !== undefined) return this.end(circle);
     if (!this.#machine.hasAsked(head.type) && !this.#unasked.spend(this.#parts.clock.now())) {
-      return this.end("the server floods the stream with types that were not requested");
+      return this.end("the server sent too many responses of types that were not requested");
     }
     if (!this.#inbox.put({ head, bytes })) {
       return this.end(
-        "the server sends faster than it can be checked, and does not wait for answers",
+        "the server sends responses faster than they can be validated, without waiting for ACKs",
       );
     }
     if (!this.#answered) {
@@ -171,7 +172,7 @@ export class PullStream {
       } catch (error) {
         if (signal.aborted) return;
         const why = errorMessage(error);
-        this.end(`what the server sent could not be checked: ${why}`);
+        this.end(`cannot validate the server's response: ${why}`);
       }
     }
   }
@@ -182,7 +183,7 @@ export class PullStream {
     if (received.kind === "unasked") return;
     if (received.kind === "unfit") return this.end(received.message);
     if (this.#inDoubt.has(type)) {
-      return this.end("a difference was refused before, so all there is is asked for anew");
+      return this.end("an earlier delta was rejected; reconnecting to request the full state");
     }
     const { judge, source: { name: queue, namespaces } } = this.#parts;
     const judgement = await judge(bytes, { protocol: this.#variant, namespaces, queue }, signal);
@@ -220,33 +221,34 @@ export class PullStream {
     for (const one of take) {
       const taken = await source.take(one, signal);
       if (taken.ok) continue;
-      this.#endWhenAnswered = `what the server sent was not taken: ${taken.message}`;
+      this.#endWhenAnswered = `the server's response was not accepted: ${taken.message}`;
       return { code: STATUS_CODES.UNAVAILABLE, message: taken.message };
     }
     return undefined;
   }
 
-  /** Empty answers that were doubted are kept, since no older version has content. */
+  /** Applies the deferred empty responses, because no older API version returned resources. */
   async #believe(signal: AbortSignal): Promise<void> {
     this.#overdue = false;
     for (const response of this.#versions.believe()) {
       const taken = await this.#parts.source.take(response, signal);
       if (signal.aborted) return;
-      if (!taken.ok) return this.end(`what the server sent was not taken: ${taken.message}`);
+      if (!taken.ok) return this.end(`the server's response was not accepted: ${taken.message}`);
     }
   }
 
   /**
-   * Whether a server sends what we said that we hold in the same version. Then it did not compare, so
-   * what is gone would not be among the removed names either.
+   * Ends the stream and returns true if the server resent a resource at the version listed in
+   * `initial_resource_versions`. Such a server does not compare versions, so it would not report
+   * removed resources either.
    */
   #unheeded({ resources }: Accepted, held: Readonly<Record<string, string>>): boolean {
     const again = resources.find(({ resource: { name }, told }) =>
       told !== "" && Object.hasOwn(held, name) && held[name] === told
     );
     if (again === undefined) return false;
-    const reason = `the server sends ${again.resource.name} although it is held: ` +
-      "it pays no heed to initial_resource_versions, so all there is is asked for";
+    const reason = `the server resent unchanged resource ${again.resource.name}, so it ignores ` +
+      "initial_resource_versions; falling back to state-of-the-world xDS";
     this.#finish({ kind: "unheeded", reason });
     return true;
   }
@@ -295,7 +297,7 @@ export class PullStream {
   }
 }
 
-/** Why a response is refused, before it becomes a status. */
+/** The code and message of a NACK. */
 interface Refusal {
   readonly code: number;
   readonly message: string;
@@ -308,7 +310,7 @@ function messageOf(request: AdsRequest): Message {
   return { pieces: [bytes], length: bytes.length };
 }
 
-/** The status code that a failure begins with, where it was the server's answer. */
+/** Returns the gRPC status code at the start of `failure`, if the server sent one. */
 function codeOf(failure: string | undefined): StatusName | undefined {
   const word = /^([A-Z_]+)(?=: |$)/.exec(failure ?? "")?.[1];
   return word !== undefined && Object.hasOwn(STATUS_CODES, word) ? word as StatusName : undefined;

@@ -1,8 +1,9 @@
 /**
- * Which of a kind's versions counts on one stream. Some servers have a kind under one type URL only and
- * answer the others with nothing; so an empty answer is not believed before the older versions were
- * asked for, and of several versions with content only the first is taken: they are the same objects.
- * Pure.
+ * Selects which API version of each kind to use on one stream. Performs no I/O.
+ *
+ * Some servers serve a kind under only one type URL and return empty responses for the others. An
+ * empty response is therefore deferred until the older versions have been requested. If several
+ * versions have resources, only the first is used, because they hold the same objects.
  *
  * @module
  */
@@ -11,23 +12,23 @@ import type { ServerCapabilities } from "./server_capabilities.ts";
 
 type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
-/** What becomes of an accepted response. */
+/** The actions to take for a valid response. */
 export interface VersionVerdict {
-  /** To be kept, in this order; none: it is ACKed and no more. */
+  /** The responses to store, in order. If empty, the response is only ACKed. */
   readonly take: readonly Accepted[];
-  /** Type URL to ask for as well. */
+  /** An additional type URL to request. */
   readonly ask?: string;
 }
 
-/** One kind on one stream. */
+/** The state of one kind on one stream. */
 interface KindState {
-  /** Type URL whose responses are taken; undefined: none had content. */
+  /** The type URL whose responses are used. Undefined until one has resources. */
   counts: string | undefined;
-  /** By type URL, empty responses that are not believed yet. */
+  /** Deferred empty responses, by type URL. */
   readonly doubted: Map<string, Accepted>;
 }
 
-/** The versions of every kind on one stream. */
+/** Tracks the selected API version of every kind on one stream. */
 export class PullVersions {
   readonly #knowledge: ServerCapabilities;
   readonly #kinds = new Map<string, KindState>();
@@ -37,14 +38,14 @@ export class PullVersions {
     this.#knowledge = knowledge;
   }
 
-  /** Says what becomes of a response. `held`: names that are held of the kind. */
+  /** Decides how to handle a response. `held` lists the stored names of its kind. */
   decide(response: Accepted, held: readonly string[]): VersionVerdict {
     const { head: { type }, kindName } = response;
     if (kindName === undefined) return { take: [] };
     const state = this.#state(kindName);
     if (state.counts !== undefined) return { take: state.counts === type ? [response] : [] };
     if (!empties(response, held)) {
-      // A difference builds upon the one before.
+      // A delta builds on the previous response, so that must be stored first.
       const before = response.head.incremental ? state.doubted.get(type) : undefined;
       this.#count(state, type);
       return { take: before === undefined ? [response] : [before, response] };
@@ -58,18 +59,21 @@ export class PullVersions {
     return { take: [], ask };
   }
 
-  /** A response with content was refused: that is the version that counts, and what was held stays. */
+  /** Records a rejected, non-empty response. Its version is selected, and stored resources stay. */
   refused(kindName: string | undefined, type: string): void {
     if (kindName === undefined) return;
     const state = this.#state(kindName);
     if (state.counts === undefined) this.#count(state, type);
   }
 
-  /** The older versions had time enough to answer: gives the empty responses to keep, and from here on they are believed. */
+  /**
+   * Stops waiting for older versions and returns the deferred empty responses to store. Later empty
+   * responses are not deferred.
+   */
   believe(): Accepted[] {
     this.#patient = false;
     return [...this.#kinds.values()].flatMap(({ doubted }) => {
-      const newest = [...doubted.values()].slice(0, 1); // they all say the same
+      const newest = [...doubted.values()].slice(0, 1); // they are all equivalent
       doubted.clear();
       return newest;
     });
@@ -91,7 +95,7 @@ export class PullVersions {
   }
 }
 
-/** Whether nothing is left of the kind once the response is kept. */
+/** Whether applying the response would leave the kind with no resources. */
 function empties({ head, resources, removed }: Accepted, held: readonly string[]): boolean {
   if (resources.length > 0) return false;
   if (!head.incremental) return true;
