@@ -7,16 +7,16 @@ import { fitsSource, sourceRule } from "../model/identity_pattern.ts";
 import { DEFAULT_WARMUP, type ReceiveSettings, type WarmupLimit } from "../model/settings.ts";
 import { isPulled, type NamedSource, siteSourceName, type SourceRules } from "./source_rules.ts";
 
-/** One source, site or pattern that has to sync. */
+/** A source, site or pattern that has to sync. */
 export interface Expectation {
-  /** Names it in messages. Unique. */
+  /** A unique name for messages. */
   readonly label: string;
-  /** Milliseconds; may be infinite. */
+  /** The time limit, in milliseconds. May be infinite. */
   readonly limit: number;
   readonly isMetBy: (source: NamedSource & { readonly site?: string | undefined }) => boolean;
 }
 
-/** Returns the expectations under these rules. A limit of 0 disables one. */
+/** Returns the expectations for these rules, except those with a time limit of 0. */
 export function expectedSources(rules: SourceRules): Expectation[] {
   const { receive, pull } = rules;
   const patterns = new Set(receive && (receive.expect ?? defaultPatterns(receive)));
@@ -37,7 +37,7 @@ export function expectedSources(rules: SourceRules): Expectation[] {
   return [...inbound, ...pulled].filter(({ limit }) => limit > 0);
 }
 
-/** The sites and the admitted literal names. One member is enough for a site. */
+/** Returns the sites and the allowed literal names. One member is enough to satisfy a site. */
 function defaultPatterns({ from, tokens }: ReceiveSettings): string[] {
   const literals = [...from.map(({ source }) => source), ...Object.keys(tokens)]
     .filter((name) => !name.includes("*"));

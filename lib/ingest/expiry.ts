@@ -1,5 +1,5 @@
 /**
- * A time that runs while someone is away.
+ * A restartable timer for deadlines of any length, such as the expiry of a disconnected source.
  *
  * @module
  */
@@ -7,35 +7,34 @@ import type { Clock } from "../base/clock.ts";
 
 const DAY = 86_400_000;
 
-/** Calls back once a time is over, unless it is stopped before. */
+/** Calls back when a deadline passes, unless it is stopped first. */
 export class Expiry {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   readonly #expired: () => void;
   #stop: AbortController | undefined;
 
-  /** `signal` ends it for good. `expired` must not throw. */
+  /** Aborting `signal` stops the timer permanently. `expired` must not throw. */
   constructor(clock: Clock, signal: AbortSignal, expired: () => void) {
     this.#clock = clock;
     this.#signal = signal;
     this.#expired = expired;
   }
 
-  /** Runs until this time (milliseconds since the epoch) in place of any other. */
+  /** Sets the deadline, in milliseconds since the epoch. Replaces any earlier one. */
   start(until: number): void {
     this.stop();
     const stop = this.#stop = new AbortController();
     void this.#run(until, AbortSignal.any([stop.signal, this.#signal]));
   }
 
-  /** Runs no more. */
   stop(): void {
     this.#stop?.abort();
     this.#stop = undefined;
   }
 
   async #run(until: number, signal: AbortSignal): Promise<void> {
-    // A timer cannot be set for more than 24 days.
+    // A single timer cannot be set for more than 24 days.
     for (let left; (left = until - this.#clock.now()) > 0 && !signal.aborted;) {
       await this.#clock.sleep(Math.min(left, DAY), signal);
     }

@@ -1,5 +1,5 @@
 /**
- * A source's set by numbers, and without what the source may not fill.
+ * Counts the resources of a source, and filters them by namespace, kind or name.
  *
  * @module
  */
@@ -7,13 +7,16 @@ import { matchesAny } from "../base/pattern.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { SourceSet } from "./received.ts";
 
-/** Number of resources by kind, without kinds that have none. */
+/** Returns the number of resources by kind. Omits empty kinds. */
 export function countOf(collections: Collections): Record<string, number> {
   const counts = [...collections].map(([kind, { size }]) => [kind, size] as const);
   return Object.fromEntries(counts.filter(([, size]) => size > 0));
 }
 
-/** The set without resources outside these namespaces (empty: all) and kinds (absent: all); itself where there are none. */
+/**
+ * Drops the resources outside `namespaces` (empty: all) and `kinds` (absent: all). Returns the same
+ * set if nothing is dropped.
+ */
 export function limitTo(
   set: SourceSet,
   namespaces: readonly string[],
@@ -41,7 +44,7 @@ export function limitTo(
   return same ? set : { collections, told };
 }
 
-/** Of these collections what the others have by name as well. */
+/** Returns the resources of `collections` whose names are also in `others`. */
 export function limitToNames(collections: Collections, others: Collections): Collections {
   return new Map([...collections].map(([kind, collection]) => {
     const other = others.get(kind);

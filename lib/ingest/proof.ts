@@ -1,12 +1,15 @@
 /**
- * What the name of a source rests on.
+ * Distinguishes authenticated source names from self-declared ones.
  *
  * @module
  */
 
 const PROOFS: ReadonlySet<string> = new Set(["uri", "dns", "token", "jwt"]);
 
-/** Whether a name that came about like this (`uri`, `dns`, `token`, `jwt`, `instance`, `address`) is proved, so that nobody else can take it. */
+/**
+ * Whether a name established by this method is authenticated, so that no other source can claim it.
+ * True for `uri`, `dns`, `token` and `jwt`; false for `instance` and `address`.
+ */
 export function isProof(namedBy: string | undefined): boolean {
   return PROOFS.has(namedBy ?? "");
 }

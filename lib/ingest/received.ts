@@ -1,5 +1,5 @@
 /**
- * What other sources send us, as data: a push judged, and the set of resources that a source has given.
+ * Types for data received from sources: validated pushes and each source's resource set.
  *
  * @module
  */
@@ -7,76 +7,81 @@ import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
 
-/** What a push says besides its resources. */
+/** The fields of a push other than its resources. */
 export interface PushHead {
-  /** As the source writes it: an MCP collection, or a type URL. */
+  /** An MCP collection or a type URL, as sent by the source. */
   readonly type: string;
   readonly nonce: string;
   /** `version_info` or `system_version_info`. */
   readonly version: string;
-  /** Whether it holds only what changed. */
+  /** Whether the push contains only changes. */
   readonly incremental: boolean;
 }
 
-/** A resource of another source, as it is served on. */
+/** A resource from a source, re-encoded for serving. */
 export interface ReceivedResource {
-  /** Its version is our content hash and its bytes say so, whatever the source calls it. */
+  /** Has Pinnace's content hash as its version, also in the encoded bytes. */
   readonly resource: Resource;
-  /** The version that the source gave it: what it is told to hold in `initial_resource_versions`. */
+  /** The version that the source assigned. It is sent back in `initial_resource_versions`. */
   readonly told: string;
 }
 
-/** What a push came to. Plain data: it travels from a worker. */
+/** The outcome of validating a push. Plain data, so that a worker can post it. */
 export type ValidationResult =
-  /** Not a message of the protocol. The stream is to end. */
+  /** The bytes are not a valid protocol message. The stream must be closed. */
   | { readonly kind: "unreadable"; readonly message: string }
-  /** All of it is refused, since a sink takes a push as a whole or not at all. */
+  /** The whole push is rejected, because a sink accepts all of a push or none of it. */
   | {
     readonly kind: "refused";
     readonly head: PushHead;
-    /** Errors, each with its resource as `subject`; at most 20. */
+    /** At most 20 errors, each with its resource as `subject`. */
     readonly findings: readonly Finding[];
-    /** The reason for the person who runs the source: names resources and rules. At most 2,000 characters. */
+    /** Names resources and rules for the source's operator. At most 2,000 characters. */
     readonly message: string;
   }
   | {
     readonly kind: "accepted";
     readonly head: PushHead;
-    /** Kubernetes kind; undefined: the collection is of no kind that we keep, and holds nothing. */
+    /** The Kubernetes kind. Undefined for a trigger, or an empty push of an unknown type. */
     readonly kindName: string | undefined;
     readonly resources: readonly ReceivedResource[];
-    /** Names of what is gone; only where the push is incremental. */
+    /** The names of deleted resources. Empty unless the push is incremental. */
     readonly removed: readonly string[];
-    /** Warnings, each with its resource as `subject`; at most 20. */
+    /** At most 20 warnings, each with its resource as `subject`. */
     readonly findings: readonly Finding[];
   };
 
-/** What a push is judged by. */
 export interface JudgeOptions {
   /** The encoding of the push. `services` is a JSON array of `Service`. */
   readonly protocol: "mcp" | "sotw" | "delta" | "services";
-  /** Patterns of namespaces that the source may fill; empty: all. */
+  /** Patterns of the namespaces that the source may write to. Empty allows all. */
   readonly namespaces: readonly string[];
-  /** Whose push it is: all of one source together get the worker's time as one other source does. Absent: nobody else's. */
+  /**
+   * Identifies the source for fair scheduling: pushes in one queue share one source's worker time.
+   * If absent, the push has its own queue.
+   */
   readonly queue?: string;
 }
 
-/** Judges pushes: reads, checks and encodes them anew; takes a worker's time, not ours. Calls may be answered in any order: whoever wants one waits for each. */
+/**
+ * Decodes, validates and re-encodes a push, normally in a worker. Calls may complete in any order,
+ * so a caller that needs ordering must await each one.
+ */
 export type PushValidator = (
   bytes: Uint8Array,
   options: JudgeOptions,
   signal: AbortSignal,
 ) => Promise<ValidationResult>;
 
-/** Everything that one source has given, by kind. Immutable, structurally shared. */
+/** All resources of one source, by kind. Immutable and structurally shared. */
 export interface SourceSet {
-  /** By Kubernetes kind; kinds of which it gave nothing may be missing. */
+  /** Keyed by Kubernetes kind. Kinds without resources may be missing. */
   readonly collections: ReadonlyMap<string, Collection>;
-  /** By kind and name, the source's own versions. */
+  /** The versions that the source assigned, by kind and name. */
   readonly told: ReadonlyMap<string, ReadonlyMap<string, string>>;
 }
 
-/** The stored state of a source that changes over time. */
+/** The mutable part of a source's stored state. */
 export interface SourceState {
   /** The accepted set. */
   readonly set: SourceSet;
@@ -88,24 +93,35 @@ export interface SourceState {
   readonly site?: string;
 }
 
-/** A source with what it has given, as stored. */
+/** A source and its resources, as stored. */
 export interface StoredSource extends SourceState {
-  /** Unique: identity, token's name, instance or address of a source that dials us; `xds://host:port` of one that we pull from. */
+  /**
+   * Unique. For an inbound source: its certificate identity, token name, instance or address. For a
+   * pulled source: its URL, such as `xds://host:port`.
+   */
   readonly name: string;
-  /** When it was first heard of, in milliseconds since the epoch; who came first goes first. */
+  /**
+   * When the source was first seen, in milliseconds since the epoch. Earlier sources have priority.
+   */
   readonly firstSeen: number;
-  /** The strongest proof its name has had yet: `uri`, `dns`, `token`, `instance` or `address`; absent where we dial, or where nobody knows. */
+  /**
+   * The strongest method that has established the name: `uri`, `dns`, `token`, `jwt`, `instance` or
+   * `address`. Absent for a pulled source, or if unknown.
+   */
   readonly namedBy?: string;
 }
 
-/** Keeps the sets of sources. Implemented on disk and in memory. */
+/** Persists the sets of sources. Implemented on disk and in memory. */
 export interface SourceStore {
-  /** Every set that verifies; what does not is set aside, with a finding. */
+  /** Returns every set that passes verification. Others are set aside and reported as findings. */
   load(): Promise<readonly StoredSource[]>;
-  /** Resolves when the set will be there after a crash or a loss of power. Throws `StoreError`. One call a name at a time. */
+  /**
+   * Resolves once the set would survive a crash or power loss. Rejects with `StoreError`. Calls for
+   * the same name must not overlap.
+   */
   save(source: StoredSource): Promise<void>;
-  /** Forgets a source. */
+  /** Deletes a source's stored set. */
   remove(name: string): Promise<void>;
-  /** What a person should know about it. Bounded. */
+  /** Returns a bounded list of the store's problems. */
   findings(): readonly Finding[];
 }

@@ -1,61 +1,68 @@
 /**
- * Between the streams of sources and what is kept of them: what a stream asks of the registry, whoever
- * dialled.
+ * The interface between source streams, inbound or pulled, and the registry that stores their
+ * resources.
  *
  * @module
  */
 import type { ValidationResult } from "./received.ts";
 
-/** A source whose stream has been opened. */
+/** Describes a source that has opened a stream. */
 export interface SourceIntroduction {
   readonly name: string;
-  /** Where it is, for people; of one that dialled, its IP address. */
+  /** The address to display. For an inbound source, its IP address. */
   readonly address: string;
-  /** What a Pinnace says its name is, if it is one. */
+  /** The instance name that the source reports, if it is a Pinnace. */
   readonly instance?: string;
-  /** Whether it says that it heeds `initial_resource_versions`, as a Pinnace does. */
+  /** Whether the source declares support for `initial_resource_versions`, as Pinnace does. */
   readonly resumes?: boolean;
-  /** How the name came about: `uri`, `dns`, `token`, `instance` or `address`; absent where we dialled. */
+  /**
+   * How the name was established, such as `uri`, `token` or `address`. Absent for a pulled source.
+   */
   readonly namedBy?: string;
-  /** Patterns of namespaces that it may fill, where whoever let it in has looked that up. */
+  /** Patterns of the namespaces that the source may write to, if the caller has looked them up. */
   readonly namespaces?: readonly string[];
-  /** Whether it counts as connected only once it has answered: whom we dial may turn us away each time. */
+  /**
+   * Whether the source counts as connected only after its first response. A server that we dial may
+   * reject every stream.
+   */
   readonly tentative?: boolean;
-  /** Ends the stream; the reason is for people. Called at most once. */
+  /** Closes the stream with a human-readable reason. Called at most once. */
   readonly end: (reason: string) => void;
 }
 
-/** What came of an accepted push. */
+/** The outcome of applying a valid push. */
 export type Taken =
   | { readonly ok: true }
-  /** It could not be taken now, and is welcome again. */
+  /** The push could not be applied or saved. The source may send it again. */
   | { readonly ok: false; readonly message: string };
 
-/** A source while its stream lives. Disposing it says that the stream is over. */
+/** A source's open stream, as the registry sees it. Dispose it when the stream ends. */
 export interface SourceConnection extends Disposable {
   readonly name: string;
-  /** Patterns of namespaces that it may fill; empty: all. */
+  /** Patterns of the namespaces that the source may write to. Empty allows all. */
   readonly namespaces: readonly string[];
-  /** Whether one collection is to be asked for at a time, since it may end the stream at one it does not have. */
+  /**
+   * Whether to request one collection at a time, because the source may close the stream on an
+   * unsupported one.
+   */
   readonly cautious: boolean;
   /**
    * Declares the MCP collections or type URLs that the source must answer to count as synced.
-   * `isReceiving` tells a slow transfer from silence.
+   * `isReceiving` distinguishes a slow transfer from silence.
    */
   requested?(types: readonly string[], isReceiving?: () => boolean): void;
-  /** The source's own versions of what is held, by MCP collection or type URL: `initial_resource_versions`. */
+  /** Returns `initial_resource_versions` for an MCP collection or type URL. */
   held(type: string): Readonly<Record<string, string>>;
-  /** Keeps what it pushed; resolves when that is saved, or will not be for now. Does not reject. */
+  /** Applies a valid push. Resolves when it is saved or the attempt has failed. Never rejects. */
   take(
     judgement: Extract<ValidationResult, { kind: "accepted" }>,
     signal: AbortSignal,
   ): Promise<Taken>;
-  /** It was told that its push is refused. */
+  /** Records that a push was rejected. */
   refused(judgement: Extract<ValidationResult, { kind: "refused" }>): void;
 }
 
-/** Knows every source. */
 export interface SourceRegistry {
-  /** Takes a source in. An earlier stream of the same name is ended. */
+  /** Registers a source's stream, and closes any earlier stream with the same name. */
   connect(source: SourceIntroduction): SourceConnection | { readonly refused: string };
 }

@@ -1,5 +1,5 @@
 /**
- * The rejected pushes that the status of a source reports.
+ * Tracks rejected pushes for the status of a source.
  *
  * @module
  */

@@ -16,7 +16,9 @@ import { isSite, siteSourceName } from "./source_rules.ts";
 export class Sites {
   readonly #sources: ReadonlyMap<string, KnownSource>;
   readonly #create: (name: string) => KnownSource;
-  /** By site. A site without an entry, as after a restart, serves its stored set. */
+  /**
+   * The active member of each site. A site without one, as after a restart, serves its stored set.
+   */
   readonly #active = new WeakMap<KnownSource, KnownSource>();
 
   /** `sources` is the live registry, sites included; `create` adds an empty site to it. */
@@ -35,7 +37,7 @@ export class Sites {
     return [...this.#sources.values()].filter((one) => this.of(one) === site);
   }
 
-  /** Moves a source into a site, or out of any, without removing what is served from it. */
+  /** Moves a source into or out of a site without removing the resources served from it. */
   assign(source: KnownSource, name: string | undefined): void {
     const site = name === undefined
       ? undefined

@@ -1,5 +1,5 @@
 /**
- * One source: what it has given, whether it is connected, and how its set is saved.
+ * The state of one source: its resources, its connection and the persistence of its set.
  *
  * @module
  */
@@ -19,21 +19,21 @@ import { SyncProgress } from "./sync_progress.ts";
 interface Live {
   readonly introduction: SourceIntroduction;
   readonly since: number;
-  /** Whether it counts as connected, as was told. */
+  /** Whether the stream counts as connected. If so, the `connected` event was emitted. */
   connected: boolean;
   synced?: boolean;
   progress?: SyncProgress;
 }
 
-/** A source that was ever heard of. */
+/** A registered source, connected or not. */
 export class KnownSource {
   readonly name: string;
   readonly #context: SourceContext<KnownSource>;
   readonly #firstSeen: number;
-  /** The strongest proof that its name has had. */
+  /** The strongest method that has established the name. */
   #namedBy: string | undefined;
   #set: SourceSet;
-  /** What is in effect of it: not what is held. */
+  /** The last set that passed the guard. Differs from `#set` during a hold. */
   #effect: SourceSet;
   #live: Live | undefined;
   #staleSince: number;
@@ -65,7 +65,7 @@ export class KnownSource {
       saved: stored,
       clock: context.clock,
       signal: context.signal,
-      // A queued or retried save must not bring back the file of a forgotten source.
+      // A queued or retried save must not recreate the file of a forgotten source.
       save: (state) =>
         this.#retired ? Promise.resolve() : context.save({
           name,
@@ -77,12 +77,12 @@ export class KnownSource {
     });
   }
 
-  /** All it has given. */
+  /** The latest set, even if the guard holds it. */
   get set(): SourceSet {
     return this.#set;
   }
 
-  /** Whether it is away and has given nothing, so that nobody would miss it. */
+  /** Whether the source is disconnected and has no resources, so that removing it has no effect. */
   get isIdle(): boolean {
     return this.#live === undefined && !this.#held && byteLengthOf(this.#set) === 0;
   }
@@ -92,27 +92,26 @@ export class KnownSource {
     return this.#effect;
   }
 
-  /** The site that it is a member of. */
+  /** The name of the site that the source is a member of. */
   get site(): string | undefined {
     return this.#site;
   }
 
-  /** Whether it has a stream. */
   get isConnected(): boolean {
     return this.#live?.connected === true;
   }
 
-  /** Whether its current stream has delivered every requested collection. */
+  /** Whether the current stream has delivered every requested collection. */
   get isSynced(): boolean {
     return this.#live?.synced === true;
   }
 
-  /** Whether its current state is in the store. */
+  /** Whether the current state is in the store. */
   get isSaved(): boolean {
     return this.#saver.holds(this.#state);
   }
 
-  /** Whether the guard holds its removal. */
+  /** Whether the guard holds the removal of the source. */
   get leaving(): boolean {
     return this.#leaving;
   }
@@ -123,7 +122,7 @@ export class KnownSource {
     void this.#save();
   }
 
-  /** Offers the accepted set without the guard. A site member offers nothing. */
+  /** Offers the accepted set, bypassing the guard. A site member offers nothing. */
   offerAccepted(options: Partial<OfferOptions> = {}): void {
     const { clock, offer } = this.#context;
     const collections = this.#site === undefined ? this.#effect.collections : undefined;
@@ -137,7 +136,7 @@ export class KnownSource {
     if (!this.#held) void this.#save();
   }
 
-  /** Makes it a member of this site, or of none. */
+  /** Moves the source to a site, or out of its site if `site` is undefined. */
   moveTo(site: string | undefined): void {
     this.#site = site;
     this.offerAccepted();
@@ -145,7 +144,7 @@ export class KnownSource {
     void this.#saver.commit(this.#state, this.#context.pause());
   }
 
-  /** For a site: takes over the resources that were served from a new member. */
+  /** Adds the resources that were served from a new member. Only for sites. */
   absorb(collections: SourceSet["collections"]): void {
     const merged = addMissing(this.#effect, collections);
     if (merged === this.#effect) return;
@@ -156,7 +155,7 @@ export class KnownSource {
     void this.#save();
   }
 
-  /** For a site: takes the set of its active member, subject to the guard. */
+  /** Adopts the set of the active member, subject to the guard. Only for sites. */
   replace(set: SourceSet): void {
     if (set === this.#set) return;
     const pause = this.#context.pause();
@@ -165,12 +164,15 @@ export class KnownSource {
     void this.#saver.commit(this.#state, pause);
   }
 
-  /** Its set was lost, and made anew of what was served of it. */
+  /** Saves a set that was rebuilt from the snapshot after its file was lost. */
   recovered(): void {
     void this.#save();
   }
 
-  /** Makes these the namespaces and kinds that it may fill, and this the time that it is kept; what is outside goes. */
+  /**
+   * Sets the allowed namespaces and kinds, and how long the source is kept while disconnected.
+   * Drops resources that are not allowed.
+   */
   allow(namespaces: readonly string[], keep: number | undefined, kinds?: readonly string[]): void {
     this.#namespaces = namespaces;
     this.#context.allowed(this.name, namespaces);
@@ -185,19 +187,19 @@ export class KnownSource {
     void this.#save();
   }
 
-  /** What named it first, or what proved its name; undefined where that is not known. */
+  /** The strongest method that has established the name, if known. */
   get namedBy(): string | undefined {
     return this.#namedBy;
   }
 
-  /** Whether its name was proved once, so that nobody can have it who proves nothing. */
+  /** Whether the name was ever authenticated. If so, an unauthenticated stream cannot claim it. */
   get isProven(): boolean {
     return isProof(this.#namedBy);
   }
 
-  /** A stream of it has been opened; an earlier one is ended. */
+  /** Registers a new stream and closes the previous one. */
   connect(introduction: SourceIntroduction): SourceConnection {
-    this.end("another stream of the same source has taken its place");
+    this.end("replaced by a newer stream from the same source");
     const live: Live = { introduction, since: this.#context.clock.now(), connected: false };
     this.#live = live;
     if (!this.isProven && introduction.namedBy !== undefined) this.#namedBy = introduction.namedBy;
@@ -223,7 +225,7 @@ export class KnownSource {
     };
   }
 
-  /** It is forgotten: it does nothing more of itself. */
+  /** Closes the stream and stops saves and expiry. Called when the source is forgotten. */
   retire(reason: string): void {
     this.#retired = true;
     this.end(reason);
@@ -231,7 +233,7 @@ export class KnownSource {
     this.#keep = undefined;
   }
 
-  /** Ends its stream, if it has one. */
+  /** Closes the current stream, if any. */
   end(reason: string): void {
     const live = this.#live;
     if (live === undefined) return;
@@ -239,7 +241,6 @@ export class KnownSource {
     live.introduction.end(reason);
   }
 
-  /** Where it stands. */
   status(): SourceStatus {
     const { name } = this;
     const { address, instance } = this.#live?.introduction ?? {};
@@ -260,20 +261,20 @@ export class KnownSource {
     };
   }
 
-  /** What was held of it has been let pass. */
+  /** Accepts the held set after it has been confirmed. */
   confirmed(): void {
     this.#held = false;
     this.#effect = this.#set;
     void this.#save();
   }
 
-  /** Resolves when no save runs, with the error of the last one if it failed. */
+  /** Waits for pending saves. Resolves with the error of the last one, if it failed. */
   async saved(): Promise<string | undefined> {
     await this.#saver.idle();
     return this.#saver.error;
   }
 
-  /** Saves what could not be saved before, once more. Does not reject. */
+  /** Retries a failed save once and waits for pending saves. Never rejects. */
   async flush(): Promise<void> {
     if (!this.isSaved) void this.#save();
     await this.#saver.idle();
@@ -284,10 +285,10 @@ export class KnownSource {
     judgement: Extract<ValidationResult, { kind: "accepted" }>,
     signal: AbortSignal,
   ): Promise<Taken> {
-    // Of two streams of one source only the newer counts.
-    if (live !== this.#live) return { ok: false, message: "another stream has taken its place" };
+    // Only the newest stream of a source may push.
+    if (live !== this.#live) return { ok: false, message: "replaced by a newer stream" };
     if (signal.aborted || this.#context.signal.aborted) {
-      return { ok: false, message: "the stream is over" };
+      return { ok: false, message: "the stream is closed" };
     }
     this.#connected(live);
     const { head, resources, removed } = judgement;
@@ -305,7 +306,7 @@ export class KnownSource {
       return { ok: false, message: tooLarge };
     }
     this.#set = next;
-    // What is saved is published after it: a start must not serve less than was served before.
+    // Save before publishing, so that a restart does not serve less than was served before.
     const pause = this.#context.pause();
     this.#give({ changedAt: this.#lastPushAt });
     this.#context.changed(this);
@@ -323,7 +324,7 @@ export class KnownSource {
     if (problem === undefined) return { ok: true };
     return {
       ok: false,
-      message: `it is ${this.#held ? "held" : "served"}, but not saved: ${problem}`,
+      message: `the push is ${this.#held ? "held" : "served"} but not saved: ${problem}`,
     };
   }
 
@@ -392,7 +393,7 @@ export class KnownSource {
     this.#await();
   }
 
-  /** Counts the time that it is kept, while it is away. */
+  /** Runs the expiry timer while the source is disconnected, and stops it otherwise. */
   #await(): void {
     if (this.#keep === undefined || this.#live !== undefined) this.#expiry.stop();
     else this.#expiry.start(this.#staleSince + this.#keep);

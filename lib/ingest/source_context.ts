@@ -10,7 +10,7 @@ import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
 
 export interface SourceContext<Source> {
-  /** Saves a source. Rejects where that fails. */
+  /** Saves a source. Rejects on failure. */
   readonly save: (source: StoredSource) => Promise<void>;
   readonly clock: Clock;
   readonly offer: (
@@ -23,12 +23,12 @@ export interface SourceContext<Source> {
   readonly signal: AbortSignal;
   /** Suspends publishing until the result is disposed. */
   readonly pause: () => Disposable;
-  /** A source may fill these namespaces from now on (patterns; empty: all). */
+  /** Sets the namespace patterns that a source may write to. Empty allows all. */
   readonly allowed: (name: string, namespaces: readonly string[]) => void;
-  /** The source was away for as long as it is kept. */
+  /** Called when a source has been disconnected for longer than `receive.keep`. */
   readonly expired: (source: Source) => void;
-  /** The set or the connection of a source has changed, which its site may have to follow. */
+  /** Called when the set or connection of a source changes, so that its site can be updated. */
   readonly changed: (source: Source) => void;
-  /** Largest set that is kept of a source. Bytes. */
+  /** The maximum size of one source's set, in bytes. */
   readonly mostBytes: number;
 }

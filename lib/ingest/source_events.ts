@@ -1,10 +1,9 @@
 /**
- * What is told of sources: to logs, metrics and status.
+ * Source events and status, as reported in logs, metrics and the admin API.
  *
  * @module
  */
 
-/** Something that happened to a source, for logs and metrics. */
 export type SourceEvent =
   | {
     readonly kind: "connected";
@@ -14,7 +13,7 @@ export type SourceEvent =
     readonly namedBy?: string;
   }
   | { readonly kind: "disconnected"; readonly name: string }
-  /** Its current stream has delivered every requested collection. */
+  /** The current stream has delivered every requested collection. */
   | { readonly kind: "synced"; readonly name: string }
   | {
     readonly kind: "pushed";
@@ -23,7 +22,7 @@ export type SourceEvent =
     readonly version: string;
     readonly resources: number;
     readonly removed: number;
-    /** Whether the guard holds it back. */
+    /** Whether the guard holds the resulting set. */
     readonly held: boolean;
   }
   | {
@@ -32,37 +31,39 @@ export type SourceEvent =
     readonly type: string;
     readonly message: string;
   }
-  /** Its set was lost, and made anew of what was served of it. */
+  /** The stored set was lost and has been rebuilt from the snapshot. */
   | { readonly kind: "recovered"; readonly name: string; readonly resources: number }
   | { readonly kind: "saveFailed"; readonly name: string; readonly error: unknown }
   | { readonly kind: "forgotten"; readonly name: string; readonly why: ForgetReason };
 
-/** Why a source is removed: no rule admits it, it was disconnected too long, or by command. */
+/**
+ * The reason for removing a source: no rule allows it, it was disconnected too long, or a command.
+ */
 export type ForgetReason = "unconfigured" | "expired" | "requested";
 
-/** Where a source stands. Times in milliseconds since the epoch. */
+/** The status of a source. Times are in milliseconds since the epoch. */
 export interface SourceStatus {
   readonly name: string;
   /** Set for an entry of `include`. */
   readonly pulled?: true;
-  /** `stale`: it is away, and what it gave last is served. */
+  /** A `stale` source is disconnected, and its last set is still served. */
   readonly state: "connected" | "stale";
-  /** When that began. */
+  /** When the source entered this state. */
   readonly since: number;
   readonly address?: string;
   readonly instance?: string;
-  /** The site that it is a member of. */
+  /** The site that the source is a member of. */
   readonly site?: string;
   /** For a site, the member whose set it follows. */
   readonly activeMember?: string;
-  /** By kind. */
+  /** The number of resources by kind. */
   readonly resources: Readonly<Record<string, number>>;
   readonly streams: number;
   readonly lastPushAt?: number;
-  /** The last push that was refused, until one is taken. */
+  /** The last rejected push, until an accepted push supersedes it. */
   readonly refused?: { readonly at: number; readonly message: string };
-  /** Whether what it gave last waits for a person. */
+  /** Whether the latest set is waiting for confirmation. */
   readonly held: boolean;
-  /** Why its set is not saved, while it is not. */
+  /** The error of the last save, until a save succeeds. */
   readonly saveError?: string;
 }

@@ -1,5 +1,5 @@
 /**
- * What streams of sources need of whoever keeps the sets of sources.
+ * Registry types and helpers for the streams of sources.
  *
  * @module
  */
@@ -8,13 +8,13 @@ import type { SourceConnection, SourceRegistry } from "./registry.ts";
 
 export type { SourceConnection, SourceIntroduction, SourceRegistry } from "./registry.ts";
 
-/** A push that can be taken. */
+/** A push that passed validation. */
 export type AcceptedPush = Extract<ValidationResult, { readonly kind: "accepted" }>;
 
-/** A push that cannot. */
+/** A push that failed validation. */
 export type RefusedPush = Extract<ValidationResult, { readonly kind: "refused" }>;
 
-/** Whether a registry let a source in. */
+/** Whether the registry accepted the source. */
 export function isConnection(
   answer: ReturnType<SourceRegistry["connect"]>,
 ): answer is SourceConnection {

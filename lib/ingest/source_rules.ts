@@ -1,12 +1,12 @@
 /**
- * Looks up what the configuration permits a source: one that dials us, one we pull from, or a site.
+ * Looks up the configured policy of an inbound source, a pulled source or a site.
  *
  * @module
  */
 import { sourceRule } from "../model/identity_pattern.ts";
 import type { ReceiveSettings, SourceRule, SourceSettings } from "../model/settings.ts";
 
-/** The settings that admit sources. */
+/** The settings that determine which sources are allowed. */
 export interface SourceRules {
   readonly receive?: ReceiveSettings;
   readonly pull: readonly SourceSettings[];
@@ -22,7 +22,7 @@ export interface NamedSource {
 
 /** The settings that apply to one source. */
 export interface SourcePolicy extends Omit<SourceRule, "source"> {
-  /** How long it is kept while disconnected, in milliseconds; undefined: forever. */
+  /** How long the source is kept while disconnected, in milliseconds. Undefined means forever. */
   readonly keep?: number | undefined;
 }
 
@@ -38,12 +38,12 @@ export function isSite(name: string): boolean {
   return name.startsWith(SITE_SCHEME);
 }
 
-/** The source name under which a site's resources are served and stored. */
+/** Returns the source name under which a site's resources are served and stored. */
 export function siteSourceName(site: string): string {
   return SITE_SCHEME + site;
 }
 
-/** Returns the policy of a source, or undefined if no rule admits it. */
+/** Returns the policy of a source, or undefined if no rule allows it. */
 export function policyOf(
   { name, namedBy }: NamedSource,
   rules: SourceRules,

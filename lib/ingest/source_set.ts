@@ -1,5 +1,5 @@
 /**
- * What a source has given, push after push. Pure.
+ * Pure functions that apply pushes to a source's resource set and inspect it.
  *
  * @module
  */
@@ -12,18 +12,17 @@ import { UpstreamVersions } from "./upstream_versions.ts";
 const NONE = Collection.empty(MCP_RESOURCE_TYPE_URL);
 const UNTOLD = UpstreamVersions.of(new Map());
 
-/** The bytes of resources are kept together up to this size. Bytes. */
+/** Copied resources share buffers of up to this size, in bytes. */
 const BLOCK = 16 * 1024;
 
-/** The set of a source that has given nothing. */
 export function emptySet(): SourceSet {
   return { collections: new Map(), told: new Map() };
 }
 
 /**
- * The set after an accepted push: a full one stands in the place of its kind, an incremental one changes
- * it. The set itself where nothing changes. What did not change is shared; what did is copied, so that a
- * push is not kept whole for the sake of one resource.
+ * Returns the set after a valid push, or the same set if nothing changes. A full push replaces its
+ * kind; an incremental push patches it. Unchanged resources are shared. Changed ones are copied, so
+ * that one resource does not keep a whole push in memory.
  */
 export function applyPush(
   set: SourceSet,
@@ -44,8 +43,8 @@ export function applyPush(
 }
 
 /**
- * What the source is told to have given, by name: `initial_resource_versions` of the first request.
- * `collection` is an MCP collection or a type URL; nothing is held of one that is unknown.
+ * Returns `initial_resource_versions` for the first request: the source's versions by name.
+ * `collection` is an MCP collection or a type URL. The result is empty if it is unknown.
  */
 export function heldVersions(set: SourceSet, collection: string): Record<string, string> {
   const kind = kindByCollection(collection) ?? kindByTypeUrl(collection);
@@ -63,14 +62,14 @@ export function addMissing(set: SourceSet, others: SourceSet["collections"]): So
   return collections === set.collections ? set : { ...set, collections };
 }
 
-/** Bytes of all resources of all kinds. */
+/** Returns the total size of all resources, in bytes. */
 export function byteLengthOf(set: SourceSet): number {
   let bytes = 0;
   for (const { byteLength } of set.collections.values()) bytes += byteLength;
   return bytes;
 }
 
-/** Returns why a set may not grow from `before` to `next`. A set may always shrink. */
+/** Returns an error message if `next` is over the size limit. A set may always shrink. */
 export function sizeProblem(
   before: SourceSet,
   next: SourceSet,
@@ -78,16 +77,16 @@ export function sizeProblem(
 ): string | undefined {
   const size = byteLengthOf(next);
   if (size <= mostBytes || size < byteLengthOf(before)) return undefined;
-  return `what this source gives would be ${size} bytes, and at most ${mostBytes} are kept of one`;
+  return `the resources of this source would total ${size} bytes; the limit is ${mostBytes}`;
 }
 
-/** Names held that are not among those of a full push. */
+/** Returns the known names that a full push omits. */
 function missing(told: UpstreamVersions, resources: readonly ReceivedResource[]): string[] {
   const named = new Set(resources.map(({ resource }) => resource.name));
   return [...told.keys()].filter((name) => !named.has(name));
 }
 
-/** Those that `held` does not have yet in this version, with bytes of their own. */
+/** Returns the resources that are new or changed, with their bytes copied out of the push. */
 function copyChanged(held: Collection, resources: readonly ReceivedResource[]): Resource[] {
   const changed = resources.map(({ resource }) => resource)
     .filter(({ name, version }) => held.get(name)?.version !== version);

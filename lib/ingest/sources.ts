@@ -1,6 +1,7 @@
 /**
- * The registry of sources: who may give what, what each has given, and who is away. What a source gave
- * stays while it is away and over restarts; a source that is no longer configured is taken out, guarded.
+ * The source registry: tracks each source's permissions, resources and connection. Resources
+ * survive disconnections and restarts. A source that is dropped from the configuration is removed,
+ * subject to the guard.
  *
  * @module
  */
@@ -20,47 +21,54 @@ import type { ForgetReason, SourceEvent, SourceStatus } from "./source_events.ts
 import { isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
 import { canReplace, Sites } from "./sites.ts";
 
-/** What the registry works with. */
 export interface SourcesOptions {
   readonly store: SourceStore;
   readonly clock: Clock;
-  /** Puts what a source gives into effect, or holds it; `Publisher.offer` does. */
+  /** Publishes a source's resources unless the guard holds them. See `Publisher.offer`. */
   readonly offer: (
     name: string,
     collections: Collections | undefined,
     options: OfferOptions,
   ) => Offered;
-  /** Publishes nothing until disposed, so that what is offered can be saved before; `Publisher.pause` does. */
+  /**
+   * Suspends publishing until disposed, so that a set can be saved first. See `Publisher.pause`.
+   */
   readonly pause: () => Disposable;
-  /** Told which namespaces a source may fill (patterns; empty: all), before what it gives is offered. */
+  /**
+   * Called with the namespace patterns that a source may write to, before its set is offered. Empty
+   * allows all.
+   */
   readonly allowed: (name: string, namespaces: readonly string[]) => void;
-  /** Told what happens. Must not throw. */
+  /** Must not throw. */
   readonly onEvent: (event: SourceEvent) => void;
-  /** Largest set that is kept of a source. Bytes; default {@link MOST_BYTES}. */
+  /** The maximum size of one source's set, in bytes. Default: {@link MAX_SET_BYTES}. */
   readonly mostBytes?: number;
 }
 
-/** What a restored snapshot says of other sources. */
+/** The parts of a restored snapshot that the registry needs. */
 export interface Restored {
-  /** All it has, by kind. */
+  /** All resources of the snapshot, by kind. */
   readonly served: Collections;
-  /** Which source gave what, as `Snapshot.origins`. */
+  /** The source of each resource. See `Snapshot.origins`. */
   readonly origins: Collections;
 }
 
-/** What is kept of one source: some 350,000 ServiceEntries. Bytes. */
+/** The default size limit of one source's set, in bytes: about 350,000 ServiceEntries. */
 export const MOST_BYTES = 128 * 1024 * 1024;
 
-/** How long what is being saved may take at the end. Milliseconds. */
+/** How long disposal waits for pending saves, in milliseconds. */
 const CLOSE_WITHIN = 2000;
 
-/** Every source. Disposing it stops its timers and saves what is not saved yet; streams are their owners' to end. */
+/**
+ * The registry of all sources. Disposing it stops its timers and saves unsaved sets. Streams must
+ * be closed by their owners.
+ */
 export class Sources implements SourceRegistry, AsyncDisposable {
   readonly #options: SourcesOptions;
   readonly #context: SourceContext<KnownSource>;
   readonly #sources = new Map<string, KnownSource>();
   readonly #end = new AbortController();
-  /** What is under way of forgetting sources, by name: who comes back meanwhile is saved after it. */
+  /** Removals in progress, by name. A source that reconnects is saved after its removal. */
   readonly #removing = new Map<string, Promise<boolean>>();
   readonly #sites = new Sites(this.#sources, (name) => this.#addSite(name));
   #rules: SourceRules = { pull: [] };
@@ -90,10 +98,10 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   }
 
   /**
-   * Takes what is stored into effect, unasked. `served` is what a restored snapshot has, and `origins`
-   * who gave it: everyone goes on having what they had, and a source whose set is lost (its file is
-   * damaged, or gone) what was served of it, until it gives everything anew. Stored holds are restored by
-   * the next {@link configure}, when the settings of the guard are known.
+   * Loads the stored sets and offers them, bypassing the guard. Each source keeps the resources
+   * that it owned in the restored snapshot. If a source's file is corrupt or missing, its set is
+   * rebuilt from the snapshot until it sends everything again. Stored holds are restored by the
+   * next {@link configure}, when the settings of the guard are known.
    */
   async load({ served, origins }: Restored): Promise<void> {
     const bySource = servedBySource(served, origins);
@@ -107,7 +115,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
       trusted: true,
       causes: [{ kind: "start" }],
     } as const;
-    // First what each had, then what it would have: so nobody takes anything from another.
+    // Offer what each source owned before offering its full set, so that no ownership changes.
     const offering = [...this.#sources.values()].filter(({ site }) => site === undefined);
     for (const { name, accepted } of offering) {
       const had = limitToNames(accepted.collections, bySource.get(name) ?? new Map());
@@ -116,7 +124,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     for (const source of offering) source.offerAccepted(options);
   }
 
-  /** Makes these the rules. Sources that they do not allow are taken out, if the guard lets them. */
+  /** Applies new rules. Removes the sources that they do not allow, subject to the guard. */
   configure(rules: SourceRules): void {
     if (this.#end.signal.aborted) return;
     this.#rules = rules;
@@ -149,17 +157,17 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     if (isSite(name)) return { refused: `the name ${name} is reserved for a site` };
     const policy = policyOf(introduction, this.#rules);
     const namespaces = introduction.namespaces ?? policy?.namespaces;
-    if (namespaces === undefined) return { refused: `no rule admits the source ${name}` };
+    if (namespaces === undefined) return { refused: `no rule allows source ${name}` };
     let source = this.#sources.get(name);
     if (source === undefined) {
       if (this.#sources.size >= MAX_SOURCES && !this.#makeRoom()) {
-        return { refused: `there are ${MAX_SOURCES} sources already; no more are taken` };
+        return { refused: `too many sources; the limit is ${MAX_SOURCES}` };
       }
       source = this.#add({ name, set: emptySet(), firstSeen: this.#seenNow() });
     }
     if (source.isProven && !isPulled(name, this.#rules) && !isProof(introduction.namedBy)) {
       return {
-        refused: `${name} has proved its name by certificate or token before, and does not now`,
+        refused: `${name} has authenticated before and must present a certificate or token`,
       };
     }
     using _ = this.#options.pause();
@@ -168,7 +176,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     return source.connect(introduction);
   }
 
-  /** Someone let pass what the guard held of this source. */
+  /** Called when a held change of this source is confirmed. */
   confirmed(name: string): void {
     const source = this.#sources.get(name);
     if (source === undefined) return;
@@ -176,7 +184,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     else source.confirmed();
   }
 
-  /** Each source, in the order in which they were first seen. */
+  /** Returns the status of each source, in the order in which they were first seen. */
   status(): readonly SourceStatus[] {
     return [...this.#sources.values()].map((source) => ({
       ...this.#sites.status(source),
@@ -194,13 +202,13 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     return this.#sources.values().every(({ isSaved }) => isSaved);
   }
 
-  /** Removes a disconnected source, or a site with its members, without asking the guard. */
+  /** Removes a disconnected source, or a site with its members, bypassing the guard. */
   async forget(name: string): Promise<Outcome> {
     const source = this.#sources.get(name);
     if (source === undefined) {
       return {
         ok: false,
-        message: `there is no source ${name}; \`pinnace sources list\` shows the names`,
+        message: `unknown source ${name}; see \`pinnace sources list\``,
       };
     }
     const all = [source, ...this.#sites.members(source)];
@@ -219,7 +227,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     };
   }
 
-  /** Accepts no further change. Call it before closing streams, or each close is a failover. */
+  /** Stops reacting to changes. Call it before closing streams, or each close causes a failover. */
   stop(): void {
     this.#end.abort();
   }
@@ -232,7 +240,10 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     done.abort();
   }
 
-  /** Forgets a source that is away and gave nothing: whoever tries many names must keep nobody out. */
+  /**
+   * Evicts a disconnected source without resources, so that a client that tries many names cannot
+   * lock others out. Returns false if there is none.
+   */
   #makeRoom(): boolean {
     const idle = this.#sources.values().find(({ name, isIdle }) => isIdle && !isSite(name));
     if (idle !== undefined) void this.#remove(idle, "expired");
@@ -245,7 +256,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     return this.#add(stored);
   }
 
-  /** What the source itself calls its versions is lost, so that it gives everything anew. */
+  /** Rebuilds a lost set from the snapshot. Empty upstream versions make the source resend all. */
   #recover(name: string, collections: Collections): void {
     const { onEvent } = this.#options;
     const unknown = (collection: Iterable<{ readonly name: string }>) =>
@@ -257,7 +268,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     onEvent({ kind: "recovered", name, resources });
   }
 
-  /** Who comes later ranks later, also where the clock was set back since the others were stored. */
+  /** Returns a `firstSeen` later than all others, even if the clock was set back. */
   #seenNow(): number {
     return Math.max(this.#options.clock.now(), this.#lastSeen + 1);
   }
@@ -284,14 +295,14 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     // A missing `receive` key may be a truncated file, so it needs confirmation at any size.
     const held = leaving || (this.#rules.receive === undefined && !isPulled(name, this.#rules));
     const changedAt = this.#options.clock.now();
-    source.end(`the source ${name} is no longer configured`);
+    source.end(`source ${name} was removed from the configuration`);
     const causes = [{ kind: "settings" }, { kind: "source", name }] as const;
     const offered = this.#options.offer(name, undefined, { changedAt, causes, held });
     if (offered === "held") source.leaving = true;
     else void this.#forget(source, "unconfigured");
   }
 
-  /** The effect on served resources, continuing "forgot NAME". */
+  /** Describes the effect on served resources. The result is appended to "forgot NAME". */
   #describeForgetting(source: KnownSource): string {
     const count = ({ accepted }: KnownSource) =>
       Object.values(countOf(accepted.collections)).reduce((a, b) => a + b, 0);
@@ -306,13 +317,13 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     return site !== undefined && this.#sites.members(site).length === 1;
   }
 
-  /** Like `#remove`; the last member of a site takes the site with it. */
+  /** Removes a source, and also its site if it is the last member. */
   async #removeWithSite(source: KnownSource, why: ForgetReason): Promise<boolean> {
     const all = this.#isLastMember(source) ? [source, this.#sites.of(source)!] : [source];
     return (await Promise.all(all.map((one) => this.#remove(one, why)))).every(Boolean);
   }
 
-  /** Removes a source without asking the guard. Resolves to whether its file was deleted. */
+  /** Removes a source, bypassing the guard. Resolves to whether its file was deleted. */
   #remove(source: KnownSource, why: ForgetReason): Promise<boolean> {
     const { offer, clock } = this.#options;
     offer(source.name, undefined, { changedAt: clock.now(), trusted: true });
@@ -323,9 +334,13 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     const { name } = source;
     const { allowed, onEvent, store } = this.#options;
     this.#sources.delete(name);
-    source.retire(why === "unconfigured" ? "it is no longer configured" : "it was forgotten");
+    source.retire(
+      why === "unconfigured"
+        ? "the source was removed from the configuration"
+        : "the source was forgotten",
+    );
     this.#updateSiteOf(source);
-    allowed(name, []); // its limit is forgotten too
+    allowed(name, []); // clears its namespace limit
     onEvent({ kind: "forgotten", name, why });
     const before = this.#removing.get(name);
     const removing = Promise.all([before, source.saved()]).then(() => store.remove(name)).then(

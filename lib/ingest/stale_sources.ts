@@ -69,7 +69,7 @@ function describeOverlap(
     `\`pinnace sources forget ${shellWord(name)}\`${other}`;
 }
 
-/** A source chooses its own name, so only a harmless one goes into a command to paste. */
+/** Returns the name if it is safe to paste into a shell. Sources choose their own names. */
 function shellWord(name: string): string {
   return /^\w[\w.:/@-]*$/.test(name) ? name : "NAME";
 }

@@ -10,7 +10,6 @@ import { Expiry } from "./expiry.ts";
 /** Silence after which unanswered kinds count as empty, in milliseconds. */
 export const SYNC_SILENCE = 15_000;
 
-/** Options of {@link SyncProgress}. */
 export interface SyncProgressOptions {
   /** The requested MCP collections or type URLs. */
   readonly types: readonly string[];
@@ -46,13 +45,15 @@ export class SyncProgress implements Disposable {
     if (this.#done || !this.#missing.delete(kindOf(type))) return;
     if (this.#missing.size === 0) return this.#finish();
     const { answersAll, clock } = this.#options;
-    // Silence is never taken to mean that there are no services.
+    // Silence never implies that the source has no services.
     if (answersAll || this.#missing.has("ServiceEntry")) return;
     if (this.#missing.values().some((state) => state === "rejected")) return;
     this.#silence.start(clock.now() + SYNC_SILENCE);
   }
 
-  /** Records a rejected push: the source has resources of that kind, and we lack them. */
+  /**
+   * Records a rejected push. The source has resources of that kind, so silence cannot end the sync.
+   */
   rejected(type: string): void {
     if (!this.#missing.has(kindOf(type))) return;
     this.#missing.set(kindOf(type), "rejected");

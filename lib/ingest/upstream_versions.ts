@@ -1,21 +1,21 @@
 /**
- * Versions by name, as a source told them: an immutable map whose next one shares what did not change.
+ * An immutable, structurally shared map from resource name to the version that a source assigned.
  *
  * @module
  */
 
-/** Changes kept apart from the map that they are changes of; beyond, and beyond a share of it, they are merged. */
+/** Changes are merged into the base once they exceed both this count and 1/64 of the base. */
 const LEAST_CHANGES = 64;
 const SHARE = 64;
 
 /**
- * A map made of a base and of what changed since. A change of few names costs in proportion to the
- * recent ones, not to all: every so often they become part of a new base.
+ * A base map with an overlay of recent changes. The cost of a small patch is proportional to the
+ * overlay, not to the whole map. The overlay is periodically merged into a new base.
  */
 export class UpstreamVersions implements ReadonlyMap<string, string> {
   readonly size: number;
   readonly #base: ReadonlyMap<string, string>;
-  /** What differs from the base; undefined: gone. */
+  /** The overlay. Undefined marks a deleted name. */
   readonly #changes: ReadonlyMap<string, string | undefined>;
 
   private constructor(
@@ -28,12 +28,12 @@ export class UpstreamVersions implements ReadonlyMap<string, string> {
     this.size = size;
   }
 
-  /** The map as one that is patched at little cost; itself if it is one already. It must not change any more. */
+  /** Wraps a map, unless it is already an instance. The map must not be modified afterwards. */
   static of(map: ReadonlyMap<string, string>): UpstreamVersions {
     return map instanceof UpstreamVersions ? map : new UpstreamVersions(map, new Map(), map.size);
   }
 
-  /** The map with these entries put in and these names taken out; itself where that changes nothing. */
+  /** Returns a map with `entries` set and `removed` deleted, or this map if nothing changes. */
   patch(
     entries: Iterable<readonly [name: string, version: string]>,
     removed: Iterable<string>,
@@ -56,7 +56,7 @@ export class UpstreamVersions implements ReadonlyMap<string, string> {
     return isSmall ? next : UpstreamVersions.of(new Map(next));
   }
 
-  /** Names whose versions differ from those of `from`, with the version now; undefined: gone. */
+  /** Returns the current version of each name that differs in `from`, or undefined if deleted. */
   changesSince(from: ReadonlyMap<string, string>): Map<string, string | undefined> {
     const out = new Map<string, string | undefined>();
     const look = (name: string) => {

@@ -17,14 +17,13 @@ import type { WarmupMarker } from "./store/warmup_marker.ts";
 /** Interval at which unsaved sources are checked before the marker is updated, in milliseconds. */
 const SAVE_POLL = 100;
 
-/** Options of {@link Warmup}. */
 export interface WarmupOptions {
   readonly clock: Clock;
   readonly marker: Pick<WarmupMarker, "load" | "save">;
   readonly sources: Pick<Sources, "find" | "status" | "isSaved">;
-  /** Resolves once everything accepted so far is published. */
+  /** Resolves once all accepted pushes are published. */
   readonly flushed: () => Promise<void>;
-  /** Sets or clears the reason to withhold. Called only when it changes. */
+  /** Sets or clears the reason for withholding responses. Called only when it changes. */
   readonly withhold: (reason: string | undefined) => void;
 }
 
@@ -139,7 +138,9 @@ export class Warmup implements Disposable {
     if (reason !== this.#reason) this.#options.withhold(this.#reason = reason);
   }
 
-  /** Updates the marker once the sources are on disk: a full disk still allows its removal. */
+  /**
+   * Updates the marker only once the sources are saved, since a full disk still allows removing it.
+   */
   async #record(): Promise<void> {
     if (this.#awaitsSave) return;
     const { sources, clock, marker } = this.#options;

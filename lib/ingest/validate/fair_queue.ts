@@ -1,6 +1,6 @@
 /**
- * Whose turn it is, among pieces of work of very different size: what is small is not held up by what
- * is large, what is large is not held up for ever, and nobody is held up by how many another has.
+ * A fair queue for work items of very different sizes. Large items do not delay small ones and are
+ * not starved, and one producer's backlog does not delay the others.
  *
  * @module
  */
@@ -8,25 +8,26 @@
 interface Waiting<T> {
   readonly item: T;
   readonly queue: string | undefined;
-  /** When its turn has come: the later, the larger it is. */
+  /** The virtual finish time. Larger items are due later. */
   readonly due: number;
 }
 
 /**
- * What waits for its turn, each as if it alone had to wait until as much was done as it is itself, and
- * as what waits before it in its queue. So nobody who comes again and again, with one piece of work at a
- * time or with many in one queue, gets more done before another's turn than that other one asks for.
+ * Orders items by virtual finish time: an item's size plus the current virtual time, or plus the
+ * finish time of the previous item in its queue. A busy producer therefore gets no more work done
+ * ahead of another's item than the size of that item, whether it submits one item at a time or many
+ * in one queue.
  */
 export class FairQueue<T> {
   #waiting: Waiting<T>[] = [];
   #now = 0;
 
-  /** How many wait. */
+  /** The number of waiting items. */
   get size(): number {
     return this.#waiting.length;
   }
 
-  /** Puts in a piece of work, of any unit of size; without a queue it is in one of its own. */
+  /** Adds an item. `size` may be in any consistent unit. Without `queue`, it has its own queue. */
   add(item: T, size: number, queue?: string): void {
     let from = this.#now;
     for (const one of this.#waiting) {
@@ -35,7 +36,7 @@ export class FairQueue<T> {
     this.#waiting.push({ item, queue, due: from + size });
   }
 
-  /** Takes out the one that is due first; of equals, the one that came first. */
+  /** Removes and returns the item that is due first. Ties go to the oldest. */
   take(): T | undefined {
     let first: Waiting<T> | undefined;
     for (const one of this.#waiting) if (first === undefined || one.due < first.due) first = one;
@@ -45,7 +46,7 @@ export class FairQueue<T> {
     return first.item;
   }
 
-  /** Takes out a piece that nobody wants any more. */
+  /** Removes a cancelled item. */
   delete(item: T): void {
     this.#waiting = this.#waiting.filter((one) => one.item !== item);
   }

@@ -1,33 +1,32 @@
 /**
- * What is found in a push: a few findings in full, the rest counted, and one text for the person who
- * runs the source.
+ * Collects a bounded list of findings for a push, and formats the rejection message for the
+ * source's operator.
  *
  * @module
  */
 import type { Finding } from "../../model/finding.ts";
 
-/** Findings of each severity that are kept of a push. */
+/** The maximum number of findings kept per push and severity. */
 export const MAX_FINDINGS = 20;
 
-/** Longest reason that is sent back. Characters. */
+/** The maximum length of a rejection message, in characters. */
 export const MAX_MESSAGE = 2000;
 
-/** Room that the last words of a reason may need. Characters. */
+/** Characters reserved for the closing "and N more". */
 const ROOM_FOR_MORE = 80;
 
-/** Longest part of a reason about one finding. Characters. */
+/** The maximum length of one finding in a message, in characters. */
 const MAX_PART = 600;
 
-/** Longest key of a map that a path repeats. Characters. */
+/** The maximum length of a map key in a finding's path, in characters. */
 const MAX_KEY = 80;
 
-/** Collects findings. */
 export class FindingCollector {
   readonly errors: Finding[] = [];
   readonly warnings: Finding[] = [];
   #refused = 0;
 
-  /** Adds what was found in one resource. */
+  /** Adds the findings of one resource. */
   add(findings: readonly Finding[]): void {
     let isRefused = false;
     for (const finding of findings) {
@@ -44,9 +43,12 @@ export class FindingCollector {
     return this.#refused > 0;
   }
 
-  /** Why a push of `count` resources is refused: the first resources with rule and reason, and how many more. At most {@link MAX_MESSAGE} characters. */
+  /**
+   * Returns the rejection message for a push of `count` resources: the first errors with their
+   * rules, and the number of other invalid resources. At most {@link MAX_MESSAGE} characters.
+   */
   message(count: number): string {
-    let text = `${this.#refused} of ${count} resources refused`;
+    let text = `${this.#refused} of ${count} resources rejected`;
     const named = new Set<string>();
     for (const finding of this.errors) {
       const part = `${named.size === 0 ? ": " : "; "}${describeFinding(finding)}`;
@@ -59,7 +61,7 @@ export class FindingCollector {
   }
 }
 
-/** One finding for whoever runs the source: `shop/billing endpoints[0].address: what is wrong; what is right [rule]`. */
+/** Formats a finding as `shop/billing endpoints[0].address: message; hint [rule]`. */
 export function describeFinding({ subject, path, message, hint, rule }: Finding): string {
   const place = path === undefined || path.length === 0 ? "" : ` ${pathText(path)}`;
   const text = `${subject}${place}: ${message}${hint === undefined ? "" : `; ${hint}`}`;
@@ -67,7 +69,7 @@ export function describeFinding({ subject, path, message, hint, rule }: Finding)
   return `${short} [${rule}]`;
 }
 
-/** A path may go through a map whose keys are whatever was sent. */
+/** Truncates long keys in the path, because the source controls map keys. */
 function bounded(finding: Finding): Finding {
   const { path } = finding;
   const isLong = (part: string | number) => typeof part === "string" && part.length > MAX_KEY;

@@ -1,6 +1,6 @@
 /**
- * What the main thread and the worker that judges pushes say to each other. Everything here can be
- * posted: plain data and transferred buffers.
+ * Messages between the main thread and the validation worker. They contain only plain data and
+ * transferable buffers.
  *
  * @module
  */
@@ -8,38 +8,37 @@ import type { WorkerFailure } from "../../base/worker_client.ts";
 import type { CollectionChange } from "../../model/change.ts";
 import type { JudgeOptions, ReceivedResource, ValidationResult } from "../received.ts";
 
-/** To the worker: judge a push. */
+/** Asks the worker to validate a push. */
 export interface JudgeRequest {
-  readonly kind: "judge";
+  readonly kind: "validate";
   readonly id: number;
-  /** The push; transferred. */
+  /** The encoded push. Its buffer is transferred. */
   readonly bytes: Uint8Array;
   readonly options: JudgeOptions;
 }
 
-/** From the worker. */
+/** A message from the worker. */
 export type JudgeReply = JudgeAnswer | WorkerFailure;
 
-/** What the push came to. */
 export interface JudgeAnswer {
-  readonly kind: "judged";
+  readonly kind: "validated";
   readonly id: number;
   readonly judgement: PackedJudgement;
 }
 
 type Accepted = Extract<ValidationResult, { readonly kind: "accepted" }>;
 
-/** A judgement with one buffer for all its resources: ten thousand small ones would be copied each. */
+/** A result with all resources in one buffer, which avoids copying thousands of small ones. */
 export type PackedJudgement =
   | Exclude<ValidationResult, Accepted>
   | (Omit<Accepted, "resources" | "removed"> & {
-    /** Its `kind` is empty where the judgement has none. */
+    /** Its `kind` is empty if the result has no `kindName`. */
     readonly change: CollectionChange;
-    /** In the order of the change's names. */
+    /** The source's versions, in the order of `change.names`. */
     readonly told: readonly string[];
   });
 
-/** A judgement, ready to be posted. */
+/** Packs a result for `postMessage`. */
 export function packJudgement(judgement: ValidationResult): PackedJudgement {
   if (judgement.kind !== "accepted") return judgement;
   const { resources, removed, ...rest } = judgement;
@@ -58,15 +57,15 @@ export function packJudgement(judgement: ValidationResult): PackedJudgement {
     bytes,
     removed,
   };
-  return { ...rest, change, told: resources.map(({ told }) => told) };
+  return { ...rest, change, told: resources.map((one) => one.told) };
 }
 
-/** Buffers of a packed judgement that can be transferred. */
+/** Returns the transferable buffers of a packed result. */
 export function buffersOf(judgement: PackedJudgement): ArrayBuffer[] {
   return judgement.kind === "accepted" ? [judgement.change.bytes.buffer as ArrayBuffer] : [];
 }
 
-/** The judgement again; the bytes of its resources are views of one buffer. */
+/** Unpacks a result. The bytes of its resources are views of one buffer. */
 export function unpackJudgement(packed: PackedJudgement): ValidationResult {
   if (packed.kind !== "accepted") return packed;
   const { change, told, ...rest } = packed;

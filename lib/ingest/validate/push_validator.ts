@@ -1,5 +1,6 @@
 /**
- * The main thread's side of judging: asks a worker, and replaces one that fails or hangs.
+ * The main thread's side of push validation. Sends pushes to a worker, and replaces a worker that
+ * fails or hangs.
  *
  * @module
  */
@@ -10,44 +11,46 @@ import { type JudgeAnswer, type JudgeRequest, unpackJudgement } from "./messages
 import type { JudgeOptions, PushValidator, ValidationResult } from "../received.ts";
 import { FairQueue } from "./fair_queue.ts";
 
-/** How pushes are judged. */
 export interface JudgeWorkerOptions {
-  /** Makes a worker that runs `startJudging`. Called when there is something to judge. */
+  /** Creates a worker that runs `startValidationWorker`. Called on demand. */
   readonly createWorker: () => Worker;
-  /** A worker that takes longer than this for an answer is replaced. Milliseconds; default 60 s. */
+  /** A worker that takes longer than this to answer is replaced. Milliseconds; default 60 s. */
   readonly deadline?: number;
-  /** A push up to this size is judged on the calling thread. Bytes; default {@link SMALL_PUSH}. */
+  /** The largest push validated on the calling thread, in bytes. Default: {@link SMALL_PUSH}. */
   readonly small?: number;
 }
 
 /**
- * Size of a push that is judged where it came in. Bytes. Some 25 ServiceEntries: on a busy machine of
- * two cores they took 3 ms here, and 5 ms by way of the worker (10 took 1 and 1.6 ms, 100 took 8 both
- * ways); a larger push would be felt by whoever else waits for this thread.
+ * The largest push validated on the calling thread, in bytes: about 25 ServiceEntries. On a busy
+ * two-core machine these take 3 ms inline and 5 ms through the worker (10 take 1 and 1.6 ms; 100
+ * take 8 ms either way). A larger push would noticeably block the event loop.
  */
 export const SMALL_PUSH = 4 * 1024;
 
 const DEADLINE = 60_000;
 
-/** We failed to judge: it says nothing about the push. The push is to be refused for now (UNAVAILABLE), and may be sent again. */
+/**
+ * An internal failure that does not imply an invalid push. The caller should reject the push with
+ * UNAVAILABLE, so that the source can retry.
+ */
 export class ValidationWorkerError extends Error {
-  override readonly name = "JudgeError";
+  override readonly name = "ValidationWorkerError";
 }
 
-/** A push that waits for the worker. */
+/** A push that is waiting for the worker. */
 interface Asked {
   readonly bytes: Uint8Array;
   readonly options: JudgeOptions;
-  /** Aborted when nobody waits for the answer any more. */
+  /** Aborted when the caller cancels or the validator is disposed. */
   readonly over: AbortSignal;
   readonly resolve: (judgement: ValidationResult) => void;
   readonly reject: (reason: unknown) => void;
 }
 
 /**
- * Judges in a worker, one push at a time. Whoever sends much does not hold up those who send little:
- * small pushes do not wait at all, and of others the next is whose turn it is by its size and by what its
- * source has waiting besides. How many may wait is up to who asks: each holds its push.
+ * Validates pushes in a worker, one at a time. Small pushes bypass the worker, and the rest are
+ * scheduled fairly by size and source, so a busy source does not delay others. The queue is
+ * unbounded and retains each push, so callers must limit their pending calls.
  */
 export class ValidationWorker implements AsyncDisposable {
   readonly #client: WorkerClient;
@@ -60,15 +63,15 @@ export class ValidationWorker implements AsyncDisposable {
     this.#small = small;
   }
 
-  /** How many pushes the worker has before it, the one that it works on included. */
+  /** The number of pushes that are queued or in progress. */
   get waiting(): number {
     return this.#turns.size + (this.#busy ? 1 : 0);
   }
 
   /**
-   * Judges a push. `bytes` must not change until then; they stay the caller's. Throws
-   * {@link ValidationWorkerError} where the worker failed or was too slow; the signal's reason; an AbortError once
-   * this is disposed.
+   * Validates a push. The caller keeps `bytes` and must not modify them until the call settles.
+   * Rejects with {@link ValidationWorkerError} if the worker fails or times out, with the signal's
+   * reason if it is aborted, and with an AbortError after disposal.
    */
   readonly judge: PushValidator = async (bytes, options, signal) => {
     const over = AbortSignal.any([this.#client.closed, signal]);
@@ -86,9 +89,9 @@ export class ValidationWorker implements AsyncDisposable {
     return await promise.finally(() => over.removeEventListener("abort", giveUp));
   };
 
-  /** Ends the worker; whoever waits gets an AbortError. */
+  /** Terminates the worker. Pending calls reject with an AbortError. */
   [Symbol.asyncDispose](): Promise<void> {
-    this.#client.close("judging has ended");
+    this.#client.close("the validator is closed");
     return Promise.resolve();
   }
 
@@ -97,7 +100,7 @@ export class ValidationWorker implements AsyncDisposable {
     const asked = this.#turns.take();
     if (asked === undefined) return;
     this.#busy = true;
-    // A worker cannot be stopped in the middle: whoever gave up has it all the same until it is done.
+    // The worker cannot be interrupted, so a cancelled push occupies it until it finishes.
     this.#ask(asked).then(asked.resolve, asked.reject).finally(() => {
       this.#busy = false;
       this.#next();
@@ -107,7 +110,7 @@ export class ValidationWorker implements AsyncDisposable {
   async #ask({ bytes, options }: Asked): Promise<ValidationResult> {
     // Transferring detaches the buffer, which belongs to the caller and may hold more than the push.
     const copy = bytes.slice();
-    const request: Omit<JudgeRequest, "id"> = { kind: "judge", bytes: copy, options };
+    const request: Omit<JudgeRequest, "id"> = { kind: "validate", bytes: copy, options };
     try {
       const { judgement } = await this.#client.request<JudgeAnswer>(request, [copy.buffer]);
       return unpackJudgement(judgement);
@@ -126,7 +129,7 @@ function judgeHere(bytes: Uint8Array, options: JudgeOptions): ValidationResult {
 }
 
 function validationFailed(cause: unknown): ValidationWorkerError {
-  return new ValidationWorkerError(`the push could not be judged: ${errorMessage(cause)}`, {
+  return new ValidationWorkerError(`cannot validate the push: ${errorMessage(cause)}`, {
     cause,
   });
 }

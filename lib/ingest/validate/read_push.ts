@@ -1,5 +1,6 @@
 /**
- * The three messages in which resources of other sources come, read into one form.
+ * Decodes MCP pushes, xDS responses (state-of-the-world and delta) and plugin services into one
+ * form.
  *
  * @module
  */
@@ -24,42 +25,42 @@ import {
 import { WireError } from "../../wire/wire_error.ts";
 import type { JudgeOptions, PushHead } from "../received.ts";
 
-/** A resource of a push, or why there is none to be read. */
+/** A resource of a push, or the reason why it cannot be decoded. */
 export interface PushItem {
-  /** What the push calls it, be it wrong: for a person. */
+  /** Identifies the resource in messages: its name as sent, even if invalid, or its index. */
   readonly label: string;
   readonly resource?: McpResource;
-  /** Name that the message around the resource gives it; delta only. */
+  /** The name in the enclosing message. Only for delta xDS. */
   readonly outerName?: string;
-  /** Version that the source gave it. */
+  /** The version that the source assigned. */
   readonly told: string;
-  /** Why there is no resource. */
+  /** The reason why `resource` is absent. */
   readonly problem?: string;
 }
 
-/** A push, read. */
+/** A decoded push. */
 export interface Push {
   readonly head: PushHead;
-  /** Of what its resources are; undefined: of nothing that is known here. */
+  /** The kind of the resources. Undefined if the type is unknown. */
   readonly kind: Kind | undefined;
   readonly count: number;
-  /** Read one at a time: thousands at once would be a second copy of the push. */
+  /** Decoded lazily, because decoding all at once would make a second copy of the push. */
   readonly items: Iterable<PushItem>;
-  /** Empty where the push is full: such a push says what there is, not what is gone. */
+  /** Empty for a full push, which deletes resources by omitting them. */
   readonly removed: readonly string[];
 }
 
 /**
- * Bytes for each text, message and map entry that a push may hold. A resource takes eight of them, and
- * its body's type alone has 40 bytes, so that 16 MiB of the smallest ones pass; 16 MiB of empty messages,
- * two bytes each, do not.
+ * A push may contain one string, message or map entry per this many bytes. A resource needs eight
+ * such fields, and its body's type URL alone has 40 bytes. So 16 MiB of minimal resources pass, but
+ * 16 MiB of empty two-byte messages do not.
  */
 const BYTES_A_FIELD = 8;
 
-/** However short the push is. */
+/** The field limit for short pushes. */
 const LEAST_FIELDS = 10_000;
 
-/** Reads a push. Throws `WireError` where the bytes are not the protocol's message. */
+/** Decodes a push. Throws `WireError` if the bytes are not a valid message of the protocol. */
 export function readPush(bytes: Uint8Array, protocol: JudgeOptions["protocol"]): Push {
   if (protocol === "services") return readServices(bytes);
   const fields = Math.max(LEAST_FIELDS, Math.ceil(bytes.length / BYTES_A_FIELD));
@@ -145,9 +146,9 @@ function ofResource(resource: McpResource, index: number): PushItem {
 
 function ofAny(any: Any | undefined, index: number, fields: number): PushItem {
   const broken = (problem: string) => ({ label: `resources[${index}]`, told: "", problem });
-  if (any === undefined) return broken("it holds no resource");
+  if (any === undefined) return broken("the resource is missing");
   if (any.typeUrl !== MCP_RESOURCE_TYPE_URL) {
-    return broken(`it is ${quote(any.typeUrl)}, not ${MCP_RESOURCE_TYPE_URL}`);
+    return broken(`unexpected type ${quote(any.typeUrl)}; expected ${MCP_RESOURCE_TYPE_URL}`);
   }
   try {
     return ofResource(mcpResourceCodec.decode(any.value, { fields }), index);

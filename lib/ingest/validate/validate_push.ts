@@ -1,5 +1,5 @@
 /**
- * Judges a push of another source: all of it is taken, or none.
+ * Validates a push from a source. A push is accepted or rejected as a whole.
  *
  * @module
  */
@@ -12,7 +12,10 @@ import { type Push, readPush } from "./read_push.ts";
 import type { JudgeOptions, ReceivedResource, ValidationResult } from "../received.ts";
 import { describeFinding, FindingCollector } from "./finding_collector.ts";
 
-/** Rules for what other sources send; besides these, Istio's own (`istio/*`) refuse a push, and ours (`pinnace/*`) warn. */
+/**
+ * The rules specific to received resources. In addition, `istio/*` errors reject a push, and
+ * `pinnace/*` rules only warn.
+ */
 export const RECEIVE_RULES: readonly RuleInfo[] = [
   "receive/body",
   "receive/duplicate",
@@ -24,13 +27,12 @@ export const RECEIVE_RULES: readonly RuleInfo[] = [
 ].map((id) => ({ id, severity: "error" }));
 
 /**
- * Reads and checks a push, and encodes its resources anew. Pure: neither keeps nor changes `bytes`, but
- * the resources accepted are copies.
+ * Decodes and validates a push, and re-encodes its resources. Does not retain or modify `bytes`;
+ * accepted resources are copies.
  *
- * A push that is to make a sink speak (`head.type` is `$triggerCollection`, or empty as sources before
- * April 2019 had it; MCP only) is accepted without a kind and its resources are not looked at: whoever
- * answers looks at `head.type`. So is an empty push of a type that is unknown here; one with resources
- * is refused.
+ * An MCP trigger is accepted without a kind, and its resources are ignored. The caller recognizes
+ * it by `head.type`, which is `$triggerCollection`, or empty for sources from before April 2019. A
+ * push of an unknown type is accepted in the same way if it is empty, and rejected otherwise.
  */
 export function validatePush(bytes: Uint8Array, options: JudgeOptions): ValidationResult {
   let push: Push;
@@ -65,7 +67,7 @@ export function validatePush(bytes: Uint8Array, options: JudgeOptions): Validati
   };
 }
 
-/** A push of no kind that we know. */
+/** Validates a push of an unknown type. */
 function judgeUnknown(push: Push, { protocol }: JudgeOptions): ValidationResult {
   const { head } = push;
   const triggers = protocol === "mcp" && isTrigger(head.type);
@@ -78,15 +80,15 @@ function refuseKind({ head, count }: Push): ValidationResult {
   const finding: Finding = {
     severity: "error",
     rule: "receive/kind",
-    message: "resources of this type are not taken",
-    hint: "only Istio's own types are",
-    subject: head.type === "" ? "a type without a name" : subjectOf(head.type),
+    message: "unsupported resource type",
+    hint: "only Istio resource types are accepted",
+    subject: head.type === "" ? "(empty type)" : subjectOf(head.type),
   };
-  const message = `all resources refused (${count}): ${describeFinding(finding)}`;
+  const message = `all resources rejected (${count}): ${describeFinding(finding)}`;
   return { kind: "refused", head, findings: [finding], message: message.toWellFormed() };
 }
 
-/** Names of a push, each for one resource only. */
+/** Detects names that occur more than once in a push. */
 class Names {
   readonly #removed: ReadonlySet<string>;
   readonly #taken = new Set<string>();
@@ -104,9 +106,9 @@ class Names {
       severity: "error",
       rule: "receive/duplicate",
       message: isTaken
-        ? "two resources of the push have this name"
-        : "the push both holds and removes the resource",
-      hint: isTaken ? "send each once" : "send it, or remove it",
+        ? "duplicate resource name in the push"
+        : "the push both updates and removes the resource",
+      hint: isTaken ? "send each resource once" : "either send it or remove it",
       subject: subjectOf(name),
     }];
   }

@@ -1,5 +1,5 @@
 /**
- * Judges one resource of another source.
+ * Validates one resource received from a source.
  *
  * @module
  */
@@ -25,40 +25,39 @@ import { WireError } from "../../wire/wire_error.ts";
 import type { PushItem } from "./read_push.ts";
 import type { ReceivedResource } from "../received.ts";
 
-/** What a resource is judged by. */
 export interface ResourceContext {
   readonly kind: Kind;
-  /** Patterns of namespaces that the source may fill; empty: all. */
+  /** Patterns of the namespaces that the source may write to. Empty allows all. */
   readonly namespaces: readonly string[];
 }
 
-/** What a resource came to: one with an error is not there. */
+/** The outcome for one resource. `received` is absent if there is an error. */
 export interface ResourceVerdict {
   readonly received?: ReceivedResource;
   readonly findings: readonly Finding[];
 }
 
-/** Findings of one rule on one resource. */
+/** The maximum number of findings per rule and resource. */
 const FINDINGS_PER_RULE = 3;
 
-/** Longest name that is repeated to a person. */
+/** The maximum length of a resource name in a finding, in characters. */
 const SUBJECT_LENGTH = 320;
 
 /** The last second that a `google.protobuf.Timestamp` may have: 9999-12-31T23:59:59Z. */
 const LAST_SECOND = 253402300799;
 
-/** The form of the versions that a Pinnace gives. */
+/** Matches the resource versions that Pinnace generates. */
 const OUR_VERSION = /^[0-9a-f]{16}$/;
 
-/** Judges one resource. Pure. */
+/** Validates and re-encodes one resource. Has no side effects. */
 export function validateResource(item: PushItem, context: ResourceContext): ResourceVerdict {
   const subject = subjectOf(item.label);
   const metadata = item.resource?.metadata;
   if (item.problem !== undefined || item.resource === undefined) {
-    return refused(subject, "receive/resource", item.problem ?? "it holds no resource");
+    return refused(subject, "receive/resource", item.problem ?? "the resource is missing");
   }
   if (metadata === undefined || metadata.name === "") {
-    const hint = "write namespace/name into metadata.name";
+    const hint = "set metadata.name to namespace/name";
     return refused(subject, "receive/name", "the resource has no name", hint);
   }
   const parts = splitName(metadata.name);
@@ -88,7 +87,8 @@ function accept(
   const body = { typeUrl: `type.googleapis.com/${message}`, value };
   const metadata = { ...parts, labels, annotations };
   const time = timeOf(createTime);
-  // Another Pinnace shows by its version that a person wrote the time: a change of it must go on.
+  // An upstream Pinnace hashes a user-set creation time into the version. If that hash matches,
+  // keep it, so that a change of the time propagates.
   const timed = isOwnTime(time) && OUR_VERSION.test(version)
     ? encodeResource(metadata, body, time, { timeCounts: true })
     : undefined;
@@ -96,7 +96,7 @@ function accept(
   return { received: { resource, told }, findings };
 }
 
-/** A time that every sink takes. None at all would make a Pilot push everything. */
+/** Returns a creation time that every sink accepts. Without one, Pilot would do a full push. */
 function timeOf(time: Timestamp | undefined): Timestamp {
   if (time === undefined) return CREATE_TIME;
   const { seconds, nanos } = time;
@@ -121,28 +121,30 @@ function splitName(full: string): NameParts | { readonly problem: string; readon
     const rest = full.slice(1);
     const right = rest.includes("/") ? quote(rest) : "namespace/name";
     return {
-      problem: `the name ${quote(full)} begins with a slash`,
-      hint: `write ${right}`,
+      problem: `name ${quote(full)} starts with a slash`,
+      hint: `use ${right}`,
     };
   }
   if (namespace === undefined || name === undefined || more.length > 0) {
     return {
-      problem: `the name ${quote(full)} has ${name === undefined ? "no slash" : "several slashes"}`,
-      hint: "write namespace/name, with exactly one slash",
+      problem: `name ${quote(full)} has ${name === undefined ? "no slash" : "several slashes"}`,
+      hint: "use namespace/name, with exactly one slash",
     };
   }
   if (!isKubernetesLabel(namespace)) {
     const right = suggestLabel(namespace);
     return {
-      problem: `${quote(namespace)} in ${quote(full)} cannot be a namespace`,
-      hint: `${right === undefined ? "" : `write ${right}: `}a-z, 0-9 and '-', 63 at most`,
+      problem: `invalid namespace ${quote(namespace)} in ${quote(full)}`,
+      hint: `${right === undefined ? "" : `use ${right}; `}allowed: a-z, 0-9 and '-', ` +
+        "at most 63 characters",
     };
   }
   if (!isKubernetesSubdomain(name)) {
     const right = suggestName(name);
     return {
-      problem: `${quote(name)} in ${quote(full)} cannot be the name of an object`,
-      hint: `${right === undefined ? "" : `write ${right}: `}a-z, 0-9, '-' and '.', 253 at most`,
+      problem: `invalid object name ${quote(name)} in ${quote(full)}`,
+      hint: `${right === undefined ? "" : `use ${right}; `}allowed: a-z, 0-9, '-' and '.', ` +
+        "at most 253 characters",
     };
   }
   return { namespace, name };
@@ -158,15 +160,16 @@ function checkPlace(
   if (outerName !== undefined && outerName !== name) {
     problems.push({
       rule: "receive/name",
-      message: `the resource is called ${quote(outerName)} outside, ${quote(name)} inside`,
-      hint: "both names must be the same: by the outer one it would be removed",
+      message: `delta resource name ${quote(outerName)} does not match ` +
+        `metadata.name ${quote(name)}`,
+      hint: "use the same name in both; removals refer to the delta resource name",
     });
   }
   if (allowed.length > 0 && !matchesAny(allowed, namespace)) {
     problems.push({
       rule: "receive/namespace",
-      message: `this source may not fill the namespace ${namespace}`,
-      hint: `it may fill ${allowed.slice(0, 10).join(", ")}; the receiver's settings say so`,
+      message: `this source may not write to namespace ${namespace}`,
+      hint: `the receiver's settings allow ${allowed.slice(0, 10).join(", ")}`,
     });
   }
   return problems;
@@ -181,17 +184,17 @@ function checkLabels({ labels }: McpMetadata): Problem[] {
     problems.push({
       rule: "receive/label",
       message: isQualifiedName(key)
-        ? `${quote(value)} cannot be the value of the label ${quote(key)}`
-        : `${quote(key)} cannot be the key of a label`,
-      hint: `${right === undefined ? "" : `write ${right}: `}` +
-        "letters, digits, '-', '_' and '.', 63 at most",
+        ? `invalid label value ${quote(value)} for key ${quote(key)}`
+        : `invalid label key ${quote(key)}`,
+      hint: `${right === undefined ? "" : `use ${right}; `}` +
+        "allowed: at most 63 letters, digits, '-', '_' and '.'",
     });
   }
   return problems;
 }
 
 interface BodyVerdict {
-  /** Absent where it cannot be read. */
+  /** Absent if the body cannot be decoded. */
   readonly value?: Uint8Array;
   readonly findings: readonly Finding[];
 }
@@ -203,7 +206,7 @@ function checkBody(body: Any | undefined, metadata: Metadata, kind: Kind): BodyV
   if (body === undefined) return wrong("the resource has no body");
   if (!isMessageOf(kind, body.typeUrl)) {
     const right = `type.googleapis.com/${kind.message}`;
-    return wrong(`the body is ${quote(body.typeUrl)}, no ${kind.kind}`, `its type URL is ${right}`);
+    return wrong(`body type ${quote(body.typeUrl)} is not ${kind.kind}`, `use type URL ${right}`);
   }
   try {
     return { value: body.value, findings: checkContent(body.value, metadata, kind) };
@@ -213,7 +216,7 @@ function checkBody(body: Any | undefined, metadata: Metadata, kind: Kind): BodyV
   }
 }
 
-/** Whether a type URL names the kind's message, in any served version and with any host before it. */
+/** Whether a type URL names the kind's message, in any served version and with any host. */
 function isMessageOf({ kind, message, versions }: Kind, typeUrl: string): boolean {
   const slash = typeUrl.lastIndexOf("/");
   if (slash < 0) return false;
@@ -223,9 +226,9 @@ function isMessageOf({ kind, message, versions }: Kind, typeUrl: string): boolea
   return versions.some((version) => name === `${group}.${version}.${kind}`);
 }
 
-/** What rules find in the body; only Istio's own refuse what another source takes for good. */
+/** Runs the rules on the body. Only Istio's rules reject a resource; the others only warn. */
 function checkContent(value: Uint8Array, metadata: Metadata, { kind }: Kind): readonly Finding[] {
-  if (!isKindName(kind)) throw new TypeError(`no message is known of ${kind}`);
+  if (!isKindName(kind)) throw new TypeError(`no message type for kind ${kind}`);
   return check(kind, value, metadata);
 }
 
@@ -255,7 +258,7 @@ function findingOf(subject: string, problem: Problem): Finding {
   return { severity: "error", subject, ...problem };
 }
 
-/** What a finding calls a resource: its name, cut where no name is that long. */
+/** Returns the subject of a finding: the resource name, truncated if longer than any valid name. */
 export function subjectOf(label: string): string {
   return label.length > SUBJECT_LENGTH ? `${label.slice(0, SUBJECT_LENGTH - 1)}…` : label;
 }

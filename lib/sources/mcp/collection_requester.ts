@@ -1,6 +1,6 @@
 /**
- * When a source is asked for what: one collection after the other where it may end the stream at one,
- * and those at which it did again after a while.
+ * Schedules collection requests. A source that may close the stream on an unsupported collection is
+ * asked for one at a time, and skipped collections are retried later.
  *
  * @module
  */
@@ -12,28 +12,27 @@ import { answerDeadline } from "../../net/grpc/answer_deadline.ts";
 import type { StreamEnd } from "./source_memory.ts";
 import type { Traffic } from "../../net/http2/traffic.ts";
 
-/** What {@link CollectionRequester} works with. */
 export interface AskingOptions {
   readonly machine: McpSinkMachine;
-  /** Whether one collection is asked for at a time. */
+  /** Whether to request one collection at a time. */
   readonly cautious: boolean;
-  /** Collections not to ask for before these times. Milliseconds of the clock. */
+  /** Collections to skip, each with its retry time in milliseconds on `clock`. */
   readonly skip: ReadonlyMap<string, number>;
   readonly clock: Clock;
-  /** Aborted when the stream is over. */
+  /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
   readonly traffic: Traffic;
-  /** The machine may have something to send. */
+  /** Called when the machine may have a message to send. */
   readonly wake: () => void;
 }
 
-/** How long the answer about one collection is waited for before the next is asked for. Milliseconds. */
+/** How long to wait for a response before requesting the next collection, in milliseconds. */
 const PATIENCE = 10_000;
 
-/** A stream that the source ends so soon after it was asked for a collection may have ended at that. Milliseconds. */
+/** A close within this time after a request may be caused by that request. Milliseconds. */
 const AT_ONCE = 30_000;
 
-/** Asks on one stream. */
+/** Schedules the requests of one stream. */
 export class CollectionRequester {
   readonly #options: AskingOptions;
   #askedAt = -Infinity;
@@ -42,24 +41,24 @@ export class CollectionRequester {
     this.#options = options;
   }
 
-  /** Asks until the stream is over, or nothing is left to ask for. */
+  /** Sends requests until the stream ends or no collection is left. */
   async run(): Promise<void> {
     await this.#goOn();
-    await this.#askAgain(); // not earlier: a stream that ends must have ended at one of them
+    await this.#askAgain(); // last, so that a close can be attributed to a retry
   }
 
-  /** A request for a collection was made. */
+  /** Records that a collection was requested. */
   asked(): void {
     this.#askedAt = this.#options.clock.now();
   }
 
-  /** A message has come, and may wait until it is taken: the answer that it may be is no longer awaited. */
+  /** Records the arrival of a message. A response counts at once, even if it is still queued. */
   heard(bytes: Uint8Array): void {
     const awaited = this.#options.machine.unanswered();
     if (awaited !== undefined && typeOf(bytes) === awaited) this.#askedAt = -Infinity;
   }
 
-  /** How the stream ended, where the source ended it. */
+  /** Describes the end of a stream that the source closed. */
   howEnded(): StreamEnd {
     const { machine, clock, traffic } = this.#options;
     // A push that was cut off points to the network or a proxy, not to an unsupported collection.
@@ -70,7 +69,7 @@ export class CollectionRequester {
     return { abrupt, ...(unanswered === undefined ? {} : { unanswered }) };
   }
 
-  /** What is, or is to be, asked for, and what is not. */
+  /** Returns the status of each collection, including skipped ones. */
   status(): readonly SinkWatchStatus[] {
     const { machine, skip } = this.#options;
     const asked = machine.status();
@@ -79,7 +78,7 @@ export class CollectionRequester {
     return [...asked, ...skipped.map(([collection, until]) => notAsked(collection, until))];
   }
 
-  /** A source that is silent about one collection may serve the next. */
+  /** Moves on after a timeout, because a source that ignores one collection may serve the next. */
   async #goOn(): Promise<void> {
     const { machine, clock, cautious, signal, wake } = this.#options;
     if (!cautious) return;
@@ -93,12 +92,12 @@ export class CollectionRequester {
     }
   }
 
-  /** It may have learned what it did not serve, or what was learned of it may be wrong. */
+  /** Retries skipped collections. The source may have been upgraded, or skipped in error. */
   async #askAgain(): Promise<void> {
     const { machine, clock, skip, signal, wake } = this.#options;
     const dueFirst = [...skip].sort(([, one], [, other]) => one - other);
     for (const [collection, until] of dueFirst) {
-      // The others first: they are to be answered before the stream may end at this one.
+      // Let the other collections be answered first, because this request may close the stream.
       await clock.sleep(Math.max(PATIENCE, until - clock.now()), signal);
       if (signal.aborted) return;
       machine.askAgain(collection);
@@ -111,7 +110,7 @@ function typeOf(bytes: Uint8Array): string | undefined {
   try {
     return readResourcesHead(bytes).type;
   } catch {
-    return undefined; // whoever takes it says what is wrong with it
+    return undefined; // the error is reported when the message is processed
   }
 }
 

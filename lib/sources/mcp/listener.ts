@@ -1,5 +1,6 @@
 /**
- * The door for sources: a server of its own, with a port of its own, on which we are a ResourceSink.
+ * The receiver's listener: a separate gRPC server and port that serves MCP's ResourceSink to
+ * sources.
  *
  * @module
  */
@@ -26,20 +27,19 @@ import {
 import { fixedPart } from "../../net/listen/live_access.ts";
 import { SourceAccess, type SourceAccessOptions } from "./source_access.ts";
 
-/** What the door leads to. */
 export interface ReceiverListenerOptions
   extends Omit<ListenersOptions, "server">, SourceAccessOptions {
   readonly registry: SourceRegistry;
   readonly judge: PushValidator;
   readonly sender: Sender;
-  /** What health checks are answered with. */
+  /** The state that health checks report. */
   readonly state: ServingState;
 }
 
-/** What may wait to be judged of one stream, however small messages are allowed to be. Bytes. */
+/** The minimum size of a stream's validation queue, whatever the message size limit. Bytes. */
 const LEAST_WAITING = 64 * 1024 * 1024;
 
-/** How long streams may take to end. Milliseconds. */
+/** How long to wait for streams to end on shutdown, in milliseconds. */
 const DRAIN = 2000;
 
 interface Open extends AsyncDisposable {
@@ -48,7 +48,7 @@ interface Open extends AsyncDisposable {
   readonly listeners: Listeners;
 }
 
-/** Lets sources in, where the settings say so. */
+/** Accepts connections from sources if `receive` is configured. */
 export class ReceiverListener implements AsyncDisposable {
   readonly #options: ReceiverListenerOptions;
   #configured: string | undefined;
@@ -58,17 +58,20 @@ export class ReceiverListener implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** The port that is open or waits for its TLS files, or none. */
+  /** The receiver's port, if it is open or waiting for its TLS files. */
   get ports(): readonly OpenPort[] {
     return this.#open?.listeners.ports ?? [];
   }
 
-  /** The live streams of sources. */
+  /** The open streams of sources. */
   get streams(): readonly ReceivedStreamInfo[] {
     return this.#open?.receiver.list() ?? [];
   }
 
-  /** Opens what the settings say and nothing else. Rejects with a ListenError that names the setting to change. */
+  /**
+   * Opens, reopens or closes the port to match the settings. Rejects with a ListenError that names
+   * the setting to change.
+   */
   async open({ instance, limits, receive }: Settings): Promise<void> {
     const configured = JSON.stringify([
       instance,
@@ -84,13 +87,13 @@ export class ReceiverListener implements AsyncDisposable {
       this.#configured = configured;
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
-      throw new ListenError(`${error.message}; \`receive\` in the configuration changes it`, {
+      throw new ListenError(`${error.message}; change \`receive\` in the configuration`, {
         cause: error,
       });
     }
   }
 
-  /** Who may come in at the open port from now on; open streams are held to it too. */
+  /** Updates the access rules of the open port. They also apply to open streams. */
   allow(receive: ReceiveSettings | undefined): void {
     if (receive === undefined) return;
     this.#open?.listeners.allow([portOf(receive)]);
@@ -144,20 +147,20 @@ export class ReceiverListener implements AsyncDisposable {
 
 const EVERY_COLLECTION: readonly string[] = KINDS.map(({ collection }) => collection);
 
-/** What one gives oneself would never go away. */
+/** Rejects a source with our own instance name, because looped resources would never be deleted. */
 function exceptOurselves(registry: SourceRegistry, instance: string): SourceRegistry {
   const refused =
-    `the source is this Pinnace itself, or another whose \`instance\` is ${instance} ` +
-    "too; give each Pinnace its own `instance`";
+    `the source is this Pinnace itself, or another with the same \`instance\` (${instance}); ` +
+    "give each Pinnace its own `instance`";
   return {
     connect: (source) => source.instance === instance ? { refused } : registry.connect(source),
   };
 }
 
-/** The port that these settings want. */
+/** Returns the port configuration for these settings. */
 export function portOf(receive: ReceiveSettings): Port {
   const { address, tls, insecure } = receive;
-  // Whoever bears a token need not have a certificate, nor anyone where nothing need be proved.
+  // A client certificate is optional if tokens are accepted or authentication is disabled.
   const without = insecure || takesBearers(receive);
   return {
     address,

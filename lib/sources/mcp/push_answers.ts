@@ -1,5 +1,5 @@
 /**
- * Answers to the pushes of one stream, each when it is due.
+ * Sends the ACKs and NACKs of one stream, and delays repeated NACKs.
  *
  * @module
  */
@@ -10,19 +10,17 @@ import type { Status } from "../../wire/messages.ts";
 import { DIAL_BACKOFF } from "../../base/backoff.ts";
 import { Pace } from "../../base/pace.ts";
 
-/** What {@link PushAnswers} works with. */
 export interface PushAnswersOptions {
   readonly machine: McpSinkMachine;
   readonly clock: Clock;
-  /** Aborted when the stream is over. */
+  /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
-  /** The machine may have something to send. */
+  /** Called when the machine may have a message to send. */
   readonly wake: () => void;
-  /** An answer that was due could not be given. */
+  /** Called if a delayed action throws. */
   readonly failed: (error: unknown) => void;
 }
 
-/** Answers on one stream. */
 export class PushAnswers {
   readonly #options: PushAnswersOptions;
   readonly #refusals = new Map<string, Pace>();
@@ -37,14 +35,14 @@ export class PushAnswers {
     this.#settle(head);
   }
 
-  /** Refuses a push. A source that sends at once what was refused is answered ever later. */
+  /** Rejects a push. The NACK is delayed with backoff if the source keeps resending at once. */
   nack(head: PushHead, status: Status): void {
     let pace = this.#refusals.get(head.type);
     if (pace === undefined) this.#refusals.set(head.type, pace = new Pace(DIAL_BACKOFF));
     this.later(pace.delay(this.#options.clock.now()), () => this.#settle(head, status));
   }
 
-  /** Does something after so many milliseconds, if the stream still lives then. */
+  /** Runs `act` after `wait` milliseconds, unless the stream has ended by then. */
   later(wait: number, act: () => void): void {
     if (wait === 0) return act();
     const { clock, signal, failed } = this.#options;

@@ -1,5 +1,5 @@
 /**
- * Telling a source's trigger from its pushes, without decoding those.
+ * Recognizes a source's trigger messages without decoding large pushes.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { isTrigger } from "../../model/kind.ts";
 import type { PushHead } from "../../ingest/received.ts";
 import { resourcesCodec } from "../../wire/messages.ts";
 
-/** More than any trigger. Bytes. */
+/** An upper bound on the size of a trigger, in bytes. */
 const LARGEST_TRIGGER = 256;
 
-/** The head of a message that is a trigger; undefined for any other, and for what is no message. */
+/** Returns the head of a trigger, or undefined for any other or malformed message. */
 export function readTrigger(bytes: Uint8Array): PushHead | undefined {
   if (bytes.length > LARGEST_TRIGGER) return undefined;
   try {
@@ -19,6 +19,6 @@ export function readTrigger(bytes: Uint8Array): PushHead | undefined {
     const { collection: type, nonce, systemVersionInfo: version, incremental } = push;
     return { type, nonce, version, incremental };
   } catch {
-    return undefined; // the judge says what is wrong with it
+    return undefined; // the error is reported when the message is processed
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Being a ResourceSink for other sources: each is named, let in or not, and its streams are kept.
+ * The MCP ResourceSink service. Identifies and authorizes each source, and tracks its streams.
  *
  * @module
  */
@@ -25,36 +25,38 @@ import {
   type SourceRegistry,
 } from "../../ingest/source_registry.ts";
 
-/** What a receiver works with. */
 export interface ReceiverOptions {
-  /** Our name to sources. */
+  /** The node id that is sent to sources. */
   readonly instance: string;
   readonly naming: NamingOptions;
-  /** MCP collections to ask for. */
+  /** The MCP collections to request. */
   readonly collections: readonly string[];
   readonly registry: SourceRegistry;
   readonly judge: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
   readonly clock: Clock;
-  /** What may wait to be judged, of one stream. Default: two messages a collection and 16 more, 64 MiB. */
+  /**
+   * The limits of a stream's validation queue. Default: 64 MiB, and two messages per collection
+   * plus 16.
+   */
   readonly inbox?: Partial<InboxLimits>;
-  /** What may wait to be judged of all streams together. Bytes; default: four times as much as of one. */
+  /** The total size of all validation queues, in bytes. Default: four times that of one stream. */
   readonly room?: number;
 }
 
-/** Sources of which something is remembered between their streams; the one longest away is forgotten first. */
+/** The maximum number of source histories. The least recently connected is evicted first. */
 const REMEMBERED = 1000;
 
-const HOW_TO_NAME = `certificate, by token, or by the header ${INSTANCE_HEADER}`;
+const HOW_TO_NAME = `certificate, token or the ${INSTANCE_HEADER} header`;
 
-/** Serves ResourceSink. Disposing it ends every stream and waits until nothing is worked on. */
+/** Serves ResourceSink. Disposing it closes every stream and waits for pushes in progress. */
 export class Receiver implements AsyncDisposable {
   readonly #options: ReceiverOptions;
   readonly #inbox: InboxLimits;
   readonly #limiter: InboxRoom;
   readonly #live = new Map<PushStream, ReceiverStream>();
-  /** What each stream was let in with. */
+  /** The permissions with which each stream was accepted. */
   readonly #rights = new WeakMap<PushStream, string>();
   readonly #working = new Set<Promise<void>>();
   readonly #memories = new Map<string, SourceMemory>();
@@ -76,23 +78,23 @@ export class Receiver implements AsyncDisposable {
     server.addStream(RESOURCE_SINK_PATH, (stream) => this.open(stream), { weAsk: true });
   }
 
-  /** The live streams, oldest first. */
+  /** Returns the open streams, oldest first. */
   list(): ReceivedStreamInfo[] {
     return [...this.#live.values()];
   }
 
-  /** Takes a stream that a source opened, or ends it with the reason why not. */
+  /** Accepts a stream that a source opened, or closes it with the reason for the rejection. */
   open(stream: PushStream): void {
     if (this.#disposed) return stream.end({ code: "UNAVAILABLE", message: "shutting down" });
-    // Gone before it was heard: it has no address, which might be all that it is told apart by.
+    // A connection that has already closed has no address, which may be the source's only name.
     if (stream.peer.address === "") {
-      return stream.end({ code: "UNAVAILABLE", message: "the connection is gone" });
+      return stream.end({ code: "UNAVAILABLE", message: "the connection is closed" });
     }
     const naming = nameSource(stream, this.#options.naming);
     if (naming.kind === "denied") return this.#deny(stream, naming.code, naming.message);
     const { name, by } = naming;
     if (this.#collectionsOf(naming.kinds).length === 0) {
-      const message = `none of the kinds that ${name} may give is among receive.collections`;
+      const message = `none of the kinds that ${name} may push is in receive.collections`;
       return this.#deny(stream, "PERMISSION_DENIED", message);
     }
     const memory = this.#memories.get(name) ?? new SourceMemory();
@@ -108,18 +110,21 @@ export class Receiver implements AsyncDisposable {
     this.#start(stream, naming, { connection, memory });
   }
 
-  /** Ends the streams that would not be let in now as they were; to be called when tokens or rules have changed. */
+  /**
+   * Closes the streams whose identity or permissions have changed. Call it when tokens or rules
+   * change.
+   */
   recheck(): void {
     for (const [stream, receiving] of this.#live) {
       const naming = nameSource(stream, this.#options.naming);
       if (naming.kind === "denied" && naming.code === "PERMISSION_DENIED") receiving.end(naming);
       else if (naming.kind === "denied" || naming.name !== receiving.source) {
-        const message = `the token of ${receiving.source} was replaced or withdrawn`;
+        const message = `the token of ${receiving.source} was replaced or revoked`;
         receiving.end({ code: "UNAUTHENTICATED", message });
       } else if (rightsKey(naming) !== this.#rights.get(stream)) {
         receiving.end({
           code: "UNAVAILABLE",
-          message: "what you may give has changed; dial again",
+          message: "the permissions of this source have changed; reconnect",
         });
       }
     }
@@ -138,10 +143,11 @@ export class Receiver implements AsyncDisposable {
     stream.end({ code, message });
   }
 
-  /** Whether the stream may use its name. If not, the stream has been ended. */
+  /** Returns whether the stream may use its name. Closes the stream if not. */
   #claim(stream: PushStream, { name, by }: Named, memory: SourceMemory): boolean {
     if (memory.proven && !isProven(by)) {
-      const message = `${name} is the name of a source that proved it by certificate or token`;
+      const message =
+        `source name ${name} requires a certificate or token, because it has authenticated before`;
       this.#deny(stream, "PERMISSION_DENIED", message);
       return false;
     }
@@ -154,8 +160,9 @@ export class Receiver implements AsyncDisposable {
     }
     if (relation.kind === "replacement" || addressOf(live) === addressOf(stream)) return true;
     if (memory.takesOver(this.#options.clock.now())) return true;
-    const message = `the source ${name} is connected from ${addressOf(live)}, and the two keep ` +
-      `taking each other's place: give each a name of its own, by ${HOW_TO_NAME}; ` +
+    const message =
+      `source ${name} is already connected from ${addressOf(live)}, and the two keep ` +
+      `replacing each other; give each its own name by ${HOW_TO_NAME}; ` +
       "if it is one edge that dials two addresses of this receiver, upgrade it";
     this.#deny(stream, "PERMISSION_DENIED", message);
     return false;
@@ -173,7 +180,7 @@ export class Receiver implements AsyncDisposable {
     });
   }
 
-  /** What is not asked for is refused unread. */
+  /** Returns the collections to request. Pushes of any other are rejected without validation. */
   #collectionsOf(kinds: readonly string[] | undefined): readonly string[] {
     return this.#options.collections.filter((one) =>
       kinds?.includes(kindByCollection(one)?.kind ?? "") ?? true
@@ -209,7 +216,7 @@ export class Receiver implements AsyncDisposable {
     else receiving.replaced(reason);
   }
 
-  /** Only of those that came in: nobody else can make us forget one. */
+  /** Stores a source's history. Only for accepted sources, so that others cannot evict one. */
   #remember(name: string, memory: SourceMemory): void {
     this.#memories.delete(name);
     this.#memories.set(name, memory);
@@ -220,7 +227,7 @@ export class Receiver implements AsyncDisposable {
 
 type Named = Extract<SourceNaming, { readonly kind: "named" }>;
 
-/** What is known of a source when its stream starts. */
+/** The state of a source when its stream starts. */
 interface Known {
   readonly connection: SourceConnection;
   readonly memory: SourceMemory;

@@ -1,5 +1,5 @@
 /**
- * What a stream of a source works with.
+ * The dependencies of a receiver stream, and the construction of its state machine.
  *
  * @module
  */
@@ -14,18 +14,17 @@ import type { Sender } from "../../net/grpc/sender.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { SourceConnection } from "../../ingest/source_registry.ts";
 
-/** What a stream of a source is made of. */
 export interface ReceivingParts {
   readonly key: number;
   readonly stream: PushStream;
   readonly connection: SourceConnection;
-  /** Collections not to ask for before these times. Milliseconds since the epoch. */
+  /** Collections to skip, each with its retry time in milliseconds since the epoch. */
   readonly skip: ReadonlyMap<string, number>;
-  /** Whether to ask for one collection at a time. */
+  /** Whether to request one collection at a time. */
   readonly cautious: boolean;
   readonly namedBy: NamedBy;
   readonly instance: string | undefined;
-  /** Whether it heeds `initial_resource_versions`. */
+  /** Whether the source supports `initial_resource_versions`. */
   readonly resumes: boolean;
   /** `sink_node.id`. */
   readonly nodeId: string;
@@ -34,15 +33,15 @@ export interface ReceivingParts {
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
   readonly clock: Clock;
-  /** Opens what holds its messages until it is given up. */
+  /** Opens the stream's message queue. The callback runs if the queue is evicted to free memory. */
   readonly inbox: (givenUp: () => void) => Inbox;
-  /** Attempts of the source to have its pushes saved; outlives the stream. */
+  /** The source's backoff after pushes that could not be saved. Outlives the stream. */
   readonly unsaved: Retries;
-  /** Told of each collection about which the source answers. */
+  /** Called for each collection that the source responds to. */
   readonly answered: (collection: string) => void;
 }
 
-/** The machine that speaks on such a stream. */
+/** Creates the stream's MCP state machine, and declares its collections to the registry. */
 export function machineOf(parts: ReceivingParts): McpSinkMachine {
   const { nodeId, collections, resumes, cautious, skip, connection } = parts;
   // Pinnace serves every collection, so a skipped one means that its data is still missing.

@@ -1,5 +1,5 @@
 /**
- * What there is to know of the streams on which we are the sink: for logs, metrics and status.
+ * Events and status of the receiver's streams, for logs, metrics and the admin API.
  *
  * @module
  */
@@ -9,34 +9,34 @@ import type { Status } from "../../wire/messages.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { AcceptedPush, RefusedPush } from "../../ingest/source_registry.ts";
 
-/** A stream of a source, for logs, metrics and status. */
+/** An inbound stream from a source. */
 export interface ReceivedStreamInfo {
   readonly key: number;
-  /** Name of the source. */
+  /** The name of the source. */
   readonly source: string;
   readonly namedBy: NamedBy;
-  /** `host:port` that it dialled from. */
+  /** The remote `host:port`. */
   readonly address: string;
-  /** What the source calls itself, if it does. */
+  /** The instance name that the source reports, if any. */
   readonly instance: string | undefined;
   /** Milliseconds since the epoch. */
   readonly openedAt: number;
-  /** Bytes of its messages. */
+  /** The total size of the messages received. */
   readonly bytesReceived: number;
   collections(): readonly SinkWatchStatus[];
 }
 
-/** Told what happens on streams of sources: for logs and metrics. Must not throw. */
+/** Receives the events of source streams. Its methods must not throw. */
 export interface ReceiverObserver {
   opened(stream: ReceivedStreamInfo): void;
-  /** A push was judged; its answer follows. */
+  /** Called after a push is validated and before it is answered. */
   push(stream: ReceivedStreamInfo, push: AcceptedPush | RefusedPush, bytes: number): void;
-  /** A push is saved and will be acknowledged. */
+  /** Called when a push is saved and is about to be acknowledged. */
   acked(stream: ReceivedStreamInfo, head: PushHead): void;
-  /** A push will be refused with this gRPC status. */
+  /** Called when a push is about to be rejected with this gRPC status. */
   nacked(stream: ReceivedStreamInfo, head: PushHead, status: Status): void;
-  /** `reason` is absent where the source simply left. */
+  /** `reason` is absent if the source closed the stream normally. */
   closed(stream: ReceivedStreamInfo, reason?: string): void;
-  /** Someone who dialled was not let in. */
+  /** Called when a source fails authentication or authorization. */
   denied(address: string, reason: string): void;
 }

@@ -1,6 +1,6 @@
 /**
- * One stream of a source that dialled our ResourceSink: each message is judged, kept, and only then
- * answered.
+ * Handles one inbound ResourceSink stream. Each push is validated and saved before it is
+ * acknowledged.
  *
  * @module
  */
@@ -29,23 +29,25 @@ import { tooLarge } from "./too_large.ts";
 import { Unsaved } from "./unsaved.ts";
 import { UploadReports } from "./upload_reports.ts";
 
-/** Pace of answers to what was not asked for: a heartbeat is answered at once, a storm of them is not. */
+/**
+ * Backoff for unsolicited messages: a heartbeat is answered at once, but a flood is slowed down.
+ */
 const UNASKED_PACE = { first: 50, most: 2000 };
 
-/** Triggers that may wait for their answers. */
+/** The maximum number of unanswered triggers. */
 const MOST_TRIGGERS = 16;
 
-/** Longest reason of a refusal. Characters. */
+/** The maximum length of a NACK message, in characters. */
 const LONGEST_REASON = 2000;
 
-const TOO_MANY = "more than can be kept: wait for the answer before the next push of a collection";
-const NO_ROOM = "sources send more than can be kept for now, this one the most: come again later";
+const TOO_MANY = "too many pending pushes; wait for the response before pushing a collection again";
+const NO_ROOM = "the receiver's queues are full and this source has the largest; retry later";
 
-/** One stream of a source at work. It ends with its stream. */
+/** Runs one stream of a source until the stream ends. */
 export class ReceiverStream implements ReceivedStreamInfo {
   readonly key: number;
   readonly openedAt: number;
-  /** Resolves when the stream is over and nothing of it is worked on any more. */
+  /** Resolves when the stream has ended and no push is in progress. */
   readonly done: Promise<void>;
   readonly #parts: ReceivingParts;
   readonly #machine: McpSinkMachine;
@@ -122,25 +124,25 @@ export class ReceiverStream implements ReceivedStreamInfo {
     return this.#asking.status();
   }
 
-  /** How it ended, once it has. */
+  /** Describes how the stream ended. Valid only after it has ended. */
   howEnded(): StreamEnd {
-    // Whatever ended it on our side, a limit of ours included, says nothing about the source.
+    // A close on our side, including one caused by a limit, reveals nothing about the source.
     const by = this.#endedBy ?? (this.#parts.stream.failure === undefined ? "source" : "us");
-    // Nor does the silence of a source that is warming up.
+    // Neither does the silence of a source that is warming up.
     const warmingUp = WITHHELD_HEADER in this.#parts.stream.metadata;
     // Pinnace cancels a stream that it rejects, so one that had to be replaced lost its link.
     const linkLost = by === "successor" && this.#parts.resumes;
     return by === "us" || warmingUp || linkLost ? { abrupt: false } : this.#asking.howEnded();
   }
 
-  /** The source has opened another stream: this one is ended. */
+  /** Closes this stream because the source has opened another. */
   replaced(reason: string): void {
-    this.#endedBy ??= "successor"; // the source may have given this one up without a word
+    this.#endedBy ??= "successor"; // the source may have silently abandoned this stream
     this.#reason ??= reason;
     this.#parts.stream.end({ code: "ABORTED", message: reason });
   }
 
-  /** Ends the stream; the reason is logged. */
+  /** Closes the stream and records the reason for the log. */
   end(status: EndStatus): void {
     if (this.#parts.stream.signal.aborted) return;
     this.#endedBy ??= "us";
@@ -181,7 +183,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
     this.end({ code: "RESOURCE_EXHAUSTED", message: TOO_MANY });
   }
 
-  /** Whoever asks whether we are there does not wait for long, so neither does the answer: for no judge. */
+  /** Answers a trigger ahead of the validation queue, because heartbeats have a short timeout. */
   #decline(trigger: PushHead): void {
     // Heartbeats that were queued behind a slow push arrive together.
     if (this.#triggers > 0 && this.#reports.matchHeartbeat()) return;
@@ -214,12 +216,12 @@ export class ReceiverStream implements ReceivedStreamInfo {
     }
   }
 
-  /** Judging takes long: what was not asked for is not judged. */
+  /** Processes a push. Unsolicited pushes skip validation, which is expensive. */
   async #take(head: ResourcesHead, bytes: Uint8Array): Promise<void> {
     const { clock, answered } = this.#parts;
     const received = this.#machine.receive(head, clock.now());
     if (received.kind === "error") return this.end(received);
-    this.#attachment.wake(); // a cautious stream asks on
+    this.#attachment.wake(); // in cautious mode, sends the next request
     if (received.kind === "trigger" || received.kind === "unasked") {
       const wait = this.#unasked.delay(clock.now());
       return wait === 0 ? undefined : await clock.sleep(wait, this.#signal);
@@ -232,17 +234,17 @@ export class ReceiverStream implements ReceivedStreamInfo {
     await this.#judge(head, bytes);
   }
 
-  /** What goes wrong with a push ends one stream, not the process. */
+  /** Closes the stream on an unexpected error, so that the error does not crash the process. */
   #fail(error: unknown): void {
     this.end({
       code: "INTERNAL",
-      message: `the push could not be handled: ${errorMessage(error)}`,
+      message: `cannot process the push: ${errorMessage(error)}`,
     });
   }
 
   async #judge(head: PushHead, bytes: Uint8Array): Promise<void> {
     const { judge, connection, observer } = this.#parts;
-    const { length } = bytes; // the judge may give its memory away
+    const { length } = bytes; // read first, in case the validator transfers the buffer
     const options = {
       protocol: "mcp",
       namespaces: connection.namespaces,
@@ -264,7 +266,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
     await this.#accept(judgement);
   }
 
-  /** That we failed to judge says nothing about the push: it is welcome again, ever later. */
+  /** Handles an internal validation failure. The push may be valid, so the source may retry. */
   #unjudged(head: PushHead, message: string): void {
     this.#parts.connection.refused({ kind: "refused", head, findings: [], message });
     this.#nack(head, STATUS_CODES.UNAVAILABLE, message);

@@ -1,5 +1,5 @@
 /**
- * Who may open streams at the port of `receive`.
+ * Authenticates and authorizes streams on the `receive` port.
  *
  * @module
  */
@@ -23,7 +23,10 @@ export interface SourceAccessOptions extends Pick<ListenersOptions, "folder" | "
   readonly tokenProblem: (source: string, problem: string | undefined) => void;
 }
 
-/** How sources are named now, and a warden that goes by it. Disposing it ends watching. */
+/**
+ * Holds the current naming rules and an authorizer that applies them. Disposing it stops watching
+ * files.
+ */
 export class SourceAccess implements NamingOptions, AsyncDisposable {
   readonly warden: StreamAuthorizer;
   readonly unproven: boolean;
@@ -31,7 +34,7 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
   #receive: ReceiveSettings;
   #onChange = () => {};
 
-  /** No token counts before {@link SourceAccess.configure}. */
+  /** No token is accepted until {@link SourceAccess.configure} is called. */
   constructor(
     receive: ReceiveSettings,
     { folder, ports, observer, tokenProblem }: SourceAccessOptions,
@@ -59,12 +62,12 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
 
   readonly tokens = (): TokenIndex => this.#keyring.tokens;
 
-  /** Calls back whenever tokens or rules have changed. Set once; must not throw. */
+  /** Sets the single callback for changes of tokens or rules. It must not throw. */
   onChange(changed: () => void): void {
     this.#onChange = changed;
   }
 
-  /** These rules hold from now on; resolves when their files are read. */
+  /** Applies new rules. Resolves when their files have been read. */
   configure(receive: ReceiveSettings): Promise<void> {
     const same = JSON.stringify(receive.from) === JSON.stringify(this.from);
     this.#receive = receive;
@@ -89,13 +92,13 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
     if (naming.kind === "named" && (naming.by === "uri" || naming.by === "dns")) return {};
     if (bearer !== undefined && "code" in bearer && this.#receive.jwt !== undefined) return bearer;
     if (peer.grant?.bearer !== undefined && bearer === undefined) {
-      return { code: "UNAUTHENTICATED", message: "tokens no longer count here" };
+      return { code: "UNAUTHENTICATED", message: "this receiver has stopped accepting tokens" };
     }
     return naming.kind === "denied" ? naming : grant;
   }
 }
 
-/** Whether sources come in plaintext from this machine only, so that nothing is given away by believing them. */
+/** Whether the port is plaintext and bound to loopback, so that sources can safely be trusted. */
 function isPlain({ address, tls }: ReceiveSettings): boolean {
   const at = expandAddress(address);
   return tls === undefined && at.ok && isLoopback(at.host);

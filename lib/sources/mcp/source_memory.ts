@@ -1,70 +1,74 @@
 /**
- * What is remembered of a source that dials us from one of its streams to the next.
+ * The state of an inbound source that is kept between its streams: unsupported collections,
+ * takeovers and backoff.
  *
  * @module
  */
 import { DIAL_BACKOFF } from "../../base/backoff.ts";
 import { Retries } from "../../base/pace.ts";
 
-/** After so many streams in a row that ended at the same collection it is not asked for again. */
+/** A collection is skipped after this many consecutive streams ended on it. */
 const STREAMS_LOST = 3;
 
-/** So often a stream from elsewhere may take the place of a live one within {@link CONTESTED_FOR}: a source that lost its network may. */
+/**
+ * How often a stream from another address may replace the open one within {@link TAKEOVER_WINDOW}.
+ * Some takeovers are normal after a network failure.
+ */
 const MOST_TAKEOVERS = 5;
 
-/** Milliseconds. */
+/** The period over which takeovers are counted, in milliseconds. */
 const CONTESTED_FOR = 60_000;
 
-/** A collection at which the source ended its streams is asked for again after this time, where other causes are as likely. Milliseconds. */
+/** How long a collection is skipped if the close may have had another cause, in milliseconds. */
 const DOUBTED_FOR = 60_000;
 
-/** The same where nothing else can have been the cause, or where it happened again and again. */
+/** How long a collection is skipped if it clearly or repeatedly caused a close, in milliseconds. */
 const SURE_FOR = 3_600_000;
 
-/** How a stream ended. */
+/** Describes how a stream ended. */
 export interface StreamEnd {
-  /** Whether the source ended it, and had not answered about every collection that it was asked for. */
+  /** Whether the source closed the stream before answering every requested collection. */
   readonly abrupt: boolean;
-  /** Where the source ended it soon after it was asked for one collection: that one, not answered. */
+  /** The unanswered collection, if the source closed the stream soon after it was requested. */
   readonly unanswered?: string;
 }
 
-/** What is remembered of one source. Times in milliseconds of the caller's clock. */
+/** The history of one source. Times are in milliseconds on the caller's clock. */
 export class SourceMemory {
-  /** Its attempts to have saved what could not be. */
+  /** The backoff after pushes that could not be saved. */
   readonly unsaved: Retries = new Retries(DIAL_BACKOFF);
-  /** Whether its name was proved once. */
+  /** Whether the name was ever authenticated. */
   proven = false;
   #address: string | undefined;
-  /** The collection at which its last streams ended, and how many did. */
+  /** The collection on which the latest streams ended, and the number of those streams. */
   #lost: { readonly collection: string; readonly times: number } | undefined;
-  /** Streams in a row that the source ended before it had answered everything. */
+  /** The number of consecutive streams that the source closed before answering everything. */
   #abrupt = 0;
-  /** Collections that it may not serve. */
+  /** Collections that the source may not support. */
   readonly #doubts = new Map<string, Doubt>();
   #takeovers: readonly number[] = [];
   #turnedAway = -Infinity;
 
-  /** Whether to ask for one collection at a time: the source has ended its last streams without answering all. */
+  /** Whether to request one collection at a time, because recent streams ended abruptly. */
   get cautious(): boolean {
     return this.#abrupt >= STREAMS_LOST;
   }
 
-  /** Collections not to ask for before these times. */
+  /** Collections to skip, each with its retry time. */
   get skip(): ReadonlyMap<string, number> {
     return new Map([...this.#doubts].map(([collection, { until }]) => [collection, until]));
   }
 
-  /** The source has answered about a collection, so it serves that. */
+  /** Records a response for a collection, which shows that the source supports it. */
   answered(collection: string): void {
     this.#doubts.delete(collection);
   }
 
-  /** A stream is over. */
+  /** Records the end of a stream. */
   end({ abrupt, unanswered }: StreamEnd, now: number): void {
     this.#abrupt = abrupt ? this.#abrupt + 1 : 0;
     if (unanswered === undefined) this.#lost = undefined;
-    else if (this.#doubts.has(unanswered)) { // it was asked for again
+    else if (this.#doubts.has(unanswered)) { // a retry failed
       this.#lost = undefined;
       this.#doubt(unanswered, now);
     } else {
@@ -74,9 +78,9 @@ export class SourceMemory {
   }
 
   /**
-   * A stream is opened from this address and port: its last streams may tell of a collection that the
-   * source does not serve. Istio's own library gives a stream up at one, without a word where it
-   * dialled; but its next stream comes by the same connection, as it would not had the network failed.
+   * Records a new stream from this address and port, and decides whether to skip a collection.
+   * Istio's MCP library silently abandons a stream that it dialled if a collection is unsupported.
+   * Its next stream uses the same connection, which distinguishes this from a network failure.
    */
   learn(address: string, now: number): void {
     const same = this.#address === address;
@@ -88,8 +92,9 @@ export class SourceMemory {
   }
 
   /**
-   * Whether a stream from elsewhere may take the place of the live one: not where two sources of one
-   * name have kept doing that to each other, and then not as long as it keeps trying.
+   * Returns whether a stream from another address may replace the open one. It may not once two
+   * sources with the same name have replaced each other repeatedly, nor for as long as the rejected
+   * source keeps trying.
    */
   takesOver(now: number): boolean {
     this.#takeovers = this.#takeovers.filter((at) => now - at < CONTESTED_FOR);
@@ -101,7 +106,7 @@ export class SourceMemory {
     return true;
   }
 
-  /** Each time the doubt lasts twice as long. */
+  /** Skips a collection. The duration doubles each time, up to {@link MAX_SKIP}. */
   #doubt(collection: string, now: number, least = DOUBTED_FOR): void {
     const before = this.#doubts.get(collection)?.lasts ?? 0;
     const lasts = Math.min(SURE_FOR, Math.max(least, 2 * before));

@@ -1,6 +1,6 @@
 /**
- * Who a source is that dials our ResourceSink, and what it may fill: by its certificate, else by its
- * token, else, where nothing need be proved, by what it says of itself.
+ * Determines the name and permissions of an inbound source. The name comes from its certificate,
+ * then its token, then its instance header or address if authentication is optional.
  *
  * @module
  */
@@ -12,47 +12,46 @@ import type { SourceRule } from "../../model/settings.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { TokenIndex } from "../../net/auth/token_index.ts";
 
-/** What a source is named by. The first four are proved. */
+/** How a source's name was established. The first four methods are authenticated. */
 export type NamedBy = "uri" | "dns" | "token" | "jwt" | "instance" | "address";
 
-/** How sources are named. */
 export interface NamingOptions {
-  /** The tokens that sources bear. Asked at each stream, since tokens change. */
+  /** Returns the current tokens. Called for each stream, because tokens change. */
   readonly tokens: () => TokenIndex;
-  /** Whether a source may come without certificate and token: over plaintext, or because that is meant. */
+  /** Whether a source may connect without a certificate or token. */
   readonly unproven: boolean;
-  /** The first that matches counts; empty: every source may fill everything. */
+  /** The first matching rule applies. If empty, every source may write everything. */
   readonly from: readonly SourceRule[];
 }
 
-/** What came of naming a source. */
+/** A source's identity and permissions, or the reason for denying it. */
 export type SourceNaming =
   | {
     readonly kind: "named";
     readonly name: string;
     readonly by: NamedBy;
-    /** What it says of itself, whatever it is named by. */
+    /** The instance name that the source reports, however it was named. */
     readonly instance?: string;
-    /** Whether it heeds `initial_resource_versions`, as it says. */
+    /** Whether the source declares support for `initial_resource_versions`. */
     readonly resumes: boolean;
-    /** Patterns of namespaces that it may fill; empty: all. */
+    /** Patterns of the namespaces that the source may write to. Empty allows all. */
     readonly namespaces: readonly string[];
-    /** Kinds that it may give; absent: all. */
+    /** The kinds that the source may push. Absent allows all. */
     readonly kinds?: readonly string[];
   }
   | {
     readonly kind: "denied";
     readonly code: "UNAUTHENTICATED" | "PERMISSION_DENIED";
-    /** For the person who runs the source. */
+    /** The reason, for the source's operator. */
     readonly message: string;
   };
 
-/** Whether a name is proved, so that nobody else can take it. */
+/** Whether the name is authenticated, so that no other source can claim it. */
 export function isProven(by: NamedBy): boolean {
   return by === "uri" || by === "dns" || by === "token" || by === "jwt";
 }
 
-/** Names the source behind a stream, or says why it may not come. */
+/** Identifies the source of a stream, or returns the reason for denying it. */
 export function nameSource(
   stream: Pick<PushStream, "peer" | "metadata">,
   options: NamingOptions,
@@ -79,11 +78,10 @@ interface Name {
 
 type Denied = Extract<SourceNaming, { kind: "denied" }>;
 
-const NOT_AMONG =
-  "a source of this name may not dial here; the receiver's setting receive.from decides which may";
+const NOT_AMONG = "this source is not allowed by the receiver's receive.from setting";
 
-const NOBODY = "this receiver takes sources with a client certificate or a token " +
-  "(authorization: Bearer …), and neither came";
+const NOBODY = "this receiver requires a client certificate or a token " +
+  "(authorization: Bearer …), but neither was sent";
 
 function proved(
   { peer, metadata }: Pick<PushStream, "peer" | "metadata">,
@@ -96,20 +94,23 @@ function proved(
   const { bearer } = peer.grant ?? {};
   if (bearer?.by === "jwt") return { name: bearerName(bearer), by: "jwt" };
   const token = bearerToken(metadata["authorization"]?.[0]);
-  // Where no token is known, one that comes along (a proxy's, say) proves nothing and harms nothing.
+  // If no tokens are configured, ignore any that is sent, for example by a proxy.
   if (token === undefined || tokens.isEmpty) return undefined;
   const owner = tokens.ownerOf(token);
   if (owner !== undefined) return { name: owner, by: "token" };
-  return denied("UNAUTHENTICATED", "this receiver knows no source with this token");
+  return denied("UNAUTHENTICATED", "unknown token");
 }
 
-/** A name out of a certificate, unless it would garble whatever shows it. */
+/** Accepts a name from a certificate, unless it would garble logs and other output. */
 function named(name: string, by: NamedBy): Name | Denied {
   if (name.length <= LONGEST_CERTIFIED && PRINTABLE.test(name)) return { name, by };
-  return denied("PERMISSION_DENIED", "the client certificate's name is no printable text");
+  return denied(
+    "PERMISSION_DENIED",
+    "the name in the client certificate is too long or not printable ASCII",
+  );
 }
 
-/** The longest SPIFFE id. Characters. */
+/** The maximum length of a SPIFFE ID, in characters. */
 const LONGEST_CERTIFIED = 2048;
 
 const PRINTABLE = /^[\x21-\x7e]+$/;
@@ -128,17 +129,20 @@ function unproved(
   return { name: instance, by: "instance" };
 }
 
-/** What is wrong with an instance that a source says: it must not be confused with a name that is proved. */
+/**
+ * Returns the problem with a reported instance name. It must not resemble an authenticated name.
+ */
 function wrongInstance(
   instance: string,
   tokens: TokenIndex,
 ): string | undefined {
-  if (instance.includes("://")) return "must not look like the URI of a certificate";
+  if (instance.includes("://")) return "must not be a URI";
   if (instance.length > 253 || !/^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/.test(instance)) {
-    return "must be at most 253 letters, digits, and -_. in between";
+    return "must be at most 253 letters, digits, '-', '_' and '.', " +
+      "starting and ending with a letter or digit";
   }
-  if (isIP(instance) !== 0) return "must not look like an address";
-  return tokens.has(instance) ? "is the name of a token, and the token did not come" : undefined;
+  if (isIP(instance) !== 0) return "must not be an IP address";
+  return tokens.has(instance) ? "is the name of a token, but that token was not sent" : undefined;
 }
 
 function denied(code: Denied["code"], message: string): Denied {

@@ -8,11 +8,11 @@ import { HEARTBEAT_HEADER } from "../../model/stream_headers.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 
-/** How late a heartbeat may be: as long as a PING may take. Milliseconds. */
+/** How late a heartbeat may be, in milliseconds. Equal to the PING timeout. */
 const GRACE = 20_000;
 
 /**
- * Resolves with the reason to end a stream on which nothing has moved for longer than its heartbeat
+ * Resolves with the reason to close a stream that has been idle for longer than its heartbeat
  * allows. Resolves with undefined when the stream ends, or at once if it announced no heartbeat.
  * `lastSent` is the time of our last message, which restarts the source's heartbeat timer.
  */

@@ -1,16 +1,16 @@
 /**
- * A message of a source that is larger than it may be, said with the setting that decides.
+ * Reports an oversized push as a rejection that names the setting to change.
  *
  * @module
  */
 import type { RefusedPush } from "../../ingest/source_registry.ts";
 
-/** What grpc-js (1.14.7) says of it. */
+/** Matches the error message of grpc-js 1.14.7. */
 const LARGER = /larger than max \((\d+) vs\.? (\d+)\)/;
 
 /**
- * The push for which a stream ended with this failure, if it ended since a message was too large: it was
- * not read, so nothing is known of it but perhaps the collection that was `awaited`.
+ * Returns a rejected push if the stream failed because a message was too large. The message was not
+ * read, so it is attributed to the `awaited` collection, if any.
  */
 export function tooLarge(
   failure: string | undefined,
@@ -18,8 +18,8 @@ export function tooLarge(
 ): RefusedPush | undefined {
   const [, size, limit] = LARGER.exec(failure ?? "") ?? [];
   if (size === undefined) return undefined;
-  const message = `a push has ${size} bytes, and limits.message lets ${limit} pass; ` +
-    "raise that here, or have the source give less";
+  const message = `a push of ${size} bytes exceeds limits.message (${limit}); ` +
+    "raise it on the receiver, or send fewer resources";
   const head = { type: awaited ?? "(unknown)", nonce: "", version: "", incremental: false };
   return { kind: "refused", head, findings: [], message };
 }

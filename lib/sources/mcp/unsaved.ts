@@ -1,25 +1,24 @@
 /**
- * Pushes that were good and could not be saved. No source sends again what was refused, whatever the
- * code, as long as the stream lives; all do when they come back. So unless later pushes make up for
- * it, the stream is to end.
+ * Tracks valid pushes that could not be saved. Sources do not resend a rejected push on the same
+ * stream, whatever the status code, but all resend after reconnecting. The stream is therefore
+ * closed unless a later push is saved first.
  *
  * @module
  */
 import type { Clock } from "../../base/clock.ts";
 import type { Retries } from "../../base/pace.ts";
 
-/** What {@link Unsaved} works with. */
 export interface UnsavedOptions {
   readonly clock: Clock;
-  /** Makes the source come again ever later; outlives the stream. */
+  /** The backoff before the stream is closed. Outlives the stream. */
   readonly retries: Retries;
-  /** Aborted when the stream is over. */
+  /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
-  /** The stream is to end. */
+  /** Closes the stream. */
   readonly end: (reason: string) => void;
 }
 
-/** The pushes of one stream that could not be saved. */
+/** The unsaved pushes of one stream. */
 export class Unsaved {
   readonly #options: UnsavedOptions;
   readonly #collections = new Set<string>();
@@ -29,7 +28,7 @@ export class Unsaved {
     this.#options = options;
   }
 
-  /** The last push of this collection could not be saved. */
+  /** Records that the latest push of this collection could not be saved. */
   add(collection: string, why: string): void {
     this.#collections.add(collection);
     if (this.#waiting !== undefined) return;
@@ -37,11 +36,11 @@ export class Unsaved {
     this.#waiting = new AbortController();
     const either = AbortSignal.any([this.#waiting.signal, signal]);
     clock.sleep(retries.fail(clock.now()), either).then(() => {
-      if (!either.aborted) end(`come again: ${why}`);
+      if (!either.aborted) end(`reconnect and resend: ${why}`);
     });
   }
 
-  /** The last push of this collection is saved. */
+  /** Records that the latest push of this collection is saved. */
   delete(collection: string): void {
     this.#collections.delete(collection);
     if (this.#collections.size > 0) return;

@@ -17,7 +17,7 @@ export class UploadReports {
   /** When the current message began, or was last reported. */
   #since: number | undefined;
   #due = false;
-  /** Reports that no heartbeat has been matched with. */
+  /** The number of reports not yet matched with a heartbeat. */
   #unmatched = 0;
 
   /** Records that part of a message arrived at `now` (milliseconds). Returns whether a report is due. */
