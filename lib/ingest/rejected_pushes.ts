@@ -8,7 +8,7 @@ import type { SourceStatus } from "./source_events.ts";
 
 type Rejection = NonNullable<SourceStatus["refused"]>;
 
-/** Keeps the last rejection of each kind until that kind, or any push on a later stream, is accepted. */
+/** Keeps the last rejection per kind until that kind, or any push on a new stream, is accepted. */
 export class RejectedPushes<Stream> {
   /** By kind, oldest first. */
   readonly #entries = new Map<string, { rejection: Rejection; stream: Stream }>();

@@ -27,7 +27,7 @@ export interface WarmupOptions {
   readonly withhold: (reason: string | undefined) => void;
 }
 
-/** Runs at most one warm-up per process. Disposing it leaves an unfinished one to the next start. */
+/** Runs at most one warm-up per process. If it is disposed unfinished, the next start resumes. */
 export class Warmup implements Disposable {
   readonly #options: WarmupOptions;
   readonly #end = new AbortController();

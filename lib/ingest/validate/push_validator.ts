@@ -78,7 +78,7 @@ export class ValidationWorker implements AsyncDisposable {
     over.throwIfAborted();
     if (bytes.length <= this.#small) return judgeHere(bytes, options);
     const { promise, resolve, reject } = Promise.withResolvers<ValidationResult>();
-    const asked = { bytes, options, over, resolve, reject };
+    const asked: Asked = { bytes, options, over, resolve, reject };
     const giveUp = () => {
       this.#turns.delete(asked);
       reject(over.reason);
@@ -108,7 +108,7 @@ export class ValidationWorker implements AsyncDisposable {
   }
 
   async #ask({ bytes, options }: Asked): Promise<ValidationResult> {
-    // Transferring detaches the buffer, which belongs to the caller and may hold more than the push.
+    // Transferring detaches the buffer, which the caller owns and may use for other data.
     const copy = bytes.slice();
     const request: Omit<JudgeRequest, "id"> = { kind: "validate", bytes: copy, options };
     try {

@@ -145,7 +145,11 @@ function ofResource(resource: McpResource, index: number): PushItem {
 }
 
 function ofAny(any: Any | undefined, index: number, fields: number): PushItem {
-  const broken = (problem: string) => ({ label: `resources[${index}]`, told: "", problem });
+  const broken = (problem: string): PushItem => ({
+    label: `resources[${index}]`,
+    told: "",
+    problem,
+  });
   if (any === undefined) return broken("the resource is missing");
   if (any.typeUrl !== MCP_RESOURCE_TYPE_URL) {
     return broken(`unexpected type ${quote(any.typeUrl)}; expected ${MCP_RESOURCE_TYPE_URL}`);

@@ -20,7 +20,7 @@ export class UploadReports {
   /** The number of reports not yet matched with a heartbeat. */
   #unmatched = 0;
 
-  /** Records that part of a message arrived at `now` (milliseconds). Returns whether a report is due. */
+  /** Records a partial message at `now` (milliseconds). Returns whether a report is due. */
   arriving(now: number): boolean {
     if (now - (this.#since ??= now) < INTERVAL) return false;
     this.#since = now;
