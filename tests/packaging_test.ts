@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { PERMISSIONS, V8_FLAGS } from "../scripts/compile.ts";
 import { ROOT } from "./source_files.ts";
+import { fullTest } from "./scale.ts";
 
 const unit = Deno.readTextFileSync(`${ROOT}/packaging/pinnace.service`);
 const container = Deno.readTextFileSync(`${ROOT}/packaging/Containerfile`);
@@ -47,23 +48,16 @@ Deno.test("packaging: the unit gives the service its store, its files and nothin
   assertMatch(sysusers, /^u pinnace - /);
 });
 
-Deno.test("packaging: systemd, where it is there, takes the unit and calls its exposure low", async () => {
-  const analyze = async (...args: string[]) => {
-    try {
-      return await new Deno.Command("systemd-analyze", { args, env: { NO_COLOR: "1" } }).output();
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return undefined;
-      throw error;
-    }
-  };
+fullTest("packaging: systemd-analyze accepts the unit and rates its exposure low", async () => {
+  const analyze = (...args: string[]) =>
+    new Deno.Command("systemd-analyze", { args, env: { NO_COLOR: "1" } }).output();
   const path = `${ROOT}/packaging/pinnace.service`;
   const verified = await analyze("verify", path);
-  if (verified === undefined) return; // the tests above hold without it
   const complaints = new TextDecoder().decode(verified.stderr).split("\n")
     .filter((line) => line.includes("pinnace.service") && !line.includes("is not executable"));
   assertEquals(complaints, []);
   const judged = await analyze("security", "--offline=yes", "--threshold=15", path);
-  assertEquals(judged!.code, 0, new TextDecoder().decode(judged!.stdout));
+  assertEquals(judged.code, 0, new TextDecoder().decode(judged.stdout));
 });
 
 Deno.test("packaging: the container runs as a number, writes to its volume alone, and has no shell to call", () => {

@@ -4,13 +4,14 @@ import { freePort } from "../interop/lib/ports.ts";
 import { folder } from "./command.ts";
 import { readEmbedded } from "../daemon/embedded.ts";
 import { smoke } from "./smoke.ts";
+import { fullTest } from "../scale.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
 /** Finds nothing but what it is given. */
 const ALONE = ["--no-config", "--no-lock", "--no-remote", "--no-npm", "--cached-only"];
 
-Deno.test("binary: the bundle is the whole program, and all that is compiled", async (t) => {
+fullTest("binary: the bundle is the whole program, and all that is compiled", async (t) => {
   await using dir = await folder({});
   const place = `${dir.path}/bundle`;
   const bundled = `${place}/${ENTRY}`;
@@ -75,7 +76,7 @@ Deno.test("binary: the bundle is the whole program, and all that is compiled", a
   });
 });
 
-Deno.test("binary: where DENORT_BIN names no file, one line says so, exit code 1", async () => {
+fullTest("binary: where DENORT_BIN names no file, one line says so, exit code 1", async () => {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["task", "--quiet", "compile"],
     cwd: ROOT,
@@ -87,20 +88,23 @@ Deno.test("binary: where DENORT_BIN names no file, one line says so, exit code 1
   assertMatch(text.decode(stderr), /^DENORT_BIN is \/nowhere\/denort, .* denort [\d.]+\n$/);
 });
 
-Deno.test("binary: where the runtime cannot be had, one line says which and names DENORT_BIN", async () => {
-  await using dir = await folder({ "tiny.js": "console.log(1);", "denort": "not a program" });
-  const [tiny, to] = [`${dir.path}/tiny.js`, `${dir.path}/tiny`];
-  const proxy = `http://127.0.0.1:${freePort()}`; // nobody is there
-  const { DENORT_BIN: _, ...env } = Deno.env.toObject();
-  const offline = { DENO_DIR: `${dir.path}/cache`, HTTPS_PROXY: proxy, https_proxy: proxy };
-  const unfetched = await compile(tiny, to, { env: { ...env, ...offline } });
-  const version = Deno.version.deno.replaceAll(".", "\\.");
-  assertEquals(unfetched.ok, false);
-  assertMatch(
-    unfetched.output,
-    new RegExp(`^denort ${version} cannot be fetched \\(.+\\); set DENORT_BIN to a local .*\\n$`),
-  );
-  const junk = await compile(tiny, to, { env: { ...env, DENORT_BIN: `${dir.path}/denort` } });
-  assertEquals(junk.ok, false);
-  assertMatch(junk.output, /^DENORT_BIN is .*\/denort, which is not usable \(.+\); .*\n$/);
-});
+fullTest(
+  "binary: where the runtime cannot be had, one line says which and names DENORT_BIN",
+  async () => {
+    await using dir = await folder({ "tiny.js": "console.log(1);", "denort": "not a program" });
+    const [tiny, to] = [`${dir.path}/tiny.js`, `${dir.path}/tiny`];
+    const proxy = `http://127.0.0.1:${freePort()}`; // nobody is there
+    const { DENORT_BIN: _, ...env } = Deno.env.toObject();
+    const offline = { DENO_DIR: `${dir.path}/cache`, HTTPS_PROXY: proxy, https_proxy: proxy };
+    const unfetched = await compile(tiny, to, { env: { ...env, ...offline } });
+    const version = Deno.version.deno.replaceAll(".", "\\.");
+    assertEquals(unfetched.ok, false);
+    assertMatch(
+      unfetched.output,
+      new RegExp(`^denort ${version} cannot be fetched \\(.+\\); set DENORT_BIN to a local .*\\n$`),
+    );
+    const junk = await compile(tiny, to, { env: { ...env, DENORT_BIN: `${dir.path}/denort` } });
+    assertEquals(junk.ok, false);
+    assertMatch(junk.output, /^DENORT_BIN is .*\/denort, which is not usable \(.+\); .*\n$/);
+  },
+);

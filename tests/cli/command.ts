@@ -1,8 +1,11 @@
 /**
- * The program as a command, in a process of its own.
+ * Runs the program as a command.
  *
  * @module
  */
+import { InProcess } from "./in_process.ts";
+import { FULL } from "../scale.ts";
+
 const ROOT = new URL("../../", import.meta.url);
 
 /** What came of a command. */
@@ -12,8 +15,15 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Runs `pinnace ARGS…` with the permissions that it has in use. */
+/** Runs `pinnace ARGS…`: in this isolate in a quick run, as a process in a full run. */
 export async function pinnace(...args: string[]): Promise<CommandResult> {
+  if (FULL) return await spawnPinnace(...args);
+  const run = new InProcess(args);
+  return { code: await run.exited, stdout: run.stdout, stderr: run.stderr };
+}
+
+/** Runs `pinnace ARGS…` as a process, with its production permissions. */
+export async function spawnPinnace(...args: string[]): Promise<CommandResult> {
   const { code, stdout, stderr } = await (await command(args, "piped")).output();
   const text = new TextDecoder();
   return { code, stdout: text.decode(stdout), stderr: text.decode(stderr) };

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { folder, pinnace } from "./command.ts";
-import { Running, sourceLaunch } from "../daemon/running.ts";
+import { quickLaunch, Running } from "../daemon/running.ts";
 
 const GOOD = `services:
   - name: orders
@@ -205,7 +205,7 @@ Deno.test("run: with neither a configuration nor a store it exits 1 and says why
 });
 
 Deno.test("run: with receive alone it starts, says that no port serves anybody, and is ready", async () => {
-  await using running = await Running.prepare(await sourceLaunch());
+  await using running = await Running.prepare(await quickLaunch());
   await Deno.writeTextFile(
     running.config,
     `receive: "127.0.0.1:0"\nlisten: []\nadmin: "${running.admin}"\n`,

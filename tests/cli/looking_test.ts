@@ -8,13 +8,13 @@ import { until } from "../interop/lib/wait.ts";
 import { pinnace } from "./command.ts";
 import { Peer, SPEECHES } from "../daemon/peer.ts";
 import { KeptScreen } from "./probe/probed_server.ts";
-import { Running, sourceLaunch } from "../daemon/running.ts";
+import { quickLaunch, Running, sourceLaunch } from "../daemon/running.ts";
 
 const service = (address: string) =>
   `services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [${address}]\n`;
 
 Deno.test("looking: probe, status, log and events tell one story of a change", async (t) => {
-  await using running = await Running.start(await sourceLaunch(), service("192.0.2.1"));
+  await using running = await Running.start(await quickLaunch(), service("192.0.2.1"));
   const { address, admin } = running;
   using sotw = await Peer.open(address, SPEECHES.sotw);
   using mcp = await Peer.open(address, SPEECHES.mcp);

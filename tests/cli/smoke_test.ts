@@ -1,6 +1,7 @@
 import { smoke } from "./smoke.ts";
 import { sourceLaunch } from "../daemon/running.ts";
+import { fullTest } from "../scale.ts";
 
-Deno.test("smoke: the source, with the permissions of its task", async () => {
+fullTest("smoke: the source, with the permissions of its task", async () => {
   await smoke(await sourceLaunch());
 });

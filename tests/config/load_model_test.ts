@@ -4,6 +4,7 @@ import { ConfigReader } from "../../lib/config/load.ts";
 import type { LoadResult } from "../../lib/config/worker/messages.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
+import { runs } from "../scale.ts";
 
 /** What a file may hold: services of these names and this weight, or something broken, or nothing at all. */
 type Holding =
@@ -95,7 +96,7 @@ Deno.test("load: whatever happens to files, each has in effect what it holds or 
         assertEquals(reader.hasChanged(), false);
       }
     }),
-    { numRuns: 150, seed: 1 },
+    { ...runs(150), seed: 1 },
   );
 });
 

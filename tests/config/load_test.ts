@@ -3,6 +3,7 @@ import { ConfigReader } from "../../lib/config/load.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 import { Case, seedOf, service, services } from "./testdata/load_case.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 Deno.test("load: nothing at the path is a finding, and nothing is usable", () => {
   using none = new Case({});
@@ -532,9 +533,9 @@ Deno.test("load: a file larger than the limit is not read", () => {
   using conf = new Case({ "c.yaml": "include: [a.yaml, big.yaml]\n", "a.yaml": services("a") });
   const big = conf.folder.write("big.yaml", "");
   Deno.truncateSync(big, 50 * 1024 * 1024);
-  const start = performance.now();
+  const start = cpuTime();
   assertEquals(conf.names(), ["a"]);
-  assert(performance.now() - start < 1000);
+  assert(cpuTime() - start < 1000);
   assertEquals(conf.said(), [
     "big.yaml: error: the file is 50 MiB large, more than 32 MiB; spread the services over several " +
     "files, or raise limits.file for included ones [config/size]",

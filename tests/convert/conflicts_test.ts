@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { conflicts } from "../../lib/convert/conflicts.ts";
 import { service } from "./service.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 function rulesAndServices(...services: Parameters<typeof conflicts>[0]) {
   return conflicts(services).map(({ rule, what, claimants }) => [rule, what, ...claimants]);
@@ -54,9 +55,9 @@ Deno.test("conflicts: 100,000 services are looked at in a moment, alike or not",
   });
   const unlike = Array.from({ length: 100_000 }, (_, i) => claims(i, `a${i}`));
   const alike = Array.from({ length: 100_000 }, () => claims(0, "a"));
-  const start = performance.now();
+  const start = cpuTime();
   assertEquals(conflicts(unlike), []);
   assertEquals(conflicts(alike).length, 3);
-  const took = performance.now() - start;
+  const took = cpuTime() - start;
   assert(took < 5_000, `${took} ms`);
 });

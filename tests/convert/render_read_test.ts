@@ -8,6 +8,7 @@ import { encode } from "../../lib/wire/codec.ts";
 import { readIstioJson } from "../../lib/wire/istio_json.ts";
 import { arbitraryMessage, root } from "../wire/arbitrary.ts";
 import { inJson } from "./in_json.ts";
+import { runs } from "../scale.ts";
 
 for (const { kind, message } of KINDS) {
   Deno.test(`render: what is shown of a ${kind} is read back as the same message`, () => {
@@ -27,7 +28,7 @@ for (const { kind, message } of KINDS) {
         assertEquals(encode(message, read!).toHex(), value.toHex());
         size += value.length;
       }),
-      { numRuns: 50 },
+      runs(50),
     );
     assert(size > 50, `${size} bytes were shown`);
   });

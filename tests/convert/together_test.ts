@@ -4,6 +4,8 @@ import ipaddr from "ipaddr.js";
 import { checkTogether, FINDINGS_PER_PORT } from "../../lib/convert/together.ts";
 import type { Service } from "../../lib/model/service.ts";
 import { service } from "./service.ts";
+import { runs } from "../scale.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 function tcp(name: string, parts: Partial<Service> = {}, number = 5432): Service {
   return service({ name, ports: [{ name: "tcp", number, protocol: "TCP" }], ...parts });
@@ -99,7 +101,7 @@ Deno.test("together: whoever clashes is found, and nobody else", () => {
         }
       }
     }),
-    { numRuns: 500 },
+    runs(500),
   );
 });
 
@@ -133,9 +135,9 @@ Deno.test("together: 100,000 services are looked at in a moment, alike or not", 
     ...service,
     addresses: [`10.${i & 255}.${(i >> 8) & 255}.0/${24 + i % 9}`],
   }));
-  const start = performance.now();
+  const start = cpuTime();
   assertEquals(checkTogether(alike).length, FINDINGS_PER_PORT);
   assert(checkTogether(nested).length > 0);
-  const took = performance.now() - start;
+  const took = cpuTime() - start;
   assert(took < 5_000, `${took} ms`);
 });

@@ -9,7 +9,7 @@ import {
 import type { PushStream } from "../../lib/net/grpc/push_stream.ts";
 import { until } from "../interop/lib/wait.ts";
 import { openStream, Peer, send, SPEECHES } from "./peer.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { quickLaunch, Running } from "./running.ts";
 
 const SERVICES = "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n";
 
@@ -41,7 +41,7 @@ function over(stream: PushStream): Promise<string> {
 }
 
 Deno.test("bad peers: each is told what is wrong, and an honest one notices nothing", async (t) => {
-  await using pinnace = await Running.start(await sourceLaunch(), SERVICES);
+  await using pinnace = await Running.start(await quickLaunch(), SERVICES);
   const { address } = pinnace;
   const { sotw, delta, mcp } = SPEECHES;
   using honest = await Peer.open(address, sotw);

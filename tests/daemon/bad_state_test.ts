@@ -1,8 +1,8 @@
 /** What may be wrong around the program: its store, its ports, its sinks, its edits. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { pinnace as command } from "../cli/command.ts";
+import { pinnace as command, spawnPinnace } from "../cli/command.ts";
 import { Peer, SPEECHES } from "./peer.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { quickLaunch, Running } from "./running.ts";
 
 /** Whatever the status shows of these; its schema has a test of its own. */
 interface Shown {
@@ -21,14 +21,14 @@ function services(count: number): string {
 }
 
 Deno.test("bad state: too much gone at once waits for a person; the store has one owner", async (t) => {
-  const launch = await sourceLaunch();
+  const launch = await quickLaunch();
   await using pinnace = await Running.start(launch, services(30));
   using peer = await Peer.open(pinnace.address, SPEECHES.delta);
   await pinnace.process.expect("the peer holds 30", () => peer.held.size === 30);
   const where = ["--config", pinnace.config, "--store", pinnace.store];
 
   await t.step("a second process is told who has the store", async () => {
-    const { code, stderr } = await command(...where);
+    const { code, stderr } = await spawnPinnace(...where);
     assertEquals(code, 1);
     assertStringIncludes(stderr, `in use by process ${pinnace.process.pid} `);
   });
@@ -79,7 +79,7 @@ Deno.test("bad state: too much gone at once waits for a person; the store has on
 });
 
 Deno.test("bad state: no store, no sink, no restart: each is said, and the rest is served", async (t) => {
-  await using pinnace = await Running.prepare(await sourceLaunch());
+  await using pinnace = await Running.prepare(await quickLaunch());
   await Deno.writeTextFile(pinnace.store, "a file where the folder ought to be");
   const sinks = 'sinks: [{ name: lost, address: "no-such-host.invalid:9901" }]\n';
   await pinnace.write(sinks + services(1));

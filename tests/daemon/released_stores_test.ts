@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { folder, pinnace } from "../cli/command.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { quickLaunch, Running } from "./running.ts";
 
 const ARCHIVES = new URL("../testdata/stores/", import.meta.url).pathname;
 
@@ -22,7 +22,7 @@ for (const { name } of Deno.readDirSync(ARCHIVES)) {
     const read = (file: string) => Deno.readTextFileSync(`${fixture.path}/${file}`);
     await using running = new AsyncDisposableStack();
     const start = async (role: string) => {
-      const one = running.use(await Running.prepare(await sourceLaunch()));
+      const one = running.use(await Running.prepare(await quickLaunch()));
       await Deno.rename(`${fixture.path}/${role}.store`, one.store);
       for (const file of storedFiles(one.store)) {
         assertEquals(`${readSnapshotFile(file).snapshot.id}.snapshot`, file.split("-").at(-1));

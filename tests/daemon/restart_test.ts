@@ -7,9 +7,9 @@ import { services } from "../config/testdata/load_case.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { until } from "../interop/lib/wait.ts";
 import { Peer, SPEECHES } from "./peer.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { quickLaunch, Running, sourceLaunch } from "./running.ts";
 
-const launch = await sourceLaunch();
+const launch = await quickLaunch();
 
 const many = (count: number) => services(...Array.from({ length: count }, (_, i) => `s${i}`));
 
@@ -23,8 +23,12 @@ function reaches(edge: Running, resources: number, alerts: string[]) {
   }, { deadline: 20_000 });
 }
 
-async function withFolder(files: Record<string, string>, more = ""): Promise<Running> {
-  const edge = await Running.prepare(launch);
+async function withFolder(
+  files: Record<string, string>,
+  more = "",
+  launcher = launch,
+): Promise<Running> {
+  const edge = await Running.prepare(launcher);
   await Deno.mkdir(`${edge.folder}/s`);
   for (const [name, text] of Object.entries(files)) put(edge, name, text);
   await edge.write(`include: [s/]\n${more}`);
@@ -77,7 +81,8 @@ Deno.test("restart: an empty folder is held at any size, until the files are bac
 });
 
 Deno.test("restart: without a copy of a broken file nothing is served, also after another restart", async () => {
-  await using edge = await withFolder({ "a.yaml": services("a"), "b.yaml": "services: [" });
+  const files = { "a.yaml": services("a"), "b.yaml": "services: [" };
+  await using edge = await withFolder(files, "", await sourceLaunch());
   await reaches(edge, 1, ["configIncomplete"]);
   await edge.end("SIGKILL");
   await edge.run();

@@ -3,8 +3,10 @@
  *
  * @module
  */
+import { InProcess } from "../cli/in_process.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
+import { FULL } from "../scale.ts";
 
 /** How the program is started; its own arguments follow `args`. */
 export interface Launch {
@@ -23,15 +25,23 @@ export async function sourceLaunch(): Promise<Launch> {
   return { command: Deno.execPath(), args, cwd: ROOT.pathname };
 }
 
+/** A command to spawn, or "in-process" for the test's own isolate. */
+export type Launcher = Launch | "in-process";
+
+/** Starts the daemon in this isolate in a quick run, and as a process in a full run. */
+export async function quickLaunch(): Promise<Launcher> {
+  return FULL ? await sourceLaunch() : "in-process";
+}
+
 /** A Pinnace with a folder, a configuration and a store of its own. */
 export class Running implements AsyncDisposable {
   readonly folder: string;
   readonly address: string;
   readonly admin: string;
-  readonly #launch: Launch;
-  #process: Process | undefined;
+  readonly #launch: Launcher;
+  #process: Process | InProcess | undefined;
 
-  private constructor(folder: string, launch: Launch) {
+  private constructor(folder: string, launch: Launcher) {
     const [port, admin] = freePorts(2);
     this.folder = folder;
     this.address = `127.0.0.1:${port}`;
@@ -40,19 +50,19 @@ export class Running implements AsyncDisposable {
   }
 
   /** A folder and ports; nothing runs yet. */
-  static async prepare(launch: Launch): Promise<Running> {
+  static async prepare(launch: Launcher): Promise<Running> {
     return new Running(await Deno.makeTempDir({ prefix: "pinnace-cli-" }), launch);
   }
 
   /** Prepared, with this configuration, and ready. */
-  static async start(launch: Launch, text: string): Promise<Running> {
+  static async start(launch: Launcher, text: string): Promise<Running> {
     const running = await Running.prepare(launch);
     await running.write(text);
     await running.run();
     return running;
   }
 
-  get process(): Process {
+  get process(): Process | InProcess {
     if (this.#process === undefined) throw new Error("it does not run");
     return this.#process;
   }
@@ -87,8 +97,12 @@ export class Running implements AsyncDisposable {
 
   /** Starts the process. */
   launch(): void {
-    const { command, args, cwd, env } = this.#launch;
     const own = ["--config", this.config, "--store", this.store];
+    if (this.#launch === "in-process") {
+      this.#process = new InProcess(own);
+      return;
+    }
+    const { command, args, cwd, env } = this.#launch;
     this.#process = Process.start({
       name: "pinnace",
       command,

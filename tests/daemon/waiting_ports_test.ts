@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { quickLaunch, Running } from "./running.ts";
 
 const SERVICE = "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n";
 
@@ -15,7 +15,7 @@ Deno.test("waiting ports: one without its files keeps nobody else from being ser
   await using authority = await Authority.create("test");
   await using tls = await TempFolder.create();
   const [plain, secure] = freePorts(2).map((port) => `127.0.0.1:${port}`);
-  await using running = await Running.prepare(await sourceLaunch());
+  await using running = await Running.prepare(await quickLaunch());
   await configure(running, `"${plain}", { address: "${secure}", tls: "${tls.path}" }`);
   for (const _ of ["new", "with what is stored"]) {
     running.launch();
@@ -39,7 +39,7 @@ Deno.test("waiting ports: one without its files keeps nobody else from being ser
 });
 
 Deno.test("waiting ports: where there is no other port and nobody is dialled the start fails and says why", async () => {
-  await using running = await Running.prepare(await sourceLaunch());
+  await using running = await Running.prepare(await quickLaunch());
   await configure(running, `{ address: "127.0.0.1:0", tls: "${running.folder}/none" }`);
   running.launch();
   assertEquals((await running.process.end()).code, 1);

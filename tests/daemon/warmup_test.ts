@@ -8,9 +8,9 @@ import { until } from "../interop/lib/wait.ts";
 import { Caller } from "../server/serving.ts";
 import { pinnace } from "../cli/command.ts";
 import { type Held, Peer, SPEECHES } from "./peer.ts";
-import { Running, sourceLaunch } from "./running.ts";
+import { quickLaunch, Running, sourceLaunch } from "./running.ts";
 
-const launch = await sourceLaunch();
+const launch = await quickLaunch();
 const services = (...names: string[]) =>
   `services: [${
     names.map((name) => `{ name: ${name}, ports: [80/HTTP], endpoints: [10.0.0.1] }`)
@@ -27,7 +27,7 @@ Deno.test("warm-up: the first response of every protocol is complete, after a re
     `instance: upper\nreceive: 127.0.0.1:${upperPort}\n${services()}`,
   );
   await using receiver = await Running.start(
-    launch,
+    await sourceLaunch(),
     `instance: receiver
 receive: { address: "127.0.0.1:${port}", from: [a, b], warmup: unlimited }
 sinks: [127.0.0.1:${upperPort}]

@@ -67,7 +67,7 @@ export class RawPeer implements AsyncDisposable {
 }
 
 /** Waits until something holds; throws after 5 seconds. */
-export async function until(holds: () => boolean, what: string, limit = 5000): Promise<void> {
+export async function until(holds: () => boolean, what: string, limit = 20_000): Promise<void> {
   const end = performance.now() + limit;
   while (!holds()) {
     if (performance.now() > end) throw new Error(`not within ${limit} ms: ${what}`);

@@ -4,7 +4,8 @@
  */
 import fc from "fast-check";
 import { ALL_SCHEDULES } from "./models/all_schedules.ts";
+import { runs } from "../scale.ts";
 
 for (const { title, property } of ALL_SCHEDULES) {
-  Deno.test(title, () => fc.assert(property, { numRuns: 150 }));
+  Deno.test(title, () => fc.assert(property, runs(150)));
 }

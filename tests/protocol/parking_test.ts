@@ -8,6 +8,7 @@ import { named } from "../../lib/protocol/named.ts";
 import { Parking, type Proposal } from "../../lib/protocol/parking.ts";
 import type { Collection } from "../../lib/snapshot/collection.ts";
 import { collectionOf, type Contents } from "./fixtures.ts";
+import { runs } from "../scale.ts";
 
 const NAMES = ["a", "b", "c", "d"];
 const NOTHING = collectionOf({});
@@ -117,7 +118,7 @@ for (const start of [undefined, {}]) {
           }
         }
       }),
-      { numRuns: 300 },
+      runs(300),
     );
   });
 }

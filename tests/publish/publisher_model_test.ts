@@ -8,6 +8,7 @@ import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
 import { entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
+import { runs } from "../scale.ts";
 
 type Step =
   | { readonly do: "take"; readonly from: number; readonly to: number; readonly text: string }
@@ -130,6 +131,6 @@ Deno.test("publisher: under any schedule the newest ends up published or held, a
       for (const each of steps) await world.do(each);
       await world.end();
     }),
-    { numRuns: 400 },
+    runs(400),
   );
 });

@@ -7,6 +7,7 @@ import type { SnapshotStore } from "../../lib/store/store.ts";
 import { contentOf, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 import { changeOf, entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 interface Bench extends AsyncDisposable {
   readonly clock: FakeClock;
@@ -438,12 +439,15 @@ Deno.test("publisher: one changed service among 10,000 costs the main thread lit
   publisher.take(loadOf(entriesOf(names(0, 10_000), "x".repeat(300))), { changedAt: 1 });
   await publisher.idle();
   let best = Infinity;
-  for (let i = 0; i < 20; i++) {
-    const load = loadOf({ "a/svc-5000": `changed ${i}` });
-    const start = performance.now();
-    publisher.take(load, { changedAt: 2 });
-    await publisher.idle();
-    best = Math.min(best, performance.now() - start);
+  for (let round = 0; round < 5; round++) {
+    // Ten changes per reading, because CPU time advances in steps of 10 ms.
+    const loads = Array.from({ length: 10 }, (_, i) => loadOf({ "a/svc-5000": `${round}.${i}` }));
+    const start = cpuTime();
+    for (const load of loads) {
+      publisher.take(load, { changedAt: 2 });
+      await publisher.idle();
+    }
+    best = Math.min(best, (cpuTime() - start) / loads.length);
   }
   assert(best < 5, `${best} ms`);
   assertEquals(cache.current?.snapshot.collections.get("ServiceEntry")?.size, 10_000);

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { RETURN_WITHIN } from "../../lib/rollout/wave.ts";
 import { Crash, type SimulatedDisk } from "../store/simulated_disk.ts";
 import { HOLD, Site } from "./site.ts";
+import { isSampled } from "../scale.ts";
 
 const FOLDER = "/store/rollout";
 const EDITS = [{ a: "1", b: "bad" }, { a: "2", b: "bad" }, { a: "2", b: "good" }];
@@ -37,7 +38,7 @@ async function cutAt(call: number, rollback: boolean): Promise<boolean> {
 for (const rollback of [false, true]) {
   Deno.test(`resume: with the power cut at every call to the disk, what was refused never spreads (rollback: ${rollback})`, async () => {
     let call = 1;
-    while (await cutAt(call, rollback)) call++;
+    while (!isSampled(call) || await cutAt(call, rollback)) call++;
     assert(call > 100, `only ${call} calls`);
   });
 }

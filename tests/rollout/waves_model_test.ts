@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { HOLD, Site } from "./site.ts";
+import { runs } from "../scale.ts";
 
 const edit = fc.tuple(
   fc.constantFrom("a", "b", "c"),
@@ -31,6 +32,6 @@ Deno.test("waves: under any edits, reconnects and restarts nothing refused passe
       await site.run(9 * HOLD);
       assertEquals(site.served[2], "a=9 b=9 c=9");
     }),
-    { numRuns: 150, seed: 1 },
+    { ...runs(150), seed: 1 },
   );
 });

@@ -4,6 +4,8 @@ import type { Resource } from "../../lib/model/resource.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { composeDelta, encodeResources, flatten, type Format } from "../../lib/wire/compose.ts";
 import { deltaDiscoveryResponseCodec } from "../../lib/wire/messages.ts";
+import { isSampled, runs } from "../scale.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 const ANY = "type.googleapis.com/istio.mcp.v1alpha1.Resource";
 const FORMATS: readonly Format[] = ["sotw", "delta", "mcp"];
@@ -71,7 +73,7 @@ Deno.test("collection: whatever the way, equal content is equal in version, orde
         assertEquals(hex(collection.pieces(format)), hex(fresh.pieces(format)));
       }
     }),
-    { numRuns: 150 },
+    runs(150),
   );
 });
 
@@ -84,7 +86,7 @@ Deno.test("collection: every resource is found by name, and no other", () => {
       for (const r of model.values()) assertEquals(collection.get(r.name)?.version, r.version);
       assertEquals(collection.get(other)?.version, model.get(other)?.version);
     }),
-    { numRuns: 100 },
+    runs(100),
   );
 });
 
@@ -100,7 +102,7 @@ Deno.test("collection: a diff, applied to the old content, gives the new one, an
       assertEquals(new Set(diff.removed).size, diff.removed.length);
       assertEquals(new Set(diff.changed.map((r) => r.name)).size, diff.changed.length);
     }),
-    { numRuns: 200 },
+    runs(200),
   );
 });
 
@@ -115,7 +117,7 @@ Deno.test("collection: the pieces of a diff are its changed resources, in order"
       const read = deltaDiscoveryResponseCodec.decode(bytes);
       assertEquals(read.resources.map((r) => [r.name, r.version]), pairs(diff.changed));
     }),
-    { numRuns: 100 },
+    runs(100),
   );
 });
 
@@ -156,6 +158,7 @@ Deno.test("collection: a resource put in or taken out lays out two leaves at mos
   const old = new Set(before.pieces("mcp"));
   const fresh = (c: Collection) => c.pieces("mcp").filter((piece) => !old.has(piece)).length;
   for (let i = 0; i < 3000; i += 7) {
+    if (!isSampled(i / 7)) continue;
     assert(fresh(before.patch([], [nameOf(i)])) <= 1, `without ${nameOf(i)}`);
     assert(fresh(before.patch([resource(`${nameOf(i)}-new`, "1")], [])) <= 2, `after ${nameOf(i)}`);
   }
@@ -224,11 +227,11 @@ Deno.test("collection: one of 100,000 resources is patched, hashed and diffed in
   collection.version;
   const times: number[] = [];
   for (let i = 0; i < 21; i++) {
-    const begin = performance.now();
+    const begin = cpuTime();
     const next = collection.patch([resource(nameOf(i * 4999), `${i + 2}`)], []);
     assertEquals(next.diff(collection).changed.length, 1);
     assert(next.version !== collection.version);
-    times.push(performance.now() - begin);
+    times.push(cpuTime() - begin);
     collection = next;
   }
   const median = times.sort((a, b) => a - b)[10]!;

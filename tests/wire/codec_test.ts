@@ -2,6 +2,7 @@ import { assert, assertEquals, assertStrictEquals, assertThrows } from "@std/ass
 import fc from "fast-check";
 import { decode, encode, WireError } from "../../lib/wire/codec.ts";
 import { arbitraryMessage, messageTypes, nameOf } from "./arbitrary.ts";
+import { runs } from "../scale.ts";
 
 const REQUEST = "istio.mcp.v1alpha1.RequestResources";
 const DELTA = "envoy.service.discovery.v3.DeltaDiscoveryRequest";
@@ -15,7 +16,7 @@ Deno.test("codec: every type of message comes back as it went in", () => {
   for (const type of types) {
     const name = nameOf(type);
     const holds = (value: object) => assertEquals(decode<object>(name, encode(name, value)), value);
-    fc.assert(fc.property(arbitraryMessage(type), holds), { numRuns: 20 });
+    fc.assert(fc.property(arbitraryMessage(type), holds), runs(20));
   }
 });
 

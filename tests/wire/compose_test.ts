@@ -20,6 +20,7 @@ import {
   meshConfigResponseCodec,
   resourcesCodec,
 } from "../../lib/wire/messages.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 const ANY = mcpResourceCodec.typeUrl;
 
@@ -175,9 +176,9 @@ Deno.test("compose: what is shared is passed on as it is, never copied", () => {
 Deno.test("compose: 100,000 removed names, in bounded time", () => {
   const removed = Array.from({ length: 100_000 }, (_, i) => `namespace-é-${i % 9}/service-${i}`);
   const e = { type: "t", version: "v", nonce: "1", removed, incremental: true };
-  const start = performance.now();
+  const start = cpuTime();
   const messages = [composeDelta(e, []), composeMcp(e, [])];
-  const took = performance.now() - start;
+  const took = cpuTime() - start;
   const [delta, mcp] = messages.map(bytesOf);
   assertEquals(deltaDiscoveryResponseCodec.decode(delta!).removedResources, removed);
   assertEquals(resourcesCodec.decode(mcp!).removedResources, removed);

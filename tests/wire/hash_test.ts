@@ -1,6 +1,7 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import fc from "fast-check";
 import { contentHash, VERSION_LENGTH } from "../../lib/wire/hash.ts";
+import { runs } from "../scale.ts";
 
 Deno.test("content hash: 16 hex characters that never change from release to release", () => {
   // SHA-256 of 00000001 61 00000002 c3a9, by another program.
@@ -27,7 +28,7 @@ Deno.test("content hash: equal lists have equal hashes, others have others", () 
         assertNotEquals(contentHash(one), contentHash(other));
       }
     }),
-    { numRuns: 1000 },
+    runs(1000),
   );
 });
 

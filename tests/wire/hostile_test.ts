@@ -2,6 +2,8 @@ import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/asser
 import fc from "fast-check";
 import { decode, encode, MAX_FIELDS, WireError } from "../../lib/wire/codec.ts";
 import { arbitraryMessage, messageTypes, nameOf, root } from "./arbitrary.ts";
+import { runs } from "../scale.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 const REQUEST = "istio.mcp.v1alpha1.RequestResources";
 const DELTA = "envoy.service.discovery.v3.DeltaDiscoveryRequest";
@@ -29,7 +31,7 @@ Deno.test("hostile bytes: random ones give a message or a WireError", () => {
       if (accepted(name, bytes)) good++;
       else bad++;
     }),
-    { numRuns: 3000 },
+    runs(3000),
   );
   assert(good > 10 && bad > 1000, `both happen: ${good} good, ${bad} bad`);
 });
@@ -45,7 +47,7 @@ Deno.test("hostile bytes: a message with bytes changed gives a message or a Wire
       for (const [place, byte] of list) bytes[place % bytes.length] = byte;
       if (!accepted(DELTA, bytes)) bad++;
     }),
-    { numRuns: 1000 },
+    runs(1000),
   );
   assert(bad > 100, `${bad} of them were no message`);
 });
@@ -138,9 +140,9 @@ Deno.test("hostile bytes: 100,000 initial_resource_versions are read at once", (
     versions[`namespace-${i % 50}/service-${i}`] = i.toString(16).padStart(16, "0");
   }
   const bytes = encode(DELTA, { initialResourceVersions: versions });
-  const start = performance.now();
+  const start = cpuTime();
   const read = decode<{ initialResourceVersions: Record<string, string> }>(DELTA, bytes);
-  const took = performance.now() - start;
+  const took = cpuTime() - start;
   assertEquals(Object.keys(read.initialResourceVersions).length, 100_000);
   assertEquals(
     read.initialResourceVersions["namespace-49/service-99999"],

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { resourcesCodec } from "../../lib/wire/messages.ts";
 import { readResourcesHead } from "../../lib/wire/resources_head.ts";
 import { WireError } from "../../lib/wire/wire_error.ts";
+import { runs } from "../scale.ts";
 
 const whole = {
   systemVersionInfo: "v",
@@ -59,7 +60,7 @@ Deno.test("resources head: whatever bytes the codec takes for a push have the sa
       taken++;
       assertEquals(readResourcesHead(bytes), expected);
     }),
-    { numRuns: 3000 },
+    runs(3000),
   );
   assert(taken > 300, `${taken}`);
 });

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { pinnace } from "../command.ts";
 import { Peer, SPEECHES } from "../../daemon/peer.ts";
-import { Running, sourceLaunch } from "../../daemon/running.ts";
+import { quickLaunch, Running, sourceLaunch } from "../../daemon/running.ts";
 
 Deno.test("sources: a replaced edge raises an alert and can be forgotten; a site fails over by itself", async () => {
   const launch = await sourceLaunch();
@@ -18,7 +18,7 @@ sinks: ["${address}"]
 services: [{ name: web, ports: [80/HTTP], endpoints: [10.0.0.${n}] }]
 `,
     );
-  await using receiver = await Running.start(launch, config('"pod-*"'));
+  await using receiver = await Running.start(await quickLaunch(), config('"pod-*"'));
   const sources = (...args: string[]) =>
     pinnace("sources", ...args, "--admin", receiver.admin, "--store", receiver.store);
   const serves = async (n: number) => {

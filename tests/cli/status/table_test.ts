@@ -3,6 +3,7 @@ import type { Status } from "../../../lib/admin/status.ts";
 import { type StatusLayout, statusLines } from "../../../lib/cli/status/table.ts";
 import { widthOf } from "../../../lib/cli/output/terminal.ts";
 import { status } from "../../admin/statuses.ts";
+import { cpuTime } from "../../cpu_time.ts";
 
 const NOW = Date.UTC(2026, 0, 2);
 
@@ -199,7 +200,7 @@ Deno.test("status table: before anything is published it says so", () => {
 Deno.test("status table: ten thousand peers take no longer than a glance", () => {
   const [peer] = status().peers;
   const peers = Array.from({ length: 10_000 }, (_, key) => ({ ...peer!, key }));
-  const began = performance.now();
+  const began = cpuTime();
   assertEquals(lines({ peers }, { width: 100 }).length > 10_000, true);
-  assert(performance.now() - began < 5000);
+  assert(cpuTime() - began < 5000);
 });

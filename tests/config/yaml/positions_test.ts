@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { dump } from "js-yaml";
 import { locate } from "../../../lib/config/yaml/positions.ts";
 import type { Path } from "../../../lib/config/problem.ts";
+import { runs } from "../../scale.ts";
 
 function at(text: string, ...path: Path): string {
   const [place] = locate(text, [path]);
@@ -97,7 +98,7 @@ Deno.test("positions: in any document every value is found where it is written",
         }
       },
     ),
-    { numRuns: 200 },
+    runs(200),
   );
 });
 

@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { grpcWrites, LARGEST_WRITE } from "../../../lib/net/grpc/pieces.ts";
 import { bytes, concat } from "../http2/frames.ts";
+import { runs } from "../../scale.ts";
 
 const messageOf = (pieces: readonly Uint8Array[]) => ({
   pieces,
@@ -29,7 +30,7 @@ Deno.test("pieces: a message of any pieces becomes its gRPC frame, in bounded wr
       assert(writes.every((write) => write.length > 0 && write.length <= LARGEST_WRITE));
       assertEquals(concat(...writes), framed(pieces));
     }),
-    { numRuns: 200 },
+    runs(200),
   );
 });
 

@@ -24,6 +24,7 @@ import {
   settings,
   settingsAck,
 } from "./frames.ts";
+import { runs } from "../../scale.ts";
 
 /** Everything a scanner lets pass of these chunks, and how it ended. */
 function scan(
@@ -342,7 +343,7 @@ for (const side of ["server", "client"] as const) {
           noneThatKills(whole.passed);
         },
       ),
-      { numRuns: 2000 },
+      runs(2000),
     );
   });
 }

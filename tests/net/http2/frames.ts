@@ -36,7 +36,9 @@ export function concat(...parts: readonly Uint8Array[]): Uint8Array {
 
 /** `count` bytes that are not all alike. */
 export function bytes(count: number, seed = 1): Uint8Array {
-  return Uint8Array.from({ length: count }, (_, i) => (i * 31 + seed * 17) & 0xff);
+  const result = new Uint8Array(count);
+  for (let i = 0; i < count; i++) result[i] = i * 31 + seed * 17;
+  return result;
 }
 
 export const settings = (payload: Uint8Array = new Uint8Array()) =>

@@ -13,7 +13,7 @@ export interface Spec {
   /** In openssl's syntax. An empty list makes an X.509 v1 certificate. */
   readonly extensions: readonly string[];
   readonly subject?: string;
-  /** A curve such as `P-256` (default), or an argument of `-newkey`. */
+  /** A curve such as `P-256` (default), `ed25519`, or `rsa:BITS`. */
   readonly key?: string;
   /** Reuses the key of the certificate with this index. */
   readonly keyOf?: number;
@@ -39,14 +39,19 @@ export interface ChainCase {
   readonly stricter?: boolean;
 }
 
-/** Generates `ca.crt`, `tls.key`, and `tls.crt` with the leaf and the certificates sent along. */
+/**
+ * Generates `ca.crt`, `tls.key`, and `tls.crt` with the leaf and the certificates sent along.
+ * Chains share the key at each index, and the certificates of a common prefix of `specs`.
+ */
 export async function buildChain({ specs, trust = [0], send }: ChainCase): Promise<TempFolder> {
   const folder = await TempFolder.create();
   await folder.write("index.txt", "");
-  await folder.write("serial", "1000");
   await folder.write("ca.cnf", caConfig(folder.path).replace("supplied", "optional"));
   await folder.write("req.cnf", "[req]\ndistinguished_name=dn\n[dn]\n");
-  for (const [index, spec] of specs.entries()) await generate(folder, index, spec);
+  for (const [index, spec] of specs.entries()) {
+    const files = ["key", "crt"].map((type) => folder.at(`${index}.${type}`));
+    await shared(specs.slice(0, index + 1), files, () => generate(folder, index, spec));
+  }
   const read = (name: string) => Deno.readTextFileSync(folder.at(name));
   const bundle = (indexes: readonly number[]) => indexes.map((one) => read(`${one}.crt`)).join("");
   const last = specs.length - 1;
@@ -59,16 +64,48 @@ export async function buildChain({ specs, trust = [0], send }: ChainCase): Promi
   });
 }
 
+/** A key that would take seconds to generate. It protects nothing. */
+const LARGE_RSA = { name: "rsa:4160", url: new URL("./testdata/rsa_4160.key", import.meta.url) };
+
+const generated = new Map<string, readonly string[]>();
+let serial = 0x1000;
+
+/** Calls `create` once per recipe. Later calls write copies of the files that it created. */
+async function shared(
+  recipe: unknown,
+  paths: readonly string[],
+  create: () => Promise<void>,
+): Promise<void> {
+  const id = JSON.stringify(recipe);
+  const texts = generated.get(id);
+  if (texts !== undefined) {
+    return paths.forEach((path, i) => Deno.writeTextFileSync(path, texts[i]!));
+  }
+  await create();
+  generated.set(id, paths.map((path) => Deno.readTextFileSync(path)));
+}
+
+async function generateKey(key: string, path: string): Promise<void> {
+  if (key === LARGE_RSA.name) return await Deno.copyFile(LARGE_RSA.url, path);
+  const [algorithm, bits] = key.split(":") as [string, string?];
+  const options = key.startsWith("P-")
+    ? ["ec", "-pkeyopt", `ec_paramgen_curve:${key}`]
+    : [algorithm, ...(bits === undefined ? [] : ["-pkeyopt", `rsa_keygen_bits:${bits}`])];
+  await openssl("genpkey", "-algorithm", ...options, "-out", path);
+}
+
 async function generate(folder: TempFolder, index: number, spec: Spec): Promise<void> {
   const { extensions, subject = `/CN=cert${index}`, key = "P-256", keyOf, signing = [] } = spec;
   const { issuer = Math.max(0, index - 1) } = spec;
   const file = (type: string, of = index) => folder.at(`${of}.${type}`);
-  const newKey = key.startsWith("P-") ? ["ec", "-pkeyopt", `ec_paramgen_curve:${key}`] : [key];
-  await openssl(
-    ...["req", "-new", "-config", folder.at("req.cnf"), "-utf8", "-subj", subject, "-nodes"],
-    ...(keyOf === undefined ? ["-newkey", ...newKey] : ["-key", file("key", keyOf)]),
-    ...["-keyout", file("key"), "-out", file("csr")],
-  );
+  if (keyOf !== undefined) await Deno.copyFile(file("key", keyOf), file("key"));
+  else await shared([key, index], [file("key")], () => generateKey(key, file("key")));
+  await shared([subject, Deno.readTextFileSync(file("key"))], [file("csr")], () =>
+    openssl(
+      ...["req", "-new", "-config", folder.at("req.cnf"), "-utf8", "-subj", subject],
+      ...["-key", file("key"), "-out", file("csr")],
+    ));
+  await folder.write("serial", (serial++).toString(16));
   await Deno.writeTextFile(file("ext"), extensions.join("\n"));
   await openssl(
     ...["ca", "-batch", "-notext", "-preserveDN", "-config", folder.at("ca.cnf")],

@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import fc from "fast-check";
 import { certificateNames, namesHost } from "../../../lib/net/tls/identity.ts";
 import { Authority } from "./certificates.ts";
+import { runs } from "../../scale.ts";
 
 const authority = await Authority.create("Test Authority");
 globalThis.addEventListener("unload", () => void authority[Symbol.asyncDispose]());
@@ -37,7 +38,7 @@ Deno.test("identity: whatever the bytes, reading them ends, and names are plain"
       for (const name of uris) assert(/^[A-Za-z][\w+.-]*:[\x21-\x7e]+$/.test(name));
       for (const name of dnsNames) assert(/^(\*\.)?[\w.-]+$/.test(name));
     }),
-    { numRuns: 2000 },
+    runs(2000),
   );
   fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
     certificateNames(bytes);

@@ -1,5 +1,5 @@
 /** What a snapshot remembers of who gave what, and that it suffices to begin again as one was. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStrictEquals } from "@std/assert";
 import fc from "fast-check";
 import type { MergeMode } from "../../../lib/model/settings.ts";
 import { limitToNames } from "../../../lib/ingest/limit_set.ts";
@@ -7,6 +7,7 @@ import { Origins, servedBySource } from "../../../lib/publish/merge/origins.ts";
 import { Union } from "../../../lib/publish/merge/union.ts";
 import type { Collections } from "../../../lib/publish/source_states.ts";
 import { entries, entry } from "./entries.ts";
+import { runs } from "../../scale.ts";
 
 /** Who gives what is served, our own apart. */
 function owners(origins: Collections): Record<string, string> {
@@ -27,7 +28,8 @@ Deno.test("origins: who gives what is followed; our own is nobody's", () => {
   assertEquals(now(), { "e/a": "other", "e/b": "edge", "o/z": "other" });
   union.set("", entries(entry("own/o"), entry("e/b", { hosts: ["mine.example.com"] })));
   assertEquals(now(), { "e/a": "other", "o/z": "other" });
-  assertEquals(origins.now(), origins.now(), "nothing changed");
+  const before = origins.now();
+  assertStrictEquals(origins.now(), before, "nothing changed");
 });
 
 Deno.test("origins: what was served of each source is found in a snapshot", () => {
@@ -98,7 +100,7 @@ for (const merge of ["refuse", "endpoints"] satisfies MergeMode[]) {
           assertEquals({ ...after, ...before }, after);
         },
       ),
-      { numRuns: RUNS },
+      runs(RUNS),
     );
   });
 }

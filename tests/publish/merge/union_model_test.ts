@@ -9,6 +9,7 @@ import type { MergeMode } from "../../../lib/model/settings.ts";
 import { Union } from "../../../lib/publish/merge/union.ts";
 import { decoded, entries, entry } from "./entries.ts";
 import { type Entry, MERGED, Model, type Served } from "./union_model.ts";
+import { runs } from "../../scale.ts";
 
 /** Schedules per test; more by hand: MODEL_RUNS=20000 deno test --allow-read --allow-env tests/publish/merge/union_model_test.ts */
 const RUNS = Number(Deno.env.get("MODEL_RUNS") ?? 1000);
@@ -137,7 +138,7 @@ Deno.test("union: whatever comes and goes, it is what a recomputation says", () 
         assertEquals(refused.sort(), [...world.model.refused].sort());
       }
     }),
-    { numRuns: RUNS },
+    runs(RUNS),
   );
 });
 
@@ -160,7 +161,7 @@ Deno.test("union: who is served stays served while it stays as it is and no one 
         }
       }
     }),
-    { numRuns: RUNS },
+    runs(RUNS),
   );
 });
 
@@ -189,7 +190,7 @@ Deno.test("union: no host is served from two parts, and nothing is left out with
         }
       }
     }),
-    { numRuns: RUNS },
+    runs(RUNS),
   );
 });
 
@@ -220,6 +221,6 @@ Deno.test("union: after a restart what was served is served again", () => {
         assertEquals(after.get(name)?.version, version);
       }
     }),
-    { numRuns: RUNS },
+    runs(RUNS),
   );
 });

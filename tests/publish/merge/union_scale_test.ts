@@ -7,6 +7,7 @@ import { Union } from "../../../lib/publish/merge/union.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { decoded, entries, entry } from "./entries.ts";
 import { at, served, shared } from "./unions.ts";
+import { cpuTime } from "../../cpu_time.ts";
 
 /** The same, but counts how often its bytes are looked at. */
 function counted(one: Resource, count: () => void): Resource {
@@ -37,12 +38,12 @@ Deno.test("union: a change among 20,000 entries of one host looks at that entry 
     union.set("b", new Map([["ServiceEntry", many]]));
     looks = 0;
     let next = many;
-    const started = performance.now();
+    const started = cpuTime();
     for (let index = 0; index < 20; index++) {
       next = next.patch([one(index, `10.0.1.${index}`)], []);
       union.set("b", new Map([["ServiceEntry", next]]));
     }
-    const each = (performance.now() - started) / 20;
+    const each = (cpuTime() - started) / 20;
     // Once over 1,000 ms for each, since all were decided and decoded anew.
     assert(each < 500, `${merge}: ${each} ms`);
     assert(looks < 20 * 25_000, `${merge}: ${looks} looks, at lengths above all`);

@@ -7,6 +7,7 @@ import type { XdsView } from "../../../lib/view/view_maker.ts";
 import type { Json, JsonObject } from "../../../lib/wire/proto_json.ts";
 import { resourcesOf, viewOf } from "./envoy_world.ts";
 import { catalogues } from "./random_catalogue.ts";
+import { runs } from "../../scale.ts";
 
 /** Every object in a JSON value that has this key. */
 function* having(json: Json, key: string): Generator<JsonObject> {
@@ -113,5 +114,5 @@ Deno.test("envoy view: generated services satisfy every property", () => {
       }
     }
   });
-  fc.assert(property, { numRuns: 1500, seed: 1 });
+  fc.assert(property, { ...runs(1500), seed: 1 });
 });

@@ -8,6 +8,7 @@ import type { ClusterLoadAssignment } from "../../../lib/wire/messages.ts";
 import { anEndpoint, aService, streams } from "../services.ts";
 import { refusals } from "./refusals.ts";
 import { viewOfServices } from "./world.ts";
+import { runs } from "../../scale.ts";
 
 const ADDRESSES = {
   "a.example.com": ["192.0.2.1", "2001:db8::1"],
@@ -142,7 +143,7 @@ Deno.test("grpc view: no client refuses anything in it, whatever the service is"
     fc.property(neighbours, (all) => {
       assertEquals(refusals(viewOfServices(all, ADDRESSES)), []);
     }),
-    { numRuns: 1000 },
+    runs(1000),
   );
 });
 

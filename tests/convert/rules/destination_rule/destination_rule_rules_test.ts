@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { said } from "../said.ts";
+import { cpuTime } from "../../../cpu_time.ts";
 
 const HOST = "api.example.com";
 
@@ -145,10 +146,10 @@ Deno.test("destination rule: a consistent hash has a named cookie and a table of
 });
 
 Deno.test("destination rule: a prime of 64 bits is answered at once", () => {
-  const started = performance.now();
+  const started = cpuTime();
   const maglev = { tableSize: "18446744073709551557" };
   assertEquals(ofBalancer({ consistentHash: { maglev } }).length, 1);
-  assertEquals(performance.now() - started < 1000, true);
+  assertEquals(cpuTime() - started < 1000, true);
 });
 
 Deno.test("destination rule: warming up has a duration, and is of two load balancers", () => {

@@ -12,6 +12,7 @@ import { verifyChain } from "../../../../lib/net/tls/x509/verify_chain.ts";
 import { buildChain, materialOf, opensslAccepts } from "../chain_builder.ts";
 import { CHAINS } from "../chain_cases.ts";
 import { stranger } from "../tls_bench.ts";
+import { isSampled } from "../../../scale.ts";
 
 function faultOf(
   chain: readonly Buffer[],
@@ -48,6 +49,7 @@ Deno.test("chain verification: refuses a leaf with any one bit changed", async (
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain: [leaf] } = materialOf(folder);
   for (let bit = 0; bit < 8 * leaf!.length; bit++) {
+    if (!isSampled(bit)) continue;
     assert(faultOf([flipped(leaf!, bit >> 3, 1 << bit % 8)], ca) !== "", `bit ${bit}`);
   }
   assertEquals(faultOf([leaf!, Buffer.from("not a certificate")], ca), "");

@@ -1,0 +1,133 @@
+/**
+ * Runs the command line in the test's own isolate, with separate output streams and signals.
+ *
+ * @module
+ */
+import { AsyncLocalStorage } from "node:async_hooks";
+import process from "node:process";
+import { runCommandLine } from "../../lib/cli/command_line.ts";
+import { HopelessError, until, type WaitOptions } from "../interop/lib/wait.ts";
+
+const MAIN = new URL("../../main.ts", import.meta.url).href;
+
+/** Collects one output stream. */
+class Output {
+  text = "";
+  readonly #decoder = new TextDecoder();
+
+  /** Stands in for `Deno.stdout` or `Deno.stderr`. */
+  readonly deno = {
+    isTerminal: () => false,
+    write: (bytes: Uint8Array) => {
+      this.text += this.#decoder.decode(bytes, { stream: true });
+      return Promise.resolve(bytes.length);
+    },
+  };
+
+  /** Stands in for `process.stdout` or `process.stderr`, which commander uses. */
+  readonly node = { write: (text: string) => void (this.text += text) };
+}
+
+/** What a command sees in place of the real process. */
+class Surroundings {
+  readonly stdout = new Output();
+  readonly stderr = new Output();
+  readonly listeners = new Map<Deno.Signal, () => void>();
+}
+
+const current = new AsyncLocalStorage<Surroundings>();
+
+/** Replaces a property for code that runs within a command. All other code sees the original. */
+function redirect<T>(target: T, key: keyof T, replacement: (own: Surroundings) => unknown): void {
+  const original = target[key];
+  Object.defineProperty(target, key, {
+    get() {
+      const own = current.getStore();
+      return own === undefined ? original : replacement(own);
+    },
+  });
+}
+
+for (const stream of ["stdout", "stderr"] as const) {
+  redirect(Deno, stream, (own) => own[stream].deno);
+  redirect(process, stream, (own) => own[stream].node);
+}
+redirect(Deno, "addSignalListener", ({ listeners }) => listeners.set.bind(listeners));
+redirect(Deno, "removeSignalListener", ({ listeners }) => listeners.delete.bind(listeners));
+
+/** `pinnace ARGS…` in this isolate, with the members of `Process` that tests of the daemon use. */
+export class InProcess implements AsyncDisposable {
+  readonly pid = Deno.pid;
+  /** Resolves with the exit code. Rejects if the command throws. */
+  readonly exited: Promise<number>;
+  readonly #own = new Surroundings();
+  #ended: Deno.CommandStatus | undefined;
+
+  constructor(args: readonly string[]) {
+    this.exited = current.run(this.#own, () => runCommandLine(args, { workerUrl: MAIN }));
+    this.exited.catch((error) => {
+      this.#own.stderr.text += `${Deno.inspect(error)}\n`;
+      return 1;
+    }).then((code) => this.#ended = { code, success: code === 0, signal: null });
+  }
+
+  get ended(): Deno.CommandStatus | undefined {
+    return this.#ended;
+  }
+
+  get stdout(): string {
+    return this.#own.stdout.text;
+  }
+
+  get stderr(): string {
+    return this.#own.stderr.text;
+  }
+
+  /** The complete lines of both streams. */
+  get text(): readonly string[] {
+    return [this.stdout, this.stderr].flatMap((text) => text.split("\n").slice(0, -1));
+  }
+
+  /** The lines that are JSON objects. */
+  get objects(): readonly Readonly<Record<string, unknown>>[] {
+    return this.text.filter((line) => line.startsWith("{")).map((line) => JSON.parse(line));
+  }
+
+  /** Calls the command's listener. Throws if it has none, as with SIGKILL. */
+  signal(signal: Deno.Signal): void {
+    if (this.#ended !== undefined) return;
+    const listener = this.#own.listeners.get(signal);
+    if (listener === undefined) throw new Error(`${signal} needs a real process`);
+    current.run(this.#own, listener);
+  }
+
+  /** Waits for a condition. Fails with the last lines of output at the deadline or on exit. */
+  async expect<T>(
+    what: string,
+    attempt: () => T | undefined | false | Promise<T | undefined | false>,
+    options?: WaitOptions,
+  ): Promise<T> {
+    try {
+      return await until(`pinnace: ${what}`, async () => {
+        const ended = this.#ended;
+        if (ended === undefined) return await attempt();
+        const value = await Promise.try(attempt).catch(() => undefined);
+        if (value !== undefined && value !== false) return value;
+        throw new HopelessError(`pinnace ended with ${ended.code} before this: ${what}`);
+      }, options);
+    } catch (cause) {
+      throw new Error(`${cause}\n${this.text.slice(-40).join("\n")}`, { cause });
+    }
+  }
+
+  /** Waits for the exit, at most `deadline` milliseconds. */
+  end(deadline = 20_000): Promise<Deno.CommandStatus> {
+    return this.expect("it ends", () => this.#ended, { deadline, every: 5 });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await until("it handles signals", () => this.#ended ?? this.#own.listeners.has("SIGTERM"));
+    this.signal("SIGTERM");
+    await this.end();
+  }
+}

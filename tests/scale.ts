@@ -1,0 +1,32 @@
+/**
+ * The size of a test run: quick by default, full with `TEST_FULL=1` (`deno task test:full`).
+ *
+ * @module
+ */
+
+/** Whether this is a full run. */
+export const FULL = Deno.env.get("TEST_FULL") === "1";
+
+/** A quick run divides counts and sizes by this. */
+const DIVISOR = 20;
+
+/** Returns `full` in a full run, and a fraction of it in a quick run. */
+export function scaled(full: number): number {
+  return FULL ? full : Math.ceil(full / DIVISOR);
+}
+
+/** Returns fast-check parameters. A quick run tries fewer cases, and always the same ones. */
+export function runs(full: number): { readonly numRuns: number; readonly seed?: number } {
+  return FULL ? { numRuns: full } : { numRuns: Math.max(scaled(full), 3), seed: 1 };
+}
+
+/** Whether a sweep includes the case with this index. A quick run takes an even sample. */
+export function isSampled(index: number): boolean {
+  // The stride is odd, so it does not fall into step with bit positions or alternating calls.
+  return FULL || index % (DIVISOR - 1) === 0;
+}
+
+/** Defines a test that belongs to the full run only, because it is slow at any size. */
+export const fullTest: (name: string, fn: Deno.TestDefinition["fn"]) => void = FULL
+  ? Deno.test
+  : () => {};
