@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { conflicts } from "../../lib/convert/conflicts.ts";
 import { service } from "./service.ts";
+import { fullTest } from "../scale.ts";
 import { cpuTime } from "../cpu_time.ts";
 
 function rulesAndServices(...services: Parameters<typeof conflicts>[0]) {
@@ -46,7 +47,7 @@ Deno.test("conflicts: everyone involved is named, once", () => {
   for (const [, , ...indexes] of found) assertEquals(indexes, [0, 1, 2, 3]);
 });
 
-Deno.test("conflicts: 100,000 services are looked at in a moment, alike or not", () => {
+fullTest("conflicts: 100,000 services are looked at in a moment, alike or not", () => {
   const claims = (i: number, alias: string) => ({
     name: `s${i}`,
     namespace: "default",

@@ -4,7 +4,7 @@ import ipaddr from "ipaddr.js";
 import { checkTogether, FINDINGS_PER_PORT } from "../../lib/convert/together.ts";
 import type { Service } from "../../lib/model/service.ts";
 import { service } from "./service.ts";
-import { runs } from "../scale.ts";
+import { fullTest, runs } from "../scale.ts";
 import { cpuTime } from "../cpu_time.ts";
 
 function tcp(name: string, parts: Partial<Service> = {}, number = 5432): Service {
@@ -128,7 +128,7 @@ function overlap(x: string, y: string): boolean {
   return a.kind() === b.kind() && a.match(b, Math.min(aBits, bBits));
 }
 
-Deno.test("together: 100,000 services are looked at in a moment, alike or not", () => {
+fullTest("together: 100,000 services are looked at in a moment, alike or not", () => {
   const one = tcp("one");
   const alike = Array.from({ length: 100_000 }, (_, i) => ({ ...one, name: `s${i}` }));
   const nested = alike.map((service, i) => ({

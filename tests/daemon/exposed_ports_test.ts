@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
-import { quickLaunch, Running, sourceLaunch } from "./running.ts";
+import { Running, sourceLaunch } from "./running.ts";
 
 /** This machine's, but not to us: any name but localhost counts as elsewhere. */
 const ELSEWHERE = "127.1";
@@ -34,7 +34,7 @@ Deno.test("exposed ports: plaintext and sources without proof are warned of at e
   const plain = `listen: [{ address: "${open}", insecure: true }, "${
     quiet!.replace(ELSEWHERE, "localhost")
   }"]`;
-  await using running = await Running.prepare(await quickLaunch());
+  await using running = await Running.prepare(await sourceLaunch());
 
   const both = [
     `${sources[0]} plaintext off loopback`,

@@ -1,5 +1,6 @@
 /** CAs and proxies of the program's clients, with its real permissions and environment. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { pinnace } from "../cli/command.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 import { buildChain, materialOf } from "../net/tls/chain_builder.ts";
 import { CHAINS } from "../net/tls/chain_cases.ts";
@@ -7,6 +8,7 @@ import { HttpPeer, relay } from "../net/http_peer.ts";
 import { TestProxy } from "../net/dial/proxies.ts";
 import { authority, server, stranger } from "../net/tls/tls_bench.ts";
 import { Running, sourceLaunch } from "./running.ts";
+import { fullTest } from "../scale.ts";
 
 const launch = await sourceLaunch();
 const NO_PROXIES = Object.fromEntries(
@@ -41,7 +43,7 @@ for (
     "wrong key usage: intermediate",
   ]
 ) {
-  Deno.test(`admin commands: every source of CAs gives the same result: ${name}`, async () => {
+  fullTest(`admin commands: every source of CAs gives the same result: ${name}`, async () => {
     await using folder = await buildChain({
       ...CHAINS[name]!,
       ...(name.includes("v1") && { send: [2] }),
@@ -140,6 +142,7 @@ Deno.test("validate: reports mistakes in `alerts.tls` and `verify.tls` with thei
     ] as const
   ) {
     const config = await folder.write("p.yaml", `services: []\n${line}\n`);
-    assertMatch(await run(["validate", "--config", config]), expected);
+    const { stdout, stderr } = await pinnace("validate", "--config", config);
+    assertMatch(stdout + stderr, expected);
   }
 });

@@ -4,6 +4,7 @@ import { PERMISSIONS } from "../../scripts/compile.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { folder } from "../cli/command.ts";
+import { fullTest } from "../scale.ts";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
 
@@ -40,7 +41,7 @@ async function settled(process: Process): Promise<string> {
   return process.text.join("\n");
 }
 
-Deno.test("permissions: with all of them but one it cannot do its work", async (t) => {
+fullTest("permissions: with all of them but one it cannot do its work", async (t) => {
   const without: Readonly<Record<string, RegExp>> = {
     "--allow-net": /Requires net access/,
     "--allow-read": /Requires read access/,

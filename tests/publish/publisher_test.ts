@@ -7,6 +7,7 @@ import type { SnapshotStore } from "../../lib/store/store.ts";
 import { contentOf, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 import { changeOf, entriesOf, loadOf, names, ScriptedStore } from "./loads.ts";
+import { fullTest } from "../scale.ts";
 import { cpuTime } from "../cpu_time.ts";
 
 interface Bench extends AsyncDisposable {
@@ -432,7 +433,7 @@ Deno.test("publisher: at its end it saves what is not saved, publishes nothing m
   assertEquals(c.published.length, 0);
 });
 
-Deno.test("publisher: one changed service among 10,000 costs the main thread little", async () => {
+fullTest("publisher: one changed service among 10,000 costs the main thread little", async () => {
   const clock: Clock = { now: () => 0, sleep: () => new Promise(() => {}) };
   const cache = new SnapshotCache();
   const publisher = new Publisher({ cache, store: new ScriptedStore(), clock });

@@ -4,7 +4,7 @@ import type { Resource } from "../../lib/model/resource.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { composeDelta, encodeResources, flatten, type Format } from "../../lib/wire/compose.ts";
 import { deltaDiscoveryResponseCodec } from "../../lib/wire/messages.ts";
-import { isSampled, runs } from "../scale.ts";
+import { fullTest, isSampled, runs } from "../scale.ts";
 import { cpuTime } from "../cpu_time.ts";
 
 const ANY = "type.googleapis.com/istio.mcp.v1alpha1.Resource";
@@ -222,21 +222,24 @@ Deno.test("collection: 200,000 resources after a single one", () => {
   assertEquals(grown.patch([], later.map((r) => r.name)).size, 1);
 });
 
-Deno.test("collection: one of 100,000 resources is patched, hashed and diffed in milliseconds", () => {
-  let collection = Collection.of(ANY, many(100_000));
-  collection.version;
-  const times: number[] = [];
-  for (let i = 0; i < 21; i++) {
-    const begin = cpuTime();
-    const next = collection.patch([resource(nameOf(i * 4999), `${i + 2}`)], []);
-    assertEquals(next.diff(collection).changed.length, 1);
-    assert(next.version !== collection.version);
-    times.push(cpuTime() - begin);
-    collection = next;
-  }
-  const median = times.sort((a, b) => a - b)[10]!;
-  assert(median < 50, `${median} ms`); // 1 to 2 ms on an idle machine
-});
+fullTest(
+  "collection: one of 100,000 resources is patched, hashed and diffed in milliseconds",
+  () => {
+    let collection = Collection.of(ANY, many(100_000));
+    collection.version;
+    const times: number[] = [];
+    for (let i = 0; i < 21; i++) {
+      const begin = cpuTime();
+      const next = collection.patch([resource(nameOf(i * 4999), `${i + 2}`)], []);
+      assertEquals(next.diff(collection).changed.length, 1);
+      assert(next.version !== collection.version);
+      times.push(cpuTime() - begin);
+      collection = next;
+    }
+    const median = times.sort((a, b) => a - b)[10]!;
+    assert(median < 50, `${median} ms`); // 1 to 2 ms on an idle machine
+  },
+);
 
 function hex(pieces: readonly Uint8Array[]): string[] {
   return pieces.map((piece) => piece.toHex());

@@ -20,6 +20,7 @@ import {
   meshConfigResponseCodec,
   resourcesCodec,
 } from "../../lib/wire/messages.ts";
+import { fullTest } from "../scale.ts";
 import { cpuTime } from "../cpu_time.ts";
 
 const ANY = mcpResourceCodec.typeUrl;
@@ -173,7 +174,7 @@ Deno.test("compose: what is shared is passed on as it is, never copied", () => {
   assert(composeMcp(e, [shared]).pieces.some((piece) => piece === shared));
 });
 
-Deno.test("compose: 100,000 removed names, in bounded time", () => {
+fullTest("compose: 100,000 removed names, in bounded time", () => {
   const removed = Array.from({ length: 100_000 }, (_, i) => `namespace-é-${i % 9}/service-${i}`);
   const e = { type: "t", version: "v", nonce: "1", removed, incremental: true };
   const start = cpuTime();

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/asser
 import fc from "fast-check";
 import { decode, encode, MAX_FIELDS, WireError } from "../../lib/wire/codec.ts";
 import { arbitraryMessage, messageTypes, nameOf, root } from "./arbitrary.ts";
-import { runs } from "../scale.ts";
+import { fullTest, runs, scaled } from "../scale.ts";
 import { cpuTime } from "../cpu_time.ts";
 
 const REQUEST = "istio.mcp.v1alpha1.RequestResources";
@@ -33,7 +33,7 @@ Deno.test("hostile bytes: random ones give a message or a WireError", () => {
     }),
     runs(3000),
   );
-  assert(good > 10 && bad > 1000, `both happen: ${good} good, ${bad} bad`);
+  assert(good > scaled(10) && bad > scaled(1000), `both happen: ${good} good, ${bad} bad`);
 });
 
 Deno.test("hostile bytes: a message with bytes changed gives a message or a WireError", () => {
@@ -49,7 +49,7 @@ Deno.test("hostile bytes: a message with bytes changed gives a message or a Wire
     }),
     runs(1000),
   );
-  assert(bad > 100, `${bad} of them were no message`);
+  assert(bad > scaled(100), `${bad} of them were no message`);
 });
 
 Deno.test("hostile bytes: a message cut anywhere within a field is refused", () => {
@@ -134,7 +134,7 @@ Deno.test("hostile bytes: the bound counts what is nested and what is unknown, a
   assertThrows(() => decode(STRUCT, unknown, { fields: 1 }), WireError, "more than 1 fields");
 });
 
-Deno.test("hostile bytes: 100,000 initial_resource_versions are read at once", () => {
+fullTest("hostile bytes: 100,000 initial_resource_versions are read at once", () => {
   const versions: Record<string, string> = {};
   for (let i = 0; i < 100_000; i++) {
     versions[`namespace-${i % 50}/service-${i}`] = i.toString(16).padStart(16, "0");

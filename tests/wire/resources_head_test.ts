@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { resourcesCodec } from "../../lib/wire/messages.ts";
 import { readResourcesHead } from "../../lib/wire/resources_head.ts";
 import { WireError } from "../../lib/wire/wire_error.ts";
-import { runs } from "../scale.ts";
+import { runs, scaled } from "../scale.ts";
 
 const whole = {
   systemVersionInfo: "v",
@@ -62,7 +62,7 @@ Deno.test("resources head: whatever bytes the codec takes for a push have the sa
     }),
     runs(3000),
   );
-  assert(taken > 300, `${taken}`);
+  assert(taken > scaled(300), `${taken}`);
 });
 
 Deno.test("resources head: what is no message is refused, and so is what has too many fields for its size", () => {

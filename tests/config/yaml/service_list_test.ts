@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { parse } from "../../../lib/config/yaml/parse.ts";
 import { type ListItem, parseByItems } from "../../../lib/config/yaml/service_list.ts";
-import { runs } from "../../scale.ts";
+import { runs, scaled } from "../../scale.ts";
 
 const itemsOf = (text: string, known: readonly string[] = []) =>
   parseByItems(text, (item) => known.includes(item))?.services as ListItem[] | undefined;
@@ -56,5 +56,5 @@ Deno.test("service list: whatever the lines, it reads what the parser reads of t
     }),
     { ...runs(10_000), seed: 1 },
   );
-  assert(read > 500, `only ${read} were read by items`);
+  assert(read > scaled(500), `only ${read} were read by items`);
 });

@@ -18,6 +18,7 @@ import {
 } from "../http2/frames.ts";
 import { Caller, messageOf, PATH, Serving } from "../../server/serving.ts";
 import { RawPeer, until } from "../sockets.ts";
+import { FULL } from "../../scale.ts";
 
 /** Sends back what comes. */
 function echo(stream: PushStream): void {
@@ -138,13 +139,18 @@ Deno.test("server: a request of 100 MB is refused with RESOURCE_EXHAUSTED, and t
   let requests = 0;
   await using serving = await Serving.start((stream) => stream.onRequest(() => void requests++));
   await using caller = new Caller(serving.port);
-  const before = Deno.memoryUsage().rss;
+  // In a quick run, several other shards allocate in this process at the same time.
+  const used = () => {
+    const { rss, heapUsed, external } = Deno.memoryUsage();
+    return FULL ? rss : heapUsed + external;
+  };
+  const before = used();
   const call = caller.call().send(new Uint8Array(100_000_000));
   const { code, details } = await call.ended();
   assertEquals(code, grpc.status.RESOURCE_EXHAUSTED);
   assertMatch(details, /larger than max \(100000000 vs 16777216\)/);
   assertEquals(requests, 0);
-  assert(Deno.memoryUsage().rss - before < 400_000_000, "what the client itself holds");
+  assert(used() - before < 400_000_000, "what the client itself holds");
   const next = caller.call().send("x");
   await until(() => requests === 1, "the next is served");
   next.raw.cancel();

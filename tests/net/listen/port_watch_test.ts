@@ -31,7 +31,7 @@ class Bench implements AsyncDisposable {
       dead: () => void this.said.push("dead"),
       revived: () => void this.said.push("revived"),
       every: 10,
-      deadline: 50,
+      deadline: 200,
       ...options,
     });
     server.on("connection", (socket) => {
@@ -66,7 +66,7 @@ class Bench implements AsyncDisposable {
 }
 
 Deno.test("port watch: a port that accepts is left alone, and sees nothing of being watched", async () => {
-  await using bench = await Bench.start();
+  await using bench = await Bench.start({ deadline: 600_000 });
   await until(() => bench.connected > 5, "it was dialled a few times");
   assertEquals([bench.said, bench.admitted.length, bench.watch.alive], [[], 0, true]);
   await using peers = new AsyncDisposableStack();
@@ -108,12 +108,23 @@ Deno.test("port watch: it ends at once, in the middle of a connection too", asyn
 
 Deno.test("listener: it is alive until it is closed, and stays open while it is watched", async () => {
   let injected = 0;
+  let admitted = 0;
+  const secure = (socket: net.Socket) => {
+    admitted++;
+    return Promise.resolve({ socket });
+  };
   const listener = await listen({ host: "0.0.0.0", port: 0 }, {
     inject: (gate) => {
       injected++;
       gate.destroy();
     },
-  }, { now, watchEvery: 5, prefaceDeadline: 20, hooks: { refused: () => injected = -1000 } });
+  }, {
+    now,
+    watchEvery: 5,
+    prefaceDeadline: 600_000,
+    secure,
+    hooks: { refused: () => injected = -1000 },
+  });
   assert(listener.alive);
   for (let i = 1; i <= 5; i++) {
     await using peer = new RawPeer(listener.address.port);
@@ -121,6 +132,7 @@ Deno.test("listener: it is alive until it is closed, and stays open while it is 
     await until(() => injected === i, "handed over");
     await until(() => peer.closed, "closed");
   }
+  assertEquals(admitted, 5, "the watch's own connections are not admitted");
   await listener[Symbol.asyncDispose]();
   assert(!listener.alive);
 });

@@ -7,6 +7,7 @@ import { Union } from "../../../lib/publish/merge/union.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { decoded, entries, entry } from "./entries.ts";
 import { at, served, shared } from "./unions.ts";
+import { fullTest } from "../../scale.ts";
 import { cpuTime } from "../../cpu_time.ts";
 
 /** The same, but counts how often its bytes are looked at. */
@@ -22,34 +23,37 @@ function counted(one: Resource, count: () => void): Resource {
   };
 }
 
-Deno.test("union: a change among 20,000 entries of one host looks at that entry and at those in its group", () => {
-  let looks = 0;
-  const count = () => void looks++;
-  const one = (index: number, address: string) =>
-    counted(entry(`b/e-${index}`, { hosts: ["h"], ...at(address) }), count);
-  const many = Collection.of(
-    MCP_RESOURCE_TYPE_URL,
-    Array.from({ length: 20_000 }, (_, index) => one(index, "10.0.0.1")),
-  );
-  for (const merge of ["refuse", "endpoints"] as const) {
-    const union = new Union({ merge });
-    union.allow("b", ["a", "b"]);
-    union.set("a", entries(entry("a/first", { hosts: ["h"] })));
-    union.set("b", new Map([["ServiceEntry", many]]));
-    looks = 0;
-    let next = many;
-    const started = cpuTime();
-    for (let index = 0; index < 20; index++) {
-      next = next.patch([one(index, `10.0.1.${index}`)], []);
-      union.set("b", new Map([["ServiceEntry", next]]));
+fullTest(
+  "union: a change among 20,000 entries of one host looks at that entry and at those in its group",
+  () => {
+    let looks = 0;
+    const count = () => void looks++;
+    const one = (index: number, address: string) =>
+      counted(entry(`b/e-${index}`, { hosts: ["h"], ...at(address) }), count);
+    const many = Collection.of(
+      MCP_RESOURCE_TYPE_URL,
+      Array.from({ length: 20_000 }, (_, index) => one(index, "10.0.0.1")),
+    );
+    for (const merge of ["refuse", "endpoints"] as const) {
+      const union = new Union({ merge });
+      union.allow("b", ["a", "b"]);
+      union.set("a", entries(entry("a/first", { hosts: ["h"] })));
+      union.set("b", new Map([["ServiceEntry", many]]));
+      looks = 0;
+      let next = many;
+      const started = cpuTime();
+      for (let index = 0; index < 20; index++) {
+        next = next.patch([one(index, `10.0.1.${index}`)], []);
+        union.set("b", new Map([["ServiceEntry", next]]));
+      }
+      const each = (cpuTime() - started) / 20;
+      // Once over 1,000 ms for each, since all were decided and decoded anew.
+      assert(each < 500, `${merge}: ${each} ms`);
+      assert(looks < 20 * 25_000, `${merge}: ${looks} looks, at lengths above all`);
+      assertEquals(union.collections.get("ServiceEntry")!.size, 1);
     }
-    const each = (cpuTime() - started) / 20;
-    // Once over 1,000 ms for each, since all were decided and decoded anew.
-    assert(each < 500, `${merge}: ${each} ms`);
-    assert(looks < 20 * 25_000, `${merge}: ${looks} looks, at lengths above all`);
-    assertEquals(union.collections.get("ServiceEntry")!.size, 1);
-  }
-});
+  },
+);
 
 Deno.test("union: a change in one of two parts of 5,000 touches few", () => {
   let looks = 0;
