@@ -10,17 +10,16 @@ import {
   saidByUs,
   writeVerdicts,
 } from "../interop/validation/kind_verdicts.ts";
-import { isSampled } from "../scale.ts";
+import { scaled } from "../scale.ts";
 
 for (const kind of KIND_NAMES) {
   Deno.test(`istio rules: of ${kind} the verdicts kept of Istio are ours`, () => {
-    const manual = [...byHand(kind)];
-    const all = [...manual, ...mutations(kind, KEPT.seed, KEPT.count)];
-    const verdicts = Deno.readTextFileSync(keptFile(kind)).replaceAll("\n", "");
-    assertEquals(verdicts.length, all.length, "the interop test writes the verdicts anew");
-    const isTried = (_: unknown, index: number) => index < manual.length || isSampled(index);
-    const [objects, kept] = [all.filter(isTried), [...verdicts].filter(isTried)];
+    const manual = byHand(kind);
+    const objects = [...manual, ...mutations(kind, KEPT.seed, scaled(KEPT.count))];
     const findings = objects.map(findIn);
+    const kept = Deno.readTextFileSync(keptFile(kind)).replaceAll("\n", "");
+    const total = manual.length === 0 ? 0 : manual.length + KEPT.count;
+    assertEquals(kept.length, total, "the interop test writes the verdicts anew");
     const ours = writeVerdicts(findings.map(saidByUs)).replaceAll("\n", "");
     const wrong = objects.flatMap((object, index) => {
       const said = kept[index] === "e" ? "error" : kept[index] === "w" ? "warning" : "fine";
