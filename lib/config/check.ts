@@ -8,7 +8,7 @@ import { describe, nameOf } from "../model/describe.ts";
 import { isMapping } from "../base/is_mapping.ts";
 import { nearest } from "../base/nearest.ts";
 import { type Path, type Problem, problem } from "./problem.ts";
-import type { IssueDetail } from "./settings/schema_parts.ts";
+import type { IssueDetail } from "./settings/fields.ts";
 
 /** The value, of the right form, or what is wrong with it. */
 export type Checked<T> =
@@ -20,6 +20,12 @@ export function check<T>(schema: z.ZodType<T>, value: unknown): Checked<T> {
   const result = schema.safeParse(value);
   if (result.success) return { ok: true, value: result.data };
   return { ok: false, problems: result.error.issues.flatMap((issue) => explain(issue, value, [])) };
+}
+
+/** Validates like {@link check}, but returns the value as written, without defaults or conversions. */
+export function checkInput<T>(schema: z.ZodType<unknown, T>, value: unknown): Checked<T> {
+  const checked = check(schema, value);
+  return checked.ok ? { ok: true, value: value as T } : checked;
 }
 
 type Issue = z.core.$ZodIssue;
@@ -49,7 +55,7 @@ function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
   }
 }
 
-/** Only the forms that a value of this type could have been meant as are explained. */
+/** Explains only the likeliest form: one of the right type, with the fewest unknown keys. */
 function explainUnion(
   issue: z.core.$ZodIssueInvalidUnion,
   root: unknown,
@@ -57,7 +63,11 @@ function explainUnion(
 ): Problem[] {
   const isType = (inner: Issue) =>
     inner.path.length === 0 && (inner.code === "invalid_type" || inner.code === "invalid_value");
-  const meant = issue.errors.find((branch) => !branch.some(isType));
+  const unknownKeys = (branch: readonly Issue[]) =>
+    branch.filter((inner) => inner.code === "custom" && inner.params?.rule === "config/unknown-key")
+      .length;
+  const [meant] = issue.errors.filter((branch) => !branch.some(isType))
+    .sort((a, b) => unknownKeys(a) - unknownKeys(b));
   if (meant !== undefined) return meant.flatMap((inner) => explain(inner, root, path));
   const expected = issue.errors.flat().filter(isType).map((inner) =>
     inner.code === "invalid_type"

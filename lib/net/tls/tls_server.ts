@@ -6,13 +6,13 @@
  * @module
  */
 import type { Socket } from "node:net";
+import type { Secured } from "../listen/listen_options.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";
 import { AdmittedClients, type Terms } from "./admitted_clients.ts";
 import { ContentWatch } from "../../base/content_watch.ts";
 import { dateOf } from "./date_of.ts";
-import type { Secured } from "../listen/listener.ts";
 import { type ClientPolicy, shakeHands } from "./server_handshake.ts";
 import {
   authoritiesFault,
@@ -78,7 +78,7 @@ const POLL = 2000;
 const SETTLE = 1000;
 
 /** A certificate that expires within this time is worth a warning. Milliseconds: 7 days. */
-export const EXPIRES_SOON = 7 * 24 * 3_600_000;
+const EXPIRES_SOON = 7 * 24 * 3_600_000;
 
 /** Secures the connections of a listener. Disposing it ends watching; open connections stay. */
 export class TlsServer implements AsyncDisposable {

@@ -1,0 +1,85 @@
+/**
+ * Checks that several sections share: addresses, paths and plaintext listeners.
+ *
+ * @module
+ */
+import { isLoopback } from "../../base/loopback.ts";
+import { type Path, type Problem, problem } from "../problem.ts";
+import { type Environment, expand } from "./expand.ts";
+import { expandAddress } from "./expand_address.ts";
+
+/** Returns a problem that does not prevent its file from being used. */
+export function warning(rule: string, path: Path, message: string, hint?: string): Problem {
+  return { ...problem(rule, path, message, hint), severity: "warning" };
+}
+
+/** Validates an address after expanding its variables. `anyPort` allows port 0, for listeners. */
+export function checkAddress(
+  address: string,
+  path: Path,
+  environment: Environment,
+  { anyPort }: { readonly anyPort: boolean },
+): Problem[] {
+  const expanded = expandAddress(address, environment);
+  if (!expanded.ok) {
+    const rule = expanded.reason === "variable" ? "config/environment" : "config/value";
+    return [problem(rule, path, expanded.message, expanded.hint)];
+  }
+  if (expanded.port === 0 && !anyPort) {
+    return [problem("config/value", path, `${address} has no port that can be dialled`)];
+  }
+  return [];
+}
+
+/** Validates the variables in a path. Does not access the file system. */
+export function checkPath(
+  text: string | undefined,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  if (text === undefined) return [];
+  const expansion = expand(text, environment);
+  if (!expansion.ok) {
+    return [problem("config/environment", path, expansion.message, expansion.hint)];
+  }
+  if (expansion.text !== "") return [];
+  const message = `${text} is empty, so it is no path`;
+  return [problem("config/value", path, message, "give its variables a value, or write the path")];
+}
+
+/** Rejects a plaintext listener off loopback unless it sets `insecure`. */
+export function checkPlaintext(
+  { address, insecure }: { readonly address: string; readonly insecure?: boolean | undefined },
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  if (insecure === true || !isOffLoopback(address, environment)) return [];
+  const message =
+    `${address} is not loopback, and plaintext there can be read and changed on its way`;
+  const hint = `give \`tls\`, or, where plaintext is meant, write { address: "${address}", ` +
+    "insecure: true }";
+  return [problem("config/security", path, message, hint)];
+}
+
+/** Whether the address is valid and not a loopback address. */
+export function isOffLoopback(address: string, environment: Environment): boolean {
+  const expanded = expandAddress(address, environment);
+  return expanded.ok && !isLoopback(expanded.host);
+}
+
+/** Returns the long form of an entry that may be written as its address alone. */
+export function longForm<Long extends { address: string }>(entry: string | Long): Long {
+  return typeof entry === "string" ? { address: entry } as Long : entry;
+}
+
+/** Returns the path of the address within the entry at `path`. */
+export function addressPath(input: string | { readonly address: string }, path: Path): Path {
+  return typeof input === "string" ? path : [...path, "address"];
+}
+
+/** Warns that rule `index` of the list at `path` is unreachable behind rule `first`. */
+export function shadowed(path: Path, index: number, first: number, whom: string): Problem {
+  const message = `item ${index + 1} of \`${path.at(-1)}\` never counts: item ${first + 1} ` +
+    `matches ${whom}, and the first counts`;
+  return warning("config/never", [...path, index], message, "move it up, or take it out");
+}

@@ -1,0 +1,166 @@
+/**
+ * The keys and checks that all outbound gRPC connections share.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { isLoopback } from "../../base/loopback.ts";
+import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
+import { type Path, type Problem, problem } from "../problem.ts";
+import { checkPath, isOffLoopback, warning } from "./checks.ts";
+import { type Environment, expand, withoutSecret } from "./expand.ts";
+import { expandAddress } from "./expand_address.ts";
+import { path, text } from "./fields.ts";
+import { checkLiteralHeader, checkLiteralPassword, looksSecret } from "./literal_secrets.ts";
+import { ownHeader } from "./own_headers.ts";
+import { expandProxy, type SelectedProxy } from "./proxy.ts";
+import { checkClientTls, clientTls } from "./tls.ts";
+
+/** The keys that configure a connection, apart from its address. */
+export const dialKeys = {
+  tls: clientTls("TLS: a folder, true, or the files one by one. Default: plaintext.").optional(),
+  tokenFile: path("File whose content is sent as a bearer token; read at each attempt.").optional(),
+  proxy: text(
+    "HTTP CONNECT proxy, http://[user:password@]host:port, or env for HTTPS_PROXY and NO_PROXY. ${NAME} is an environment variable.",
+  ).optional(),
+  headers: z.record(
+    z.string().regex(/^[0-9a-z_.-]+$/, "must be lower-case letters, digits, _ . and -"),
+    z.string().describe("Text. ${NAME} is an environment variable."),
+  ).describe("gRPC metadata sent with each stream, for example a token.").optional().transform((
+    headers,
+  ) => headers ?? {}),
+};
+
+type DialInput = z.input<z.ZodObject<typeof dialKeys>>;
+
+interface Dialled {
+  /** Names the server in messages. */
+  readonly name: string;
+  readonly address: string;
+}
+
+/** Validates the {@link dialKeys} of the entry at `path`. */
+export function checkDial(
+  input: DialInput,
+  dialled: Dialled,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  const { tls, tokenFile, proxy, headers = {} } = input;
+  return [
+    ...checkClientTls(tls, [...path, "tls"], environment),
+    ...checkPath(tokenFile, [...path, "tokenFile"], environment),
+    ...(proxy === undefined
+      ? []
+      : checkProxy(proxy, dialled.address, [...path, "proxy"], environment)),
+    ...checkHeaders(headers, [...path, "headers"], environment),
+    ...checkToken(input, dialled, path, environment),
+    ...checkPlainSecrets(input, dialled, path, environment),
+  ];
+}
+
+/** Messages never quote the proxy URL, which may contain a password. */
+function checkProxy(
+  proxy: string,
+  address: string,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  const expanded = proxyFor(proxy, address, environment);
+  if (expanded.ok) return checkLiteralPassword(proxy, path);
+  const rule = expanded.unset === undefined && proxy !== "env"
+    ? "config/value"
+    : "config/environment";
+  return [problem(rule, path, expanded.message, expanded.hint)];
+}
+
+const OWN_HEADERS = "names that begin with x-pinnace- are for Pinnace to send";
+
+function checkHeaders(
+  headers: Readonly<Record<string, string>>,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  return Object.entries(headers).flatMap(([name, value]) => {
+    const at = [...path, name];
+    const message = `the header ${name} cannot be set`;
+    const reserved = ownHeader(name);
+    if (reserved !== undefined) return [problem("config/value", at, message, reserved)];
+    if (name === INSTANCE_HEADER) {
+      return [problem("config/value", at, message, "it is sent with `instance`; set that")];
+    }
+    if (name.startsWith("x-pinnace-")) return [problem("config/value", at, message, OWN_HEADERS)];
+    const expansion = expand(value, environment);
+    if (!expansion.ok) {
+      const redacted = withoutSecret(expansion, `the header ${name}`);
+      return [problem("config/environment", at, redacted.message, redacted.hint)];
+    }
+    if (/^[\x20-\x7e]*$/.test(expansion.text)) return checkLiteralHeader(name, value, at);
+    // The message omits the value, which may be a secret.
+    return [problem("config/value", at, `the header ${name} holds more than printable ASCII`)];
+  });
+}
+
+/** Rejects a token that is configured twice, and warns if it is sent in plaintext. */
+function checkToken(
+  input: DialInput,
+  { name, address }: Dialled,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  const { tokenFile, proxy, headers = {} } = input;
+  const header = Object.hasOwn(headers, "authorization")
+    ? [...path, "headers", "authorization"]
+    : undefined;
+  const at = tokenFile === undefined ? header : [...path, "tokenFile"];
+  if (at === undefined) return [];
+  const problems: Problem[] = [];
+  if (tokenFile !== undefined && header !== undefined) {
+    const message = "`tokenFile` is sent as the header authorization, which is among `headers` too";
+    problems.push(problem("config/duplicate", header, message, "keep one of them"));
+  }
+  if (leavesInPlaintext(input, address, environment)) {
+    problems.push(plainSecret(`the token for ${name}`, proxy, at));
+  }
+  return problems;
+}
+
+/** Warns of other secret headers sent in plaintext. A CONNECT proxy's password always is. */
+function checkPlainSecrets(
+  input: DialInput,
+  { name, address }: Dialled,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  if (!leavesInPlaintext(input, address, environment)) return [];
+  return Object.keys(input.headers ?? {})
+    .filter((header) => header !== "authorization" && looksSecret(header))
+    .map((header) => {
+      const what = `the header ${header} for ${name}, which looks like a secret,`;
+      return plainSecret(what, input.proxy, [...path, "headers", header]);
+    });
+}
+
+function plainSecret(what: string, proxy: string | undefined, path: Path): Problem {
+  const way = proxy === undefined ? "" : ", through the proxy as well";
+  const message = `${what} travels in plaintext${way}: whoever is on its way can take it`;
+  return warning("config/security", path, message, "give `tls`");
+}
+
+function leavesInPlaintext(
+  { tls, proxy }: DialInput,
+  address: string,
+  environment: Environment,
+): boolean {
+  if (tls !== undefined) return false;
+  if (isOffLoopback(address, environment)) return true;
+  if (proxy === undefined) return false;
+  const expanded = proxyFor(proxy, address, environment);
+  return expanded.ok && expanded.proxy !== undefined && !isLoopback(expanded.proxy.host);
+}
+
+function proxyFor(proxy: string, address: string, environment: Environment): SelectedProxy {
+  const target = expandAddress(address, environment);
+  // An invalid address has its own error; the proxy is still checked.
+  return expandProxy(proxy, target.ok ? target : { host: address, port: 0 }, environment);
+}

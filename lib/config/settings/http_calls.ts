@@ -1,0 +1,107 @@
+/**
+ * The `verify` and `alerts` sections, which configure outbound HTTP calls.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { isLoopback } from "../../base/loopback.ts";
+import { urlAddress } from "../../base/url_address.ts";
+import type { HttpSettings, VerifySettings } from "../../model/settings.ts";
+import { type Path, type Problem, problem } from "../problem.ts";
+import { checkPath, warning } from "./checks.ts";
+import type { Environment } from "./expand.ts";
+import { expandUrl } from "./expand_url.ts";
+import { duration, mapping, path, rules, text, toModel } from "./fields.ts";
+import { checkClientTls, clientTls } from "./tls.ts";
+
+const url = (what: string) => text(`${what} \${NAME} is an environment variable.`);
+
+const callKeys = {
+  tokenFile: path("File with a bearer token; read at each call.").optional(),
+  tls: clientTls("CA, client certificate and server name for an https:// URL, as in `sinks`.")
+    .optional(),
+};
+
+const istiodSchema = mapping({
+  istiod: url("URL of its monitoring port.").meta({ examples: ["http://127.0.0.1:15014"] }),
+  node: text("Node id under which it dials us; * stands for any text.").default("*"),
+  ...callKeys,
+  every: duration("How often it is asked while nothing changes.", "1s", "24h").prefault("1m"),
+  within: duration("How long a difference may last before it counts.", "500ms", "10m")
+    .prefault("5s"),
+}).transform(({ istiod, ...rest }) => ({ url: istiod, ...rest }))
+  .transform(toModel<VerifySettings>("url", "tokenFile", "tls"));
+
+/** The `verify` section. */
+export const verifySchema = z.union([istiodSchema, rules(istiodSchema)])
+  .describe("An istiod, or several, asked what it holds: a difference counts as a refusal.")
+  .transform((istiods) => [istiods].flat()).optional();
+
+/** The `alerts` section. */
+export const alertsSchema = mapping({
+  webhook: url("URL that each alert is posted to as JSON, when it begins and when it ends."),
+  ...callKeys,
+}).describe("Who is told of alerts, besides log, metrics and status.")
+  .transform(({ webhook, ...rest }) => ({ url: webhook, ...rest }))
+  .transform(toModel<HttpSettings>()).optional();
+
+/** Validates each istiod of `verify`. */
+export function checkVerify(
+  input: z.input<typeof verifySchema>,
+  environment: Environment,
+): Problem[] {
+  return [input ?? []].flat().flatMap((call, index) => {
+    const path = ["verify", ...(Array.isArray(input) ? [index] : []), "istiod"];
+    return checkCall(call.istiod, call, path, environment);
+  });
+}
+
+/** Validates the webhook of `alerts`. */
+export function checkAlerts(
+  input: z.input<typeof alertsSchema>,
+  environment: Environment,
+): Problem[] {
+  return input ? checkCall(input.webhook, input, ["alerts", "webhook"], environment) : [];
+}
+
+/** Messages never quote the URL, which may contain a secret. */
+function checkCall(
+  url: string,
+  { tokenFile, tls }: z.input<z.ZodObject<typeof callKeys>>,
+  path: Path,
+  environment: Environment,
+): Problem[] {
+  const what = `\`${path.at(-1)}\``;
+  const expanded = expandUrl(url, what, environment);
+  if (!expanded.ok) {
+    const rule = expanded.unset === undefined ? "config/value" : "config/environment";
+    return [problem(rule, path, expanded.message, expanded.hint)];
+  }
+  if (holdsKey(url)) {
+    const message =
+      `${what} seems to hold a secret as it is written, which stored snapshots would too`;
+    const hint = "write ${NAME}, with the URL or its secret part in the variable NAME";
+    return [problem("config/security", path, message, hint)];
+  }
+  const isHttps = expanded.url.protocol === "https:";
+  const tlsPath = path.with(-1, "tls");
+  if (tls !== undefined && !isHttps) {
+    const message = `\`tls\` is set, but ${what} is an http:// URL`;
+    return [problem("config/value", tlsPath, message, "use https://, or remove `tls`")];
+  }
+  const problems = checkClientTls(tls, tlsPath, environment);
+  if (tokenFile === undefined) return problems;
+  const at = path.with(-1, "tokenFile");
+  problems.push(...checkPath(tokenFile, at, environment));
+  if (isHttps || isLoopback(urlAddress(expanded.url).host)) return problems;
+  const message = "the token leaves this machine in plaintext";
+  return [...problems, warning("config/security", at, message, "use https://, or a tunnel")];
+}
+
+/** Detects the keys that chat and paging services put into a URL's path or query. */
+function holdsKey(url: string): boolean {
+  const rest = url.replace(/\$\{[^}]*\}/g, "").replace(/^\w+:\/\/[^/?]*/, "");
+  return /[?&][^=&]*(token|secret|key|sig|passw)[^=&]*=[^&]/i.test(rest) ||
+    /[0-9a-f]{8}(-[0-9a-f]{4}){3}-/i.test(rest) ||
+    (rest.match(/[A-Za-z0-9]{20,}/g) ?? []).some((word) => /[0-9A-Z]/.test(word));
+}
