@@ -4,6 +4,7 @@ import { ConfigWatcher, type FsEvents } from "../../../lib/config/watch/watch.ts
 import { watchInWorker } from "../../../lib/config/watch/watch_worker.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
+import { HANG } from "../../hang.ts";
 
 const text = (...names: string[]) =>
   "services:\n" +
@@ -167,7 +168,7 @@ Deno.test("watch worker: one that cannot start is an error, and does not end the
 
 Deno.test("watch worker: one that gives no sign of life is an error, whether or not it watched", async () => {
   const mute = "onmessage = () => {}";
-  const hung = "onmessage = () => { postMessage({ kind: 'watching' }); while (true); }";
+  const hung = `onmessage = () => { postMessage({ kind: 'watching' }); ${HANG} }`;
   for (const [code, isReady] of [[mute, false], [hung, true]] as const) {
     const events = watchInWorker({ createWorker: () => workerOf(code), interval: 200 })(["/"]);
     const first = events[Symbol.asyncIterator]().next();
@@ -185,7 +186,7 @@ Deno.test("watch worker: one that answers lives on", async () => {
 });
 
 Deno.test("watch worker: closed, it is over at once, even before it began", async () => {
-  const events = watchInWorker({ createWorker: () => workerOf("while (true);") })(["/"]);
+  const events = watchInWorker({ createWorker: () => workerOf(HANG) })(["/"]);
   events.close();
   assertEquals(await events.ready, false);
   assertEquals((await events[Symbol.asyncIterator]().next()).done, true);

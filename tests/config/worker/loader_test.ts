@@ -3,11 +3,12 @@ import { ConfigLoader } from "../../../lib/config/worker/loader.ts";
 import type { LoadResult, PositionsResult } from "../../../lib/config/worker/messages.ts";
 import { makeSeed } from "../../../lib/config/worker/seed.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
+import { HANG } from "../../hang.ts";
 
 const REAL = new URL("../testdata/loading_worker.ts", import.meta.url);
 const script = (text: string) => new URL(`data:text/javascript,${encodeURIComponent(text)}`);
 const FAILING = script('addEventListener("message", () => { throw new Error("made to fail"); });');
-const HANGING = script('addEventListener("message", () => { for (;;); });');
+const HANGING = script(`addEventListener("message", () => { ${HANG} });`);
 const start = (url: URL) => () => new Worker(url, { type: "module" });
 
 const ONE = "services:\n  - name: orders\n    ports: [80/HTTP]\n    endpoints: [10.0.0.1]\n";

@@ -7,11 +7,12 @@ import {
 } from "../../../lib/ingest/validate/push_validator.ts";
 import type { JudgeOptions, ValidationResult } from "../../../lib/ingest/received.ts";
 import { mcpPush, mcpResource } from "../pushes.ts";
+import { HANG } from "../../hang.ts";
 
 const REAL = new URL("./validation_worker.ts", import.meta.url);
 const script = (text: string) => new URL(`data:text/javascript,${encodeURIComponent(text)}`);
 const FAILING = script('addEventListener("message", () => { throw new Error("made to fail"); });');
-const HANGING = script('addEventListener("message", () => { for (;;); });');
+const HANGING = script(`addEventListener("message", () => { ${HANG} });`);
 const start = (url: URL) => () => new Worker(url, { type: "module" });
 const OPTIONS: JudgeOptions = { protocol: "mcp", namespaces: [] };
 const { signal } = new AbortController();
