@@ -5,6 +5,7 @@ import { applyPush, emptySet, heldVersions } from "../../lib/ingest/source_set.t
 import { UpstreamVersions } from "../../lib/ingest/upstream_versions.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import { COLLECTION, received, TYPE_URL } from "./pushes.ts";
+import { runs } from "../scale.ts";
 
 type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
@@ -109,7 +110,7 @@ Deno.test("source set: any pushes one after the other leave what plain maps do",
         assertEquals(countOf(set), plain.size);
       }
     }),
-    { numRuns: 200 },
+    runs(200),
   );
 });
 
@@ -137,7 +138,7 @@ Deno.test("told versions: changes since another map are those that a comparison 
       assertEquals(seen.sort(), sorted(to));
       assertEquals([[...to.keys()].length, [...to.values()].length], [to.size, to.size]);
     }),
-    { numRuns: 200 },
+    runs(200),
   );
 });
 

@@ -4,6 +4,7 @@ import { FileStore } from "../../lib/store/file_store.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { type Choose, crashAt, forEveryChoice, SimulatedDisk } from "./simulated_disk.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
+import { runs } from "../scale.ts";
 
 const { signal } = new AbortController();
 const FOLDER = "/var/store";
@@ -125,7 +126,7 @@ Deno.test("file store: crashes one after the other, kills and losses of power mi
       }
       await check(files, progress);
     }),
-    { numRuns: 300 },
+    runs(300),
   );
 });
 

@@ -8,6 +8,7 @@ import { storedParts } from "../../lib/store/snapshot_file.ts";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
 import { crashAt, forEveryChoice, SimulatedDisk } from "./simulated_disk.ts";
 import { patchable, resource, snapshotOf } from "../snapshot/snapshots.ts";
+import { runs } from "../scale.ts";
 
 const saving = new AbortController();
 const SNAPSHOTS = "/store/snapshots";
@@ -110,7 +111,7 @@ Deno.test("patches: whatever came, went or came back, either base gives the snap
     const stored = await (await open(files)).load();
     assertEquals(contentOf(stored!.snapshot), contentOf(snapshots.at(-1)!));
   });
-  await fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, runs(60));
 });
 
 Deno.test("patches: a damaged file costs no snapshot but its own", async () => {

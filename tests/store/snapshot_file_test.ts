@@ -11,6 +11,7 @@ import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot, ORIGINS_ANY_TYPE } from "../../lib/snapshot/snapshot.ts";
 import { fileOf, fileOfFormat, SETTINGS_1, SETTINGS_2, withSeal } from "./snapshot_files.ts";
 import { contentOf, largeSnapshot, resource, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
+import { runs } from "../scale.ts";
 
 Deno.test("snapshot file: what is read is what was written", () => {
   for (const snapshot of [emptySnapshot(SETTINGS), largeSnapshot(1000)]) {
@@ -59,7 +60,7 @@ Deno.test("snapshot file: any names, texts and sizes come back, every kind and t
       });
       assertEquals(contentOf(decodeSnapshot(fileOf(snapshot)).snapshot), contentOf(snapshot));
     }),
-    { numRuns: 100 },
+    runs(100),
   );
 });
 

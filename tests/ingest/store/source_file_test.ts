@@ -10,6 +10,7 @@ import { applyPush } from "../../../lib/ingest/source_set.ts";
 import { StoredFileError } from "../../../lib/store/sections.ts";
 import { contentOf, large, stored } from "../sets.ts";
 import { fileOf, FORMAT_1, piecesOf } from "./source_files.ts";
+import { runs } from "../../scale.ts";
 
 const head = { type: "", nonce: "", version: "", incremental: true };
 
@@ -40,7 +41,7 @@ Deno.test("source file: what is read is what was written, whatever changed on th
       assertEquals(contentOf(source), contentOf(all.at(-1)!));
       assertEquals(contentOf(decodeSource(fileOf(source)).source), contentOf(source));
     }),
-    { numRuns: 150 },
+    runs(150),
   );
 });
 

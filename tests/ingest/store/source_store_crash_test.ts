@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { FileSourceStore } from "../../../lib/ingest/store/source_store.ts";
 import { crashAt, forEveryChoice, SimulatedDisk } from "../../store/simulated_disk.ts";
 import { contentOf, stored } from "../sets.ts";
+import { isSampled, scaled } from "../../scale.ts";
 
 const FOLDER = "/var/store";
 
@@ -107,8 +108,9 @@ Deno.test("source store: a loss of power leaves a whole set also where a process
       second.fault = crashAt(next);
       // What the first did not flush may go, until the second flushed: only what was promised counts.
       nextEnded = await run(second, progress, { first: progress.begun + 1, last: 2 });
+      if (!isSampled(at + next)) continue;
       states += await forEveryChoice((choose) => check(second.afterPowerLoss(choose), progress));
     }
   }
-  assert(states > 300, `${states} states`);
+  assert(states > scaled(300), `${states} states`);
 });

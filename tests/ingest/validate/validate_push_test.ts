@@ -24,6 +24,7 @@ import {
   sotwPush,
   TYPE_URL,
 } from "../pushes.ts";
+import { runs } from "../../scale.ts";
 
 const MCP: JudgeOptions = { protocol: "mcp", namespaces: [] };
 const SOTW: JudgeOptions = { protocol: "sotw", namespaces: [] };
@@ -370,7 +371,7 @@ Deno.test("judge: whatever bytes come, the answer is a judgement", () => {
         for (const { resource } of judgement.resources) mcpResourceCodec.decode(resource.bytes);
       }
     }),
-    { numRuns: 2000 },
+    runs(2000),
   );
 });
 
