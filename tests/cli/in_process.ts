@@ -6,7 +6,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import process from "node:process";
 import { runCommandLine } from "../../lib/cli/command_line.ts";
-import { HopelessError, until, type WaitOptions } from "../interop/lib/wait.ts";
+import { DEADLINE, HopelessError, until, type WaitOptions } from "../interop/lib/wait.ts";
 
 const MAIN = new URL("../../main.ts", import.meta.url).href;
 
@@ -121,7 +121,7 @@ export class InProcess implements AsyncDisposable {
   }
 
   /** Waits for the exit, at most `deadline` milliseconds. */
-  end(deadline = 20_000): Promise<Deno.CommandStatus> {
+  end(deadline = DEADLINE): Promise<Deno.CommandStatus> {
     return this.expect("it ends", () => this.#ended, { deadline, every: 5 });
   }
 

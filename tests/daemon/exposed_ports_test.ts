@@ -4,6 +4,7 @@ import { freePorts } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { Running, sourceLaunch } from "./running.ts";
+import { DEADLINE } from "../interop/lib/wait.ts";
 
 /** This machine's, but not to us: any name but localhost counts as elsewhere. */
 const ELSEWHERE = "127.1";
@@ -78,7 +79,7 @@ Deno.test("exposed ports: what is stored opens no plaintext that is not meant, w
     cwd,
     env: { HOST: ELSEWHERE },
   });
-  assertEquals((await moved.end()).code, 1);
+  assertEquals((await moved.end(DEADLINE)).code, 1);
   assertMatch(
     String(moved.objects.at(-1)?.msg),
     /^cannot listen on \$\{HOST\}:0: it is not loopback, .*`insecure: true`; `listen` in the configuration changes it$/,

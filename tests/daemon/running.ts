@@ -6,6 +6,7 @@
 import { InProcess } from "../cli/in_process.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
+import { DEADLINE } from "../interop/lib/wait.ts";
 import { FULL } from "../scale.ts";
 
 /** How the program is started; its own arguments follow `args`. */
@@ -87,7 +88,7 @@ export class Running implements AsyncDisposable {
   }
 
   /** Starts the process and waits until it is ready, at most `deadline` milliseconds. */
-  async run(deadline = 30_000): Promise<void> {
+  async run(deadline = DEADLINE): Promise<void> {
     this.launch();
     await this.process.expect("it is ready", async () => {
       if (this.#process?.ended !== undefined) throw new Error("it has ended");
@@ -129,7 +130,6 @@ export class Running implements AsyncDisposable {
     return this.process.expect(
       `it logs ${pattern}`,
       () => this.process.text.some((line) => pattern.test(line)),
-      { deadline: 20_000 },
     );
   }
 
@@ -137,7 +137,7 @@ export class Running implements AsyncDisposable {
   async end(signal: Deno.Signal): Promise<{ readonly code: number; readonly ms: number }> {
     const from = performance.now();
     this.process.signal(signal);
-    const { code } = await this.process.end();
+    const { code } = await this.process.end(DEADLINE);
     this.#process = undefined;
     return { code, ms: performance.now() - from };
   }

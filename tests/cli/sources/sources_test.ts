@@ -1,6 +1,7 @@
 /** Replacing an edge: the alert, `pinnace sources`, and sites, with real processes. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { freePorts } from "../../interop/lib/ports.ts";
+import { until } from "../../interop/lib/wait.ts";
 import { pinnace } from "../command.ts";
 import { Peer, SPEECHES } from "../../daemon/peer.ts";
 import { quickLaunch, Running, sourceLaunch } from "../../daemon/running.ts";
@@ -29,6 +30,10 @@ services: [{ name: web, ports: [80/HTTP], endpoints: [10.0.0.${n}] }]
   await serves(1);
   await one.end("SIGKILL");
   await using two = await edge(2);
+  await until(
+    "pod-2 is connected",
+    async () => /pod-2 .* connected /.test((await sources("list")).stdout),
+  );
   for (
     const [name, error] of [["pod-2", "pod-2 is connected"], [
       "a/%2F?",

@@ -44,7 +44,7 @@ Deno.test("origins: what was served of each source is found in a snapshot", () =
   assertEquals(names.sort(), ["edge: e/a e/b", "other: o/z"]);
 });
 
-/** Schedules per test; more by hand: MODEL_RUNS=20000. */
+/** Schedules per test; more by hand: TEST_FULL=1 MODEL_RUNS=20000. */
 const RUNS = Number(Deno.env.get("MODEL_RUNS") ?? 300);
 
 const PARTS = ["", "a", "b", "c"];

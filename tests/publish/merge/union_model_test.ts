@@ -11,7 +11,7 @@ import { decoded, entries, entry } from "./entries.ts";
 import { type Entry, MERGED, Model, type Served } from "./union_model.ts";
 import { runs } from "../../scale.ts";
 
-/** Schedules per test; more by hand: MODEL_RUNS=20000 deno test --allow-read --allow-env tests/publish/merge/union_model_test.ts */
+/** Schedules per test; more by hand: TEST_FULL=1 MODEL_RUNS=20000 deno test --allow-read --allow-env tests/publish/merge/union_model_test.ts */
 const RUNS = Number(Deno.env.get("MODEL_RUNS") ?? 1000);
 
 type Step =

@@ -11,7 +11,7 @@ import { trustStore, verifyChain } from "../../../../lib/net/tls/x509/verify_cha
 import { buildChain, materialOf, opensslAccepts } from "../chain_builder.ts";
 import { CHAINS } from "../chain_cases.ts";
 import { stranger } from "../tls_bench.ts";
-import { isSampled } from "../../../scale.ts";
+import { FULL, isSampled } from "../../../scale.ts";
 
 function faultOf(
   chain: readonly Buffer[],
@@ -34,6 +34,7 @@ for (const [name, one] of Object.entries(CHAINS)) {
     for (const role of ["server", "client"] as const) {
       const refusal = one.validFor === role ? undefined : one.refusal;
       assertMatch(faultOf(chain, ca, role), refusal ?? /^$/);
+      if (!FULL) continue; // openssl checks the table of cases, not our code
       const accepted = await opensslAccepts(folder, role, one.trust?.includes(0) === false);
       if (!one.stricter) assertEquals(accepted, refusal === undefined, `openssl, as ${role}`);
     }
