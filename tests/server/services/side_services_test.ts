@@ -2,6 +2,7 @@
  * Health and reflection on a real port, with ordinary clients of another library.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import http2 from "node:http2";
 import protobuf from "protobufjs/light.js";
 import descriptor from "protobufjs/ext/descriptor.js";
 import { addCertificateService } from "../../../lib/server/services/certificate_service.ts";
@@ -20,6 +21,7 @@ import {
   type ReflectionVersion,
   type ServerReflectionResponse,
 } from "../../../lib/wire/side_messages.ts";
+import { messageOf } from "../serving.ts";
 import { type Call, Caller } from "../serving.ts";
 import { now, until } from "../../net/sockets.ts";
 
@@ -66,6 +68,22 @@ class Side implements AsyncDisposable {
     const call = this.caller.call("/grpc.health.v1.Health/Watch");
     call.send(healthCheckRequestCodec.encode({ service })).raw.end();
     return call;
+  }
+
+  /** Opens a stream whose reader takes nothing. A drain waits for it until it is disposed. */
+  async stall(): Promise<Disposable> {
+    const path = "/test.Stalled/Read";
+    const opened = Promise.withResolvers<void>();
+    this.server.addStream(path, (stream) => {
+      stream.write(messageOf(new Uint8Array(1_000_000))).catch(() => {});
+      opened.resolve();
+    });
+    const session = http2.connect(`http://127.0.0.1:${this.#listener.address.port}`);
+    session.on("error", () => {})
+      .request({ ":method": "POST", ":path": path, "content-type": "application/grpc" })
+      .on("error", () => {}).pause();
+    await opened.promise;
+    return { [Symbol.dispose]: () => session.destroy() };
   }
 
   reflection(version: ReflectionVersion): Reflection {
@@ -176,12 +194,15 @@ Deno.test("health: while the server drains, watches are told before they end, an
   side.state.set(true);
   const call = side.watch("");
   await until(() => call.received.length === 1, "the first status");
-  side.state.set(false);
-  const checking = side.check("");
-  const drained = side.server.drain(500);
-  assertEquals(await checking, "NOT_SERVING");
-  assertEquals((await call.ended()).code, 14);
-  assertEquals(statuses(call), ["SERVING", "NOT_SERVING"]);
+  let drained: Promise<void>;
+  {
+    using _ = await side.stall();
+    side.state.set(false);
+    drained = side.server.drain(60_000);
+    assertEquals((await call.ended()).code, 14);
+    assertEquals(statuses(call), ["SERVING", "NOT_SERVING"]);
+    assertEquals(await side.check(""), "NOT_SERVING");
+  }
   await drained;
 });
 
