@@ -1,6 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { conflicts } from "../../lib/convert/conflicts.ts";
 import { service } from "./service.ts";
+import { fullTest } from "../scale.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 function rulesAndServices(...services: Parameters<typeof conflicts>[0]) {
   return conflicts(services).map(({ rule, what, claimants }) => [rule, what, ...claimants]);
@@ -45,7 +47,7 @@ Deno.test("conflicts: everyone involved is named, once", () => {
   for (const [, , ...indexes] of found) assertEquals(indexes, [0, 1, 2, 3]);
 });
 
-Deno.test("conflicts: 100,000 services are looked at in a moment, alike or not", () => {
+fullTest("conflicts: 100,000 services are looked at in a moment, alike or not", () => {
   const claims = (i: number, alias: string) => ({
     name: `s${i}`,
     namespace: "default",
@@ -54,9 +56,9 @@ Deno.test("conflicts: 100,000 services are looked at in a moment, alike or not",
   });
   const unlike = Array.from({ length: 100_000 }, (_, i) => claims(i, `a${i}`));
   const alike = Array.from({ length: 100_000 }, () => claims(0, "a"));
-  const start = performance.now();
+  const start = cpuTime();
   assertEquals(conflicts(unlike), []);
   assertEquals(conflicts(alike).length, 3);
-  const took = performance.now() - start;
+  const took = cpuTime() - start;
   assert(took < 5_000, `${took} ms`);
 });

@@ -10,13 +10,16 @@ import {
   saidByUs,
   writeVerdicts,
 } from "../interop/validation/kind_verdicts.ts";
+import { scaled } from "../scale.ts";
 
 for (const kind of KIND_NAMES) {
   Deno.test(`istio rules: of ${kind} the verdicts kept of Istio are ours`, () => {
-    const objects = [...byHand(kind), ...mutations(kind, KEPT.seed, KEPT.count)];
+    const manual = byHand(kind);
+    const objects = [...manual, ...mutations(kind, KEPT.seed, scaled(KEPT.count))];
     const findings = objects.map(findIn);
     const kept = Deno.readTextFileSync(keptFile(kind)).replaceAll("\n", "");
-    assertEquals(kept.length, objects.length, "the interop test writes the verdicts anew");
+    const total = manual.length === 0 ? 0 : manual.length + KEPT.count;
+    assertEquals(kept.length, total, "the interop test writes the verdicts anew");
     const ours = writeVerdicts(findings.map(saidByUs)).replaceAll("\n", "");
     const wrong = objects.flatMap((object, index) => {
       const said = kept[index] === "e" ? "error" : kept[index] === "w" ? "warning" : "fine";

@@ -4,6 +4,8 @@ import ipaddr from "ipaddr.js";
 import { checkTogether, FINDINGS_PER_PORT } from "../../lib/convert/together.ts";
 import type { Service } from "../../lib/model/service.ts";
 import { service } from "./service.ts";
+import { fullTest, runs } from "../scale.ts";
+import { cpuTime } from "../cpu_time.ts";
 
 function tcp(name: string, parts: Partial<Service> = {}, number = 5432): Service {
   return service({ name, ports: [{ name: "tcp", number, protocol: "TCP" }], ...parts });
@@ -99,7 +101,7 @@ Deno.test("together: whoever clashes is found, and nobody else", () => {
         }
       }
     }),
-    { numRuns: 500 },
+    runs(500),
   );
 });
 
@@ -126,16 +128,16 @@ function overlap(x: string, y: string): boolean {
   return a.kind() === b.kind() && a.match(b, Math.min(aBits, bBits));
 }
 
-Deno.test("together: 100,000 services are looked at in a moment, alike or not", () => {
+fullTest("together: 100,000 services are looked at in a moment, alike or not", () => {
   const one = tcp("one");
   const alike = Array.from({ length: 100_000 }, (_, i) => ({ ...one, name: `s${i}` }));
   const nested = alike.map((service, i) => ({
     ...service,
     addresses: [`10.${i & 255}.${(i >> 8) & 255}.0/${24 + i % 9}`],
   }));
-  const start = performance.now();
+  const start = cpuTime();
   assertEquals(checkTogether(alike).length, FINDINGS_PER_PORT);
   assert(checkTogether(nested).length > 0);
-  const took = performance.now() - start;
+  const took = cpuTime() - start;
   assert(took < 5_000, `${took} ms`);
 });

@@ -11,6 +11,7 @@ import { trustStore, verifyChain } from "../../../../lib/net/tls/x509/verify_cha
 import { buildChain, materialOf, opensslAccepts } from "../chain_builder.ts";
 import { CHAINS } from "../chain_cases.ts";
 import { stranger } from "../tls_bench.ts";
+import { FULL, isSampled } from "../../../scale.ts";
 
 function faultOf(
   chain: readonly Buffer[],
@@ -33,6 +34,7 @@ for (const [name, one] of Object.entries(CHAINS)) {
     for (const role of ["server", "client"] as const) {
       const refusal = one.validFor === role ? undefined : one.refusal;
       assertMatch(faultOf(chain, ca, role), refusal ?? /^$/);
+      if (!FULL) continue; // openssl checks the table of cases, not our code
       const accepted = await opensslAccepts(folder, role, one.trust?.includes(0) === false);
       if (!one.stricter) assertEquals(accepted, refusal === undefined, `openssl, as ${role}`);
     }
@@ -47,6 +49,7 @@ Deno.test("chain verification: refuses a leaf with any one bit changed", async (
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain: [leaf] } = materialOf(folder);
   for (let bit = 0; bit < 8 * leaf!.length; bit++) {
+    if (!isSampled(bit)) continue;
     assert(faultOf([flipped(leaf!, bit >> 3, 1 << bit % 8)], ca) !== "", `bit ${bit}`);
   }
   assertEquals(faultOf([leaf!, Buffer.from("not a certificate")], ca), "");
