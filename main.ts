@@ -12,7 +12,7 @@ if ("WorkerGlobalScope" in globalThis) {
   const early: MessageEvent[] = []; // Buffers messages that arrive before the worker is listening.
   const hold = (event: MessageEvent) => void early.push(event);
   thread.addEventListener("message", hold);
-  const { workerOf } = await import("./lib/daemon/worker.ts");
+  const { loadWorkerRole: workerOf } = await import("./lib/daemon/worker.ts");
   const start = await workerOf(thread.name);
   thread.removeEventListener("message", hold);
   start(thread);

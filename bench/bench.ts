@@ -9,11 +9,11 @@ import { resolve } from "node:path";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
 import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
-import { Ours, type Stage } from "./ours.ts";
+import { type BenchContext, PinnaceServer } from "./ours.ts";
 import { buildPrograms, tidyAtSignals } from "./programs.ts";
 import { growthTables, type Results, targetTable, withTables } from "./report.ts";
-import { committedRatios, compare, judge, type Result } from "./verdicts.ts";
-import { QUICK, US, type Work, WORKS } from "./works.ts";
+import { checkTarget, committedRatios, compare, type Result } from "./verdicts.ts";
+import { PINNACE, QUICK, type Workload, WORKLOADS } from "./works.ts";
 
 const RESULTS = new URL("results.json", import.meta.url).pathname;
 const PAGE = new URL("../docs/performance.md", import.meta.url).pathname;
@@ -28,30 +28,43 @@ interface Flags {
   readonly bundle?: string;
 }
 
-const say = (line: string) => void Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
+const print = (line: string) => void Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
 
 /**
  * Interleaves the runs of the contenders (A B A B) so that background noise affects them equally.
  */
-async function measure(name: string, work: Work, stage: Stage, runs: number): Promise<Result> {
-  const all = Object.entries(work.contenders).map(([who, run]) => ({
-    who,
+async function measure(
+  name: string,
+  workload: Workload,
+  context: BenchContext,
+  runs: number,
+): Promise<Result> {
+  const all = Object.entries(workload.contenders).map(([contender, run]) => ({
+    who: contender,
     run,
     got: [] as Figures[],
   }));
-  for (let turn = 0; turn < runs; turn++) {
-    for (const { who, run, got } of all) {
-      got.push(await run(stage));
-      const shown = Object.entries(got[turn]!).map(([key, value]) => `${key} ${rounded(value)}`);
-      say(`${name}, ${who}: ${shown.join(", ")}`);
+  for (let round = 0; round < runs; round++) {
+    for (const { who: contender, run, got: samples } of all) {
+      samples.push(await run(context));
+      const shown = Object.entries(samples[round]!).map(([key, value]) =>
+        `${key} ${rounded(value)}`
+      );
+      print(`${name}, ${contender}: ${shown.join(", ")}`);
     }
   }
-  const measured = Object.fromEntries(all.map(({ who, got }) => [who, spreadsOf(got)]));
-  return { machine: MACHINE, measured, verdicts: work.targets.map((one) => judge(one, measured)) };
+  const measured = Object.fromEntries(
+    all.map(({ who: contender, got: samples }) => [contender, spreadsOf(samples)]),
+  );
+  return {
+    machine: MACHINE,
+    measured,
+    verdicts: workload.targets.map((one) => checkTarget(one, measured)),
+  };
 }
 
 /** Returns false if a ratio is over 1.5 times the committed one, even after retries. */
-async function gate(names: readonly string[], stage: Stage): Promise<boolean> {
+async function checkRegressions(names: readonly string[], context: BenchContext): Promise<boolean> {
   const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
   const counts = { passed: 0, failed: 0 };
   for (const name of names) {
@@ -59,49 +72,53 @@ async function gate(names: readonly string[], stage: Stage): Promise<boolean> {
     const verdicts = committedRatios(name, committed[name]).filter(({ figure }) =>
       figure !== "file"
     );
-    const run = async () => (await measure(name, WORKS[name]!, stage, 1)).verdicts;
-    const tries = [await run()];
-    if (compare(verdicts, tries).some(({ ok }) => !ok)) {
-      say(`${name}: a ratio regressed by more than 50%; retrying with the best of three runs`);
-      tries.push(await run(), await run(), await run());
+    const run = async () => (await measure(name, WORKLOADS[name]!, context, 1)).verdicts;
+    const attempts = [await run()];
+    if (compare(verdicts, attempts).some(({ ok }) => !ok)) {
+      print(`${name}: a ratio regressed by more than 50%; retrying with the best of three runs`);
+      attempts.push(await run(), await run(), await run());
     }
-    for (const { figure, ratio, committed, ok } of compare(verdicts, tries)) {
+    for (const { figure, ratio, committed, ok } of compare(verdicts, attempts)) {
       counts[ok ? "passed" : "failed"]++;
-      say(
+      print(
         `${ok ? "ok  " : "FAIL"} ${name}, ${FIGURES[figure][0]}: ${ratio}, committed ${committed}`,
       );
     }
   }
-  say(`${counts.passed} passed, ${counts.failed} failed`);
+  print(`${counts.passed} passed, ${counts.failed} failed`);
   return counts.failed === 0;
 }
 
 /** Replaces a workload's result in results.json and docs/performance.md. */
 async function record(name: string, result: Result): Promise<void> {
-  const had: Results = { ...JSON.parse(await Deno.readTextFile(RESULTS)), [name]: result };
+  const merged: Results = { ...JSON.parse(await Deno.readTextFile(RESULTS)), [name]: result };
   const all = Object.fromEntries(
-    Object.keys(WORKS).flatMap((one) => had[one] ? [[one, had[one]]] : []),
+    Object.keys(WORKLOADS).flatMap((one) => merged[one] ? [[one, merged[one]]] : []),
   );
   await Deno.writeTextFile(RESULTS, JSON.stringify(all));
   await Deno.writeTextFile(PAGE, withTables(await Deno.readTextFile(PAGE), all));
   await new Deno.Command(Deno.execPath(), { args: ["fmt", RESULTS, PAGE] }).output();
 }
 
-async function survey(names: readonly string[], stage: Stage, flags: Flags): Promise<void> {
+async function runWorkloads(
+  names: readonly string[],
+  context: BenchContext,
+  flags: Flags,
+): Promise<void> {
   const results: Record<string, Result> = {};
   for (const name of names) {
-    const whole = WORKS[name]!;
-    const work = flags.alone
-      ? { ...whole, contenders: { [US]: whole.contenders[US]! }, targets: [] }
+    const whole = WORKLOADS[name]!;
+    const workload = flags.alone
+      ? { ...whole, contenders: { [PINNACE]: whole.contenders[PINNACE]! }, targets: [] }
       : whole;
-    results[name] = await measure(name, work, stage, flags.runs ?? 5);
+    results[name] = await measure(name, workload, context, flags.runs ?? 5);
     if (Object.keys(flags).length === 0) await record(name, results[name]);
   }
-  if (!flags.alone) say(`\n${targetTable(results)}\n\n${growthTables(results)}`);
+  if (!flags.alone) print(`\n${targetTable(results)}\n\n${growthTables(results)}`);
 }
 
 async function main(names: readonly string[], flags: Flags): Promise<void> {
-  await buildPrograms(!flags.quick && !flags.alone, say);
+  await buildPrograms(!flags.quick && !flags.alone, print);
   await using cleanUp = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));
@@ -111,11 +128,12 @@ async function main(names: readonly string[], flags: Flags): Promise<void> {
   const profiling = flags.profile === undefined
     ? []
     : ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`];
-  const stage = { folder, program: [V8_FLAGS, ...profiling, bundled], floor: [V8_FLAGS, floor] };
+  const context = { folder, program: [V8_FLAGS, ...profiling, bundled], floor: [V8_FLAGS, floor] };
   // Warm Deno's cache: the first start analyses the modules, which `deno compile` does in advance.
-  await (await Ours.start(stage, { services: 1 }))[Symbol.asyncDispose]();
-  if (!flags.quick) await survey(names.length > 0 ? names : Object.keys(WORKS), stage, flags);
-  else if (!await gate(names.length > 0 ? names : QUICK, stage)) Deno.exitCode = 1;
+  await (await PinnaceServer.start(context, { services: 1 }))[Symbol.asyncDispose]();
+  if (!flags.quick) {
+    await runWorkloads(names.length > 0 ? names : Object.keys(WORKLOADS), context, flags);
+  } else if (!await checkRegressions(names.length > 0 ? names : QUICK, context)) Deno.exitCode = 1;
 }
 
 async function bundleInto(folder: string, main?: string): Promise<string> {
@@ -131,7 +149,7 @@ function count(text: string): number {
 
 await new Command("deno task bench")
   .description("Without options, writes bench/results.json and the tables of docs/performance.md.")
-  .addArgument(new Argument("[work...]", "default: all").choices(Object.keys(WORKS)))
+  .addArgument(new Argument("[work...]", "default: all").choices(Object.keys(WORKLOADS)))
   .addOption(
     new Option("--quick", "check a few ratios against the committed results").conflicts([
       "runs",

@@ -8,11 +8,11 @@ import type { ChangeEvent } from "../lib/admin/event_schema.ts";
 import { PERMISSIONS } from "../scripts/compile.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
 import { Process } from "../tests/interop/lib/process.ts";
-import { PATIENTLY } from "./programs.ts";
+import { LONG_WAIT } from "./programs.ts";
 import type { Change, Server } from "./pushing.ts";
 
 /** State shared by all runs of a benchmark. */
-export interface Stage {
+export interface BenchContext {
   /** A temporary folder that is removed at the end. */
   readonly folder: string;
   /** The `deno run` arguments for Pinnace: any options, followed by the bundle. */
@@ -22,7 +22,7 @@ export interface Stage {
 }
 
 /** Describes the configuration to generate. */
-export interface Site {
+export interface GeneratedConfig {
   readonly services: number;
   /** Index of the first service. Default: 0. */
   readonly first?: number;
@@ -32,24 +32,24 @@ export interface Site {
 }
 
 /** A Pinnace instance with its own files and store. */
-export class Ours implements Server {
+export class PinnaceServer implements Server {
   readonly address: string;
   /** URL of the admin listener. */
   readonly admin: string;
-  readonly #stage: Stage;
-  readonly #site: Site;
+  readonly #context: BenchContext;
+  readonly #site: GeneratedConfig;
   readonly #folder: string;
   #process: Process | undefined;
   #revision = 0;
 
   /** Writes the configuration files without starting the process. */
-  constructor(stage: Stage, site: Site) {
+  constructor(context: BenchContext, site: GeneratedConfig) {
     const [address, admin] = freePorts(2).map((port) => `127.0.0.1:${port}`);
     this.address = address!;
     this.admin = `http://${admin}`;
-    this.#stage = stage;
+    this.#context = context;
     this.#site = site;
-    this.#folder = Deno.makeTempDirSync({ dir: stage.folder });
+    this.#folder = Deno.makeTempDirSync({ dir: context.folder });
     const settings = { listen: [address], admin, include: ["services"], ...site.settings };
     Deno.mkdirSync(`${this.#folder}/services`);
     Deno.writeTextFileSync(`${this.#folder}/pinnace.yaml`, JSON.stringify(settings));
@@ -57,14 +57,14 @@ export class Ours implements Server {
   }
 
   /** Starts an instance and waits until it is serving. */
-  static async start(stage: Stage, site: Site): Promise<Ours> {
+  static async start(context: BenchContext, site: GeneratedConfig): Promise<PinnaceServer> {
     await using starting = new AsyncDisposableStack();
-    const ours = starting.use(new Ours(stage, site));
-    const process = ours.launch();
+    const pinnace = starting.use(new PinnaceServer(context, site));
+    const process = pinnace.launch();
     const isUp = () => process.text.some((line) => line.includes("snapshots are kept"));
-    await process.expect("Pinnace is serving", isUp, PATIENTLY);
+    await process.expect("Pinnace is serving", isUp, LONG_WAIT);
     starting.move();
-    return ours;
+    return pinnace;
   }
 
   get process(): Process {
@@ -74,7 +74,7 @@ export class Ours implements Server {
   /** Starts the process. */
   launch(): Process {
     const config = ["--config", `${this.#folder}/pinnace.yaml`];
-    return this.#process = denoRun([...this.#stage.program, ...config]);
+    return this.#process = denoRun([...this.#context.program, ...config]);
   }
 
   /** Changes one endpoint address or, with `every`, one in each service of the first file. */
@@ -90,7 +90,7 @@ export class Ours implements Server {
       const answer = await fetch(`${this.admin}/api/v1/events?limit=1`);
       const [event]: ChangeEvent[] = (await answer.json()).events;
       return Date.parse(event!.at) >= after && also(event!) && event;
-    }, PATIENTLY);
+    }, LONG_WAIT);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -104,12 +104,12 @@ export class Ours implements Server {
     const length = services / files;
     const items = Array.from({ length }, (_, at) => {
       const isChanged = every || at === length >> 1;
-      return serviceText(first + file * length + at, isChanged ? this.#revision : 0);
+      return serviceYaml(first + file * length + at, isChanged ? this.#revision : 0);
     });
-    const aside = `${this.#folder}.new`;
-    Deno.writeTextFileSync(aside, `services:${items.join("") || " []"}\n`);
+    const temporary = `${this.#folder}.new`;
+    Deno.writeTextFileSync(temporary, `services:${items.join("") || " []"}\n`);
     const at = Date.now();
-    Deno.renameSync(aside, `${this.#folder}/services/${file}.yaml`);
+    Deno.renameSync(temporary, `${this.#folder}/services/${file}.yaml`);
     return at;
   }
 }
@@ -121,7 +121,7 @@ export function denoRun(args: readonly string[]): Process {
 }
 
 /** Returns the YAML of a service, which is about 300 bytes both as YAML and on the wire. */
-function serviceText(number: number, revision: number): string {
+function serviceYaml(number: number, revision: number): string {
   const name = `svc-${String(number).padStart(5, "0")}`;
   const net = `${number >> 16}.${(number >> 8) & 255}.${number & 255}`;
   return `

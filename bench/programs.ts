@@ -10,13 +10,13 @@ import { PEERS } from "../tests/interop/lib/peers.ts";
 import { Process } from "../tests/interop/lib/process.ts";
 
 /** A long deadline and a polling interval that is slow enough not to affect the measurements. */
-export const PATIENTLY = { deadline: 300_000, every: 20 } as const;
+export const LONG_WAIT = { deadline: 300_000, every: 20 } as const;
 
 /**
  * Builds the missing programs, including istiod and java-control-plane if `all` is set. Throws if a
  * build fails.
  */
-export async function buildPrograms(all: boolean, say: (line: string) => void): Promise<void> {
+export async function buildPrograms(all: boolean, print: (line: string) => void): Promise<void> {
   const what = "a benchmark program";
   const built = [
     ...["xdsload", "floor", "go-control-plane"].map((name) => (
@@ -27,7 +27,9 @@ export async function buildPrograms(all: boolean, say: (line: string) => void): 
   ];
   const run = ["java", "-cp", "@/target/classes:@/lib/*", "bench.Rival"];
   const java = { ...MAVEN, binary: "bench-java", folder: "../../bench/java", what, run };
-  for (const result of await buildPeers(say, { wheels: [], installs: all ? [java] : [], built })) {
+  for (
+    const result of await buildPeers(print, { wheels: [], installs: all ? [java] : [], built })
+  ) {
     if (result.kind === "failed") throw new Error(`${result.peer.binary}: ${result.reason}`);
   }
 }
@@ -54,12 +56,16 @@ export function tidyAtSignals(folder: string): void {
  * An event from a program. `at` is in milliseconds since the epoch. The other fields are totals for
  * one round across all streams.
  */
-export type Reported = { readonly at: number; readonly resources: number; readonly bytes: number };
+export type ProgramEvent = {
+  readonly at: number;
+  readonly resources: number;
+  readonly bytes: number;
+};
 
 /** Waits for the event with this name and zero-based index. */
-export function heard(process: Process, event: string, index = 0): Promise<Reported> {
-  const find = () => process.objects.filter((one) => one.event === event)[index] as Reported;
-  return process.expect(`${event} ${index}`, find, PATIENTLY);
+export function waitForEvent(process: Process, event: string, index = 0): Promise<ProgramEvent> {
+  const find = () => process.objects.filter((one) => one.event === event)[index] as ProgramEvent;
+  return process.expect(`${event} ${index}`, find, LONG_WAIT);
 }
 
 /**
@@ -82,8 +88,8 @@ export function pause(ms: number): Promise<void> {
 }
 
 /** Waits up to 30 s for a process to become idle. */
-export async function calm(process: Process): Promise<void> {
-  for (let look = 0; look < 500; look++) {
+export async function waitUntilIdle(process: Process): Promise<void> {
+  for (let attempt = 0; attempt < 500; attempt++) {
     const { cpu } = usageOf(process);
     await pause(60);
     if (usageOf(process).cpu - cpu <= 10) return;

@@ -6,7 +6,7 @@
 import type { Process } from "../tests/interop/lib/process.ts";
 import { type Figures, median } from "./figures.ts";
 import { type Load, startLoad } from "./load.ts";
-import { calm, heard, usageOf } from "./programs.ts";
+import { usageOf, waitForEvent, waitUntilIdle } from "./programs.ts";
 
 /** A change in progress. Times are in milliseconds since the epoch. */
 export interface Change {
@@ -24,7 +24,7 @@ export interface Server extends AsyncDisposable {
   change(): Change | Promise<Change>;
 }
 
-export interface Pushing extends Load {
+export interface PushWorkload extends Load {
   /** Number of changes. The reported figures are medians over them. */
   readonly changes: number;
   /** Whether to connect new clients at the end, to measure a warm server. */
@@ -32,14 +32,14 @@ export interface Pushing extends Load {
 }
 
 /** Measures a newly started server. Throws if clients do not receive the expected resources. */
-export async function measurePushes(server: Server, work: Pushing): Promise<Figures> {
-  await calm(server.process);
+export async function measurePushes(server: Server, workload: PushWorkload): Promise<Figures> {
+  await waitUntilIdle(server.process);
   const unasked = usageOf(server.process).peak;
-  const figures = await withClients(server, work, async (clients, cold) => {
-    return { ...await measureChanges(server, clients, work), unasked, cold };
+  const figures = await withClients(server, workload, async (clients, cold) => {
+    return { ...await measureChanges(server, clients, workload), unasked, cold };
   });
-  if (work.again !== true) return figures;
-  return await withClients(server, work, (_, warm) => ({ ...figures, warm }));
+  if (workload.again !== true) return figures;
+  return await withClients(server, workload, (_, warm) => ({ ...figures, warm }));
 }
 
 async function withClients(
@@ -47,40 +47,45 @@ async function withClients(
   load: Load,
   then: (clients: Process, first: number) => Figures | Promise<Figures>,
 ): Promise<Figures> {
-  await calm(server.process);
+  await waitUntilIdle(server.process);
   await using clients = startLoad(server.address, load);
-  const { at, resources } = await heard(clients, "round");
+  const { at, resources } = await waitForEvent(clients, "round");
   if (load.mode !== "tcp" && resources !== load.services * load.streams) {
     throw new Error(
       `${load.streams} clients received ${resources} resources; expected ${load.services} each`,
     );
   }
-  await calm(server.process);
-  return await then(clients, at - (await heard(clients, "asked")).at);
+  await waitUntilIdle(server.process);
+  return await then(clients, at - (await waitForEvent(clients, "asked")).at);
 }
 
-async function measureChanges(server: Server, clients: Process, work: Pushing): Promise<Figures> {
+async function measureChanges(
+  server: Server,
+  clients: Process,
+  workload: PushWorkload,
+): Promise<Figures> {
   const [publish, file, sent]: [number[], number[], number[]] = [[], [], []];
-  const isWhole = work.agent === undefined && (work.mode === "sotw" || work.mode === "mcp");
-  const least = work.streams * (isWhole ? work.services : 1);
+  const isFullState = workload.agent === undefined &&
+    (workload.mode === "sotw" || workload.mode === "mcp");
+  const minResources = workload.streams * (isFullState ? workload.services : 1);
   const before = usageOf(server.process);
-  for (let round = 1; round <= work.changes; round++) {
+  for (let round = 1; round <= workload.changes; round++) {
     const { renamedAt, publishedAt } = await server.change();
-    const { at, bytes, resources } = await heard(clients, "round", round);
+    const { at, bytes, resources } = await waitForEvent(clients, "round", round);
     const published = await publishedAt();
-    if (at < published || (work.mode !== "tcp" && resources < least)) {
+    if (at < published || (workload.mode !== "tcp" && resources < minResources)) {
       throw new Error(`round ${round} of ${server.process.name} did not deliver the change`);
     }
     publish.push(at - published);
     sent.push(bytes / 1e6);
     if (renamedAt !== undefined) file.push(at - renamedAt);
-    await calm(server.process);
+    await waitUntilIdle(server.process);
   }
   const { cpu, peak } = usageOf(server.process);
   return {
     publish: median(publish),
     ...(file.length > 0 && { file: median(file) }),
-    cpu: (cpu - before.cpu) / work.changes,
+    cpu: (cpu - before.cpu) / workload.changes,
     peak,
     sent: median(sent),
   };

@@ -5,7 +5,7 @@
  */
 import { exponent, type Figure, FIGURES, rounded, type Spread } from "./figures.ts";
 import type { Result, Verdict } from "./verdicts.ts";
-import { GROWTH, US, WORKS } from "./works.ts";
+import { GROWTH, PINNACE, WORKLOADS } from "./works.ts";
 
 /** Results by workload name. */
 export type Results = Readonly<Record<string, Result>>;
@@ -25,10 +25,10 @@ export function targetTable(results: Results): string {
     verdicts.map((
       one,
       at,
-    ) => [at === 0 ? `\`${name}\`: ${WORKS[name]!.title}` : "", ...cellsOf(one)])
+    ) => [at === 0 ? `\`${name}\`: ${WORKLOADS[name]!.title}` : "", ...cellsOf(one)])
   );
   const machines = new Set(Object.values(results).map(({ machine }) => machine));
-  const head = ["work", "figure", US, "best rival", "ratio", "target", ""];
+  const head = ["work", "figure", PINNACE, "best rival", "ratio", "target", ""];
   return `Measured on ${[...machines].join("; ")}.\n\n${table(head, rows)}`;
 }
 
@@ -38,7 +38,7 @@ export function growthTables(results: Results): string {
     if (sizes.some((size) => results[`${of}-${size}`] === undefined)) return [];
     const rows = (["publish", "file", "cpu", "peak", "cold"] as const).map((figure) => {
       const points = sizes.map((size) =>
-        [size, results[`${of}-${size}`]!.measured[US]![figure]!.median] as const
+        [size, results[`${of}-${size}`]!.measured[PINNACE]![figure]!.median] as const
       );
       const steps = points.slice(1).map((point, at) => exponent([points[at]!, point]));
       const fits = [exponent(points), Math.max(...steps)].map((k) => k.toFixed(2));
@@ -49,9 +49,9 @@ export function growthTables(results: Results): string {
 }
 
 function figureTables(results: Results): string {
-  const judged = Object.entries(results).filter(([, { verdicts }]) => verdicts.length > 0);
-  return judged.map(([name, { measured }]) => {
-    const rows = (Object.keys(measured[US]!) as Figure[]).map((figure) => [
+  const withTargets = Object.entries(results).filter(([, { verdicts }]) => verdicts.length > 0);
+  return withTargets.map(([name, { measured }]) => {
+    const rows = (Object.keys(measured[PINNACE]!) as Figure[]).map((figure) => [
       FIGURES[figure].join(", "),
       ...Object.values(measured).map((one) => spreadText(one[figure])),
     ]);

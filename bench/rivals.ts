@@ -9,14 +9,14 @@ import { Istiod } from "../tests/interop/lib/istiod.ts";
 import { freePort } from "../tests/interop/lib/ports.ts";
 import type { Process } from "../tests/interop/lib/process.ts";
 import { type Load, startLoad } from "./load.ts";
-import { denoRun, Ours, type Stage } from "./ours.ts";
-import { heard, PATIENTLY, start } from "./programs.ts";
+import { type BenchContext, denoRun, PinnaceServer } from "./ours.ts";
+import { LONG_WAIT, start, waitForEvent } from "./programs.ts";
 import type { Server } from "./pushing.ts";
 
-export type Starter = (stage: Stage, load: Load) => Promise<Server>;
+export type Starter = (context: BenchContext, load: Load) => Promise<Server>;
 
 /** Every contender except Pinnace, by name. */
-export const RIVALS = {
+export const ALTERNATIVES = {
   "go-control-plane snapshot": program("go-control-plane", "snapshot"),
   "go-control-plane linear": program("go-control-plane", "linear"),
   "java-control-plane": program("java"),
@@ -24,21 +24,23 @@ export const RIVALS = {
   "istiod": istiod,
   "floor": program("floor", "tcp"),
   "floor with grpc-go": program("floor", "grpc"),
-  "floor with grpc-js": serving((args, { floor }) => denoRun([...floor, ...args])),
+  "floor with grpc-js": replayServer((args, { floor }) => denoRun([...floor, ...args])),
 } as const satisfies Record<string, Starter>;
 
-export type Rival = keyof typeof RIVALS;
+export type Alternative = keyof typeof ALTERNATIVES;
 
 function program(name: string, ...more: string[]): Starter {
-  return serving((args) => start(name, [...args, ...more]));
+  return replayServer((args) => start(name, [...args, ...more]));
 }
 
-function serving(launch: (args: readonly string[], stage: Stage) => Process): Starter {
-  return async (stage, load) => {
-    const response = await recorded(stage, load);
+function replayServer(
+  launch: (args: readonly string[], context: BenchContext) => Process,
+): Starter {
+  return async (context, load) => {
+    const response = await recordResponse(context, load);
     const address = `127.0.0.1:${freePort()}`;
-    const process = launch([address, response], stage);
-    await heard(process, "ready");
+    const process = launch([address, response], context);
+    await waitForEvent(process, "ready");
     let changes = 0;
     return {
       address,
@@ -46,7 +48,7 @@ function serving(launch: (args: readonly string[], stage: Stage) => Process): St
       async change() {
         const index = changes++;
         await process.say("change");
-        return { publishedAt: async () => (await heard(process, "published", index)).at };
+        return { publishedAt: async () => (await waitForEvent(process, "published", index)).at };
       },
       [Symbol.asyncDispose]: () => process[Symbol.asyncDispose](),
     };
@@ -54,13 +56,13 @@ function serving(launch: (args: readonly string[], stage: Stage) => Process): St
 }
 
 /** Records Pinnace's full response for `load`, unless it is cached, and returns the file's path. */
-export async function recorded(stage: Stage, load: Load): Promise<string> {
+export async function recordResponse(context: BenchContext, load: Load): Promise<string> {
   const mode = load.mode.startsWith("mcp") ? "mcp" : "sotw";
-  const path = `${stage.folder}/${mode}-${load.services}-${load.agent ?? "istio"}.response`;
+  const path = `${context.folder}/${mode}-${load.services}-${load.agent ?? "istio"}.response`;
   if (existsSync(path)) return path;
-  await using ours = await Ours.start(stage, load);
-  await using client = startLoad(ours.address, { ...load, mode, streams: 1 }, `-dump=${path}`);
-  if (!(await client.end(PATIENTLY.deadline)).success) throw new Error(client.describe());
+  await using pinnace = await PinnaceServer.start(context, load);
+  await using client = startLoad(pinnace.address, { ...load, mode, streams: 1 }, `-dump=${path}`);
+  if (!(await client.end(LONG_WAIT.deadline)).success) throw new Error(client.describe());
   return path;
 }
 
@@ -68,9 +70,9 @@ export async function recorded(stage: Stage, load: Load): Promise<string> {
  * Starts istiod with Pinnace as its config source and with debouncing and throttling minimized. A
  * change counts as published when istiod ACKs it.
  */
-async function istiod(stage: Stage, load: Load): Promise<Server> {
+async function istiod(context: BenchContext, load: Load): Promise<Server> {
   await using starting = new AsyncDisposableStack();
-  const feed = starting.use(await Ours.start(stage, load));
+  const feed = starting.use(await PinnaceServer.start(context, load));
   const { xds, process } = starting.use(
     await Istiod.start(feed.address, {}, {
       ENABLE_XDS_API_GENERATOR_AUTH: "false",
@@ -94,7 +96,7 @@ async function istiod(stage: Stage, load: Load): Promise<Server> {
  * Returns when the instance's only peer ACKed the snapshot published after the time `after`, in
  * milliseconds since the epoch.
  */
-export async function ackedAt(ours: Ours, after: number): Promise<number> {
-  const { changedAt, answers } = await ours.published(after, ({ answers }) => answers.acks > 0);
+export async function ackedAt(pinnace: PinnaceServer, after: number): Promise<number> {
+  const { changedAt, answers } = await pinnace.published(after, ({ answers }) => answers.acks > 0);
   return Date.parse(changedAt) + answers.slowestMs!;
 }

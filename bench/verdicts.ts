@@ -4,10 +4,10 @@
  * @module
  */
 import { type Figure, type Measured, rounded } from "./figures.ts";
-import { type Target, US } from "./works.ts";
+import { PINNACE, type Target } from "./works.ts";
 
 /** The regression check fails if a ratio exceeds the committed one by this factor. */
-export const WORSE = 1.5;
+export const MAX_REGRESSION = 1.5;
 
 /** A target and its result. */
 export interface Verdict extends Target {
@@ -26,9 +26,9 @@ export interface Result {
 }
 
 /** Checks the measurements against a target. */
-export function judge(target: Target, measured: Measured): Verdict {
+export function checkTarget(target: Target, measured: Measured): Verdict {
   const medianOf = (who: string, figure: Figure) => measured[who]![figure]!.median;
-  const ours = medianOf(US, target.figure);
+  const ours = medianOf(PINNACE, target.figure);
   // The alternatives read no files, so their time always starts at publication.
   const figure = target.figure === "file" ? "publish" : target.figure;
   const [best] = (target.of ?? []).map((rival) => ({ rival, theirs: medianOf(rival, figure) }))
@@ -42,11 +42,11 @@ export function judge(target: Target, measured: Measured): Verdict {
  * Returns the verdicts of a workload that have a ratio. Throws if there are none, because the
  * regression check could then never fail.
  */
-export function committedRatios(work: string, result: Result | undefined): Verdict[] {
+export function committedRatios(workload: string, result: Result | undefined): Verdict[] {
   const ratios = result?.verdicts.filter(({ best }) => best !== undefined) ?? [];
   if (ratios.length > 0) return ratios;
   throw new Error(
-    `bench/results.json has no ratio for ${work}; ` +
+    `bench/results.json has no ratio for ${workload}; ` +
       "--quick needs a recorded workload that is compared with another server",
   );
 }
@@ -65,12 +65,12 @@ export interface Comparison {
  */
 export function compare(
   committed: readonly Verdict[],
-  tries: readonly (readonly Verdict[])[],
+  attempts: readonly (readonly Verdict[])[],
 ): Comparison[] {
   return committed.flatMap(({ figure, of, best }) => {
     if (best === undefined) return [];
-    const same = tries.flat().filter((one) => one.figure === figure && `${one.of}` === `${of}`);
+    const same = attempts.flat().filter((one) => one.figure === figure && `${one.of}` === `${of}`);
     const ratio = Math.min(...same.map((one) => one.best!.ratio));
-    return [{ figure, ratio, committed: best.ratio, ok: ratio <= WORSE * best.ratio }];
+    return [{ figure, ratio, committed: best.ratio, ok: ratio <= MAX_REGRESSION * best.ratio }];
   });
 }

@@ -4,21 +4,21 @@
  * @module
  */
 import {
-  floorIdling,
-  floorStarting,
-  idling,
-  receiving,
-  reloading,
-  stalling,
-  starting,
+  measureBaselineIdle,
+  measureBaselineStartup,
+  measureIdle,
+  measureReceiver,
+  measureReload,
+  measureStalledClients,
+  measureStartup,
 } from "./alone.ts";
 import type { Figure, Figures } from "./figures.ts";
-import { Ours, type Site, type Stage } from "./ours.ts";
-import { measurePushes, type Pushing } from "./pushing.ts";
-import { type Rival, RIVALS, type Starter } from "./rivals.ts";
+import { type BenchContext, type GeneratedConfig, PinnaceServer } from "./ours.ts";
+import { measurePushes, type PushWorkload } from "./pushing.ts";
+import { type Alternative, ALTERNATIVES, type Starter } from "./rivals.ts";
 
 /** Pinnace's name among the contenders. */
-export const US = "Pinnace";
+export const PINNACE = "Pinnace";
 
 /**
  * An upper bound on one of Pinnace's figures. `most` is absolute or, if `of` is set, a ratio to the
@@ -27,26 +27,26 @@ export const US = "Pinnace";
 export interface Target {
   readonly figure: Figure;
   readonly most: number;
-  readonly of?: readonly Rival[];
+  readonly of?: readonly Alternative[];
 }
 
-type Run = (stage: Stage) => Promise<Figures>;
+type Run = (context: BenchContext) => Promise<Figures>;
 
-export interface Work {
+export interface Workload {
   readonly title: string;
   /** Functions that each run one contender once, in a new process. */
   readonly contenders: Readonly<Record<string, Run>>;
   readonly targets: readonly Target[];
 }
 
-const LINEAR: readonly Rival[] = ["go-control-plane linear"];
+const LINEAR: readonly Alternative[] = ["go-control-plane linear"];
 /**
  * For an unknown type the linear cache sends only the changed resources, so istiod would delete the
  * rest.
  */
-const SNAPSHOT: readonly Rival[] = ["go-control-plane snapshot"];
-const SOURCE: readonly Rival[] = ["Istio's MCP source"];
-const DENO: Rival = "floor with grpc-js";
+const SNAPSHOT: readonly Alternative[] = ["go-control-plane snapshot"];
+const SOURCE: readonly Alternative[] = ["Istio's MCP source"];
+const DENO: Alternative = "floor with grpc-js";
 
 const SOTW = { services: 10_000, streams: 100, mode: "sotw", changes: 3 } as const;
 const DELTA = { ...SOTW, mode: "delta", changes: 5 } as const;
@@ -59,8 +59,8 @@ export const GROWTH = {
 } as const;
 
 /** The workloads by name. */
-export const WORKS: Readonly<Record<string, Work>> = {
-  "sotw": pushes("10,000 entries, 100 SotW streams", { ...SOTW, again: true }, [
+export const WORKLOADS: Readonly<Record<string, Workload>> = {
+  "sotw": pushWorkload("10,000 entries, 100 SotW streams", { ...SOTW, again: true }, [
     ...atMost(
       { publish: 1 / 5, cpu: 1 / 4, peak: 2 / 3, file: 1 / 2, warm: 1 / 3, cold: 2 / 3 },
       SNAPSHOT,
@@ -68,54 +68,71 @@ export const WORKS: Readonly<Record<string, Work>> = {
     ...atMost({ publish: 2 }, ["floor"]),
     ...atMost({ publish: 2 }, ["floor with grpc-go"]),
   ]),
-  "delta": pushes(
+  "delta": pushWorkload(
     "10,000 entries, 500 delta streams",
     { ...DELTA, streams: 500 },
     atMost({ publish: 1 / 40, peak: 1 / 4, file: 1 / 2, cold: 1 / 2 }, LINEAR),
   ),
-  "mcp": pushes("1,000 entries, 200 MCP streams, full", MCP, atMost({ publish: 1 / 2 }, SOURCE)),
-  "mcp-incremental": pushes(
+  "mcp": pushWorkload(
+    "1,000 entries, 200 MCP streams, full",
+    MCP,
+    atMost({ publish: 1 / 2 }, SOURCE),
+  ),
+  "mcp-incremental": pushWorkload(
     "1,000 entries, 200 MCP streams, incremental",
     { ...MCP, mode: "mcp-incremental" },
     atMost({ publish: 1 / 4 }, SOURCE),
   ),
-  "connections": pushes(
+  "connections": pushWorkload(
     "100 entries, 5,000 delta connections",
     { ...DELTA, services: 100, streams: 5000 },
     atMost({ publish: 1 / 3, peak: 1 / 2 }, LINEAR),
   ),
-  "envoy": pushes(
+  "envoy": pushWorkload(
     "endpoints of 10,000 services, 100 Envoys, delta",
     { ...DELTA, agent: "envoy" },
     atMost({ publish: 1 / 10 }, LINEAR),
   ),
-  "grpc": pushes(
+  "grpc": pushWorkload(
     "endpoints of 10,000 services, 100 gRPC clients, SotW",
     { ...SOTW, agent: "gRPC Go" },
     atMost({ publish: 1 / 10 }, LINEAR),
   ),
-  "file": pushes("one file of 10,000 services, 100 delta streams", DELTA, atMost({ file: 700 })),
-  "folder": pushes(
+  "file": pushWorkload(
+    "one file of 10,000 services, 100 delta streams",
+    DELTA,
+    atMost({ file: 700 }),
+  ),
+  "folder": pushWorkload(
     "1,000 files of 10 services, 100 delta streams",
     { ...DELTA, files: 1000 },
     atMost({ file: 150 }),
   ),
-  "folder-eager": pushes(
+  "folder-eager": pushWorkload(
     "the same with `push.quiet: 10ms`",
     { ...DELTA, files: 1000, settings: { push: { quiet: "10ms" } } },
     atMost({ file: 150 }),
   ),
-  "reload": alone("all of 10,000 services change", reloading, { held: 50 }),
-  "start": alone("10,000 stored entries", starting, { start: 1000, ours: 300 }, floorStarting),
-  "idle": alone("1,000 services, idle", idling, { memory: 120 }, floorIdling),
-  "stalled": alone("10,000 services, 100 clients that never read", stalling, { peak: 350 }),
-  "receiver": alone("two edges of 5,000 entries, a receiver, istiod", receiving, { relay: 20 }),
-  "istiod": pushes(
+  "reload": standalone("all of 10,000 services change", measureReload, { held: 50 }),
+  "start": standalone(
+    "10,000 stored entries",
+    measureStartup,
+    { start: 1000, ours: 300 },
+    measureBaselineStartup,
+  ),
+  "idle": standalone("1,000 services, idle", measureIdle, { memory: 120 }, measureBaselineIdle),
+  "stalled": standalone("10,000 services, 100 clients that never read", measureStalledClients, {
+    peak: 350,
+  }),
+  "receiver": standalone("two edges of 5,000 entries, a receiver, istiod", measureReceiver, {
+    relay: 20,
+  }),
+  "istiod": pushWorkload(
     "10,000 entries, 100 SotW streams",
     { ...SOTW, changes: 1 },
     atMost({ publish: 1 / 5 }, ["istiod"]),
   ),
-  "snapshots": pushes(
+  "snapshots": pushWorkload(
     "endpoints of 10,000 services, 100 Envoys, SotW",
     { ...SOTW, agent: "envoy" },
     atMost({ publish: 1 / 10 }, ["java-control-plane", "go-control-plane snapshot"]),
@@ -123,7 +140,7 @@ export const WORKS: Readonly<Record<string, Work>> = {
   ...Object.fromEntries([
     ...[200, 5000].map((streams) => [
       `floor-${streams}`,
-      pushes(
+      pushWorkload(
         `one entry, ${streams} SotW streams`,
         { ...SOTW, services: 1, streams, changes: 5 },
         [...atMost({ publish: 2 }, ["floor with grpc-go"]), ...atMost({ publish: 2 }, [DENO])],
@@ -137,32 +154,40 @@ export const WORKS: Readonly<Record<string, Work>> = {
 /** The workloads for `--quick`. Those that take only a few milliseconds vary by more than 50%. */
 export const QUICK = ["sotw", "delta"];
 
-function atMost(bounds: Figures, of?: readonly Rival[]): Target[] {
+function atMost(bounds: Figures, of?: readonly Alternative[]): Target[] {
   return Object.entries(bounds).map(([figure, most]) => (
     { figure: figure as Figure, most, ...(of && { of }) }
   ));
 }
 
-function pushes(title: string, work: Pushing & Site, targets: readonly Target[]): Work {
-  const run = (start: Starter, mode = work.mode) => async (stage: Stage) => {
-    await using server = await start(stage, work);
-    return await measurePushes(server, { ...work, mode });
+function pushWorkload(
+  title: string,
+  workload: PushWorkload & GeneratedConfig,
+  targets: readonly Target[],
+): Workload {
+  const run = (start: Starter, mode = workload.mode) => async (context: BenchContext) => {
+    await using server = await start(context, workload);
+    return await measurePushes(server, { ...workload, mode });
   };
-  const rivals = targets.flatMap(({ of = [] }) => of)
-    .map((name) => [name, run(RIVALS[name], name === "floor" ? "tcp" : work.mode)]);
-  return { title, targets, contenders: { [US]: run(Ours.start), ...Object.fromEntries(rivals) } };
+  const alternatives = targets.flatMap(({ of = [] }) => of)
+    .map((name) => [name, run(ALTERNATIVES[name], name === "floor" ? "tcp" : workload.mode)]);
+  return {
+    title,
+    targets,
+    contenders: { [PINNACE]: run(PinnaceServer.start), ...Object.fromEntries(alternatives) },
+  };
 }
 
-function alone(title: string, run: Run, bounds: Figures, floor?: Run): Work {
+function standalone(title: string, run: Run, bounds: Figures, floor?: Run): Workload {
   return {
     title,
     targets: atMost(bounds),
-    contenders: { [US]: run, ...(floor && { [DENO]: floor }) },
+    contenders: { [PINNACE]: run, ...(floor && { [DENO]: floor }) },
   };
 }
 
-function growth(of: keyof typeof GROWTH, size: Record<typeof of, number>): [string, Work] {
+function growth(of: keyof typeof GROWTH, size: Record<typeof of, number>): [string, Workload] {
   const title = `${size.services} services in files of 100, ${size.streams} delta streams`;
-  const work = { ...DELTA, ...size, files: size.services / 100 };
-  return [`${of}-${size[of]}`, pushes(title, work, [])];
+  const workload = { ...DELTA, ...size, files: size.services / 100 };
+  return [`${of}-${size[of]}`, pushWorkload(title, workload, [])];
 }

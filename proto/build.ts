@@ -49,7 +49,7 @@ export function parseFolder(folder: string): protobuf.Root {
     if (missing.length > 0) throw new Error(`${path} imports ${missing.join(", ")}: no such file`);
   }
   root.resolveAll();
-  nameAsJson(root);
+  useJsonNames(root);
   return root;
 }
 
@@ -57,10 +57,10 @@ export function parseFolder(folder: string): protobuf.Root {
  * Renames fields to their JSON names. protobufjs keeps an underscore before a digit
  * (`consecutive_5xxErrors`), but protobuf JSON does not.
  */
-function nameAsJson(scope: protobuf.NamespaceBase): void {
+function useJsonNames(scope: protobuf.NamespaceBase): void {
   for (const item of scope.nestedArray) {
     if (!(item instanceof protobuf.Namespace)) continue;
-    nameAsJson(item);
+    useJsonNames(item);
     if (!(item instanceof protobuf.Type)) continue;
     for (const field of item.fieldsArray.filter(({ name, jsonName }) => name !== jsonName)) {
       if (field.partOf) throw new Error(`${field.fullName}: cannot rename a oneof member`);
@@ -86,10 +86,8 @@ function filesOf(folder: string): Record<string, ProtoFileNames> {
         Deno.readTextFileSync(`${folder}/${path}`),
         new protobuf.Root(),
       );
-      const within = parsed.package === undefined
-        ? parsed.root
-        : parsed.root.lookup(parsed.package);
-      const { nestedArray } = within as protobuf.NamespaceBase;
+      const scope = parsed.package === undefined ? parsed.root : parsed.root.lookup(parsed.package);
+      const { nestedArray } = scope as protobuf.NamespaceBase;
       const names = nestedArray.map(({ name }) => name);
       return [path, { package: parsed.package ?? "", names }];
     }),

@@ -69,14 +69,18 @@ export function buildInterfaces(root: protobuf.Root): string {
 }
 
 function namesOf(root: protobuf.Root): Map<Named, string> {
-  const found = PACKAGES.flatMap(([pack, word]) => {
-    const scope = root.lookup(pack) as protobuf.Namespace;
-    return [...typesIn(scope)].map((type) => ({ type, word, name: nameIn(type, pack) }));
+  const found = PACKAGES.flatMap(([packageName, prefix]) => {
+    const scope = root.lookup(packageName) as protobuf.Namespace;
+    return [...typesIn(scope)].map((type) => ({
+      type,
+      word: prefix,
+      name: nameIn(type, packageName),
+    }));
   });
   const counts = Map.groupBy(found, ({ name }) => name);
-  return new Map(found.map(({ type, word, name }) => [
+  return new Map(found.map(({ type, word: prefix, name }) => [
     type,
-    word !== "Networking" && counts.get(name)!.length > 1 ? `${word}${name}` : name,
+    prefix !== "Networking" && counts.get(name)!.length > 1 ? `${prefix}${name}` : name,
   ]));
 }
 
@@ -88,8 +92,8 @@ function* typesIn(scope: protobuf.NamespaceBase): Generator<Named> {
 }
 
 /** Flattens a nested type name: `Server.TLSOptions` becomes `ServerTLSOptions`. */
-function nameIn(type: Named, pack: string): string {
-  return type.fullName.slice(pack.length + 2).replaceAll(/[._]/g, "");
+function nameIn(type: Named, packageName: string): string {
+  return type.fullName.slice(packageName.length + 2).replaceAll(/[._]/g, "");
 }
 
 function interfaceOf(type: protobuf.Type, names: ReadonlyMap<Named, string>): string {

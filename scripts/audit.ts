@@ -11,13 +11,13 @@
 import { type LockedPackage, lockedPackages, programRoots } from "./locked_packages.ts";
 
 /** SPDX identifiers of the licences that require at most attribution. */
-const FINE = new Set([
+const ALLOWED_LICENSES = new Set([
   ...["0BSD", "Apache-2.0", "BlueOak-1.0.0", "BSD-2-Clause", "BSD-3-Clause", "CC0-1.0", "ISC"],
   ...["MIT", "MIT-0", "PSF-2.0", "Python-2.0", "Unlicense", "Zlib"],
 ]);
 
 /** The result of querying the advisory database. */
-export type Advice =
+export type AdvisoryResult =
   /** No vulnerabilities are known. */
   | { readonly kind: "none" }
   /** Vulnerabilities were found; `text` lists them. */
@@ -26,37 +26,39 @@ export type Advice =
   | { readonly kind: "unasked"; readonly why: string };
 
 /** Returns one message for each hash or licence problem. */
-export function faultsOf(packages: readonly LockedPackage[]): string[] {
+export function findProblems(packages: readonly LockedPackage[]): string[] {
   return packages.flatMap(({ key, integrity, manifest }) => {
-    const faults: string[] = [];
+    const problems: string[] = [];
     if (!/^sha512-[A-Za-z0-9+/]{86}==$/.test(integrity)) {
-      faults.push(`${key}: no SHA-512 hash in deno.lock`);
+      problems.push(`${key}: no SHA-512 hash in deno.lock`);
     }
     if (manifest === undefined) {
-      faults.push(
+      problems.push(
         `${key}: not in Deno's cache, so its licence is unknown; run deno task test first`,
       );
-    } else if (!isFine(manifest.license)) {
-      faults.push(
+    } else if (!isAllowed(manifest.license)) {
+      problems.push(
         `${key}: licence ${JSON.stringify(manifest.license)} is not on the allowlist`,
       );
     }
-    return faults;
+    return problems;
   });
 }
 
 /** Evaluates an SPDX expression: one side of an OR and both sides of an AND must be allowed. */
-function isFine(license: unknown): boolean {
+function isAllowed(license: unknown): boolean {
   if (typeof license !== "string") return false;
   const choices = license.replaceAll(/[()]/g, "").split(/ OR /);
-  return choices.some((choice) => choice.split(/ AND /).every((one) => FINE.has(one.trim())));
+  return choices.some((choice) =>
+    choice.split(/ AND /).every((one) => ALLOWED_LICENSES.has(one.trim()))
+  );
 }
 
 /**
  * Parses the output of `deno audit`, which uses the same exit code for a vulnerability and for an
  * unreachable database.
  */
-export function adviceOf(code: number, stdout: string, stderr: string): Advice {
+export function parseAuditOutput(code: number, stdout: string, stderr: string): AdvisoryResult {
   if (/\bFound \d+ vulnerabilit/.test(stdout)) return { kind: "some", text: stdout.trim() };
   if (code === 0 && /No known vulnerabilities/.test(stdout)) return { kind: "none" };
   const why = stderr.split("\n").map((line) => line.replace(/^\s*error: /, "").trim())
@@ -64,7 +66,7 @@ export function adviceOf(code: number, stdout: string, stderr: string): Advice {
   return { kind: "unasked", why: why ?? `deno audit exited with code ${code}` };
 }
 
-async function askList(): Promise<Advice> {
+async function queryAdvisories(): Promise<AdvisoryResult> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["audit"],
     cwd: new URL("../", import.meta.url),
@@ -73,23 +75,23 @@ async function askList(): Promise<Advice> {
     signal: AbortSignal.timeout(60_000),
   }).output();
   const text = new TextDecoder();
-  return adviceOf(code, text.decode(stdout), text.decode(stderr));
+  return parseAuditOutput(code, text.decode(stdout), text.decode(stderr));
 }
 
 async function main(strict: boolean): Promise<number> {
-  const say = (line: string) => Deno.stderr.writeSync(new TextEncoder().encode(`${line}\n`));
+  const print = (line: string) => Deno.stderr.writeSync(new TextEncoder().encode(`${line}\n`));
   const packages = await lockedPackages(await programRoots());
-  const faults = faultsOf(packages);
-  for (const fault of faults) say(fault);
-  if (faults.length === 0) {
-    say(`${packages.length} packages: all locked by SHA-512, all licences allowed`);
+  const problems = findProblems(packages);
+  for (const problem of problems) print(problem);
+  if (problems.length === 0) {
+    print(`${packages.length} packages: all locked by SHA-512, all licences allowed`);
   }
-  const advice = await askList();
-  if (advice.kind === "none") say("no known vulnerabilities");
-  else if (advice.kind === "some") say(advice.text);
-  else say(`vulnerability check SKIPPED: ${advice.why}`);
-  const bad = advice.kind === "some" || (strict && advice.kind === "unasked");
-  return faults.length > 0 || bad ? 1 : 0;
+  const advisories = await queryAdvisories();
+  if (advisories.kind === "none") print("no known vulnerabilities");
+  else if (advisories.kind === "some") print(advisories.text);
+  else print(`vulnerability check SKIPPED: ${advisories.why}`);
+  const bad = advisories.kind === "some" || (strict && advisories.kind === "unasked");
+  return problems.length > 0 || bad ? 1 : 0;
 }
 
 if (import.meta.main) Deno.exit(await main(Deno.args.includes("--strict")));

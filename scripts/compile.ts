@@ -72,7 +72,7 @@ export async function compile(
   const fixed = ["compile", "--no-config", "--no-check", "--no-prompt", V8_FLAGS, ...PERMISSIONS];
   const outcome = await deno([...fixed, ...options, "--output", to, bundled], env);
   if (outcome.ok) return outcome;
-  return { ok: false, output: explain(outcome.output, env["DENORT_BIN"]) };
+  return { ok: false, output: explainFailure(outcome.output, env["DENORT_BIN"]) };
 }
 
 /**
@@ -86,7 +86,7 @@ function namePackages(text: string): string {
  * Reduces a failure caused by a missing or invalid `denort` to one line. Returns other output
  * unchanged.
  */
-function explain(output: string, denort: string | undefined): string {
+function explainFailure(output: string, denort: string | undefined): string {
   if (!/base binary|denort|Writing binary bytes/.test(output)) return output;
   const wanted = `denort ${Deno.version.deno}`;
   const cause = [...output.matchAll(/^ +(?:\d+: )?(\S.*)$/gm)].map(([, text]) => text!)
@@ -97,7 +97,7 @@ function explain(output: string, denort: string | undefined): string {
     : `cannot use DENORT_BIN=${denort} (${cause}); it must point to ${wanted}\n`;
 }
 
-function ownDenort(): string | undefined {
+function localDenort(): string | undefined {
   return Deno.env.get("DENORT_BIN");
 }
 
@@ -129,18 +129,18 @@ async function output(
 /**
  * Runs a native binary with `--version`. Returns an error message, or an empty string on success.
  */
-async function tryOut(binary: string): Promise<string> {
-  const { output: said } = await output(binary, ["--version"], Deno.env.toObject());
-  if (said.trim() === `pinnace ${VERSION}`) return "";
-  return `cannot start the binary: ${ownDenort()} is not denort ${Deno.version.deno}\n`;
+async function smokeTest(binary: string): Promise<string> {
+  const { output: versionOutput } = await output(binary, ["--version"], Deno.env.toObject());
+  if (versionOutput.trim() === `pinnace ${VERSION}`) return "";
+  return `cannot start the binary: ${localDenort()} is not denort ${Deno.version.deno}\n`;
 }
 
 /** Builds `dist/pinnace` and returns the exit code. */
 async function main(options: readonly string[]): Promise<number> {
-  const say = (text: string) => Deno.stderr.write(new TextEncoder().encode(text));
-  const denort = ownDenort();
+  const print = (text: string) => Deno.stderr.write(new TextEncoder().encode(text));
+  const denort = localDenort();
   if (denort !== undefined && !(await Deno.stat(denort).catch(() => undefined))?.isFile) {
-    await say(explain("denort\n  it is not a file\n", denort)); // fail before building anything
+    await print(explainFailure("denort\n  it is not a file\n", denort)); // fail before building anything
     return 1;
   }
   const folder = new URL("dist/", ROOT).pathname;
@@ -151,13 +151,13 @@ async function main(options: readonly string[]): Promise<number> {
   ) {
     const { ok, output } = await step();
     if (ok) continue;
-    await say(output);
+    await print(output);
     return 1;
   }
   if (options.some((option) => option.startsWith("--target"))) return 0;
   const megabytes = ((await Deno.stat(binary)).size / 1e6).toFixed(0);
-  await say(`dist/pinnace: ${megabytes} MB, permissions: ${PERMISSIONS.join(" ")}\n`);
-  await say(await tryOut(binary));
+  await print(`dist/pinnace: ${megabytes} MB, permissions: ${PERMISSIONS.join(" ")}\n`);
+  await print(await smokeTest(binary));
   return 0;
 }
 

@@ -62,19 +62,26 @@ export async function lockedPackages(roots: readonly string[]): Promise<LockedPa
 export function resolveLock(lock: LockFile, roots: readonly string[]): LockedPackage[] {
   const keys = Object.keys(lock.npm);
   const dependencies = (key: string) =>
-    (lock.npm[key]?.dependencies ?? []).map((need) => keyOf(need, keys));
+    (lock.npm[key]?.dependencies ?? []).map((dependency) => keyOf(dependency, keys));
   const inProgram = new Set<string>();
-  const reach = (key: string) => {
+  const visit = (key: string) => {
     if (inProgram.has(key)) return;
     inProgram.add(key);
-    dependencies(key).forEach(reach);
+    dependencies(key).forEach(visit);
   };
-  for (const name of roots) reach(rootKey(name, lock, keys));
+  for (const name of roots) visit(rootKey(name, lock, keys));
   return keys.toSorted().map((key) => {
     const { name, version } = splitKey(key);
     const { integrity = "" } = lock.npm[key]!;
-    const needs = dependencies(key);
-    return { key, name, version, integrity, dependencies: needs, inProgram: inProgram.has(key) };
+    const dependencyKeys = dependencies(key);
+    return {
+      key,
+      name,
+      version,
+      integrity,
+      dependencies: dependencyKeys,
+      inProgram: inProgram.has(key),
+    };
   });
 }
 
@@ -86,12 +93,12 @@ export function splitKey(key: string): { readonly name: string; readonly version
 }
 
 /** Resolves a dependency to its key. deno.lock uses the bare name if only one version is locked. */
-function keyOf(need: string, keys: readonly string[]): string {
-  const found = keys.includes(need)
-    ? [need]
-    : keys.filter((key) => key.startsWith(`${need}@`) || key.startsWith(`${need}_`));
+function keyOf(dependency: string, keys: readonly string[]): string {
+  const found = keys.includes(dependency)
+    ? [dependency]
+    : keys.filter((key) => key.startsWith(`${dependency}@`) || key.startsWith(`${dependency}_`));
   if (found.length !== 1) {
-    throw new Error(`${need} matches ${found.length} packages in deno.lock`);
+    throw new Error(`${dependency} matches ${found.length} packages in deno.lock`);
   }
   return found[0]!;
 }
@@ -141,6 +148,8 @@ export async function programRoots(): Promise<string[]> {
   return named.flatMap((name) => {
     const link = linked.find(([key]) => key.startsWith(`jsr:${name}@`));
     if (link === undefined) return [name];
-    return (link[1].dependencies ?? []).map((need) => splitKey(need.replace(/^npm:/, "")).name);
+    return (link[1].dependencies ?? []).map((dependency) =>
+      splitKey(dependency.replace(/^npm:/, "")).name
+    );
   });
 }

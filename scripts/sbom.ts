@@ -42,7 +42,9 @@ export function billOfMaterials(packages: readonly LockedPackage[], deno: string
   for (const { key, dependencies, inProgram } of packages) {
     const component = components.get(key)!;
     bom.components.add(component);
-    for (const need of dependencies) component.dependencies.add(components.get(need)!.bomRef);
+    for (const dependency of dependencies) {
+      component.dependencies.add(components.get(dependency)!.bomRef);
+    }
     if (inProgram) program.dependencies.add(component.bomRef);
   }
   const spec = Spec.Spec1dot6;
@@ -79,14 +81,14 @@ async function main(): Promise<number> {
   const file = new URL("dist/pinnace.cdx.json", ROOT);
   await Deno.mkdir(new URL(".", file), { recursive: true });
   await Deno.writeTextFile(file, billOfMaterials(packages, deno));
-  const held = packages.filter(({ inProgram }) => inProgram).length;
-  const unread = packages.filter(({ manifest }) => manifest === undefined);
-  const told = `dist/pinnace.cdx.json: ${held} packages in the program, ` +
-    `${packages.length - held} for tests and scripts only\n`;
-  const left = unread.map(({ key }) =>
+  const runtimeCount = packages.filter(({ inProgram }) => inProgram).length;
+  const uncached = packages.filter(({ manifest }) => manifest === undefined);
+  const summary = `dist/pinnace.cdx.json: ${runtimeCount} packages in the program, ` +
+    `${packages.length - runtimeCount} for tests and scripts only\n`;
+  const warnings = uncached.map(({ key }) =>
     `${key} is not in Deno's cache; listing its hash without package metadata\n`
   );
-  await Deno.stderr.write(new TextEncoder().encode(told + left.join("")));
+  await Deno.stderr.write(new TextEncoder().encode(summary + warnings.join("")));
   return 0;
 }
 

@@ -2,17 +2,17 @@ import { existsSync } from "node:fs";
 import { assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
 import { exponent, spreadsOf } from "../bench/figures.ts";
 import { withTables } from "../bench/report.ts";
-import { committedRatios, compare, judge } from "../bench/verdicts.ts";
-import { US, WORKS } from "../bench/works.ts";
-import { heard } from "../bench/programs.ts";
+import { checkTarget, committedRatios, compare } from "../bench/verdicts.ts";
+import { PINNACE, WORKLOADS } from "../bench/works.ts";
+import { waitForEvent } from "../bench/programs.ts";
 import { Process } from "./interop/lib/process.ts";
 import { until } from "./net/sockets.ts";
 
 const read = (path: string) => Deno.readTextFileSync(new URL(path, import.meta.url));
 
 const verdictOf = (file: number) =>
-  judge({ figure: "file", most: 0.5, of: ["istiod", "floor"] }, {
-    [US]: spreadsOf([{ file: 1 }, { file }, { file: 900 }]),
+  checkTarget({ figure: "file", most: 0.5, of: ["istiod", "floor"] }, {
+    [PINNACE]: spreadsOf([{ file: 1 }, { file }, { file: 900 }]),
     istiod: spreadsOf([{ publish: 400 }]),
     floor: spreadsOf([{ publish: 100 }]),
   });
@@ -38,7 +38,7 @@ Deno.test("bench: every work has a committed result, and the page shows just tho
     JSON.parse(read("../bench/results.json")),
     read("../docs/performance.md"),
   ];
-  assertEquals(Object.keys(results), Object.keys(WORKS));
+  assertEquals(Object.keys(results), Object.keys(WORKLOADS));
   const bare = (text: string) => text.replace(/[\s-]+/g, " ");
   assertEquals(bare(withTables(page, results)), bare(page));
 });
@@ -66,7 +66,7 @@ Deno.test(
       command: Deno.execPath(),
       args: ["eval", code],
     });
-    await heard(bench, "ready");
+    await waitForEvent(bench, "ready");
     bench.signal("SIGTERM");
     await bench.end();
     const look = new Deno.Command("readlink", { args: [`/proc/${bench.objects[0]!.pid}/exe`] });

@@ -14,13 +14,13 @@ import type { ChangeEvent } from "./event_schema.ts";
 export type { ChangeEvent } from "./event_schema.ts";
 
 /** Default number of events to keep. */
-export const EVENTS_KEPT = 200;
+export const DEFAULT_EVENT_LIMIT = 200;
 
 /** Maximum names in each of the added, changed and removed lists. */
-const NAMES = 50;
+const MAX_NAMES = 50;
 
 /** Longer names are truncated. In UTF-16 code units. */
-const LONGEST = 512;
+const MAX_NAME_LENGTH = 512;
 
 export interface EventLogOptions {
   /** Returns milliseconds since the epoch. */
@@ -37,9 +37,9 @@ export interface EventQuery {
 }
 
 /** The outcome of a push. `lost` means that the stream closed before the peer responded. */
-export type Answer = "ack" | "nack" | "lost";
+export type PushOutcome = "ack" | "nack" | "lost";
 
-const COUNTS = { ack: "acks", nack: "nacks", lost: "lost" } as const;
+const COUNTER_BY_OUTCOME = { ack: "acks", nack: "nacks", lost: "lost" } as const;
 
 interface Names {
   count: number;
@@ -70,7 +70,7 @@ export class EventLog {
   #newest = 0;
   #published: Snapshot | undefined;
 
-  constructor({ now, limit = EVENTS_KEPT }: EventLogOptions) {
+  constructor({ now, limit = DEFAULT_EVENT_LIMIT }: EventLogOptions) {
     this.#now = now;
     this.#limit = limit;
   }
@@ -86,21 +86,21 @@ export class EventLog {
    */
   published({ snapshot, changedAt, causes = [] }: Publication): ChangeEvent {
     const at = iso(this.#now()); // taken first: the diff counts as push time, as the push reuses it
-    const [services, resources] = [nothing(), nothing()];
+    const [services, resources] = [emptyDifference(), emptyDifference()];
     const before = this.#published;
     this.#published = snapshot;
-    compare(services, before?.services, snapshot.services, "");
+    addDifferences(services, before?.services, snapshot.services, "");
     const kinds = new Set<string>();
     for (const [kind, collection] of snapshot.collections) {
       const old = before?.collections.get(kind);
-      if (compare(resources, old, collection, `${kind}/`)) kinds.add(kind);
+      if (addDifferences(resources, old, collection, `${kind}/`)) kinds.add(kind);
     }
     const event = {
       seq: ++this.#newest,
       id: snapshot.id,
       at,
       changedAt: iso(changedAt),
-      causes: causes.map(presentable),
+      causes: causes.map(truncateCause),
       services,
       resources,
     };
@@ -108,7 +108,7 @@ export class EventLog {
     const entry: Entry = { event, changedAt, kinds, answers, slowest: undefined };
     this.#entries.push(entry);
     if (this.#entries.length > this.#limit) this.#entries.shift();
-    return shown(entry);
+    return toChangeEvent(entry);
   }
 
   /**
@@ -133,16 +133,16 @@ export class EventLog {
 
   /** Records that a push containing these events was sent. */
   sent(seqs: readonly number[]): void {
-    for (const entry of this.#of(seqs)) entry.answers.pending++;
+    for (const entry of this.#entriesFor(seqs)) entry.answers.pending++;
   }
 
   /** Records the outcome of a push that was reported to {@link EventLog.sent}. */
-  answered(seqs: readonly number[], answer: Answer): void {
+  answered(seqs: readonly number[], answer: PushOutcome): void {
     const now = this.#now();
-    for (const entry of this.#of(seqs)) {
+    for (const entry of this.#entriesFor(seqs)) {
       const { answers, changedAt } = entry;
       answers.pending--;
-      answers[COUNTS[answer]]++;
+      answers[COUNTER_BY_OUTCOME[answer]]++;
       if (answer === "lost") continue;
       entry.slowest = Math.max(entry.slowest ?? 0, now - changedAt);
     }
@@ -150,61 +150,61 @@ export class EventLog {
 
   /** Returns the matching events, newest first. */
   list({ after = 0, limit = this.#limit }: EventQuery = {}): readonly ChangeEvent[] {
-    const wanted = this.#entries.filter(({ event }) => event.seq > after);
-    return wanted.slice(Math.max(0, wanted.length - limit)).reverse().map(shown);
+    const matching = this.#entries.filter(({ event }) => event.seq > after);
+    return matching.slice(Math.max(0, matching.length - limit)).reverse().map(toChangeEvent);
   }
 
   /** Returns the entries for `seqs`, skipping evicted ones. */
-  #of(seqs: readonly number[]): Entry[] {
+  #entriesFor(seqs: readonly number[]): Entry[] {
     const first = this.#newest - this.#entries.length + 1;
     return seqs.map((seq) => this.#entries[seq - first]).filter((entry) => entry !== undefined);
   }
 }
 
 /** Adds the differences between `before` and `after` to `sum`. Returns whether there were any. */
-function compare(
+function addDifferences(
   sum: Difference,
   before: Collection | undefined,
   after: Collection,
   prefix: string,
 ): boolean {
   if (before === undefined || before.size === 0) {
-    for (const { name } of Iterator.from(after).take(NAMES)) note(sum.added, prefix, name);
-    sum.added.count += Math.max(0, after.size - NAMES);
+    for (const { name } of Iterator.from(after).take(MAX_NAMES)) addName(sum.added, prefix, name);
+    sum.added.count += Math.max(0, after.size - MAX_NAMES);
     return after.size > 0;
   }
   const diff = after.diff(before);
   const { changed, removed } = diff;
-  for (const { name } of changed) note(diff.adds(name) ? sum.added : sum.changed, prefix, name);
-  for (const name of removed) note(sum.removed, prefix, name);
+  for (const { name } of changed) addName(diff.adds(name) ? sum.added : sum.changed, prefix, name);
+  for (const name of removed) addName(sum.removed, prefix, name);
   return changed.length + removed.length > 0;
 }
 
-function nothing(): Difference {
+function emptyDifference(): Difference {
   const none = (): Names => ({ count: 0, names: [] });
   return { added: none(), changed: none(), removed: none() };
 }
 
-function note(list: Names, prefix: string, name: string): void {
-  if (list.count++ < NAMES) list.names.push(prefix + cut(name));
+function addName(list: Names, prefix: string, name: string): void {
+  if (list.count++ < MAX_NAMES) list.names.push(prefix + truncate(name));
 }
 
-function shown({ event, answers, slowest }: Entry): ChangeEvent {
+function toChangeEvent({ event, answers, slowest }: Entry): ChangeEvent {
   const slowestMs = slowest === undefined ? {} : { slowestMs: slowest };
   return { ...event, answers: { ...answers, ...slowestMs } };
 }
 
 /** Truncates file and source names. A source can choose a name of any length. */
-function presentable(cause: Cause): Cause {
+function truncateCause(cause: Cause): Cause {
   return cause.kind === "source" || cause.kind === "file"
-    ? { ...cause, name: cut(cause.name) }
+    ? { ...cause, name: truncate(cause.name) }
     : cause;
 }
 
-function cut(text: string): string {
-  return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text;
+function truncate(text: string): string {
+  return text.length > MAX_NAME_LENGTH ? `${text.slice(0, MAX_NAME_LENGTH)}…` : text;
 }
 
-function iso(steady: number): string {
-  return new Date(wallTimeOf(steady)).toISOString();
+function iso(monotonicMs: number): string {
+  return new Date(wallTimeOf(monotonicMs)).toISOString();
 }

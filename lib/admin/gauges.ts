@@ -10,7 +10,7 @@ import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Meters, Reading } from "./meters.ts";
 import type { StatusCertificate, StatusSource } from "./status.ts";
-import { labelOf } from "./tallies.ts";
+import { truncateLabel } from "./tallies.ts";
 
 /** The stream fields that metrics read. */
 export interface MeteredStream {
@@ -103,17 +103,17 @@ function addProcess(meters: Meters, { version, startedAt, loopDelay }: MetricSou
   meters.gauge(
     "process_start_time_seconds",
     "Start time of the process, in seconds since the epoch.",
-    () => only(seconds(startedAt)),
+    () => singleReading(seconds(startedAt)),
   );
   meters.gauge(
     "process_resident_memory_bytes",
     "Resident memory size in bytes.",
-    () => only(Deno.memoryUsage().rss),
+    () => singleReading(Deno.memoryUsage().rss),
   );
   meters.gauge(
     "pinnace_event_loop_delay_seconds",
     "Maximum event loop delay in the last minute.",
-    () => only(loopDelay()),
+    () => singleReading(loopDelay()),
   );
 }
 
@@ -166,8 +166,8 @@ function addPeers(meters: Meters, { streams, sinks, connections, now }: MetricSo
 }
 
 function addSources(meters: Meters, { sources, certificates }: MetricSources): void {
-  const each = (value: (one: MeteredSource) => number) => () =>
-    sources().map((one) => ({ value: value(one), labels: { source: labelOf(one.name) } }));
+  const perSource = (value: (one: MeteredSource) => number) => () =>
+    sources().map((one) => ({ value: value(one), labels: { source: truncateLabel(one.name) } }));
   meters.gauge(
     "pinnace_sources",
     "Number of sources, by state.",
@@ -176,17 +176,17 @@ function addSources(meters: Meters, { sources, certificates }: MetricSources): v
   meters.gauge(
     "pinnace_source_connected",
     "Whether a source is connected.",
-    each(({ state }) => Number(state === "connected")),
+    perSource(({ state }) => Number(state === "connected")),
   );
   meters.gauge(
     "pinnace_source_resources",
     "Number of resources provided by a source.",
-    each(({ resources }) => Object.values(resources).reduce((sum, count) => sum + count, 0)),
+    perSource(({ resources }) => Object.values(resources).reduce((sum, count) => sum + count, 0)),
   );
   meters.gauge(
     "pinnace_source_held",
     "Whether an update from the source is held for confirmation.",
-    each(({ held }) => Number(held !== undefined)),
+    perSource(({ held }) => Number(held !== undefined)),
   );
   meters.gauge(
     "pinnace_certificate_not_after_seconds",
@@ -202,7 +202,7 @@ function addSnapshot(meters: Meters, { snapshot, publisher, withholding }: Metri
   meters.gauge(
     "pinnace_withholding",
     "Whether responses and pushes are withheld, as during warm-up.",
-    () => only(Number(withholding())),
+    () => singleReading(Number(withholding())),
   );
   const byKind = (measure: "size" | "byteLength") => () =>
     [...snapshot()?.collections ?? []].map(([kind, collection]) => ({
@@ -215,26 +215,30 @@ function addSnapshot(meters: Meters, { snapshot, publisher, withholding }: Metri
     "Size of a full response, by kind.",
     byKind("byteLength"),
   );
-  meters.gauge("pinnace_services", "Published services.", () => only(snapshot()?.services.size));
+  meters.gauge(
+    "pinnace_services",
+    "Published services.",
+    () => singleReading(snapshot()?.services.size),
+  );
   meters.gauge(
     "pinnace_snapshot_published_time_seconds",
     "When the current snapshot was published, in seconds since the epoch.",
-    () => only(instant(publisher().published?.publishedAt)),
+    () => singleReading(epochSeconds(publisher().published?.publishedAt)),
   );
   meters.gauge(
     "pinnace_snapshot_saved",
     "Whether the current snapshot is saved in the store.",
-    () => only(flag(publisher().published?.saved)),
+    () => singleReading(flag(publisher().published?.saved)),
   );
   meters.gauge(
     "pinnace_store_writable",
     "Whether snapshots can be saved durably.",
-    () => only(flag(publisher().store.writable)),
+    () => singleReading(flag(publisher().store.writable)),
   );
   meters.gauge(
     "pinnace_snapshot_held",
     "Whether a snapshot is held for confirmation.",
-    () => only(flag(publisher().held !== undefined)),
+    () => singleReading(flag(publisher().held !== undefined)),
   );
 }
 
@@ -242,17 +246,17 @@ function addConfig(meters: Meters, { reload, conflicts }: MetricSources): void {
   meters.gauge(
     "pinnace_config_reload_success",
     "Whether the last configuration load had no errors.",
-    () => only(flag(reload()?.ok)),
+    () => singleReading(flag(reload()?.ok)),
   );
   meters.gauge(
     "pinnace_config_reload_time_seconds",
     "When the configuration was last loaded, in seconds since the epoch.",
-    () => only(instant(reload()?.at)),
+    () => singleReading(epochSeconds(reload()?.at)),
   );
   meters.gauge(
     "pinnace_config_reload_duration_seconds",
     "Duration of the last configuration load.",
-    () => only(seconds(reload()?.durationMs)),
+    () => singleReading(seconds(reload()?.durationMs)),
   );
   meters.gauge(
     "pinnace_findings",
@@ -268,13 +272,13 @@ function addConfig(meters: Meters, { reload, conflicts }: MetricSources): void {
   );
 }
 
-function only(value: number | undefined): Reading[] {
+function singleReading(value: number | undefined): Reading[] {
   return value === undefined ? [] : [{ value }];
 }
 
 /** Converts a monotonic timestamp to wall-clock seconds since the epoch. */
-function instant(steady: number | undefined): number | undefined {
-  return steady === undefined ? undefined : wallTimeOf(steady) / 1000;
+function epochSeconds(monotonicMs: number | undefined): number | undefined {
+  return monotonicMs === undefined ? undefined : wallTimeOf(monotonicMs) / 1000;
 }
 
 function seconds(ms: number | undefined): number | undefined {

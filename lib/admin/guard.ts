@@ -5,9 +5,9 @@
  * @module
  */
 import type { Context, Next } from "hono";
-import { type Denial, type Grant, isLimited, type Rights } from "../model/access.ts";
+import { type AccessScope, type Denial, type Grant, isLimited } from "../model/access.ts";
 import { isLoopback } from "../base/loopback.ts";
-import { type AdminToken, bears, TOKEN_FILE } from "./token.ts";
+import { type AdminToken, hasBearerToken, TOKEN_FILE } from "./token.ts";
 
 /** The access rules from `admin.allow`. */
 export interface AdminRules {
@@ -18,10 +18,10 @@ export interface AdminRules {
 }
 
 /** The only route that filters its response by the caller's permissions. */
-const LIMITED_PATH = "/api/v1/resources";
+const FILTERED_PATH = "/api/v1/resources";
 
 /** Returns the caller's read permissions, or undefined if they are unrestricted. */
-export function rightsOf(context: Context): Rights | undefined {
+export function rightsOf(context: Context): AccessScope | undefined {
   return context.get("rights");
 }
 
@@ -30,15 +30,17 @@ export function rightsOf(context: Context): Rights | undefined {
  * checked against `allow`. Without `allow`, a loopback listener permits unauthenticated reads if
  * the Host header also names a loopback host.
  */
-export function guard(onLoopback: boolean, token: AdminToken, rules?: AdminRules) {
+export function authorize(onLoopback: boolean, token: AdminToken, rules?: AdminRules) {
   return async (context: Context, next: Next): Promise<Response | void> => {
     const { req } = context;
-    if (token.kind === "token" && bears(req.header("authorization"), token.text)) {
+    if (token.kind === "token" && hasBearerToken(req.header("authorization"), token.text)) {
       return await next();
     }
     const decision = await rules?.decide(req.raw);
-    if (decision === undefined) return withoutRules(context, onLoopback, token) ?? await next();
-    const error = "code" in decision ? decision.message : beyond(decision, context);
+    if (decision === undefined) {
+      return checkDefaultAccess(context, onLoopback, token) ?? await next();
+    }
+    const error = "code" in decision ? decision.message : permissionError(decision, context);
     if (error === undefined) {
       context.set("rights", (decision as Grant).rule);
       return await next();
@@ -51,10 +53,10 @@ export function guard(onLoopback: boolean, token: AdminToken, rules?: AdminRules
 }
 
 /** Returns an error message if the request exceeds the caller's permissions. */
-function beyond({ rule, bearer }: Grant, { req }: Context): string | undefined {
+function permissionError({ rule, bearer }: Grant, { req }: Context): string | undefined {
   if (isRead(req.method)) {
-    if (!isLimited(rule) || req.path === LIMITED_PATH) return undefined;
-    return `this route needs read access to all namespaces and kinds; use ${LIMITED_PATH}`;
+    if (!isLimited(rule) || req.path === FILTERED_PATH) return undefined;
+    return `this route needs read access to all namespaces and kinds; use ${FILTERED_PATH}`;
   }
   if (rule?.act !== true) {
     return "your access is read-only; actions require `act: true` in `admin.allow`";
@@ -67,25 +69,27 @@ function beyond({ rule, bearer }: Grant, { req }: Context): string | undefined {
   return "cross-origin actions are not allowed";
 }
 
-function withoutRules(
+function checkDefaultAccess(
   context: Context,
   onLoopback: boolean,
   token: AdminToken,
 ): Response | undefined {
   const reads = isRead(context.req.method);
-  const named = hostOf(context.req.header("host") ?? new URL(context.req.url).host);
+  const requestHost = hostOf(context.req.header("host") ?? new URL(context.req.url).host);
   // A web page can reach loopback through its own host name (DNS rebinding).
-  const isForeign = onLoopback && !isLoopback(named);
-  if (onLoopback && reads && !isForeign) return undefined;
+  const isForeignHost = onLoopback && !isLoopback(requestHost);
+  if (onLoopback && reads && !isForeignHost) return undefined;
   if (token.kind === "none") {
     return context.json(
       { error: `the admin token is required but unavailable: ${token.reason}` },
       403,
     );
   }
-  const way = isForeign && reads ? ", or use localhost or a loopback address as the Host" : "";
+  const hostHint = isForeignHost && reads
+    ? ", or use localhost or a loopback address as the Host"
+    : "";
   const error =
-    `unauthorized; send \`authorization: Bearer\` with the token in <store>/${TOKEN_FILE}${way}`;
+    `unauthorized; send \`authorization: Bearer\` with the token in <store>/${TOKEN_FILE}${hostHint}`;
   return context.json({ error }, 401);
 }
 

@@ -8,10 +8,15 @@ import type { Outcome } from "../publish/publishing.ts";
 import { kindByName, KINDS } from "../model/kind.ts";
 import { isLoopback } from "../base/loopback.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
-import { type AdminRules, guard, rightsOf } from "./guard.ts";
+import { type AdminRules, authorize, rightsOf } from "./guard.ts";
 import type { Health } from "./health.ts";
-import { type Listed, ResourceListings } from "./resource_listing.ts";
-import { addRolloutRoutes, answer, ROLLOUT_PATHS, type Steering } from "./rollout_routes.ts";
+import { type ListingRequest, ResourceListings } from "./resource_listing.ts";
+import {
+  addRolloutRoutes,
+  respondWithOutcome,
+  ROLLOUT_PATHS,
+  type RolloutControl,
+} from "./rollout_routes.ts";
 import type { Status } from "./status.ts";
 import type { AdminToken } from "./token.ts";
 
@@ -36,9 +41,9 @@ export interface AdminSources {
   /**
    * Returns the current snapshot and the instance name, or undefined before the first publication.
    */
-  readonly published: () => Pick<Listed, "snapshot" | "instance"> | undefined;
+  readonly published: () => Pick<ListingRequest, "snapshot" | "instance"> | undefined;
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
-  readonly rollout: Steering;
+  readonly rollout: RolloutControl;
   /** Removes a disconnected source. */
   readonly forget: (name: string) => Promise<Outcome>;
   readonly confirm: (
@@ -95,7 +100,7 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   app.get("/healthz", (context) => report(context, sources.health()));
   app.get("/readyz", (context) => report(context, sources.ready()));
   app.get("/", (context) => context.text(`${PATHS.join("\n")}\n`));
-  app.use(guard(isLoopback(host), token, rules));
+  app.use(authorize(isLoopback(host), token, rules));
   app.get(
     "/metrics",
     async (context) =>
@@ -105,7 +110,7 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   app.get("/api/v1/peers", (context) => context.json({ peers: sources.status().peers }));
   app.get("/api/v1/findings", (context) => context.json({ findings: sources.status().findings }));
   app.get("/api/v1/events", (context) => {
-    const query = readQuery(context.req.query());
+    const query = parseEventQuery(context.req.query());
     if (typeof query === "string") return context.json({ error: query }, 400);
     return context.json({ events: sources.events(query) });
   });
@@ -127,7 +132,7 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   app.get("/api/v1/sources", (context) => context.json({ sources: sources.status().sources }));
   app.post(
     "/api/v1/sources/:name/forget",
-    async (context) => answer(context, await sources.forget(context.req.param("name"))),
+    async (context) => respondWithOutcome(context, await sources.forget(context.req.param("name"))),
   );
   app.notFound((context) =>
     context.json({ error: `not found; available routes: ${PATHS.join(", ")}` }, 404)
@@ -147,14 +152,14 @@ async function listResources(
     const known = KINDS.map((one) => one.kind).join(", ");
     return context.json({ error: `unknown kind; expected one of ${known}` }, 400);
   }
-  const now = published();
-  if (now === undefined) return context.json({ error: "there is nothing to serve yet" }, 503);
+  const current = published();
+  if (current === undefined) return context.json({ error: "there is nothing to serve yet" }, 503);
   const id = context.req.query("snapshot");
-  const snapshot = id === undefined ? now.snapshot : await rollout.find(id);
+  const snapshot = id === undefined ? current.snapshot : await rollout.find(id);
   if (typeof snapshot === "string") return context.json({ error: snapshot }, 404);
   const rights = rightsOf(context);
-  const body = listings.tell({
-    ...now,
+  const body = listings.open({
+    ...current,
     snapshot,
     ...(rights && { rights }),
     ...(kind !== undefined && { kind }),
@@ -166,9 +171,9 @@ async function listResources(
 }
 
 /** Parses the query of `/api/v1/events`. Returns an error message if it is invalid. */
-function readQuery(given: Readonly<Record<string, string>>): EventQuery | string {
+function parseEventQuery(params: Readonly<Record<string, string>>): EventQuery | string {
   const query: { after?: number; limit?: number } = {};
-  for (const [key, text] of Object.entries(given)) {
+  for (const [key, text] of Object.entries(params)) {
     if (key !== "after" && key !== "limit") {
       return `unknown parameter ${key}; expected after or limit`;
     }

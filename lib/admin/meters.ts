@@ -18,11 +18,11 @@ export interface Reading {
 }
 
 /** Returns all samples of one metric. */
-export type Read = () => readonly Reading[];
+export type ReadSamples = () => readonly Reading[];
 
 /** Registers and renders metrics. */
 export class Meters implements AsyncDisposable {
-  readonly #reader = new ReaderOnDemand();
+  readonly #reader = new OnDemandReader();
   readonly #provider = new MeterProvider({ readers: [this.#reader] });
   readonly #meter: Meter = this.#provider.getMeter("pinnace");
   readonly #serializer = new PrometheusSerializer("", false, undefined, true, true);
@@ -32,12 +32,12 @@ export class Meters implements AsyncDisposable {
    * Registers a counter that is read on each scrape, so that hot paths only increment a number. The
    * name must end in `_total`.
    */
-  counter(name: string, description: string, read: Read): void {
+  counter(name: string, description: string, read: ReadSamples): void {
     observe(name, this.#meter.createObservableCounter(name, { description }), read);
   }
 
   /** Registers a gauge that is read on each scrape. */
-  gauge(name: string, description: string, read: Read): void {
+  gauge(name: string, description: string, read: ReadSamples): void {
     this.#gauges.push((meter) =>
       observe(name, meter.createObservableGauge(name, { description }), read)
     );
@@ -75,7 +75,7 @@ export class Meters implements AsyncDisposable {
    * back.
    */
   async #collectGauges(): Promise<CollectionResult> {
-    const reader = new ReaderOnDemand();
+    const reader = new OnDemandReader();
     const provider = new MeterProvider({ readers: [reader] });
     try {
       for (const add of this.#gauges) add(provider.getMeter("pinnace"));
@@ -98,7 +98,7 @@ function escapeControls(text: string): string {
   );
 }
 
-function observe(name: string, instrument: Observable, read: Read): void {
+function observe(name: string, instrument: Observable, read: ReadSamples): void {
   instrument.addCallback((result) => {
     try {
       for (const { value, labels } of read()) result.observe(value, labels);
@@ -113,7 +113,7 @@ function messageOf(error: unknown): string {
 }
 
 /** A reader that collects only on demand. */
-class ReaderOnDemand extends MetricReader {
+class OnDemandReader extends MetricReader {
   constructor() {
     // Callers bound their own labels, and the configuration can name any number of sinks. Above the
     // SDK's default limit of 2,000, series would be merged under one overflow label.

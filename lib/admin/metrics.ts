@@ -6,9 +6,9 @@
  */
 import { BOUND_NAMES, type LimitName } from "../model/bounds.ts";
 import { addGauges, type MeteredSource, type MetricSources, PROTOCOL_NAMES } from "./gauges.ts";
-import { Meters, type Read } from "./meters.ts";
+import { Meters, type ReadSamples } from "./meters.ts";
 import { addRolloutGauges } from "./rollout_gauges.ts";
-import { Tally, TypeTallies } from "./tallies.ts";
+import { LabeledCounter, TypeCounters } from "./tallies.ts";
 
 export type {
   MeteredReload,
@@ -19,24 +19,24 @@ export type {
 } from "./gauges.ts";
 
 /** Maximum distinct `node` labels for NACKs. Further nodes are counted as `other`. */
-const NODES = 200;
+const MAX_NODE_LABELS = 200;
 
 /** Maximum distinct `sink` labels. Names accumulate as the configuration changes. */
-const SINKS = 10_000;
+const MAX_SINK_LABELS = 10_000;
 
 /** Maximum distinct `source` labels. Only names that accumulate over time can exceed it. */
-const SOURCES = 2000;
+const MAX_SOURCE_LABELS = 2000;
 
 /** Values of the `cause` label. */
 const CAUSES = ["file", "source", "settings", "confirmed", "start"];
 
 /** Maximum distinct values of a label that only Pinnace sets. */
-const FEW = 50;
+const MAX_INTERNAL_LABELS = 50;
 
 /** Upper bounds of the latency buckets, in seconds. */
-const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
+const LATENCY_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 
-const RESULTS = { known: ["ok", "error"], max: FEW };
+const RESULTS = { known: ["ok", "error"], max: MAX_INTERNAL_LABELS };
 
 /**
  * Records events and renders them with the gauges. Recording is cheap; only rendering allocates.
@@ -44,42 +44,48 @@ const RESULTS = { known: ["ok", "error"], max: FEW };
 export class Metrics implements AsyncDisposable {
   readonly #meters = new Meters();
   readonly #sources: MetricSources;
-  readonly #types = new TypeTallies();
-  readonly #nodes = new Tally("node", { max: NODES });
-  readonly #opened = new Tally("protocol", { known: PROTOCOL_NAMES, max: FEW });
-  readonly #refused = new Tally("reason", { max: FEW });
-  readonly #violations = new Tally("reason", { max: FEW });
-  readonly #limits = new Tally("limit", { known: [...BOUND_NAMES, "message"], max: FEW });
-  readonly #dials = new Tally("sink", { max: SINKS });
-  readonly #pushes = new Tally("source", { max: SOURCES });
-  readonly #refusals = new Tally("source", { max: SOURCES });
-  readonly #unsaved = new Tally("source", { max: SOURCES });
-  readonly #received = new Tally("source", { max: SOURCES });
-  readonly #pulls = new Tally("source", { max: SOURCES });
-  readonly #causes = new Tally("cause", { known: CAUSES, max: FEW });
-  readonly #reloads = new Tally("result", RESULTS);
-  readonly #writes = new Tally("result", RESULTS);
+  readonly #types = new TypeCounters();
+  readonly #nodes = new LabeledCounter("node", { max: MAX_NODE_LABELS });
+  readonly #opened = new LabeledCounter("protocol", {
+    known: PROTOCOL_NAMES,
+    max: MAX_INTERNAL_LABELS,
+  });
+  readonly #refused = new LabeledCounter("reason", { max: MAX_INTERNAL_LABELS });
+  readonly #violations = new LabeledCounter("reason", { max: MAX_INTERNAL_LABELS });
+  readonly #limits = new LabeledCounter("limit", {
+    known: [...BOUND_NAMES, "message"],
+    max: MAX_INTERNAL_LABELS,
+  });
+  readonly #sinkFailures = new LabeledCounter("sink", { max: MAX_SINK_LABELS });
+  readonly #sourcePushes = new LabeledCounter("source", { max: MAX_SOURCE_LABELS });
+  readonly #sourceRejections = new LabeledCounter("source", { max: MAX_SOURCE_LABELS });
+  readonly #sourceSaveFailures = new LabeledCounter("source", { max: MAX_SOURCE_LABELS });
+  readonly #sourceBytes = new LabeledCounter("source", { max: MAX_SOURCE_LABELS });
+  readonly #pullFailures = new LabeledCounter("source", { max: MAX_SOURCE_LABELS });
+  readonly #causes = new LabeledCounter("cause", { known: CAUSES, max: MAX_INTERNAL_LABELS });
+  readonly #reloads = new LabeledCounter("result", RESULTS);
+  readonly #writes = new LabeledCounter("result", RESULTS);
   readonly #latency = this.#meters.histogram(
     "pinnace_ack_latency_seconds",
     "Time from a file change to the peer's ACK.",
-    LATENCIES,
+    LATENCY_BUCKETS,
   );
   readonly #writeTime = this.#meters.histogram(
     "pinnace_store_write_seconds",
     "Time taken to write a snapshot durably to disk.",
-    LATENCIES,
+    LATENCY_BUCKETS,
   );
-  #cut = 0;
-  #paced = 0;
+  #stalled = 0;
+  #throttled = 0;
   #overdue = 0;
   #denied = 0;
   #published = 0;
   #held = 0;
   /** Caches the source list during a scrape. Several metrics read it, and each read rebuilds it. */
-  #scraped: readonly MeteredSource[] | undefined;
+  #cachedSources: readonly MeteredSource[] | undefined;
 
-  constructor(given: MetricSources) {
-    const sources = { ...given, sources: () => this.#scraped ?? given.sources() };
+  constructor(accessors: MetricSources) {
+    const sources = { ...accessors, sources: () => this.#cachedSources ?? accessors.sources() };
     this.#sources = sources;
     this.#addStreams();
     this.#addConnections();
@@ -115,17 +121,17 @@ export class Metrics implements AsyncDisposable {
   }
 
   /** Records a stream that was closed because its peer stopped reading. */
-  cut(): void {
-    this.#cut++;
+  streamStalled(): void {
+    this.#stalled++;
   }
 
   /** Records that responses were delayed because a peer sends requests in a tight loop. */
-  paced(): void {
-    this.#paced++;
+  throttled(): void {
+    this.#throttled++;
   }
 
   /** Records a client that did not switch to a new set of clusters in time. */
-  overdue(): void {
+  transitionOverdue(): void {
     this.#overdue++;
   }
 
@@ -135,38 +141,38 @@ export class Metrics implements AsyncDisposable {
   }
 
   /** Records a connection that was closed for an HTTP/2 protocol violation. */
-  violated(reason: string): void {
+  protocolViolation(reason: string): void {
     this.#violations.add(reason);
   }
 
   /** Records that a peer reached a limit. `limit` is a key of the `limits` setting. */
-  limited(limit: LimitName): void {
+  limitReached(limit: LimitName): void {
     this.#limits.add(limit);
   }
 
   /** Records a sink connection that failed or closed. */
   dialFailed(sink: string): void {
-    this.#dials.add(sink);
+    this.#sinkFailures.add(sink);
   }
 
   /** Records a push from a source that changed resources or was rejected. */
   sourcePushed(source: string): void {
-    this.#pushes.add(source);
+    this.#sourcePushes.add(source);
   }
 
   /** Records the size of a push on an inbound source stream. */
   sourceReceived(source: string, bytes: number): void {
-    this.#received.add(source, bytes);
+    this.#sourceBytes.add(source, bytes);
   }
 
   /** Records a rejected push from a source. */
-  sourceRefused(source: string): void {
-    this.#refusals.add(source);
+  sourceRejected(source: string): void {
+    this.#sourceRejections.add(source);
   }
 
   /** Records a failure to save a source's resources. */
   sourceSaveFailed(source: string): void {
-    this.#unsaved.add(source);
+    this.#sourceSaveFailures.add(source);
   }
 
   /** Records an inbound source stream that was denied access. */
@@ -176,7 +182,7 @@ export class Metrics implements AsyncDisposable {
 
   /** Records an xDS pull that failed to connect or whose stream closed. */
   pullFailed(source: string): void {
-    this.#pulls.add(source);
+    this.#pullFailures.add(source);
   }
 
   /** Records a configuration load. */
@@ -211,13 +217,13 @@ export class Metrics implements AsyncDisposable {
    * the metrics that could not be read.
    */
   async render(): Promise<string> {
-    this.#scraped = undefined; // an overlapping scrape may have set it
-    this.#scraped = this.#sources.sources();
+    this.#cachedSources = undefined; // an overlapping scrape may have set it
+    this.#cachedSources = this.#sources.sources();
     try {
-      this.#know();
+      this.#initializeSeries();
       return await this.#meters.render();
     } finally {
-      this.#scraped = undefined;
+      this.#cachedSources = undefined;
     }
   }
 
@@ -226,14 +232,21 @@ export class Metrics implements AsyncDisposable {
   }
 
   /** Initializes the counters of known kinds, sinks and sources to 0. */
-  #know(): void {
+  #initializeSeries(): void {
     // An alert on increase() detects the first NACK only if the series was already 0.
     for (const [kind, { size }] of this.#sources.snapshot()?.collections ?? []) {
-      if (size > 0) this.#types.know({ kind });
+      if (size > 0) this.#types.initialize({ kind });
     }
-    for (const { name } of this.#sources.sinks()) this.#dials.add(name, 0);
+    for (const { name } of this.#sources.sinks()) this.#sinkFailures.add(name, 0);
     for (const { name } of this.#sources.sources()) {
-      for (const tally of [this.#pushes, this.#refusals, this.#unsaved, this.#received]) {
+      for (
+        const tally of [
+          this.#sourcePushes,
+          this.#sourceRejections,
+          this.#sourceSaveFailures,
+          this.#sourceBytes,
+        ]
+      ) {
         tally.add(name, 0);
       }
     }
@@ -241,7 +254,7 @@ export class Metrics implements AsyncDisposable {
 
   #addStreams(): void {
     const types = this.#types;
-    const count = (name: string, description: string, read: Read) =>
+    const count = (name: string, description: string, read: ReadSamples) =>
       this.#meters.counter(name, description, read);
     count("pinnace_pushes_total", "Responses sent.", () => types.readings("pushes"));
     count("pinnace_sent_bytes_total", "Bytes of responses sent.", () => types.readings("bytes"));
@@ -256,12 +269,12 @@ export class Metrics implements AsyncDisposable {
     count(
       "pinnace_streams_cut_total",
       "Streams closed because the peer stopped reading.",
-      () => [{ value: this.#cut }],
+      () => [{ value: this.#stalled }],
     );
     count(
       "pinnace_streams_paced_total",
       "Times that responses were delayed because a peer sent requests in a tight loop.",
-      () => [{ value: this.#paced }],
+      () => [{ value: this.#throttled }],
     );
     count(
       "pinnace_transitions_overdue_total",
@@ -271,7 +284,7 @@ export class Metrics implements AsyncDisposable {
   }
 
   #addConnections(): void {
-    const count = (name: string, description: string, tally: Tally) =>
+    const count = (name: string, description: string, tally: LabeledCounter) =>
       this.#meters.counter(name, description, () => tally.readings());
     count("pinnace_connections_refused_total", "Connections refused, by reason.", this.#refused);
     count(
@@ -280,26 +293,30 @@ export class Metrics implements AsyncDisposable {
       this.#violations,
     );
     count("pinnace_limits_reached_total", "Times that a peer reached a limit.", this.#limits);
-    count("pinnace_sink_failures_total", "Sink connections that failed or closed.", this.#dials);
+    count(
+      "pinnace_sink_failures_total",
+      "Sink connections that failed or closed.",
+      this.#sinkFailures,
+    );
   }
 
   #addSources(): void {
-    const count = (name: string, description: string, tally: Tally) =>
+    const count = (name: string, description: string, tally: LabeledCounter) =>
       this.#meters.counter(name, description, () => tally.readings());
     const changes = "Pushes from sources that changed resources or were rejected.";
-    count("pinnace_source_pushes_total", changes, this.#pushes);
+    count("pinnace_source_pushes_total", changes, this.#sourcePushes);
     count(
       "pinnace_source_save_failures_total",
       "Failures to save a source's resources.",
-      this.#unsaved,
+      this.#sourceSaveFailures,
     );
     count(
       "pinnace_source_bytes_total",
       "Bytes of pushes received on inbound source streams.",
-      this.#received,
+      this.#sourceBytes,
     );
-    count("pinnace_source_refusals_total", "Rejected pushes from sources.", this.#refusals);
-    count("pinnace_source_failures_total", "xDS pulls that failed or closed.", this.#pulls);
+    count("pinnace_source_refusals_total", "Rejected pushes from sources.", this.#sourceRejections);
+    count("pinnace_source_failures_total", "xDS pulls that failed or closed.", this.#pullFailures);
     this.#meters.counter(
       "pinnace_sources_denied_total",
       "Source streams that were denied access.",
@@ -308,7 +325,7 @@ export class Metrics implements AsyncDisposable {
   }
 
   #addSnapshots(): void {
-    const count = (name: string, description: string, read: Read) =>
+    const count = (name: string, description: string, read: ReadSamples) =>
       this.#meters.counter(name, description, read);
     count(
       "pinnace_config_reloads_total",

@@ -6,14 +6,14 @@
 import * as z from "zod";
 
 /** The first line, which identifies the snapshot. */
-const head = z.object({
+const headerLine = z.object({
   snapshot: z.string().describe("ID of the listed snapshot."),
   instance: z.string(),
   resources: z.int().describe("Number of resource lines that follow."),
 });
 
 /** One line per resource, grouped by kind and sorted by name. */
-const one = z.object({
+const resourceLine = z.object({
   kind: z.string(),
   name: z.string().describe("Resource name, as namespace/name."),
   version: z.string().describe("Hash of the resource's content."),
@@ -24,8 +24,8 @@ const one = z.object({
 });
 
 /** The last line. A response without it was truncated. */
-const end = z.object({ end: z.literal(true) });
+const endLine = z.object({ end: z.literal(true) });
 
-export const resourceLineSchema = z.union([head, one, end]);
+export const resourceLineSchema = z.union([headerLine, resourceLine, endLine]);
 
 export type ResourceLine = z.infer<typeof resourceLineSchema>;

@@ -9,7 +9,7 @@ import type { Promotion } from "../rollout/plan.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 
 /** The rollout operations that the admin routes use. */
-export type Steering = Pick<Rollout, "find" | "pin" | "unpin" | "promote">;
+export type RolloutControl = Pick<Rollout, "find" | "pin" | "unpin" | "promote">;
 
 /** The rollout entries of the route index. */
 export const ROLLOUT_PATHS = [
@@ -19,26 +19,29 @@ export const ROLLOUT_PATHS = [
 ];
 
 /** Registers the routes. Each responds with `{ok, message}`, or with 409 and `{error}`. */
-export function addRolloutRoutes(app: Hono, rollout: Steering): void {
+export function addRolloutRoutes(app: Hono, rollout: RolloutControl): void {
   app.post(
     "/api/v1/snapshots/:id/pin",
-    async (context) => answer(context, await rollout.pin(context.req.param("id"))),
+    async (context) => respondWithOutcome(context, await rollout.pin(context.req.param("id"))),
   );
-  app.post("/api/v1/rollout/unpin", async (context) => answer(context, await rollout.unpin()));
+  app.post(
+    "/api/v1/rollout/unpin",
+    async (context) => respondWithOutcome(context, await rollout.unpin()),
+  );
   app.post("/api/v1/rollout/promote", async (context) => {
-    const promotion = readPromotion(context.req.query());
+    const promotion = parsePromotion(context.req.query());
     if (typeof promotion === "string") return context.json({ error: promotion }, 400);
-    return answer(context, await rollout.promote(promotion));
+    return respondWithOutcome(context, await rollout.promote(promotion));
   });
 }
 
 /** Responds with `{ok, message}`, or with 409 and `{error}`. */
-export function answer(context: Context, outcome: Outcome): Response {
+export function respondWithOutcome(context: Context, outcome: Outcome): Response {
   return outcome.ok ? context.json(outcome) : context.json({ error: outcome.message }, 409);
 }
 
 /** Parses the query of a promote request. Returns an error message if it is invalid. */
-function readPromotion(
+function parsePromotion(
   { wave, id, force = "false", ...others }: Readonly<Record<string, string>>,
 ): Promotion | string {
   const [other] = Object.keys(others);

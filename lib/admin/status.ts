@@ -16,13 +16,13 @@ import type { Status } from "./status_schema.ts";
 export type { Status } from "./status_schema.ts";
 
 /** Longer strings from peers are truncated. In UTF-16 code units. */
-const BRIEF = 256;
+const MAX_PEER_STRING = 256;
 
 /** Longer error messages of sources and sinks are truncated. In UTF-16 code units. */
-const REASON = 2000;
+const MAX_ERROR_LENGTH = 2000;
 
 /** Number of recent events included in the status. */
-const EVENTS = 5;
+const RECENT_EVENTS = 5;
 
 /** The stream fields that the status reads. */
 export interface StatusPeer {
@@ -103,7 +103,7 @@ export interface StatusSource {
 }
 
 /** The status of a configured listener, which may not be open yet. */
-export interface StatusListen {
+export interface StatusListener {
   /** The bound `host:port`, or the configured one if the listener is not open yet. */
   readonly address: string;
   /** Whether the listener serves peers (sinks and clients) or accepts sources. */
@@ -133,7 +133,7 @@ export interface StatusSources {
   readonly version: string;
   readonly startedAt: number;
   readonly now: number;
-  readonly listen: readonly StatusListen[];
+  readonly listen: readonly StatusListener[];
   readonly snapshot: Snapshot | undefined;
   readonly publisher: PublisherStatus;
   readonly rollout: RolloutStatus;
@@ -160,19 +160,19 @@ export function buildStatus(sources: StatusSources): Status {
     instance,
     version,
     startedAt: iso(startedAt),
-    listen: listen.map(({ problem, ...port }) => ({ ...port, ...given({ problem }) })),
+    listen: listen.map(({ problem, ...port }) => ({ ...port, ...omitUndefined({ problem }) })),
     ...describePublished(sources),
     ...describeHeld(publisher),
     ...(sources.withheld?.length ? { withheld: [...sources.withheld] } : {}),
     rollout: describeRollout(sources.rollout),
-    alerts: sources.alerts.map(dated),
+    alerts: sources.alerts.map(withIsoSince),
     ...describeReload(sources),
     findings: findings.map(describeFinding),
     peers: sources.peers.map((one) => describePeer(one, now)),
     sinks: sources.sinks.map(describeSink),
     sources: sources.sources.map(describeSource),
     certificates: sources.certificates.map(describeCertificate),
-    events: events.slice(0, EVENTS),
+    events: events.slice(0, RECENT_EVENTS),
     store: { place: store.place, durable: store.durable },
   };
 }
@@ -201,15 +201,17 @@ function describeHeld({ held }: PublisherStatus): Pick<Status, "held"> {
 
 function describeRollout({ pin, waves }: RolloutStatus): Status["rollout"] {
   return {
-    ...(pin && { pin: dated(pin) }),
+    ...(pin && { pin: withIsoSince(pin) }),
     waves: waves.map(({ parked, ...wave }) => ({
       ...wave,
-      ...(parked && { parked: dated(parked) }),
+      ...(parked && { parked: withIsoSince(parked) }),
     })),
   };
 }
 
-function dated<T extends { readonly since: number }>(one: T): Omit<T, "since"> & { since: string } {
+function withIsoSince<T extends { readonly since: number }>(
+  one: T,
+): Omit<T, "since"> & { since: string } {
   return { ...one, since: iso(one.since) };
 }
 
@@ -232,15 +234,18 @@ function describePeer(one: StatusPeer, now: number): Status["peers"][number] {
     key,
     protocol,
     address,
-    ...given({ identity: optionally(identity, brief), listener }),
-    ...(peer && { node: brief(peer.id) }),
-    ...given({ userAgent: optionally(peer?.userAgent, brief), sink, rule }),
+    ...omitUndefined({ identity: mapDefined(identity, truncatePeerString), listener }),
+    ...(peer && { node: truncatePeerString(peer.id) }),
+    ...omitUndefined({ userAgent: mapDefined(peer?.userAgent, truncatePeerString), sink, rule }),
     kind,
     wave,
     openedAt: iso(openedAt),
     bytesSent,
-    ...given({ oldestUnackedMs: optionally(oldestUnacked, (at) => now - at) }),
-    subscriptions: one.subscriptions().map((each) => ({ ...each, type: brief(each.type) })),
+    ...omitUndefined({ oldestUnackedMs: mapDefined(oldestUnacked, (at) => now - at) }),
+    subscriptions: one.subscriptions().map((each) => ({
+      ...each,
+      type: truncatePeerString(each.type),
+    })),
   };
 }
 
@@ -250,14 +255,15 @@ function describeSink(
   return {
     name,
     address,
-    ...given({ unresolved }),
-    ...(behind && { behind: { since: iso(behind.since), reason: behind.reason.slice(0, REASON) } }),
+    ...omitUndefined({ unresolved }),
+    ...(behind &&
+      { behind: { since: iso(behind.since), reason: behind.reason.slice(0, MAX_ERROR_LENGTH) } }),
     links: links.map(({ address, state, attempts, lastError, standbyFor }) => ({
       address,
       state: state.kind,
       ...(state.kind === "waiting" ? { retryAt: iso(state.retryAt) } : { since: iso(state.since) }),
       attempts,
-      ...given({ lastError, standbyFor }),
+      ...omitUndefined({ lastError, standbyFor }),
     })),
   };
 }
@@ -266,18 +272,24 @@ function describeSource(one: StatusSource): Status["sources"][number] {
   const { name, via, state, since, resources, refused, held, streams, lastPushAt } = one;
   const { address, instance, lastError } = one;
   return {
-    name: brief(name),
+    name: truncatePeerString(name),
     via,
-    ...given({ address, instance: optionally(instance, brief) }),
-    ...given({ site: one.site, activeMember: optionally(one.activeMember, brief) }),
+    ...omitUndefined({ address, instance: mapDefined(instance, truncatePeerString) }),
+    ...omitUndefined({
+      site: one.site,
+      activeMember: mapDefined(one.activeMember, truncatePeerString),
+    }),
     state,
     resources: { ...resources },
-    ...given({
-      since: optionally(since, iso),
-      lastPushAt: optionally(lastPushAt, iso),
-      refused: optionally(refused, ({ at, message }) => ({ at: iso(at), message: cut(message) })),
-      held: optionally(held, ({ id, message }) => ({ id, message })),
-      lastError: optionally(lastError, cut),
+    ...omitUndefined({
+      since: mapDefined(since, iso),
+      lastPushAt: mapDefined(lastPushAt, iso),
+      refused: mapDefined(
+        refused,
+        ({ at, message }) => ({ at: iso(at), message: truncateError(message) }),
+      ),
+      held: mapDefined(held, ({ id, message }) => ({ id, message })),
+      lastError: mapDefined(lastError, truncateError),
     }),
     streams: streams.map(({ address, openedAt, pushes, nacks }) => ({
       address,
@@ -293,37 +305,37 @@ function describeCertificate(
 ): Status["certificates"][number] {
   return {
     use,
-    ...given({
-      subject: optionally(subject, brief),
-      notAfter: optionally(notAfter, (at) => new Date(at).toISOString()),
+    ...omitUndefined({
+      subject: mapDefined(subject, truncatePeerString),
+      notAfter: mapDefined(notAfter, (at) => new Date(at).toISOString()),
       problem,
     }),
   };
 }
 
 /** Returns a copy of `fields` without the undefined values. */
-function given<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
-  const there = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(there) as { [K in keyof T]?: Exclude<T[K], undefined> };
+function omitUndefined<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  const defined = Object.entries(fields).filter(([, value]) => value !== undefined);
+  return Object.fromEntries(defined) as { [K in keyof T]?: Exclude<T[K], undefined> };
 }
 
-function optionally<T, R>(value: T | undefined, use: (value: T) => R): R | undefined {
+function mapDefined<T, R>(value: T | undefined, use: (value: T) => R): R | undefined {
   return value === undefined ? undefined : use(value);
 }
 
 /** Truncates a peer-supplied string, which can otherwise be as large as a gRPC message. */
-function brief(text: string): string {
-  return shortened(text, BRIEF);
+function truncatePeerString(text: string): string {
+  return truncate(text, MAX_PEER_STRING);
 }
 
-function cut(text: string): string {
-  return shortened(text, REASON);
+function truncateError(text: string): string {
+  return truncate(text, MAX_ERROR_LENGTH);
 }
 
-function shortened(text: string, most: number): string {
-  return text.length > most ? `${text.slice(0, most)}…` : text;
+function truncate(text: string, maxLength: number): string {
+  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
 }
 
-function iso(steady: number): string {
-  return new Date(wallTimeOf(steady)).toISOString();
+function iso(monotonicMs: number): string {
+  return new Date(wallTimeOf(monotonicMs)).toISOString();
 }

@@ -11,17 +11,17 @@ import type { Labels, Reading } from "./meters.ts";
 const OTHER = "other";
 
 /** Maximum length of a peer-supplied label value, in UTF-16 code units. */
-const LONGEST = 200;
+const MAX_LABEL_LENGTH = 200;
 
 /** Maximum unknown types that get their own series, across all protocols. */
-const FURTHER_TYPES = 100;
+const MAX_UNKNOWN_TYPES = 100;
 
 /** Truncates an untrusted name for use as a label value. */
-export function labelOf(name: string): string {
-  return name.slice(0, LONGEST);
+export function truncateLabel(name: string): string {
+  return name.slice(0, MAX_LABEL_LENGTH);
 }
 
-export interface TallyOptions {
+export interface LabeledCounterOptions {
   /** Label values that start at 0, so that their first occurrence shows as an increase. */
   readonly known?: readonly string[];
   /** Maximum distinct label values. Further values are counted as `other`. */
@@ -29,12 +29,12 @@ export interface TallyOptions {
 }
 
 /** A counter with one label. */
-export class Tally {
+export class LabeledCounter {
   readonly #label: string;
   readonly #max: number;
   readonly #counts = new Map<string, { readonly labels: Labels; value: number }>();
 
-  constructor(label: string, { known = [], max }: TallyOptions) {
+  constructor(label: string, { known = [], max }: LabeledCounterOptions) {
     this.#label = label;
     this.#max = max;
     for (const name of known) this.add(name, 0);
@@ -42,7 +42,7 @@ export class Tally {
 
   /** Increments the count for `name`. */
   add(name: string, by = 1): void {
-    const count = this.#counts.get(name) ?? this.#make(name);
+    const count = this.#counts.get(name) ?? this.#create(name);
     count.value += by;
   }
 
@@ -50,9 +50,9 @@ export class Tally {
     return [...this.#counts.values()];
   }
 
-  #make(name: string) {
-    const cut = labelOf(name);
-    const key = this.#counts.has(cut) || this.#counts.size < this.#max ? cut : OTHER;
+  #create(name: string) {
+    const truncated = truncateLabel(name);
+    const key = this.#counts.has(truncated) || this.#counts.size < this.#max ? truncated : OTHER;
     const count = this.#counts.get(key) ?? { labels: { [this.#label]: key }, value: 0 };
     this.#counts.set(key, count);
     return count;
@@ -85,17 +85,17 @@ const KNOWN_TYPES: ReadonlySet<string> = new Set([
 ]);
 
 /** Counts pushes, ACKs and NACKs by protocol and type. */
-export class TypeTallies {
+export class TypeCounters {
   readonly #byProtocol = new Map<string, Map<string, TypeCounts>>();
-  #further = 0;
+  #unknownTypes = 0;
 
   /** Returns the counters for a protocol and type. The caller increments them in place. */
   of(protocol: string, type: string): TypeCounts {
-    return this.#byProtocol.get(protocol)?.get(type) ?? this.#make(protocol, type);
+    return this.#byProtocol.get(protocol)?.get(type) ?? this.#create(protocol, type);
   }
 
   /** Initializes the counters to 0 for every protocol and type name of a kind. */
-  know({ kind }: Pick<Kind, "kind">): void {
+  initialize({ kind }: Pick<Kind, "kind">): void {
     const known = KINDS.find((one) => one.kind === kind);
     if (known === undefined) return;
     for (const [protocol, types] of Object.entries(PROTOCOLS)) {
@@ -110,13 +110,14 @@ export class TypeTallies {
     );
   }
 
-  #make(protocol: string, type: string): TypeCounts {
+  #create(protocol: string, type: string): TypeCounts {
     const byType = this.#byProtocol.get(protocol) ?? new Map<string, TypeCounts>();
     this.#byProtocol.set(protocol, byType);
     const isKnown = KNOWN_TYPES.has(type);
-    const isApart = isKnown || (type.length <= LONGEST && this.#further < FURTHER_TYPES);
-    if (isApart && !isKnown) this.#further++;
-    const key = isApart ? type : OTHER;
+    const hasOwnSeries = isKnown ||
+      (type.length <= MAX_LABEL_LENGTH && this.#unknownTypes < MAX_UNKNOWN_TYPES);
+    if (hasOwnSeries && !isKnown) this.#unknownTypes++;
+    const key = hasOwnSeries ? type : OTHER;
     const labels = { protocol, type: key };
     const counts = byType.get(key) ?? { labels, pushes: 0, bytes: 0, acks: 0, nacks: 0 };
     byType.set(key, counts);

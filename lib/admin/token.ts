@@ -23,13 +23,13 @@ export type AdminToken =
   | { readonly kind: "none"; readonly reason: string };
 
 /** Random bytes in a generated token. */
-const STRENGTH = 32;
+const TOKEN_BYTES = 32;
 
 /** A token with fewer characters is treated as a truncated file. */
-const SHORTEST = 32;
+const MIN_TOKEN_LENGTH = 32;
 
 /** Maximum size of the token file, in bytes. */
-const LONGEST = 4096;
+const MAX_FILE_SIZE = 4096;
 
 /**
  * Reads the admin token from `folder`, creating it if necessary. On failure, returns the reason
@@ -38,7 +38,7 @@ const LONGEST = 4096;
 export async function loadToken(folder: string): Promise<AdminToken> {
   const path = join(folder, TOKEN_FILE);
   try {
-    const text = await readToken(path) ?? await makeToken(path);
+    const text = await readToken(path) ?? await createToken(path);
     return { kind: "token", text };
   } catch (error) {
     const why = errorMessage(error);
@@ -71,31 +71,31 @@ export class TokenKeeper implements WatchedStore {
 }
 
 async function readToken(path: string): Promise<string | undefined> {
-  const read = await readSmallFile(path, LONGEST);
+  const read = await readSmallFile(path, MAX_FILE_SIZE);
   if (!read.ok && !read.missing) throw new Error(`${TOKEN_FILE} ${read.reason}`);
   const token = read.ok ? read.text.trim() : "";
-  return token.length < SHORTEST ? undefined : token;
+  return token.length < MIN_TOKEN_LENGTH ? undefined : token;
 }
 
-async function makeToken(path: string): Promise<string> {
-  const token = crypto.getRandomValues(new Uint8Array(STRENGTH)).toHex();
+async function createToken(path: string): Promise<string> {
+  const token = crypto.getRandomValues(new Uint8Array(TOKEN_BYTES)).toHex();
   await writeToken(path, token);
   return token;
 }
 
 /** Writes the token atomically. The file has mode 0600 from the moment it is created. */
 async function writeToken(path: string, token: string): Promise<void> {
-  const folder = new StoreFolder(dirname(path), { files: disk, what: TOKEN_FILE });
+  const folder = new StoreFolder(dirname(path), { files: disk, description: TOKEN_FILE });
   const temporary = `${TOKEN_FILE}.new`;
   await folder.removeQuietly(temporary);
   await folder.write(TOKEN_FILE, [encoder.encode(`${token}\n`)], { temporary });
 }
 
 /** Checks in constant time whether an `Authorization` header contains `token`. */
-export function bears(header: string | undefined, token: string): boolean {
-  const given = encoder.encode(bearerToken(header) ?? "");
-  const wanted = encoder.encode(token);
-  return given.length === wanted.length && timingSafeEqual(given, wanted);
+export function hasBearerToken(header: string | undefined, token: string): boolean {
+  const actual = encoder.encode(bearerToken(header) ?? "");
+  const expected = encoder.encode(token);
+  return actual.length === expected.length && timingSafeEqual(actual, expected);
 }
 
 const encoder = new TextEncoder();

@@ -6,18 +6,18 @@
 
 /** The initial and maximum delay, in milliseconds. */
 export interface Backoff {
-  readonly first: number;
-  readonly most: number;
+  readonly initial: number;
+  readonly max: number;
 }
 
 /** The backoff for outbound connections: 1 s to 30 s. */
-export const DIAL_BACKOFF: Backoff = { first: 1000, most: 30_000 };
+export const DIAL_BACKOFF: Backoff = { initial: 1000, max: 30_000 };
 
 /**
  * Returns the delay in milliseconds before retry number `attempt`, starting at 1. `random` (0 to 1)
  * reduces the exponential delay by up to half.
  */
 export function backoffDelay(attempt: number, random: number, bounds: Backoff): number {
-  const whole = Math.min(bounds.most, bounds.first * 2 ** Math.min(attempt - 1, 30));
-  return whole * (1 - random / 2);
+  const delay = Math.min(bounds.max, bounds.initial * 2 ** Math.min(attempt - 1, 30));
+  return delay * (1 - random / 2);
 }

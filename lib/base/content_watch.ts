@@ -9,14 +9,14 @@ export interface ContentWatchOptions {
   /** Polling interval, in milliseconds. */
   readonly poll: number;
   /** Checks the files for changed content. Calls do not overlap. Must not reject. */
-  readonly look: () => Promise<void>;
+  readonly check: () => Promise<void>;
 }
 
 /** Polls until disposed. Disposal waits for a check in progress. */
 export class ContentWatch implements AsyncDisposable {
   readonly #options: ContentWatchOptions;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #looking: Promise<void> | undefined;
+  #checking: Promise<void> | undefined;
   #again = false;
   #closed = false;
 
@@ -29,30 +29,30 @@ export class ContentWatch implements AsyncDisposable {
    * Checks immediately, or again after the check in progress. Resolves when that check has
    * finished.
    */
-  look(): Promise<void> {
+  check(): Promise<void> {
     if (this.#closed) return Promise.resolve();
-    if (this.#looking !== undefined) this.#again = true;
-    this.#looking ??= this.#run();
-    return this.#looking;
+    if (this.#checking !== undefined) this.#again = true;
+    this.#checking ??= this.#run();
+    return this.#checking;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
     clearTimeout(this.#timer);
-    await this.#looking;
+    await this.#checking;
   }
 
   async #run(): Promise<void> {
     do {
       this.#again = false;
-      await this.#options.look();
+      await this.#options.check();
     } while (this.#again && !this.#closed);
-    this.#looking = undefined;
+    this.#checking = undefined;
   }
 
   #schedule(): void {
     this.#timer = setTimeout(async () => {
-      await this.look();
+      await this.check();
       if (!this.#closed) this.#schedule();
     }, this.#options.poll);
   }

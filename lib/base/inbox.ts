@@ -16,14 +16,14 @@ export interface InboxLimits {
  * evicted. That spares peers that wait for responses, since they queue only one message per
  * collection.
  */
-export class InboxRoom {
-  readonly #most: number;
+export class InboxPool {
+  readonly #maxBytes: number;
   readonly #inboxes = new Set<Inbox>();
   #bytes = 0;
 
   /** `maxBytes` applies to all inboxes together. */
-  constructor(most: number) {
-    this.#most = most;
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
   }
 
   /** Total bytes in all inboxes. */
@@ -35,18 +35,18 @@ export class InboxRoom {
    * Opens an inbox under this limit. `onEvicted` is called at most once, after the inbox has been
    * closed.
    */
-  open(limits: InboxLimits, givenUp: () => void): Inbox {
+  open(limits: InboxLimits, onEvicted: () => void): Inbox {
     const inbox: Inbox = new Inbox(limits, {
-      changed: (by) => {
-        this.#bytes += by;
+      changed: (delta) => {
+        this.#bytes += delta;
         if (inbox.bytes === 0) this.#inboxes.delete(inbox);
         else this.#inboxes.add(inbox);
-        if (by <= 0 || this.#bytes <= this.#most) return;
+        if (delta <= 0 || this.#bytes <= this.#maxBytes) return;
         const fullest = this.#fullest();
         fullest.close();
-        fullest.giveUp();
+        fullest.notifyEvicted();
       },
-      givenUp,
+      onEvicted,
     });
     return inbox;
   }
@@ -62,21 +62,21 @@ export class InboxRoom {
 
 /** Callbacks from an inbox to its pool. */
 interface InboxHooks {
-  readonly changed: (by: number) => void;
-  readonly givenUp: () => void;
+  readonly changed: (delta: number) => void;
+  readonly onEvicted: () => void;
 }
 
-const NO_HOOKS: InboxHooks = { changed: () => {}, givenUp: () => {} };
+const NO_HOOKS: InboxHooks = { changed: () => {}, onEvicted: () => {} };
 
 /** A bounded queue with a single consumer, which finishes each message before taking the next. */
 export class Inbox {
   readonly #limits: InboxLimits;
   readonly #hooks: InboxHooks;
-  readonly #waiting: Uint8Array[] = [];
+  readonly #queue: Uint8Array[] = [];
   #bytes = 0;
   #count = 0;
   #closed = false;
-  #arrived: (() => void) | undefined;
+  #wake: (() => void) | undefined;
 
   constructor(limits: InboxLimits, hooks: InboxHooks = NO_HOOKS) {
     this.#limits = limits;
@@ -93,8 +93,8 @@ export class Inbox {
   }
 
   /** Notifies the inbox's owner that it has been evicted. */
-  giveUp(): void {
-    this.#hooks.givenUp();
+  notifyEvicted(): void {
+    this.#hooks.onEvicted();
   }
 
   /** Adds a message. Returns false if the inbox is full. */
@@ -104,9 +104,9 @@ export class Inbox {
     if (this.#count >= messages) return false;
     if (this.#count > 0 && this.#bytes + message.length > bytes) return false;
     this.#count++;
-    this.#waiting.push(message);
-    this.#hold(message.length);
-    this.#arrived?.();
+    this.#queue.push(message);
+    this.#addBytes(message.length);
+    this.#wake?.();
     return true;
   }
 
@@ -114,29 +114,29 @@ export class Inbox {
    * Processes messages in order. Resolves once the inbox is closed and the current message is
    * finished.
    */
-  async each(work: (message: Uint8Array) => Promise<void>): Promise<void> {
+  async consume(work: (message: Uint8Array) => Promise<void>): Promise<void> {
     while (!this.#closed) {
-      const message = this.#waiting.shift();
+      const message = this.#queue.shift();
       if (message === undefined) {
-        await new Promise<void>((resolve) => this.#arrived = resolve);
+        await new Promise<void>((resolve) => this.#wake = resolve);
         continue;
       }
       const { length } = message; // `work` may transfer the buffer, which zeroes its length
       await work(message);
       this.#count--;
-      this.#hold(-length);
+      this.#addBytes(-length);
     }
   }
 
   /** Discards queued messages and ends {@link consume}. */
   close(): void {
     this.#closed = true;
-    const dropped = this.#waiting.splice(0);
-    this.#hold(-dropped.reduce((sum, { length }) => sum + length, 0));
-    this.#arrived?.();
+    const dropped = this.#queue.splice(0);
+    this.#addBytes(-dropped.reduce((sum, { length }) => sum + length, 0));
+    this.#wake?.();
   }
 
-  #hold(bytes: number): void {
+  #addBytes(bytes: number): void {
     this.#bytes += bytes;
     this.#hooks.changed(bytes);
   }

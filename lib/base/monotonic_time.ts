@@ -20,7 +20,7 @@ export function monotonicNow(): number {
  * Converts a monotonic time to the current wall clock, to within half a second. Both are in
  * milliseconds since the epoch.
  */
-export function wallTimeOf(steady: number): number {
+export function wallTimeOf(monotonic: number): number {
   // Round the offset to whole seconds, so that the same time is always displayed the same way.
-  return steady + 1000 * Math.round((Date.now() - monotonicNow()) / 1000);
+  return monotonic + 1000 * Math.round((Date.now() - monotonicNow()) / 1000);
 }

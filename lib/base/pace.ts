@@ -6,9 +6,9 @@
 import { type Backoff, backoffDelay } from "./backoff.ts";
 
 /** Spaces out an event that should be rare. The caller supplies the time. */
-export class Pace {
+export class Pacer {
   readonly #bounds: Backoff;
-  #times = 0;
+  #count = 0;
   #last = -Infinity;
 
   constructor(bounds: Backoff) {
@@ -20,23 +20,23 @@ export class Pace {
    * delayed, and the gap between later ones grows exponentially. A quiet period resets the delay.
    */
   delay(now: number): number {
-    const { most } = this.#bounds;
-    if (now - this.#last > 2 * most) this.#times = 0;
-    const pause = this.#times === 0 ? 0 : backoffDelay(this.#times, 0, this.#bounds);
-    const at = this.#times === 0 ? now : Math.max(now, this.#last + pause);
-    this.#times++;
+    const { max: most } = this.#bounds;
+    if (now - this.#last > 2 * most) this.#count = 0;
+    const pause = this.#count === 0 ? 0 : backoffDelay(this.#count, 0, this.#bounds);
+    const at = this.#count === 0 ? now : Math.max(now, this.#last + pause);
+    this.#count++;
     this.#last = at;
     return at - now;
   }
 
   /** Treats the next occurrence as the first. */
   reset(): void {
-    this.#times = 0;
+    this.#count = 0;
   }
 }
 
 /** Computes retry delays that grow with each failed attempt. The caller supplies the time. */
-export class Retries {
+export class RetryBackoff {
   readonly #bounds: Backoff;
   #failed = 0;
   #last = -Infinity;
@@ -50,7 +50,7 @@ export class Retries {
    * period resets the delay.
    */
   fail(now: number): number {
-    if (now - this.#last > 2 * this.#bounds.most) this.#failed = 0;
+    if (now - this.#last > 2 * this.#bounds.max) this.#failed = 0;
     this.#last = now;
     return backoffDelay(++this.#failed, 0, this.#bounds);
   }

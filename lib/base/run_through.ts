@@ -5,7 +5,7 @@
  */
 
 /** Runs `work` to completion without pausing, and returns its result. */
-export function runThrough<Result>(work: Generator<void, Result>): Result {
+export function runToCompletion<Result>(work: Generator<void, Result>): Result {
   while (true) {
     const step = work.next();
     if (step.done === true) return step.value;

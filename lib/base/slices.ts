@@ -15,7 +15,7 @@ export interface SlicesOptions {
 }
 
 /** A handle to work that has started. */
-export interface Sliced {
+export interface SlicedTask {
   /** Whether the work has finished or was stopped. */
   readonly over: boolean;
   /** Cancels the remaining steps. */
@@ -34,7 +34,7 @@ export class Slices {
    * Starts `work` immediately and calls `done` with its result, synchronously if one slice is
    * enough. Neither may throw.
    */
-  run<Result>(work: Generator<void, Result>, done: (result: Result) => void): Sliced {
+  run<Result>(work: Generator<void, Result>, done: (result: Result) => void): SlicedTask {
     const { longest, now, defer } = this.#options;
     let over = false;
     const slice = () => {

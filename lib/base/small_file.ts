@@ -25,18 +25,18 @@ export interface ReadOptions {
  */
 export async function readSmallFile(
   path: string,
-  most: number,
+  maxBytes: number,
   { pipes = false }: ReadOptions = {},
 ): Promise<SmallFile> {
   try {
     const { size, isFile, isDirectory } = await Deno.stat(path);
     if (pipes ? isDirectory : !isFile) return failed("is not a file");
-    if (size > most) return failed(`is larger than ${most} bytes`);
-    const bytes = await readUpTo(path, size, most);
-    if (bytes === undefined) return failed(`is larger than ${most} bytes`);
+    if (size > maxBytes) return failed(`is larger than ${maxBytes} bytes`);
+    const bytes = await readUpTo(path, size, maxBytes);
+    if (bytes === undefined) return failed(`is larger than ${maxBytes} bytes`);
     return { ok: true, text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };
   } catch (error) {
-    return whyNot(error);
+    return readFailure(error);
   }
 }
 
@@ -47,7 +47,7 @@ export async function readSmallFile(
 async function readUpTo(
   path: string,
   size: number,
-  most: number,
+  maxBytes: number,
 ): Promise<Uint8Array | undefined> {
   using file = await Deno.open(path, { read: true });
   let buffer = new Uint8Array(size + 1); // the extra byte detects growth
@@ -56,15 +56,15 @@ async function readUpTo(
     const count = await file.read(buffer.subarray(length));
     if (count === null) return buffer.subarray(0, length);
     length += count;
-    if (length > most) return undefined;
+    if (length > maxBytes) return undefined;
     if (length < buffer.length) continue;
-    const larger = new Uint8Array(Math.min(2 * length, most) + 1); // the file has grown
+    const larger = new Uint8Array(Math.min(2 * length, maxBytes) + 1); // the file has grown
     larger.set(buffer);
     buffer = larger;
   }
 }
 
-function whyNot(error: unknown): SmallFile {
+function readFailure(error: unknown): SmallFile {
   if (error instanceof Deno.errors.NotFound) {
     return { ok: false, missing: true, reason: "does not exist" };
   }

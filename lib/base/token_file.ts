@@ -20,7 +20,7 @@ export class TokenFileError extends Error {
 /**
  * Maximum size of a token file, in bytes. HTTP/2 servers accept 8 to 16 KiB of headers in total.
  */
-const LARGEST = 8192;
+const MAX_BYTES = 8192;
 
 /**
  * Reads the token in a file, without surrounding whitespace. Rejects with {@link TokenFileError}.
@@ -39,15 +39,15 @@ export function readAcceptedTokens(path: string): Promise<string[]> {
 
 async function readLines(
   path: string,
-  most: number,
+  maxLines: number,
   tooMany: string,
   options?: ReadOptions,
 ): Promise<string[]> {
-  const read = await readSmallFile(path, LARGEST, options);
+  const read = await readSmallFile(path, MAX_BYTES, options);
   if (!read.ok) throw new TokenFileError(`the token file ${path} ${read.reason}`, read.missing);
   const tokens = read.text.trim().split(/[\r\n]+/);
   if (tokens[0] === "") throw new TokenFileError(`the token file ${path} is empty`);
-  if (tokens.length > most) {
+  if (tokens.length > maxLines) {
     throw new TokenFileError(`the token file ${path} has more than ${tooMany}`);
   }
   if (!tokens.every((token) => /^[\x21-\x7e]+$/.test(token))) {

@@ -8,11 +8,11 @@ import { Command, CommanderError, Option } from "commander";
 import { nearest } from "../base/nearest.ts";
 import type { ClientKind } from "../model/settings.ts";
 import { addAdminTlsOptions, type AdminTlsFlags } from "./admin/tls_flags.ts";
-import { addDiffOptions, type DiffFlags, diffWith } from "./diff/flags.ts";
+import { addDiffOptions, type DiffFlags, runDiff } from "./diff/flags.ts";
 import { EXIT } from "./exit.ts";
 import { optionName } from "./option_name.ts";
 import { addProbeOptions, type ProbeFlags } from "./probe/flags.ts";
-import { addRenderOptions, type RenderFlags, renderWith } from "./render/flags.ts";
+import { addRenderOptions, type RenderFlags, runRender } from "./render/flags.ts";
 import { addSnapshotCommands } from "./snapshots/flags.ts";
 import { VERSION } from "../base/version.ts";
 
@@ -36,13 +36,13 @@ interface Options extends AdminTlsFlags {
 }
 
 /** The flags that a command requires. */
-type Needs = "config" | "config or admin";
+type RequiredFlags = "config" | "config or admin";
 
 /** Runs a command and returns its exit code. */
 type Action = (options: Options & { readonly config: string }, names: string[]) => Promise<number>;
 
 /** Like {@link Action}, for a command that calls the admin API and may have no `--config`. */
-type AskingAction = (options: Options, names: string[]) => Promise<number>;
+type AdminAction = (options: Options, names: string[]) => Promise<number>;
 
 /** Runs the command in `args` and returns its exit code. Writes to stdout and stderr. */
 export async function runCommandLine(
@@ -74,17 +74,17 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
     .enablePositionalOptions()
     .exitOverride();
   program.configureOutput({
-    outputError: (text, write) => write(`${text.trimEnd()}\n${SEE_HELP}`),
+    outputError: (text, write) => write(`${text.trimEnd()}\n${HELP_HINT}`),
   });
   withConfig(program).addOption(STORE).addOption(ADOPT_STORE).argument("[command]").action(
     (name: string | undefined, options: Partial<Options>) =>
       name === undefined
-        ? act(program, run as AskingAction, options, [], { exit, needs: "config" })
+        ? runAction(program, run as AdminAction, options, [], { exit, needs: "config" })
         : unknownCommand(program, name),
   );
-  offer(program.command("run"), run, exit).addOption(STORE).addOption(ADOPT_STORE)
+  configCommand(program.command("run"), run, exit).addOption(STORE).addOption(ADOPT_STORE)
     .description("Serve a configuration (the default command)");
-  offer(
+  configCommand(
     program.command("validate"),
     async ({ config, format = "text" }) => {
       const { validate } = await import("./validate/validate.ts");
@@ -99,12 +99,12 @@ function buildProgram(context: CommandContext, exit: (code: number) => void): Co
   addExplainCommand(program, exit);
   addStatusCommand(program, exit);
   addProbeCommand(program, exit);
-  addSnapshotCommands(program, (command, action) => ask(command, action, exit));
+  addSnapshotCommands(program, (command, action) => adminCommand(command, action, exit));
   addSourceCommands(program, exit);
   return program;
 }
 
-const SEE_HELP = "Run 'pinnace --help' for usage.\n";
+const HELP_HINT = "Run 'pinnace --help' for usage.\n";
 
 const STORE = new Option(
   "--store <dir>",
@@ -129,23 +129,23 @@ const TOKEN_FILE = new Option(
 function addRenderCommand(program: Command, exit: (code: number) => void): void {
   const command = addRenderOptions(program.command("render"));
   const action: Action = async (options, names) => {
-    const done = await renderWith(options as RenderFlags, names);
+    const done = await runRender(options as RenderFlags, names);
     return typeof done === "number" ? done : command.error(`error: ${done}`);
   };
-  offer(command, action, exit);
+  configCommand(command, action, exit);
 }
 
 function addDiffCommand(program: Command, exit: (code: number) => void): void {
   const command = addDiffOptions(program.command("diff"));
-  command.action(async (one: string, two: string | undefined, flags: DiffFlags) => {
-    const done = await diffWith(flags, [one, two]);
+  command.action(async (first: string, second: string | undefined, flags: DiffFlags) => {
+    const done = await runDiff(flags, [first, second]);
     if (typeof done === "string") return command.error(`error: ${done}`);
     exit(done);
   });
 }
 
 function addExplainCommand(program: Command, exit: (code: number) => void): void {
-  offer(
+  configCommand(
     program.command("explain").argument(
       "<service>",
       "Service to explain: namespace/name, name or host",
@@ -170,12 +170,12 @@ function addExplainCommand(program: Command, exit: (code: number) => void): void
 }
 
 function addStatusCommand(program: Command, exit: (code: number) => void): void {
-  ask(
+  adminCommand(
     program.command("status"),
     async (options) => {
-      const { format = "text", watch = false, verbose = false, ...where } = options;
+      const { format = "text", watch = false, verbose = false, ...adminOptions } = options;
       const { status } = await import("./status/status.ts");
-      return await status({ ...where, format: format as "text" | "json", watch, verbose });
+      return await status({ ...adminOptions, format: format as "text" | "json", watch, verbose });
     },
     exit,
   ).addOption(
@@ -193,13 +193,17 @@ function addSourceCommands(program: Command, exit: (code: number) => void): void
     .addOption(
       new Option("--format <format>", "Output format (default: text)").choices(["text", "json"]),
     );
-  ask(list, async (options) => await (await import("./sources/sources.ts")).list(options), exit);
+  adminCommand(
+    list,
+    async (options) => await (await import("./sources/sources.ts")).list(options),
+    exit,
+  );
   const forget = sources.command("forget").argument(
     "<name>",
     "Source name, as shown by `pinnace sources list`",
   )
     .description("Remove a disconnected source and its resources");
-  ask(forget, async (options, [name]) => {
+  adminCommand(forget, async (options, [name]) => {
     if (!name) return forget.error("error: the source name must not be empty");
     return await (await import("./sources/sources.ts")).forget(options, name);
   }, exit);
@@ -216,26 +220,30 @@ function addProbeCommand(program: Command, exit: (code: number) => void): void {
 }
 
 /** Adds `--config` and the action to a command that reads a configuration. */
-function offer(command: Command, action: Action, exit: (code: number) => void): Command {
-  return withAction(withConfig(command), action as AskingAction, { exit, needs: "config" });
+function configCommand(command: Command, action: Action, exit: (code: number) => void): Command {
+  return withAction(withConfig(command), action as AdminAction, { exit, needs: "config" });
 }
 
 /** Adds the connection flags and the action to a command that calls the admin API. */
-function ask(command: Command, action: AskingAction, exit: (code: number) => void): Command {
+function adminCommand(
+  command: Command,
+  action: AdminAction,
+  exit: (code: number) => void,
+): Command {
   withAction(withConfig(command), action, { exit, needs: "config or admin" })
     .addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE);
   return addAdminTlsOptions(command);
 }
 
-interface ActOptions {
+interface ActionOptions {
   readonly exit: (code: number) => void;
-  readonly needs: Needs;
+  readonly needs: RequiredFlags;
 }
 
-function withAction(command: Command, action: AskingAction, options: ActOptions): Command {
+function withAction(command: Command, action: AdminAction, options: ActionOptions): Command {
   return command.action((...args: unknown[]) => {
     const names = (args.slice(0, -2) as (string | string[])[]).flat();
-    return act(command, action, command.opts<Options>(), names, options);
+    return runAction(command, action, command.opts<Options>(), names, options);
   });
 }
 
@@ -246,12 +254,12 @@ function withConfig(command: Command): Command {
   );
 }
 
-async function act(
+async function runAction(
   command: Command,
-  action: AskingAction,
+  action: AdminAction,
   options: Options,
   names: string[],
-  { exit, needs }: ActOptions,
+  { exit, needs }: ActionOptions,
 ): Promise<void> {
   // Commander would report a missing required option instead of a misspelt one, so check here.
   if (options.config === undefined && needs === "config") {

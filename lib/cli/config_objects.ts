@@ -25,15 +25,15 @@ export interface ObjectSources {
 
 /** Returns all objects sorted by owner, so that the objects of a service are adjacent. */
 export function objectsOf({ services, manifests }: ObjectSources): readonly ConfigObject[] {
-  const made = services.flatMap(({ name, file, resources }) =>
+  const generated = services.flatMap(({ name, file, resources }) =>
     resources.map(({ kind, resource }): ConfigObject => ({ kind, resource, file, service: name }))
   );
-  const written = manifests.map(({ kind, file, resource }): ConfigObject => ({
+  const fromManifests = manifests.map(({ kind, file, resource }): ConfigObject => ({
     kind,
     resource,
     file,
   }));
-  return [...made, ...written].toSorted((a, b) => compare(ownerOf(a), ownerOf(b)));
+  return [...generated, ...fromManifests].toSorted((a, b) => compare(ownerOf(a), ownerOf(b)));
 }
 
 /** Returns the service that generated an object, or the object's own name for a manifest. */

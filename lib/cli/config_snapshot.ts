@@ -6,7 +6,7 @@
 import { applyChanges } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import { NO_REVISION } from "../view/revisions.ts";
-import { Views } from "../view/select.ts";
+import { SnapshotViews } from "../view/select.ts";
 import type { ReadConfig } from "./read_config.ts";
 
 /** Returns the snapshot of a configuration, or undefined if its settings could not be loaded. */
@@ -21,5 +21,5 @@ export function snapshotOf({ result }: Pick<ReadConfig, "result">): Snapshot | u
  * apply to all revisions.
  */
 export function forRevision(snapshot: Snapshot, revision: string = NO_REVISION): Snapshot {
-  return new Views().of({ namespaces: [], labels: {}, revision }, snapshot);
+  return new SnapshotViews().of({ namespaces: [], labels: {}, revision }, snapshot);
 }

@@ -6,20 +6,20 @@
 import type { Addresses } from "../model/service.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { monotonicClock } from "../base/clock.ts";
-import { NameLookUp } from "../net/dns/lookup.ts";
+import { NameLookup } from "../net/dns/lookup.ts";
 
 /** Maximum number of concurrent lookups. */
-const AT_ONCE = 8;
+const CONCURRENCY = 8;
 
-export interface FoundAddresses {
+export interface ResolvedNames {
   readonly addresses: Addresses;
   /** The error message for each name that did not resolve, sorted by name. */
   readonly failures: ReadonlyMap<string, string>;
 }
 
-export interface FindOptions {
+export interface ResolveNamesOptions {
   /** Resolves one name. Rejects if it has no address. */
-  readonly look: (host: string) => Promise<readonly string[]>;
+  readonly lookup: (host: string) => Promise<readonly string[]>;
   readonly signal: AbortSignal;
   /** Called before each lookup with the number of lookups already started, and the total. */
   readonly onNext: (done: number, all: number) => void;
@@ -29,20 +29,20 @@ export interface FindOptions {
  * Resolves the names concurrently, with a timeout of 10 s each. Rejects only if the signal aborts,
  * with the signal's reason.
  */
-export async function findAddresses(
+export async function resolveNames(
   names: Iterable<string>,
-  { look, signal, onNext }: FindOptions,
-): Promise<FoundAddresses> {
-  const left = [...new Set(names)].sort();
-  const all = left.length;
+  { lookup, signal, onNext }: ResolveNamesOptions,
+): Promise<ResolvedNames> {
+  const queue = [...new Set(names)].sort();
+  const all = queue.length;
   const found = new Map<string, readonly string[]>();
   const failed = new Map<string, string>();
   const work = async () => {
-    for (let name = left.shift(); name !== undefined; name = left.shift()) {
+    for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
       const host = name;
-      onNext(all - left.length - 1, all);
+      onNext(all - queue.length - 1, all);
       try {
-        const addresses = await new NameLookUp(() => look(host), monotonicClock).find(signal);
+        const addresses = await new NameLookup(() => lookup(host), monotonicClock).find(signal);
         found.set(host, addresses.toSorted());
       } catch (error) {
         signal.throwIfAborted();
@@ -50,7 +50,7 @@ export async function findAddresses(
       }
     }
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  await Promise.all(Array.from({ length: CONCURRENCY }, work));
   return {
     addresses: { get: (host) => found.get(host) },
     failures: new Map([...failed].sort(([a], [b]) => a < b ? -1 : 1)),

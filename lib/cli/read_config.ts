@@ -11,7 +11,7 @@ import type { LoadResult } from "../config/worker/messages.ts";
 import type { LoadedService } from "../config/services/services.ts";
 import { type Finding, formatFinding, type Position } from "../model/finding.ts";
 import { istioConverter } from "../daemon/config/converter.ts";
-import { visible } from "./output/terminal.ts";
+import { escapeControls } from "./output/terminal.ts";
 
 export interface ReadConfig {
   readonly result: LoadResult;
@@ -26,9 +26,9 @@ export interface ReadConfig {
   /** The settings as written. */
   readonly written: readonly WrittenSettings[];
   /** Returns {@link ReadConfig.findings} together with `more`, located and sorted. */
-  readonly and: (more: readonly Finding[]) => readonly Finding[];
+  readonly withFindings: (more: readonly Finding[]) => readonly Finding[];
   /** Returns the position of a path in a file, with line and column if they can be found. */
-  readonly placeOf: (file: string, path: NonNullable<Finding["path"]>) => Position;
+  readonly positionOf: (file: string, path: NonNullable<Finding["path"]>) => Position;
 }
 
 /** Reads, validates and converts a configuration. */
@@ -36,38 +36,40 @@ export function readConfig(config: string): ReadConfig {
   registerKinds();
   const reader = new ConfigReader(resolve(config), { converter: istioConverter() });
   const result = reader.load({ full: true });
-  const findings = reader.locate().toSorted(byPlace);
-  const and = (more: readonly Finding[]) => [...findings, ...reader.place(more)].toSorted(byPlace);
-  const placeOf: ReadConfig["placeOf"] = (file, path) => {
-    const asked = { severity: "warning", rule: "", message: "", position: { file }, path } as const;
-    return reader.place([asked])[0]!.position!;
+  const findings = reader.locate().toSorted(byPosition);
+  const withFindings = (more: readonly Finding[]) =>
+    [...findings, ...reader.addPositions(more)].toSorted(byPosition);
+  const positionOf: ReadConfig["positionOf"] = (file, path) => {
+    const query = { severity: "warning", rule: "", message: "", position: { file }, path } as const;
+    return reader.addPositions([query])[0]!.position!;
   };
   const { services, manifests, written } = reader;
   const pathOf: ReadConfig["pathOf"] = (loaded) => reader.pathOf(loaded);
-  return { result, findings, services, manifests, pathOf, written, and, placeOf };
+  return { result, findings, services, manifests, pathOf, written, withFindings, positionOf };
 }
 
 /** Formats findings one per line, with shortened file paths. */
 export function describeFindings(findings: readonly Finding[]): string {
-  return findings.map((finding) => `${visible(formatFinding(shortPlace(finding)))}\n`).join("");
+  return findings.map((finding) => `${escapeControls(formatFinding(withShortPath(finding)))}\n`)
+    .join("");
 }
 
 /** The maximum number of remote sources to list. The rest are only counted. */
-const NAMED = 3;
+const MAX_LISTED = 3;
 
 /** Returns a line noting that remote sources are not included, or "" if none are configured. */
-export function describeElsewhere({ result: { settings } }: ReadConfig): string {
+export function describeRemoteSources({ result: { settings } }: ReadConfig): string {
   if (settings === undefined) return "";
   const { receive, pull } = settings;
-  const urls = pull.slice(0, NAMED).map(({ url }) => url);
+  const urls = pull.slice(0, MAX_LISTED).map(({ url }) => url);
   const more = pull.length - urls.length;
-  const places = [
+  const sources = [
     ...(receive === undefined ? [] : [`receive ${receive.address}`]),
     ...urls,
     ...(more > 0 ? [`${more} more`] : []),
   ];
-  if (places.length === 0) return "";
-  const others = places.join(", ");
+  if (sources.length === 0) return "";
+  const others = sources.join(", ");
   return `local files only; remote sources (${others}) are validated and served at run time\n`;
 }
 
@@ -82,7 +84,7 @@ export async function print(text: string, to: typeof Deno.stdout): Promise<void>
 }
 
 /** Returns the finding with its file path shortened by {@link shortPath}. */
-export function shortPlace(finding: Finding): Finding {
+export function withShortPath(finding: Finding): Finding {
   const { position } = finding;
   if (position === undefined) return finding;
   return { ...finding, position: { ...position, file: shortPath(position.file) } };
@@ -90,11 +92,11 @@ export function shortPlace(finding: Finding): Finding {
 
 /** Makes a path relative to the working directory if it is inside it. */
 export function shortPath(path: string): string {
-  const here = `${Deno.cwd()}/`;
-  return path.startsWith(here) ? path.slice(here.length) : path;
+  const cwd = `${Deno.cwd()}/`;
+  return path.startsWith(cwd) ? path.slice(cwd.length) : path;
 }
 
-function byPlace({ position: a }: Finding, { position: b }: Finding): number {
+function byPosition({ position: a }: Finding, { position: b }: Finding): number {
   const files = (a?.file ?? "") < (b?.file ?? "") ? -1 : (a?.file ?? "") > (b?.file ?? "") ? 1 : 0;
   return files || (a?.line ?? 0) - (b?.line ?? 0) || (a?.column ?? 0) - (b?.column ?? 0);
 }

@@ -7,7 +7,7 @@
 /**
  * Returns a signal that aborts on SIGINT or SIGTERM. Disposing it restores the default handlers.
  */
-export function untilTold(): Disposable & { readonly signal: AbortSignal } {
+export function interruptSignal(): Disposable & { readonly signal: AbortSignal } {
   const stop = new AbortController();
   const end = () => stop.abort();
   for (const signal of ["SIGINT", "SIGTERM"] as const) Deno.addSignalListener(signal, end);

@@ -5,15 +5,15 @@
  */
 import { type Cause, mergeCauses } from "../model/cause.ts";
 import { contentHash } from "../wire/hash.ts";
-import type { Choice } from "./conflicts.ts";
+import type { FileChoice } from "./conflicts.ts";
 import type { SeedRecords } from "./worker/seed.ts";
 
 /** The bytes of each file's effective content, by file name; undefined if they are not known. */
-type InEffect = ReadonlyMap<string, Uint8Array | undefined>;
+type BytesByFile = ReadonlyMap<string, Uint8Array | undefined>;
 
 /** Compares each file's effective content with that of the previous load. */
 export class CauseFinder {
-  #before: InEffect | undefined;
+  #before: BytesByFile | undefined;
   /** The joined record versions of each file in the seed. Used only by the first comparison. */
   #published: ReadonlyMap<string, string> | undefined;
   #settings = "";
@@ -24,7 +24,7 @@ export class CauseFinder {
     this.#published = new Map(
       Array.from(versions, ([file, all]) => [
         file,
-        together(all.map((record) => contentHash([JSON.stringify(record)]))),
+        joinVersions(all.map((record) => contentHash([JSON.stringify(record)]))),
       ]),
     );
     this.#settings = JSON.stringify(settings);
@@ -34,7 +34,7 @@ export class CauseFinder {
    * Returns the changes since the previous call. The first call returns none unless there is a
    * seed.
    */
-  next(choices: readonly Choice[], settings: unknown): readonly Cause[] {
+  next(choices: readonly FileChoice[], settings: unknown): readonly Cause[] {
     const now = new Map(choices.map(({ file, content }) => [file.name, content.bytes]));
     const text = JSON.stringify(settings);
     const before = this.#before;
@@ -51,7 +51,7 @@ export class CauseFinder {
 }
 
 /** Returns the joined record versions of each non-empty file, as {@link CauseFinder.seed} does. */
-function versionsOf(choices: readonly Choice[]): ReadonlyMap<string, string> {
+function versionsOf(choices: readonly FileChoice[]): ReadonlyMap<string, string> {
   const records = choices.map(({ file, content: { services, manifests } }) => ({
     name: file.name,
     versions: [...services, ...manifests.map(({ value }) => value)].map((one) =>
@@ -60,11 +60,11 @@ function versionsOf(choices: readonly Choice[]): ReadonlyMap<string, string> {
   }));
   return new Map(
     records.filter(({ versions }) => versions.length > 0)
-      .map(({ name, versions }) => [name, together(versions)]),
+      .map(({ name, versions }) => [name, joinVersions(versions)]),
   );
 }
 
-function together(versions: readonly string[]): string {
+function joinVersions(versions: readonly string[]): string {
   return [...versions].sort().join();
 }
 

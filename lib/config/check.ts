@@ -39,7 +39,7 @@ function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
     case "invalid_type":
       return [wrongType(path, value, [issue.expected])];
     case "invalid_value":
-      return [wrongChoice(path, value, issue.values.map(String))];
+      return [wrongEnumValue(path, value, issue.values.map(String))];
     case "invalid_union":
       return explainUnion(issue, root, path);
     case "invalid_key":
@@ -67,9 +67,9 @@ function explainUnion(
   const unknownKeys = (branch: readonly Issue[]) =>
     branch.filter((inner) => inner.code === "custom" && inner.params?.rule === "config/unknown-key")
       .length;
-  const [meant] = issue.errors.filter((branch) => !branch.some(isType))
+  const [closest] = issue.errors.filter((branch) => !branch.some(isType))
     .sort((a, b) => unknownKeys(a) - unknownKeys(b));
-  if (meant !== undefined) return meant.flatMap((inner) => explain(inner, root, path));
+  if (closest !== undefined) return closest.flatMap((inner) => explain(inner, root, path));
   const expected = issue.errors.flat().filter(isType).map((inner) =>
     inner.code === "invalid_type"
       ? inner.expected
@@ -92,7 +92,7 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
 
 function wrongType(path: Path, value: unknown, expected: readonly string[]): Problem {
   const name = nameOf(path);
-  const wanted = expected.map((type) => TYPE_NAMES[type] ?? type).join(" or ");
+  const expectedNames = expected.map((type) => TYPE_NAMES[type] ?? type).join(" or ");
   if (value === undefined) {
     return problem("config/missing", path.slice(0, -1), `${name} is required`);
   }
@@ -101,7 +101,7 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
       "config/type",
       path,
       `${name} is empty`,
-      `set it to ${wanted}, or remove the key`,
+      `set it to ${expectedNames}, or remove the key`,
     );
   }
   // A header value may be a secret, even if it is a number.
@@ -112,18 +112,18 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
   const hint = expected.includes("string") && quotable
     ? "quote the value; otherwise YAML converts it (1.10 becomes 1.1)"
     : undefined;
-  return problem("config/type", path, `${name} must be ${wanted}, not ${shown}`, hint);
+  return problem("config/type", path, `${name} must be ${expectedNames}, not ${shown}`, hint);
 }
 
-function wrongChoice(path: Path, value: unknown, choices: readonly string[]): Problem {
+function wrongEnumValue(path: Path, value: unknown, choices: readonly string[]): Problem {
   const name = nameOf(path);
   if (value === undefined || value === null) return wrongType(path, value, [choices.join(", ")]);
-  const meant = typeof value === "string" ? nearest(value, choices) : undefined;
+  const closest = typeof value === "string" ? nearest(value, choices) : undefined;
   return problem(
     "config/value",
     path,
     `${name} must be one of ${choices.join(", ")}, not ${describe(value)}`,
-    meant === undefined ? undefined : `did you mean ${meant}?`,
+    closest === undefined ? undefined : `did you mean ${closest}?`,
   );
 }
 

@@ -6,12 +6,12 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type { Claimant, Conflict, Converter } from "./converter.ts";
-import { joined } from "./joined.ts";
+import { cachedConcat } from "./joined.ts";
 import type { Path } from "./problem.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 
 /** A file and the content selected for it. */
-export interface Choice {
+export interface FileChoice {
   readonly file: SourceFile;
   readonly content: Content;
   /**
@@ -29,15 +29,15 @@ export interface FileConflicts {
 const MAX_FINDINGS = 200;
 
 /** A claimant and its location. */
-interface Place {
-  readonly choice: Choice;
+interface ClaimLocation {
+  readonly choice: FileChoice;
   /** Path in the file. */
   readonly path: Path;
   readonly claimant: Claimant;
 }
 
 /** Returns the services and objects of the files, in the order that conflict indexes refer to. */
-export const claimantsOf: (files: readonly Choice[]) => Claimant[] = joined<Claimant>((
+export const claimantsOf: (files: readonly FileChoice[]) => Claimant[] = cachedConcat<Claimant>((
   { services, manifests },
 ) => [
   ...services.map(({ service }) => service),
@@ -46,51 +46,55 @@ export const claimantsOf: (files: readonly Choice[]) => Claimant[] = joined<Clai
 
 /** Finds all conflicts within and between the files. */
 export function findFileConflicts(
-  choices: readonly Choice[],
+  choices: readonly FileChoice[],
   converter: Converter,
 ): FileConflicts {
   const found = converter.conflicts(claimantsOf(choices));
-  const places = found.length === 0 ? [] : choices.flatMap(placesOf);
+  const locations = found.length === 0 ? [] : choices.flatMap(locationsOf);
   const files = new Set<SourceFile>();
   const findings: Finding[] = [];
-  for (const conflict of withoutEchoes(found)) {
-    const involved = conflict.claimants.map((index) => places[index]!);
-    for (const place of involved) {
-      files.add(place.choice.file);
-      if (findings.length < MAX_FINDINGS) findings.push(describe(conflict, place, involved));
+  for (const conflict of dedupeConflicts(found)) {
+    const involved = conflict.claimants.map((index) => locations[index]!);
+    for (const claim of involved) {
+      files.add(claim.choice.file);
+      if (findings.length < MAX_FINDINGS) findings.push(describe(conflict, claim, involved));
     }
   }
   return { files, findings };
 }
 
-function placesOf(choice: Choice): Place[] {
+function locationsOf(choice: FileChoice): ClaimLocation[] {
   const { services, servicesPath, manifests } = choice.content;
   return [
-    ...services.map(({ service }, index): Place => ({
+    ...services.map(({ service }, index): ClaimLocation => ({
       choice,
       path: [...servicesPath, index],
       claimant: service,
     })),
-    ...manifests.map(({ path, value }): Place => ({ choice, path, claimant: value })),
+    ...manifests.map(({ path, value }): ClaimLocation => ({ choice, path, claimant: value })),
   ];
 }
 
 /**
  * Keeps the first conflict for each set of claimants: a duplicated item also duplicates its hosts.
  */
-function withoutEchoes(conflicts: readonly Conflict[]): readonly Conflict[] {
-  const said = new Set<string>();
+function dedupeConflicts(conflicts: readonly Conflict[]): readonly Conflict[] {
+  const seen = new Set<string>();
   return conflicts.filter(({ claimants }) => {
     const key = claimants.join();
-    if (said.has(key)) return false;
-    said.add(key);
+    if (seen.has(key)) return false;
+    seen.add(key);
     return true;
   });
 }
 
-function describe(conflict: Conflict, place: Place, involved: readonly Place[]): Finding {
-  const { choice: { file, current }, path, claimant } = place;
-  const others = involved.filter((other) => other !== place).map((other) => {
+function describe(
+  conflict: Conflict,
+  claim: ClaimLocation,
+  involved: readonly ClaimLocation[],
+): Finding {
+  const { choice: { file, current }, path, claimant } = claim;
+  const others = involved.filter((other) => other !== claim).map((other) => {
     const name = other.choice.file === file ? "this file" : other.choice.file.name;
     return other.choice.current
       ? `${nameOf(other)} in ${name}`
@@ -109,19 +113,19 @@ function describe(conflict: Conflict, place: Place, involved: readonly Place[]):
 }
 
 /** Names a service by its position in the list, and an object by its kind and name. */
-function nameOf({ path, claimant }: Place): string {
+function nameOf({ path, claimant }: ClaimLocation): string {
   return "kind" in claimant
     ? `${claimant.kind} ${claimant.name}`
     : `item ${Number(path.at(-1)) + 1}`;
 }
 
 /** Returns the path of the claimed host or alias. For an object, falls back to its name. */
-function pathIn(claimant: Claimant, what: string): Path {
+function pathIn(claimant: Claimant, claimed: string): Path {
   const isObject = "kind" in claimant;
   const { hosts } = claimant;
   const lists = isObject ? { hosts } : { hosts, aliases: claimant.aliases };
   for (const [key, list] of Object.entries(lists)) {
-    const index = list.findIndex((item) => item.toLowerCase() === what.toLowerCase());
+    const index = list.findIndex((item) => item.toLowerCase() === claimed.toLowerCase());
     if (index >= 0) return isObject ? ["spec", key, index] : [key, index];
   }
   return isObject ? ["metadata", "name"] : [];

@@ -5,9 +5,9 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { OwnKind } from "../model/own_names.ts";
+import type { GeneratedKind } from "../model/own_names.ts";
 import type { Resource } from "../model/resource.ts";
-import type { Neighbour, Service } from "../model/service.ts";
+import type { Service, ServiceOutline } from "../model/service.ts";
 import type { KindName } from "../wire/istio.ts";
 
 /** Converts services and manifests to resources. All functions must be pure. */
@@ -18,7 +18,7 @@ export interface Converter {
    */
   readonly convertService: (
     service: Service,
-  ) => { readonly resources: readonly OwnResource[]; readonly findings: readonly Finding[] };
+  ) => { readonly resources: readonly GeneratedResource[]; readonly findings: readonly Finding[] };
   /**
    * Converts a manifest to a resource, or to none if any finding is an error. Finding paths are
    * relative to the manifest.
@@ -33,8 +33,8 @@ export interface Converter {
    * Returns warnings about services and ServiceEntries that interfere with each other. Each path is
    * relative to the item at index `service`.
    */
-  readonly checkTogether: (
-    services: readonly Neighbour[],
+  readonly checkAcrossServices: (
+    services: readonly ServiceOutline[],
   ) => readonly { readonly service: number; readonly finding: Finding }[];
   /**
    * Returns warnings about dangling references and conflicting objects. Paths are relative to the
@@ -56,7 +56,7 @@ export interface ManifestConversion {
   /** The hosts of a ServiceEntry; empty for other kinds. */
   readonly hosts: readonly string[];
   /** The fields of a ServiceEntry that cross-service checks need. */
-  readonly neighbour?: Neighbour;
+  readonly neighbour?: ServiceOutline;
   readonly findings: readonly Finding[];
 }
 
@@ -77,8 +77,8 @@ export interface ClaimingObject {
 export type Claimant = Service | ClaimingObject;
 
 /** An Istio object generated from a service. */
-export interface OwnResource {
-  readonly kind: OwnKind;
+export interface GeneratedResource {
+  readonly kind: GeneratedKind;
   readonly resource: Resource;
 }
 

@@ -10,21 +10,21 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
-import { type Choice, findFileConflicts } from "./conflicts.ts";
+import { type FileChoice, findFileConflicts } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
 import type { FileSet } from "./files/file_set.ts";
 import { findIncluded, type Included, type Root } from "./files/files.ts";
-import { findOutOfReach, INCLUDE_GONE, includeSupplied } from "./files/missing_files.ts";
+import { findUnreachable, INCLUDE_GONE, includeSupplied } from "./files/missing_files.ts";
 import { type Problem, toFinding } from "./problem.ts";
 import { SETTING_KEYS, type SettingsInput } from "./settings/schema.ts";
 import { normaliseSettings } from "./settings/settings.ts";
 import { includedFiles } from "./settings/include.ts";
-import { checkPeerPlaces } from "./settings/peers.ts";
-import { checkReceivePlace } from "./settings/receive.ts";
+import { checkPeerReferences } from "./settings/peers.ts";
+import { checkReceiveAddress } from "./settings/receive.ts";
 import { isError, type SourceFile } from "./source_file.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
-export interface Grounds {
+export interface DecisionInput {
   readonly root: Root;
   readonly files: FileSet;
   readonly converter: Converter;
@@ -45,7 +45,7 @@ export interface Grounds {
 export interface Decision {
   /** Absent if no settings could be determined. */
   readonly settings?: Settings;
-  readonly choices: readonly Choice[];
+  readonly choices: readonly FileChoice[];
   /** The findings of individual files and of conflicts between them. */
   readonly findings: readonly Finding[];
   /** The files that were found, plus those in `held`. */
@@ -70,8 +70,8 @@ export interface Decision {
 const SIZE_FACTOR = 4;
 
 /** Selects the settings and the content of each file. */
-export function decide(grounds: Grounds): Decision {
-  return new Rounds(grounds).run();
+export function decide(input: DecisionInput): Decision {
+  return new Decider(input).run();
 }
 
 /** The settings of one round, and the files that they select. */
@@ -87,31 +87,31 @@ interface Round {
   readonly deferredKeys: ReadonlySet<string>;
 }
 
-class Rounds {
-  readonly #grounds: Grounds;
+class Decider {
+  readonly #input: DecisionInput;
   readonly #main: readonly SourceFile[];
   /** Files whose current content is not used. */
   readonly #reverted = new Set<SourceFile>();
   /** Files whose last good content cannot be used either. */
   readonly #dropped = new Set<SourceFile>();
   readonly #unfinished = new Map<SourceFile, number>();
-  readonly #notes = new Map<string, Finding>();
+  readonly #extraFindings = new Map<string, Finding>();
 
-  constructor(grounds: Grounds) {
-    this.#grounds = grounds;
-    const { root, files, mainLimit } = grounds;
+  constructor(input: DecisionInput) {
+    this.#input = input;
+    const { root, files, mainLimit } = input;
     const options = { main: true, limit: mainLimit, total: SIZE_FACTOR * mainLimit };
-    this.#main = root.files.map((file) => files.take(file, options));
+    this.#main = root.files.map((file) => files.read(file, options));
   }
 
   run(): Decision {
     for (;;) {
-      const round = this.#openRound();
+      const round = this.#startRound();
       if (round === undefined) return this.#undecided();
       if (round === "again") continue;
       if (this.#revertBroken(round)) continue;
       const choices = this.#choices(round);
-      if (this.#settleConflicts(choices)) continue;
+      if (this.#revertConflicting(choices)) continue;
       return this.#decided(round, choices);
     }
   }
@@ -119,10 +119,10 @@ class Rounds {
   /**
    * Starts a round. Returns "again" if a file was reverted, or undefined if there are no settings.
    */
-  #openRound(): Round | "again" | undefined {
-    const { root, files, hostName, previous, previousKeys } = this.#grounds;
+  #startRound(): Round | "again" | undefined {
+    const { root, files, hostName, previous, previousKeys } = this.#input;
     for (const file of this.#main) if (!file.head().ok) this.#reverted.add(file);
-    if (this.#settleSettings()) return "again";
+    if (this.#revertDuplicateSettings()) return "again";
     const inputs = this.#main.map((file) => this.#settingsOf(file));
     const fallback = this.#main.some((file) => this.#reverted.has(file)) ? previous : undefined;
     if (!fallback && inputs.every((input) => input === undefined)) return undefined;
@@ -130,7 +130,7 @@ class Rounds {
     let settings = normaliseSettings(input, { hostName, ...(fallback && { fallback }) });
     if (input.include === undefined && !fallback && this.#lostInclude(settings)) {
       const owner = this.#main.find((file) => file.effective?.settings?.include !== undefined);
-      this.#note(withoutPath(toFinding(INCLUDE_GONE, (owner ?? this.#main[0]!).path, [])));
+      this.#addFinding(withoutPath(toFinding(INCLUDE_GONE, (owner ?? this.#main[0]!).path, [])));
       if (owner !== undefined) {
         this.#reverted.add(owner);
         return "again";
@@ -139,12 +139,12 @@ class Rounds {
     }
     const included = findIncluded(settings.include, root);
     const limit = settings.limits.file;
-    const total = SIZE_FACTOR * Math.max(limit, this.#grounds.mainLimit);
+    const total = SIZE_FACTOR * Math.max(limit, this.#input.mainLimit);
     const options = { main: false, limit, total };
-    const taken = included.files.map((file) => files.take(file, options));
-    const present = [...this.#main, ...taken];
+    const includedSources = included.files.map((file) => files.read(file, options));
+    const present = [...this.#main, ...includedSources];
     const missing = files.others(root.folder, present);
-    const { held, problems } = findOutOfReach(missing, included, this.#goodInclude(settings));
+    const { held, problems } = findUnreachable(missing, included, this.#goodInclude(settings));
     if (problems.some(isError)) {
       // A mistyped `xds://` entry looks like a missing file, so keep the previous servers.
       const urls = new Set(settings.pull.map(({ url }) => url));
@@ -157,7 +157,7 @@ class Rounds {
   }
 
   #lostInclude({ defaults }: Settings): boolean {
-    const { root, files, previous } = this.#grounds;
+    const { root, files, previous } = this.#input;
     const main = () => this.#main.map((file) => file.body(defaults).content);
     return previous !== undefined &&
       includeSupplied(previous, files.others(root.folder, this.#main), main);
@@ -168,7 +168,7 @@ class Rounds {
    * `include` is unchanged, it was stored with the mistake.
    */
   #goodInclude({ include }: Settings): readonly string[] {
-    const { goodInclude, previous } = this.#grounds;
+    const { goodInclude, previous } = this.#input;
     const stored = previous?.include ?? [];
     return goodInclude ?? (stored.every((entry) => include.includes(entry)) ? [] : stored);
   }
@@ -179,14 +179,14 @@ class Rounds {
   }
 
   /** Reverts files that set the same top-level key. Returns whether any file was reverted. */
-  #settleSettings(): boolean {
+  #revertDuplicateSettings(): boolean {
     let changed = false;
     for (const key of SETTING_KEYS) {
       const owners = this.#main.filter((file) => this.#settingsOf(file)?.[key] !== undefined);
       if (owners.length < 2) continue;
       for (const file of owners) {
         const others = owners.filter((other) => other !== file).map(({ name }) => name).join(", ");
-        this.#note({
+        this.#addFinding({
           severity: "error",
           rule: "config/duplicate-setting",
           message: `\`${key}\` is also set in ${others}`,
@@ -205,13 +205,13 @@ class Rounds {
 
   /** Reverts invalid and partly written files. Returns whether a `--config` file was among them. */
   #revertBroken({ present, settings }: Round): boolean {
-    const { writes, previous } = this.#grounds;
-    const isBlind = previous === undefined && settings.sinks.length > 0;
+    const { writes, previous } = this.#input;
+    const lacksBaseline = previous === undefined && settings.sinks.length > 0;
     let again = false;
     for (const file of present) {
       if (this.#unfinished.has(file)) continue;
       const content = this.#reverted.has(file) ? undefined : file.body(settings.defaults).content;
-      const wait = writes?.remaining(file, content, isBlind) ?? 0;
+      const wait = writes?.remaining(file, content, lacksBaseline) ?? 0;
       if (wait > 0) this.#unfinished.set(file, wait);
       if (this.#reverted.has(file) || (content !== undefined && wait === 0)) continue;
       this.#reverted.add(file);
@@ -220,12 +220,12 @@ class Rounds {
     return again;
   }
 
-  #choices({ present, held, settings }: Round): Choice[] {
-    const choices: Choice[] = [];
-    const outOfReach = new Set(held);
+  #choices({ present, held, settings }: Round): FileChoice[] {
+    const choices: FileChoice[] = [];
+    const unreachable = new Set(held);
     for (const file of [...present, ...held]) {
       if (this.#dropped.has(file)) continue;
-      const current = !this.#reverted.has(file) && !outOfReach.has(file);
+      const current = !this.#reverted.has(file) && !unreachable.has(file);
       const content = current ? file.body(settings.defaults).content : file.effective;
       if (content !== undefined) choices.push({ file, content, current });
     }
@@ -233,19 +233,21 @@ class Rounds {
   }
 
   /** Reverts or drops conflicting files. Returns whether there were any. */
-  #settleConflicts(choices: readonly Choice[]): boolean {
-    const { files, findings } = findFileConflicts(choices, this.#grounds.converter);
+  #revertConflicting(choices: readonly FileChoice[]): boolean {
+    const { files, findings } = findFileConflicts(choices, this.#input.converter);
     if (files.size === 0) return false;
-    for (const finding of findings) this.#note(finding);
+    for (const finding of findings) this.#addFinding(finding);
     const involved = choices.filter(({ file }) => files.has(file));
-    const newer = involved.filter(({ file, content, current }) => current && !file.holds(content));
+    const newer = involved.filter(({ file, content, current }) =>
+      current && !file.isEffective(content)
+    );
     for (const { file } of newer) this.#reverted.add(file);
     // Contents that were in effect together cannot conflict, but those from a seed can.
     if (newer.length === 0) this.#dropped.add(involved.at(-1)!.file);
     return true;
   }
 
-  #decided(round: Round, choices: readonly Choice[]): Decision {
+  #decided(round: Round, choices: readonly FileChoice[]): Decision {
     const { settings, included, present, held, problems, writtenKeys, deferredKeys } = round;
     const refused = present.filter((file) => this.#reverted.has(file));
     return {
@@ -255,9 +257,9 @@ class Rounds {
         ...[...refused, ...held].flatMap(({ seedFindings }) => seedFindings),
         ...[...present, ...held].flatMap(({ findings }) => findings),
         ...this.#includeFindings(problems),
-        ...this.#findings("peers", checkPeerPlaces(settings)),
-        ...this.#findings("receive", checkReceivePlace(settings)),
-        ...this.#notes.values(),
+        ...this.#settingFindings("peers", checkPeerReferences(settings)),
+        ...this.#settingFindings("receive", checkReceiveAddress(settings)),
+        ...this.#extraFindings.values(),
         ...Array.from(deferredKeys, (key) => describeDeferredKey(key, refused[0]!)),
       ],
       present: [...present, ...held],
@@ -274,14 +276,17 @@ class Rounds {
   #undecided(): Decision {
     return {
       choices: [],
-      findings: [...this.#main.flatMap(({ findings }) => findings), ...this.#notes.values()],
+      findings: [
+        ...this.#main.flatMap(({ findings }) => findings),
+        ...this.#extraFindings.values(),
+      ],
       present: this.#main,
       held: [],
       refused: this.#main,
       unfinished: this.#unfinished,
       includeFailed: false,
       include: [],
-      included: findIncluded([], this.#grounds.root),
+      included: findIncluded([], this.#input.root),
       settingKeys: new Set(),
     };
   }
@@ -292,19 +297,19 @@ class Rounds {
     const files = includedFiles(owner === undefined ? [] : this.#settingsOf(owner)!.include!);
     const found = problems.map((problem) => {
       const [key, position, ...rest] = problem.path;
-      const place = typeof position === "number" ? files[position]?.index : undefined;
-      return place === undefined ? problem : { ...problem, path: [key!, place, ...rest] };
+      const entryIndex = typeof position === "number" ? files[position]?.index : undefined;
+      return entryIndex === undefined ? problem : { ...problem, path: [key!, entryIndex, ...rest] };
     });
-    return this.#findings("include", found);
+    return this.#settingFindings("include", found);
   }
 
   /** Converts the problems of a setting to findings, without reverting the setting's file. */
-  #findings(key: keyof SettingsInput, problems: readonly Problem[]): Finding[] {
+  #settingFindings(key: keyof SettingsInput, problems: readonly Problem[]): Finding[] {
     const owner = this.#ownerOf(key);
-    const isAsWritten = owner !== undefined && !this.#reverted.has(owner);
+    const isCurrent = owner !== undefined && !this.#reverted.has(owner);
     return problems.map((found) => {
       const finding = toFinding(found, (owner ?? this.#main[0]!).path, []);
-      return isAsWritten ? finding : withoutPath(finding);
+      return isCurrent ? finding : withoutPath(finding);
     });
   }
 
@@ -313,14 +318,14 @@ class Rounds {
     return this.#main.find((file) => this.#settingsOf(file)?.[key] !== undefined);
   }
 
-  #note(finding: Finding): void {
+  #addFinding(finding: Finding): void {
     const key = JSON.stringify([
       finding.position?.file,
       finding.path,
       finding.rule,
       finding.subject,
     ]);
-    if (!this.#notes.has(key)) this.#notes.set(key, finding);
+    if (!this.#extraFindings.has(key)) this.#extraFindings.set(key, finding);
   }
 }
 

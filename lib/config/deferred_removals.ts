@@ -6,7 +6,7 @@
  */
 import { dirname } from "node:path";
 import type { Finding } from "../model/finding.ts";
-import { type Choice, claimantsOf } from "./conflicts.ts";
+import { claimantsOf, type FileChoice } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
 import { findRoot, RootError } from "./files/files.ts";
@@ -15,7 +15,7 @@ import { readBounded } from "./files/read_file.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 
 /** Content in effect. If `waitsFor` is set, it holds items that were removed from their file. */
-export interface InEffect extends Choice {
+export interface EffectiveContent extends FileChoice {
   /** The input that the items may have moved to; {@link ANY_INPUT} for stored content. */
   readonly waitsFor?: string;
 }
@@ -40,11 +40,11 @@ const SEARCH_LIMIT = 32 * 1024 * 1024;
  * the `deleted` files stay even if no input failed, and then have no `waitsFor`.
  */
 export function deferRemovals(
-  previous: () => readonly InEffect[],
+  previous: () => readonly EffectiveContent[],
   decision: Decision,
   deleted: ReadonlyMap<SourceFile, unknown>,
   converter: Converter,
-): InEffect[] {
+): EffectiveContent[] {
   const inputs = failedInputs(decision);
   if (inputs.length + deleted.size === 0) return [];
   const contents = new Set(decision.choices.map(({ content }) => content));
@@ -63,15 +63,15 @@ export function deferRemovals(
     );
     return [...byInput].flatMap(([input, items]) => {
       if (input === undefined && !deleted.has(file)) return [];
-      const stays = { file, content: subset(content, items), current: false };
-      return [{ ...stays, ...(input && { waitsFor: input.name }) }];
+      const retained = { file, content: subset(content, items), current: false };
+      return [{ ...retained, ...(input && { waitsFor: input.name }) }];
     });
   });
   return deferred.length === 0 ? [] : withoutConflicts(deferred, decision.choices, converter);
 }
 
 /** Returns the warning that explains why a removal has not taken effect. */
-export function describeDeferred({ file, content, waitsFor }: InEffect): Finding {
+export function describeDeferred({ file, content, waitsFor }: EffectiveContent): Finding {
   const [first, ...others] = itemsOf(content);
   const what = others.length === 0 ? first!.name : `${first!.name} and ${others.length} more`;
   return {
@@ -134,10 +134,10 @@ function* readFolders(folders: Iterable<string>): Generator<Uint8Array, void, vo
 
 /** Drops deferred items whose host or alias another item claims, because those were replaced. */
 function withoutConflicts(
-  deferred: readonly InEffect[],
-  decided: readonly Choice[],
+  deferred: readonly EffectiveContent[],
+  decided: readonly FileChoice[],
   converter: Converter,
-): InEffect[] {
+): EffectiveContent[] {
   const conflicts = converter.conflicts(claimantsOf([...deferred, ...decided]));
   const replaced = new Set(conflicts.flatMap(({ claimants }) => claimants));
   let index = 0;

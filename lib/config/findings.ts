@@ -12,7 +12,7 @@ export const FINDINGS_PER_RULE = 50;
 /**
  * The characters kept at each end of a long message or hint, which may quote a value of any length.
  */
-const END = 900;
+const KEPT_PER_END = 900;
 
 /**
  * Keeps {@link FINDINGS_PER_RULE} findings per rule and file, and adds one that counts the rest.
@@ -24,14 +24,14 @@ export function boundFindings(findings: readonly Finding[]): readonly Finding[] 
     const count = (counts.get(key) ?? 0) + 1;
     counts.set(key, count);
     return count <= FINDINGS_PER_RULE;
-  }).map(brief);
+  }).map(truncate);
   if (kept.length === findings.length) return kept;
-  const said = new Set<string>();
+  const summarised = new Set<string>();
   const more = findings.flatMap((finding): Finding[] => {
     const key = keyOf(finding);
     const left = counts.get(key)! - FINDINGS_PER_RULE;
-    if (left <= 0 || said.has(key)) return [];
-    said.add(key);
+    if (left <= 0 || summarised.has(key)) return [];
+    summarised.add(key);
     const { severity, rule, position } = finding;
     const file = position === undefined ? {} : { position: { file: position.file } };
     return [{ severity, rule, message: `${left} more from this rule`, ...file }];
@@ -39,9 +39,11 @@ export function boundFindings(findings: readonly Finding[]): readonly Finding[] 
   return [...kept, ...more];
 }
 
-function brief(finding: Finding): Finding {
+function truncate(finding: Finding): Finding {
   const cut = (text: string) =>
-    text.length > 2 * END ? `${text.slice(0, END)}…${text.slice(-END)}` : text;
+    text.length > 2 * KEPT_PER_END
+      ? `${text.slice(0, KEPT_PER_END)}…${text.slice(-KEPT_PER_END)}`
+      : text;
   const { message, hint } = finding;
   return { ...finding, message: cut(message), ...(hint !== undefined && { hint: cut(hint) }) };
 }
@@ -64,11 +66,11 @@ export function locateFindings(
   for (const [file, indexes] of byFile) {
     const text = textOf(file);
     if (text === undefined) continue;
-    const places = locate(text, indexes.map((index) => findings[index]!.path!));
+    const positions = locate(text, indexes.map((index) => findings[index]!.path!));
     indexes.forEach((index, at) => {
-      const place = places[at];
-      if (place !== undefined) {
-        located[index] = { ...findings[index]!, position: { file, ...place } };
+      const lineColumn = positions[at];
+      if (lineColumn !== undefined) {
+        located[index] = { ...findings[index]!, position: { file, ...lineColumn } };
       }
     });
   }

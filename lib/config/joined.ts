@@ -6,7 +6,7 @@
 import type { Content } from "./source_file.ts";
 
 /** Returns a function that concatenates the parts of all files. `partOf` is cached per content. */
-export function joined<T>(
+export function cachedConcat<T>(
   partOf: (content: Content) => readonly T[],
 ): (files: readonly { readonly content: Content }[]) => T[] {
   const parts = new WeakMap<Content, readonly T[]>();

@@ -12,14 +12,19 @@ import { SentState } from "./worker/changes.ts";
 import type { Converter } from "./converter.ts";
 import { decide, type Decision } from "./decide.ts";
 import { DEFAULT_FILE_LIMIT } from "./settings/limits.ts";
-import { ANY_INPUT, deferRemovals, describeDeferred, type InEffect } from "./deferred_removals.ts";
+import {
+  ANY_INPUT,
+  deferRemovals,
+  describeDeferred,
+  type EffectiveContent,
+} from "./deferred_removals.ts";
 import { type ConfigDigest, digestOf } from "./files/digest.ts";
 import { type Environment, processEnvironment } from "./settings/expand.ts";
 import { FileSet, type Stamps } from "./files/file_set.ts";
 import { findIncluded, findRoot, type Included, type Root, RootError } from "./files/files.ts";
 import { boundFindings, locateFindings } from "./findings.ts";
 import type { LoadResult, Seed } from "./worker/messages.ts";
-import { lookTogether, pathsOf } from "./look_together.ts";
+import { checkAcrossFiles, pathsOf } from "./look_together.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
 import { decode } from "./yaml/parse.ts";
@@ -68,7 +73,7 @@ export const MAIN_FILE_LIMIT = parseSize(DEFAULT_FILE_LIMIT)!;
  * The maximum number of read-aheads per load; one save causes two events. During a burst of edits
  * further read-aheads would be wasted, so the load reads all files instead.
  */
-const READS_AHEAD = 2;
+const MAX_READ_AHEADS = 2;
 
 /** Loads one configuration repeatedly, on one thread. Never throws because of a file's content. */
 export class ConfigReader {
@@ -90,14 +95,14 @@ export class ConfigReader {
   #present: readonly SourceFile[] = [];
   /** Valid only for the next load. */
   #readAhead: Stamps | undefined;
-  #readsAhead = 0;
+  #readAheadCount = 0;
   #loaded = false;
   #include: readonly string[] = [];
-  #shape: string | undefined;
+  #layoutKey: string | undefined;
   /** Whether the next usable result must hold the complete state. */
-  #owesAll = true;
+  #needsFull = true;
   #findings: readonly Finding[] = [];
-  #choices: readonly InEffect[] = [];
+  #choices: readonly EffectiveContent[] = [];
   /** Built on first use. */
   #paths: ReadonlyMap<LoadedService | LoadedManifest, Path> | undefined;
   #written: readonly WrittenSettings[] = [];
@@ -148,11 +153,11 @@ export class ConfigReader {
     const start = performance.now();
     const stamps = this.#readAhead;
     this.#readAhead = undefined;
-    this.#readsAhead = 0;
-    if (full) this.#owesAll = true;
+    this.#readAheadCount = 0;
+    if (full) this.#needsFull = true;
     const root = this.#findRoot();
     if ("severity" in root) {
-      this.#shape = root.message;
+      this.#layoutKey = root.message;
       return this.#unusable([root], [this.#config], { id, start });
     }
     this.#files.begin(stamps);
@@ -181,21 +186,21 @@ export class ConfigReader {
     const parsed = performance.now();
     const { include, included } = decision;
     this.#include = include;
-    this.#shape = shapeOf(root, included);
+    this.#layoutKey = layoutKeyOf(root, included);
     const watch = [...new Set([...root.watch, ...included.watch])];
     const findings = [
       ...decision.findings,
       ...deferred.filter(({ waitsFor }) => waitsFor !== undefined).map(describeDeferred),
-      ...lookTogether(decision, this.#converter),
+      ...checkAcrossFiles(decision, this.#converter),
     ];
     const isEmpty = decision.choices.every(({ content: { services, manifests } }) =>
       services.length + manifests.length === 0
     );
     // With only errors and no previous state, do not publish an empty set of services.
-    const hopeless = isEmpty && this.#settings === undefined && findings.some(isError);
+    const hasOnlyErrors = isEmpty && this.#settings === undefined && findings.some(isError);
     // At startup, stored settings must not replace a file that is still being written.
-    const waits = !this.#loaded && decision.unfinished.size > 0;
-    if (decision.settings === undefined || hopeless || waits) {
+    const mustWait = !this.#loaded && decision.unfinished.size > 0;
+    if (decision.settings === undefined || hasOnlyErrors || mustWait) {
       return { ...this.#unusable(findings, watch, { id, start }), ...unfinishedOf(decision) };
     }
     const ok = !findings.some(isError);
@@ -204,16 +209,16 @@ export class ConfigReader {
     const lacking = lackingOf(decision);
     this.#commit(decision);
     const contents = decision.choices.map(({ content }) => content);
-    const everything = this.#owesAll;
-    if (everything) this.#sent.clear();
-    this.#owesAll = false;
+    const isFull = this.#needsFull;
+    if (isFull) this.#sent.clear();
+    this.#needsFull = false;
     this.#findings = boundFindings(findings);
     return {
       kind: "loaded",
       id,
       ok,
       usable: true,
-      full: everything,
+      full: isFull,
       findings: this.#findings,
       kept: decided.choices.filter(({ current }) => !current).map(({ file }) => file.name),
       ...unfinishedOf(decision),
@@ -239,15 +244,17 @@ export class ConfigReader {
    * differ or were touched since. Call it again for every change event before that load.
    */
   readAhead(): void {
-    this.#readAhead = ++this.#readsAhead > READS_AHEAD ? undefined : this.#files.unchanged();
+    this.#readAhead = ++this.#readAheadCount > MAX_READ_AHEADS
+      ? undefined
+      : this.#files.unchanged();
   }
 
   /** Returns whether anything changed since the last load. Files are compared by content. */
   hasChanged(): boolean {
     const root = this.#findRoot();
-    if ("severity" in root) return this.#shape !== root.message;
-    const shape = shapeOf(root, findIncluded(this.#include, root));
-    return this.#shape !== shape || this.#files.differs();
+    if ("severity" in root) return this.#layoutKey !== root.message;
+    const layoutKey = layoutKeyOf(root, findIncluded(this.#include, root));
+    return this.#layoutKey !== layoutKey || this.#files.differs();
   }
 
   /** Hashes the files of the last usable load, as they were read. */
@@ -262,11 +269,11 @@ export class ConfigReader {
 
   /** Returns the findings of the last load with line and column. */
   locate(): readonly Finding[] {
-    return this.place(this.#findings);
+    return this.addPositions(this.#findings);
   }
 
   /** Adds line and column to findings about the last load, if their paths can be located. */
-  place(findings: readonly Finding[]): readonly Finding[] {
+  addPositions(findings: readonly Finding[]): readonly Finding[] {
     const byPath = new Map([...this.#files].map((file) => [file.path, file]));
     return locateFindings(findings, (path) => {
       const bytes = byPath.get(path)?.bytes;
@@ -292,7 +299,7 @@ export class ConfigReader {
   }
 
   /** Returns the content in effect before this load, or that of the seed. */
-  #previous(): readonly InEffect[] {
+  #previous(): readonly EffectiveContent[] {
     if (this.#loaded) return this.#choices;
     return [...this.#files].flatMap((file) =>
       file.effective === undefined
@@ -393,6 +400,6 @@ function lackingOf({ refused, includeFailed }: Decision): string[] {
 }
 
 /** Returns a key for the list of files and the problems of `include`. */
-function shapeOf({ files }: Root, included: Included): string {
+function layoutKeyOf({ files }: Root, included: Included): string {
   return JSON.stringify([files, included.files, included.problems]);
 }

@@ -4,11 +4,11 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { Neighbour } from "../model/service.ts";
-import type { Choice } from "./conflicts.ts";
+import type { ServiceOutline } from "../model/service.ts";
+import type { FileChoice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
-import { joined } from "./joined.ts";
+import { cachedConcat } from "./joined.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import type { Path } from "./problem.ts";
 import type { LoadedService } from "./services/services.ts";
@@ -16,13 +16,15 @@ import { checkListenerPorts } from "./settings/envoy.ts";
 import type { SourceFile } from "./source_file.ts";
 
 /** Returns warnings about the effective content. They have paths only in files that are current. */
-export function lookTogether(decision: Decision, converter: Converter): Finding[] {
-  return [...aboutServices(decision, converter), ...aboutObjects(decision, converter)];
+export function checkAcrossFiles(decision: Decision, converter: Converter): Finding[] {
+  return [...checkServices(decision, converter), ...analyseObjects(decision, converter)];
 }
 
-const servicesOf = joined<Neighbour>(({ services }) => services.map(({ service }) => service));
+const servicesOf = cachedConcat<ServiceOutline>(({ services }) =>
+  services.map(({ service }) => service)
+);
 
-function aboutServices({ choices, settings }: Decision, converter: Converter): Finding[] {
+function checkServices({ choices, settings }: Decision, converter: Converter): Finding[] {
   const entries = choices.flatMap(({ file, content, current }) =>
     content.manifests.flatMap(({ path, value: { name, neighbour } }) =>
       neighbour === undefined
@@ -31,30 +33,32 @@ function aboutServices({ choices, settings }: Decision, converter: Converter): F
     )
   );
   const services = servicesOf(choices);
-  const found = converter.checkTogether(services.concat(entries.map(({ service }) => service)));
+  const found = converter.checkAcrossServices(
+    services.concat(entries.map(({ service }) => service)),
+  );
   const ports = settings === undefined ? [] : checkListenerPorts(settings.envoy, services);
   const all = [...found, ...ports.map(({ service, problem }) => ({ service, finding: problem }))];
   if (all.length === 0) return [];
-  const ours = choices.flatMap(({ file, content, current }) =>
+  const nativeServices = choices.flatMap(({ file, content, current }) =>
     content.services.map(({ name, service }, index) => {
       const path = [...content.servicesPath, index];
       return { file, current, name, service, path };
     })
   );
-  const places = [...ours, ...entries];
+  const located = [...nativeServices, ...entries];
   return all.map(({ service, finding: { path, ...finding } }) => {
-    const { file, current, name, path: place } = places[service]!;
+    const { file, current, name, path: itemPath } = located[service]!;
     return {
       subject: name,
       ...finding,
       position: { file: file.path },
-      ...(current ? { path: [...place, ...(path ?? [])] } : {}),
+      ...(current ? { path: [...itemPath, ...(path ?? [])] } : {}),
     };
   });
 }
 
 /** An object and its origin. */
-interface ObjectPlace {
+interface LocatedObject {
   readonly object: AnyObject;
   /** The `namespace/name` of the service that generated the object, or of the object itself. */
   readonly name: string;
@@ -68,14 +72,14 @@ interface ObjectPlace {
 /**
  * Analyses objects only if there are manifests, because generated objects are always consistent.
  */
-function aboutObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
+function analyseObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
   if (settings === undefined) return [];
   if (choices.every(({ content }) => content.manifests.length === 0)) return [];
-  const places = choices.flatMap(objectsOf);
+  const located = choices.flatMap(objectsOf);
   const { domain } = settings.defaults;
-  const found = converter.analyse(places.map(({ object }) => object), { domain });
+  const found = converter.analyse(located.map(({ object }) => object), { domain });
   return found.map(({ object, finding: { path: within, ...finding } }) => {
-    const { file, name, path, spec } = places[object]!;
+    const { file, name, path, spec } = located[object]!;
     const at = spec === undefined ? path : [...spec, ...(within ?? [])];
     return {
       ...finding,
@@ -86,7 +90,7 @@ function aboutObjects({ choices, settings }: Decision, converter: Converter): Fi
   });
 }
 
-function objectsOf({ file, content, current }: Choice): ObjectPlace[] {
+function objectsOf({ file, content, current }: FileChoice): LocatedObject[] {
   return [
     ...content.services.flatMap(({ name, resources }, index) => {
       const path = [...content.servicesPath, index];
@@ -101,7 +105,7 @@ function objectsOf({ file, content, current }: Choice): ObjectPlace[] {
 
 /** Returns the path of each service and object in a file, or none if the content is not current. */
 export function pathsOf(
-  { content, current }: Choice,
+  { content, current }: FileChoice,
 ): (readonly [LoadedService | LoadedManifest, Path])[] {
   if (!current) return [];
   const { services, servicesPath, manifests } = content;

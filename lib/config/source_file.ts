@@ -11,32 +11,32 @@ import { checkInput } from "./check.ts";
 import type { Converter } from "./converter.ts";
 import type { Environment } from "./settings/expand.ts";
 import type { ConfigFile } from "./files/files.ts";
-import { type Documents, sortOut } from "./yaml/documents.ts";
+import { classifyDocuments, type Documents } from "./yaml/documents.ts";
 import {
   type LoadedManifest,
   loadManifest,
-  type Placed,
   readManifests,
+  type WithPath,
 } from "./services/manifests.ts";
 import {
   decode,
   type Document,
-  KEEP_NONE,
+  EMPTY_SERVICES_HINT,
   parse,
   type Parsed,
   type SyntaxProblem,
 } from "./yaml/parse.ts";
 import { type Path, type Problem, problem, toFinding } from "./problem.ts";
 import {
+  checkSize,
   equal,
   type FileBytes,
   type FileInfo,
-  isBeginning,
-  isUnended,
+  isTruncatedPrefix,
+  lostFinalNewline,
   readBounded,
-  refuse,
+  type ReadLimits,
   stampOf,
-  type TokenBucket,
 } from "./files/read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
 import { parseByItems } from "./yaml/service_list.ts";
@@ -49,7 +49,7 @@ export interface Content {
   /** The path of the service list in the file. */
   readonly servicesPath: Path;
   /** Istio objects, each with its path in the file. */
-  readonly manifests: readonly Placed<LoadedManifest>[];
+  readonly manifests: readonly WithPath<LoadedManifest>[];
   /** The settings of a `--config` file; absent if the content came from a seed. */
   readonly settings?: SettingsInput;
   /** The bytes that it was parsed from; absent if the content came from a seed. */
@@ -122,7 +122,7 @@ export class SourceFile implements ConfigFile {
 
   /** The last good content. */
   get effective(): Content | undefined {
-    if (this.#effective === undefined && countOf(this.#seed) > 0) this.#takeSeed();
+    if (this.#effective === undefined && countOf(this.#seed) > 0) this.#loadSeed();
     return this.#effective;
   }
 
@@ -134,12 +134,12 @@ export class SourceFile implements ConfigFile {
   }
 
   /** Returns whether `content` is the effective content, by identity. */
-  holds(content: Content | undefined): boolean {
+  isEffective(content: Content | undefined): boolean {
     return content !== undefined && this.#effective === content;
   }
 
   /** Returns whether the effective content was parsed from `bytes`, by identity. */
-  isInEffect(bytes: Uint8Array | undefined): boolean {
+  isEffectiveBytes(bytes: Uint8Array | undefined): boolean {
     return this.#effective?.bytes === bytes;
   }
 
@@ -159,10 +159,10 @@ export class SourceFile implements ConfigFile {
   }
 
   /** Rereads the file, unless it still has the `stamp` with which it was found unchanged. */
-  refresh(allowance: TokenBucket, stamp?: string): void {
-    const isAllowed = this.#bytes !== undefined && !refuse(this.#bytes.length, allowance);
+  refresh(limits: ReadLimits, stamp?: string): void {
+    const isAllowed = this.#bytes !== undefined && !checkSize(this.#bytes.length, limits);
     if (isAllowed && stamp !== undefined && stamp === stampOf(this.path)) return;
-    const now = readBounded(this.path, allowance);
+    const now = readBounded(this.path, limits);
     this.info = now.info;
     if (this.#isSame(now)) return;
     this.#bytes = now.bytes;
@@ -171,8 +171,8 @@ export class SourceFile implements ConfigFile {
   }
 
   /** Returns whether the file differs from the bytes last read. */
-  differs(allowance: TokenBucket): boolean {
-    return !this.#isSame(readBounded(this.path, allowance));
+  differs(limits: ReadLimits): boolean {
+    return !this.#isSame(readBounded(this.path, limits));
   }
 
   #isSame({ bytes, failure }: FileBytes): boolean {
@@ -215,17 +215,17 @@ export class SourceFile implements ConfigFile {
   #makeHead(): Head & { readonly findings: readonly Finding[] } {
     const parsed = this.#parse();
     if ("problem" in parsed) return this.#brokenHead([parsed.problem]);
-    const { documents: { ours, manifests } } = parsed;
+    const { documents: { native, manifests } } = parsed;
     const schema = this.main ? configFileSchema : includedFileSchema;
-    const gone = this.#checkGone(ours?.value ?? {}, manifests.length);
+    const gone = this.#checkMissingSections(native?.value ?? {}, manifests.length);
     if (gone.length > 0) return this.#brokenHead(gone);
-    if (ours === undefined) return { ok: true, settings: {}, findings: [] };
-    const checked = checkInput<{ services?: unknown[] | undefined }>(schema, ours.value);
-    if (!checked.ok) return this.#brokenHead(checked.problems, ours.path);
+    if (native === undefined) return { ok: true, settings: {}, findings: [] };
+    const checked = checkInput<{ services?: unknown[] | undefined }>(schema, native.value);
+    if (!checked.ok) return this.#brokenHead(checked.problems, native.path);
     const { services: _, ...settings } = checked.value;
     const found = this.main ? checkSettings(settings, this.#context.environment) : [];
-    if (found.some(isError)) return this.#brokenHead(found, ours.path);
-    return { ok: true, settings, findings: found.map((p) => this.#finding(p, ours.path)) };
+    if (found.some(isError)) return this.#brokenHead(found, native.path);
+    return { ok: true, settings, findings: found.map((p) => this.#finding(p, native.path)) };
   }
 
   #brokenHead(
@@ -239,9 +239,9 @@ export class SourceFile implements ConfigFile {
     if (!this.#readHead().ok) return { findings: [] };
     const parsed = this.#parse();
     if ("problem" in parsed) return { findings: [this.#finding(parsed.problem)] };
-    const { ours, manifests } = parsed.documents;
-    const list = (ours?.value["services"] ?? []) as readonly unknown[];
-    const ourPath = ours?.path ?? [];
+    const { native, manifests } = parsed.documents;
+    const list = (native?.value["services"] ?? []) as readonly unknown[];
+    const nativePath = native?.path ?? [];
     const common = { file: this.name, converter: this.#context.converter };
     const services = readServices(list, { ...common, defaults, known: this.#known });
     const { namespace } = defaults;
@@ -249,7 +249,7 @@ export class SourceFile implements ConfigFile {
     this.#known = services.known;
     this.#knownManifests = objects.known;
     const findings = [
-      ...services.problems.map((one) => ({ ...one, prefix: [...ourPath, ...one.prefix] })),
+      ...services.problems.map((one) => ({ ...one, prefix: [...nativePath, ...one.prefix] })),
       ...objects.problems,
     ].map(({ problem, prefix, subject }) => toFinding(problem, this.path, prefix, subject));
     if (services.services === undefined || objects.manifests === undefined) return { findings };
@@ -258,7 +258,7 @@ export class SourceFile implements ConfigFile {
     return {
       content: {
         services: services.services,
-        servicesPath: [...ourPath, "services"],
+        servicesPath: [...nativePath, "services"],
         manifests: objects.manifests,
         ...settings,
         ...bytes,
@@ -272,20 +272,20 @@ export class SourceFile implements ConfigFile {
     if (this.#bytes === undefined) return { problem: this.#failure! };
     this.parses++;
     const before = this.#effective?.bytes;
-    if (isBeginning(this.#bytes, before)) {
-      return { problem: cutOff("it ends partway through its previous content") };
+    if (isTruncatedPrefix(this.#bytes, before)) {
+      return { problem: truncatedProblem("it ends partway through its previous content") };
     }
     const decoded = decode(this.#bytes);
     if ("problem" in decoded) return decoded;
-    const ours = parseByItems(decoded.text, (item) => this.#known.has(item));
-    const parsed: Parsed = ours
-      ? { ok: true, documents: new Map([[0, ours]]) }
+    const native = parseByItems(decoded.text, (item) => this.#known.has(item));
+    const parsed: Parsed = native
+      ? { ok: true, documents: new Map([[0, native]]) }
       : parse(decoded.text);
     if (!parsed.ok) return parsed;
-    const sorted = sortOut(parsed.documents);
+    const sorted = classifyDocuments(parsed.documents);
     if ("problem" in sorted) return sorted;
-    if (isUnended(this.#bytes, before)) {
-      return { problem: cutOff("its final newline is missing") };
+    if (lostFinalNewline(this.#bytes, before)) {
+      return { problem: truncatedProblem("its final newline is missing") };
     }
     this.#documents = sorted;
     return { documents: sorted };
@@ -294,19 +294,19 @@ export class SourceFile implements ConfigFile {
   /**
    * Rejects a file that had services or manifests and omits them without an explicit empty list.
    */
-  #checkGone(ours: Document, manifests: number): Problem[] {
-    const had = this.#effective ?? this.#seed;
-    const [services, objects] = [had.services.length, had.manifests.length];
+  #checkMissingSections(native: Document, manifests: number): Problem[] {
+    const previous = this.#effective ?? this.#seed;
+    const [services, objects] = [previous.services.length, previous.manifests.length];
     const gone: Problem[] = [];
-    if (services > 0 && !Object.hasOwn(ours, "services")) {
+    if (services > 0 && !Object.hasOwn(native, "services")) {
       const message = `\`services\` is missing, but the file previously had ${
-        counted(services, "service")
+        pluralise(services, "service")
       }`;
-      gone.push(problem("config/services-gone", [], message, KEEP_NONE));
+      gone.push(problem("config/services-gone", [], message, EMPTY_SERVICES_HINT));
     }
     if (objects > 0 && manifests === 0) {
       const message = `manifests are missing, but the file previously had ${
-        counted(objects, "object")
+        pluralise(objects, "object")
       }`;
       const hint =
         "for no manifests, write `{ apiVersion: v1, kind: List, items: [] }` or remove the file";
@@ -319,11 +319,11 @@ export class SourceFile implements ConfigFile {
    * Converts the seed, which already has its defaults. Items that fail validation are dropped and
    * reported.
    */
-  #takeSeed(): void {
+  #loadSeed(): void {
     const { converter } = this.#context;
     const context = { file: this.name, converter };
     const services: LoadedService[] = [];
-    const manifests: Placed<LoadedManifest>[] = [];
+    const manifests: WithPath<LoadedManifest>[] = [];
     const findings: Finding[] = [];
     for (const service of this.#seed.services) {
       const loaded = loadService(service, context);
@@ -349,15 +349,15 @@ export class SourceFile implements ConfigFile {
     const { path, ...finding } = toFinding(found, this.path, prefix);
     if (path!.length > 0) return { ...finding, path: path! };
     const { line, column } = found; // a file-level problem has only the parser's position, if any
-    const place = {
+    const lineColumn = {
       ...(line === undefined ? {} : { line }),
       ...(column === undefined ? {} : { column }),
     };
-    return { ...finding, position: { file: this.path, ...place } };
+    return { ...finding, position: { file: this.path, ...lineColumn } };
   }
 }
 
-function cutOff(how: string): Problem {
+function truncatedProblem(how: string): Problem {
   const message = `file looks truncated: ${how}`;
   return problem("config/cut-off", [], message, "if the file is complete, add a trailing newline");
 }
@@ -370,6 +370,6 @@ function countOf({ services, manifests }: FileSeed | Content): number {
   return services.length + manifests.length;
 }
 
-function counted(count: number, what: string): string {
+function pluralise(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? "" : "s"}`;
 }

@@ -4,8 +4,8 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { Neighbour } from "../model/service.ts";
-import { enumerate } from "./rules/names.ts";
+import type { ServiceOutline } from "../model/service.ts";
+import { formatNames } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 
 /** An alias is also a name of another service. */
@@ -16,31 +16,31 @@ export const ALIAS_RULE: RuleInfo = { id: "pinnace/alias-taken", severity: "warn
  * NAME.NAMESPACE.svc or one of its addresses.
  */
 export function checkAliases(
-  services: readonly Neighbour[],
+  services: readonly ServiceOutline[],
 ): { readonly service: number; readonly finding: Finding }[] {
-  const claims = new Map<string, { readonly index: number; readonly place: number }>();
+  const claims = new Map<string, { readonly index: number; readonly aliasIndex: number }>();
   services.forEach(({ aliases }, index) =>
-    aliases.forEach((alias, place) => claims.set(alias.toLowerCase(), { index, place }))
+    aliases.forEach((alias, aliasIndex) => claims.set(alias.toLowerCase(), { index, aliasIndex }))
   );
   if (claims.size === 0) return [];
-  const taken = new Map<string, string[]>();
+  const shadowed = new Map<string, string[]>();
   services.forEach((service, index) => {
     for (const name of new Set(derivedNames(service))) {
       const claim = claims.get(name);
       if (claim === undefined || claim.index === index) continue;
-      const owners = taken.get(name) ?? [];
+      const owners = shadowed.get(name) ?? [];
       owners.push(`${service.namespace}/${service.name}`);
-      taken.set(name, owners);
+      shadowed.set(name, owners);
     }
   });
-  return [...taken].map(([name, owners]) => {
-    const { index, place } = claims.get(name)!;
-    const { namespace, name: own, aliases } = services[index]!;
+  return [...shadowed].map(([name, owners]) => {
+    const { index, aliasIndex } = claims.get(name)!;
+    const { namespace, name: serviceName, aliases } = services[index]!;
     return {
       service: index,
-      finding: toFinding(ALIAS_RULE, `${namespace}/${own}`, [], {
-        path: ["aliases", place],
-        message: `the alias ${aliases[place]} is also a name of ${enumerate(owners)}, ` +
+      finding: toFinding(ALIAS_RULE, `${namespace}/${serviceName}`, [], {
+        path: ["aliases", aliasIndex],
+        message: `the alias ${aliases[aliasIndex]} is also a name of ${formatNames(owners)}, ` +
           "which clients can no longer reach by that name",
         hint: "choose an alias that no other service uses",
       }),
@@ -49,7 +49,7 @@ export function checkAliases(
 }
 
 /** Returns the names in lower case. Hosts are omitted because `pinnace/same-alias` covers them. */
-function derivedNames({ name, namespace, addresses }: Neighbour): readonly string[] {
+function derivedNames({ name, namespace, addresses }: ServiceOutline): readonly string[] {
   return [
     name,
     `${name}.${namespace}`,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { OWN_KINDS, ownNames } from "../model/own_names.ts";
+import { GENERATED_KINDS, generatedNames } from "../model/own_names.ts";
 import type { Service } from "../model/service.ts";
 import type { RuleInfo } from "./rules/rule.ts";
 
@@ -47,54 +47,58 @@ export type Claims = ServiceClaims | ObjectClaims;
  * alias also conflicts with another claimant's host, because clients look up both in the same way.
  */
 export function conflicts(claimants: readonly Claims[]): Conflict[] {
-  const objects = new Claimed();
-  const hosts = new Claimed();
-  const aliases = new Claimed();
+  const objects = new ClaimMap();
+  const hosts = new ClaimMap();
+  const aliases = new ClaimMap();
   claimants.forEach((claims, index) => {
     if ("kind" in claims) objects.claim(`${claims.kind} ${claims.name}`, index);
-    else claimOfService(claims, index, objects, aliases);
+    else addServiceClaims(claims, index, objects, aliases);
     const namespace = namespaceOf(claims);
     for (const host of claims.hosts) hosts.claim(`${namespace} ${host.toLowerCase()}`, index);
   });
   if (aliases.size > 0) {
     claimants.forEach(({ hosts }, index) => {
-      for (const host of hosts) aliases.join(host.toLowerCase(), index);
+      for (const host of hosts) aliases.claimIfTaken(host.toLowerCase(), index);
     });
   }
-  const whoOf = (indexes: readonly number[]) => {
-    const some = indexes.some((index) => "kind" in claimants[index]!) ? "objects" : "services";
-    return `${indexes.length} ${some}`;
+  const describeClaimants = (indexes: readonly number[]) => {
+    const noun = indexes.some((index) => "kind" in claimants[index]!) ? "objects" : "services";
+    return `${indexes.length} ${noun}`;
   };
   return [
     ...objects.shared().map(([key, indexes]): Conflict => {
       const [kind, what] = key.split(" ");
-      const who = whoOf(indexes);
-      const named = kind === "ServiceEntry" && who.endsWith("services");
-      const message = named ? `${who} are named ${what}` : `${who} produce a ${kind} named ${what}`;
+      const subjects = describeClaimants(indexes);
+      const named = kind === "ServiceEntry" && subjects.endsWith("services");
+      const message = named
+        ? `${subjects} are named ${what}`
+        : `${subjects} produce a ${kind} named ${what}`;
       return { rule: "pinnace/same-name", what: what!, claimants: indexes, message };
     }),
     ...hosts.shared().map(([key, indexes]): Conflict => {
       const [namespace, host] = key.split(" ");
-      const message = `${whoOf(indexes)} in namespace ${namespace} have the host ${host}`;
+      const message = `${
+        describeClaimants(indexes)
+      } in namespace ${namespace} have the host ${host}`;
       return { rule: "pinnace/same-host", what: host!, claimants: indexes, message };
     }),
     ...aliases.shared().map(([what, indexes]): Conflict => ({
       rule: "pinnace/same-alias",
       what,
       claimants: indexes,
-      message: `${whoOf(indexes)} use the name ${what}`,
+      message: `${describeClaimants(indexes)} use the name ${what}`,
     })),
   ];
 }
 
-function claimOfService(
+function addServiceClaims(
   service: ServiceClaims,
   index: number,
-  objects: Claimed,
-  aliases: Claimed,
+  objects: ClaimMap,
+  aliases: ClaimMap,
 ): void {
-  const names = ownNames(service);
-  for (const kind of OWN_KINDS) {
+  const names = generatedNames(service);
+  for (const kind of GENERATED_KINDS) {
     for (const name of names[kind]) objects.claim(`${kind} ${service.namespace}/${name}`, index);
   }
   for (const alias of service.aliases) aliases.claim(alias.toLowerCase(), index);
@@ -105,7 +109,7 @@ function namespaceOf(claims: Claims): string {
 }
 
 /** Maps keys to their claimants. Optimized for many keys, nearly all with a single claimant. */
-class Claimed {
+class ClaimMap {
   readonly #first = new Map<string, number>();
   readonly #shared = new Map<string, Set<number>>();
 
@@ -120,7 +124,7 @@ class Claimed {
   }
 
   /** Adds a claimant only if the key is already claimed. */
-  join(key: string, index: number): void {
+  claimIfTaken(key: string, index: number): void {
     const first = this.#first.get(key);
     if (first !== undefined) this.#share(key, first, index);
   }

@@ -6,7 +6,7 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
-import type { OwnKind } from "../model/own_names.ts";
+import type { GeneratedKind } from "../model/own_names.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 import {
   type Any,
@@ -29,8 +29,8 @@ import { toDestinationRules, toVirtualService } from "./traffic.ts";
 export { encodeResource } from "./encode_resource.ts";
 
 /** One Istio object generated from a service. */
-export interface Converted {
-  readonly kind: OwnKind;
+export interface ConvertedResource {
+  readonly kind: GeneratedKind;
   readonly resource: Resource;
 }
 
@@ -38,7 +38,7 @@ export interface Conversion {
   /** The ServiceEntry. Absent if any finding is an error. */
   readonly resource?: Resource;
   /** All generated objects, ServiceEntry first. Empty if any finding is an error. */
-  readonly resources: readonly Converted[];
+  readonly resources: readonly ConvertedResource[];
   /** Paths are relative to the service. */
   readonly findings: readonly Finding[];
 }
@@ -57,12 +57,12 @@ export function convertService(service: Service): Conversion {
   const findings = [...dropped, ...found, ...checkTraffic(clean), ...drained];
   if (findings.some(({ severity }) => severity === "error")) return { resources: [], findings };
   try {
-    const shown = withFailoverLabels(endpoints, clean);
-    const entry = shown === clean.endpoints
+    const served = withFailoverLabels(endpoints, clean);
+    const entry = served === clean.endpoints
       ? message
-      : toServiceEntry({ ...clean, endpoints: shown });
+      : toServiceEntry({ ...clean, endpoints: served });
     const resource = encodeResource(clean, serviceEntryCodec.pack(entry));
-    const rules = encodeRules(clean, endpoints);
+    const rules = encodeTrafficRules(clean, endpoints);
     return { resource, resources: [{ kind: "ServiceEntry", resource }, ...rules], findings };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
@@ -77,11 +77,11 @@ export function convertService(service: Service): Conversion {
  * Encodes the VirtualService and DestinationRules. They inherit the service's labels so that every
  * peer that receives the service also receives them.
  */
-function encodeRules(service: Service, endpoints: readonly Endpoint[]): Converted[] {
+function encodeTrafficRules(service: Service, endpoints: readonly Endpoint[]): ConvertedResource[] {
   const { name, namespace, labels } = service;
-  const encode = (kind: OwnKind, own: string, body: Any): Converted => ({
+  const encode = (kind: GeneratedKind, objectName: string, body: Any): ConvertedResource => ({
     kind,
-    resource: encodeResource({ name: own, namespace, labels, annotations: {} }, body),
+    resource: encodeResource({ name: objectName, namespace, labels, annotations: {} }, body),
   });
   const virtual = toVirtualService(service);
   return [

@@ -7,7 +7,7 @@
 import type { Finding } from "../model/finding.ts";
 import { hasLabels, honoursDrain } from "../model/in_service.ts";
 import type { Endpoint, Service } from "../model/service.ts";
-import { enumerate } from "./rules/names.ts";
+import { formatNames } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 
 /** Draining endpoints stay in service because too few others would remain. */
@@ -46,16 +46,16 @@ function drainedSubsets({ subsets = {}, split = {}, endpoints }: Service): reado
 
 function ignoredFinding(service: Service, draining: readonly Endpoint[]): Finding {
   const { endpoints, minHealthy = 0 } = service;
-  const staying = endpoints.length - draining.length;
+  const remaining = endpoints.length - draining.length;
   const index = endpoints.indexOf(draining[0]!);
-  const isAll = staying === 0;
+  const allDraining = remaining === 0;
   return toFinding(DRAIN_RULE, nameOf(service), [], {
     path: ["endpoints", index, "drain"],
-    message: isAll
+    message: allDraining
       ? "all endpoints are draining, so they all stay in service"
-      : `${staying} of ${endpoints.length} endpoints are not draining, which is below ` +
+      : `${remaining} of ${endpoints.length} endpoints are not draining, which is below ` +
         `\`minHealthy\` (${percent(minHealthy)}), so all endpoints stay in service`,
-    hint: isAll
+    hint: allDraining
       ? "add an endpoint that is not draining, or remove the service"
       : "add endpoints, or drain fewer at a time",
   });
@@ -65,7 +65,7 @@ function subsetFinding(service: Service, names: readonly string[]): Finding {
   const plural = names.length === 1 ? "subset" : "subsets";
   return toFinding(DRAIN_RULE, nameOf(service), [], {
     path: ["split", names[0]!],
-    message: `all endpoints of ${plural} ${enumerate(names)} are draining, but \`split\` sends ` +
+    message: `all endpoints of ${plural} ${formatNames(names)} are draining, but \`split\` sends ` +
       "traffic there, so these endpoints stay in service",
     hint: "set the weight of each draining subset to 0 in `split`",
   });

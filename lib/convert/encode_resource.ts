@@ -13,7 +13,7 @@ import type { Metadata } from "./rules/rule.ts";
 export const CREATE_TIME: Timestamp = { seconds: 1577836800, nanos: 0 };
 
 /** Whether a creation time differs from the default, {@link CREATE_TIME}. */
-export function isOwnTime({ seconds, nanos }: Timestamp): boolean {
+export function isExplicitTime({ seconds, nanos }: Timestamp): boolean {
   return Number(seconds) !== CREATE_TIME.seconds || nanos !== 0;
 }
 
@@ -34,10 +34,10 @@ export function encodeResource(
 ): Resource {
   const name = `${metadata.namespace}/${metadata.name}`;
   const { labels, annotations } = metadata;
-  const time = timeCounts && isOwnTime(createTime)
+  const time = timeCounts && isExplicitTime(createTime)
     ? [`${createTime.seconds} ${createTime.nanos}`]
     : [];
-  const version = contentHash([body.value, mapsText(labels, annotations), ...time]);
+  const version = contentHash([body.value, serializeMaps(labels, annotations), ...time]);
   const bytes = mcpResourceCodec.encode({
     metadata: { name, createTime, version, labels, annotations },
     body,
@@ -46,7 +46,7 @@ export function encodeResource(
 }
 
 /** Serializes maps as pairs sorted by key. An object would reorder numeric keys. */
-function mapsText(...maps: readonly StringMap[]): string {
+function serializeMaps(...maps: readonly StringMap[]): string {
   return JSON.stringify(
     maps.map((map) => Object.keys(map).sort().map((key) => [key, map[key]])),
   );

@@ -17,7 +17,7 @@ import type { Endpoint, Service } from "../model/service.ts";
 import type { Partially, TrafficPolicy } from "../wire/messages.ts";
 
 /** Consecutive connection failures before an endpoint is ejected. This is Envoy's default. */
-const FAILURES = 5;
+const EJECTION_THRESHOLD = 5;
 
 const LABEL_VALUE = "true";
 
@@ -64,7 +64,7 @@ export function failoverPolicy(
       consecutiveGatewayErrors: { value: 0 },
       consecutive5xxErrors: { value: 0 },
       splitExternalLocalOriginErrors: true,
-      consecutiveLocalOriginFailures: { value: FAILURES },
+      consecutiveLocalOriginFailures: { value: EJECTION_THRESHOLD },
     },
   };
 }

@@ -29,61 +29,68 @@ export function fieldChanges(before: JsonObject, after: JsonObject): FieldChange
   return changes;
 }
 
-interface Place {
+interface DiffContext {
   readonly path: string;
   readonly changes: FieldChange[];
 }
 
-function compare(before: Json | undefined, after: Json | undefined, place: Place): void {
+function compare(before: Json | undefined, after: Json | undefined, context: DiffContext): void {
   if (isDeepStrictEqual(before, after)) return;
-  if (isList(before) && isList(after)) return compareLists(before, after, place);
-  if (isObject(before) && isObject(after)) return compareObjects(before, after, place);
-  place.changes.push({
-    path: place.path,
+  if (isList(before) && isList(after)) return compareLists(before, after, context);
+  if (isObject(before) && isObject(after)) return compareObjects(before, after, context);
+  context.changes.push({
+    path: context.path,
     ...(before === undefined ? {} : { old: before }),
     ...(after === undefined ? {} : { new: after }),
   });
 }
 
-function compareObjects(before: JsonObject, after: JsonObject, { path, changes }: Place): void {
+function compareObjects(
+  before: JsonObject,
+  after: JsonObject,
+  { path, changes }: DiffContext,
+): void {
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    compare(own(before, key), own(after, key), { path: `${path}${step(key, path)}`, changes });
+    compare(ownValue(before, key), ownValue(after, key), {
+      path: `${path}${pathSegment(key, path)}`,
+      changes,
+    });
   }
 }
 
-function own(object: JsonObject, key: string): Json | undefined {
+function ownValue(object: JsonObject, key: string): Json | undefined {
   return Object.hasOwn(object, key) ? object[key] : undefined;
 }
 
 /** Formats a key as a path segment. Ambiguous keys are quoted in brackets. */
-function step(key: string, path: string): string {
+function pathSegment(key: string, path: string): string {
   if (!/^[A-Za-z_][\w-]*$/.test(key)) return `[${JSON.stringify(key)}]`;
   return path === "" ? key : `.${key}`;
 }
 
-function compareLists(before: readonly Json[], after: readonly Json[], place: Place): void {
+function compareLists(before: readonly Json[], after: readonly Json[], context: DiffContext): void {
   const start = after.findIndex((item, i) => !isDeepStrictEqual(item, before[i]));
   const from = start < 0 ? after.length : start;
   let tail = 0;
   const left = Math.min(before.length, after.length) - from;
   while (tail < left && isDeepStrictEqual(before.at(-1 - tail), after.at(-1 - tail))) tail++;
-  const had = indexes(from, before.length - tail);
-  const has = indexes(from, after.length - tail);
+  const oldIndexes = indexes(from, before.length - tail);
+  const newIndexes = indexes(from, after.length - tail);
   // One item replaced by one item counts as an edit, even if its identifying field changed.
-  const pairs = had.length === 1 && has.length === 1
-    ? [[had[0]!, has[0]!] as const]
-    : pairsOf(before, after, had, has);
-  const { path, changes } = place;
+  const pairs = oldIndexes.length === 1 && newIndexes.length === 1
+    ? [[oldIndexes[0]!, newIndexes[0]!] as const]
+    : matchItems(before, after, oldIndexes, newIndexes);
+  const { path, changes } = context;
   // Order matters because the first matching route wins.
-  const isMoved = pairs.some(([, j], at) => at > 0 && j < pairs[at - 1]![1]);
-  if (isMoved) return void changes.push({ path, old: before, new: after });
-  const [paired, pairedNow] = [new Set(pairs.map(([i]) => i)), new Set(pairs.map(([, j]) => j))];
-  for (const i of had) {
-    if (!paired.has(i)) changes.push({ path: `${path}[${i}]`, old: before[i]! });
+  const isReordered = pairs.some(([, j], at) => at > 0 && j < pairs[at - 1]![1]);
+  if (isReordered) return void changes.push({ path, old: before, new: after });
+  const [pairedOld, pairedNew] = [new Set(pairs.map(([i]) => i)), new Set(pairs.map(([, j]) => j))];
+  for (const i of oldIndexes) {
+    if (!pairedOld.has(i)) changes.push({ path: `${path}[${i}]`, old: before[i]! });
   }
   for (const [i, j] of pairs) compare(before[i], after[j], { path: `${path}[${j}]`, changes });
-  for (const j of has) {
-    if (!pairedNow.has(j)) changes.push({ path: `${path}[${j}]`, new: after[j]! });
+  for (const j of newIndexes) {
+    if (!pairedNew.has(j)) changes.push({ path: `${path}[${j}]`, new: after[j]! });
   }
 }
 
@@ -92,32 +99,32 @@ function indexes(from: number, to: number): number[] {
 }
 
 /** Matches old and new items by identity. Returns index pairs in the order of the old list. */
-function pairsOf(
+function matchItems(
   before: readonly Json[],
   after: readonly Json[],
-  had: readonly number[],
-  has: readonly number[],
+  oldIndexes: readonly number[],
+  newIndexes: readonly number[],
 ): (readonly [number, number])[] {
   const byIdentity = new Map<string, number[]>();
-  for (const j of has) {
+  for (const j of newIndexes) {
     const identity = identityOf(after[j]!);
-    const places = byIdentity.get(identity);
-    if (places === undefined) byIdentity.set(identity, [j]);
-    else places.push(j);
+    const positions = byIdentity.get(identity);
+    if (positions === undefined) byIdentity.set(identity, [j]);
+    else positions.push(j);
   }
-  for (const places of byIdentity.values()) places.reverse();
-  return had.flatMap((i) => {
+  for (const positions of byIdentity.values()) positions.reverse();
+  return oldIndexes.flatMap((i) => {
     const j = byIdentity.get(identityOf(before[i]!))?.pop();
     return j === undefined ? [] : [[i, j] as const];
   });
 }
 
 /** Fields that identify a list item, most specific first. */
-const NAMING = ["name", "address", "host", "number", "destination"];
+const IDENTITY_FIELDS = ["name", "address", "host", "number", "destination"];
 
 function identityOf(item: Json): string {
   if (!isObject(item)) return JSON.stringify(item);
-  const field = NAMING.find((name) => Object.hasOwn(item, name));
+  const field = IDENTITY_FIELDS.find((name) => Object.hasOwn(item, name));
   return field === undefined ? JSON.stringify(item) : `${field} ${JSON.stringify(item[field])}`;
 }
 

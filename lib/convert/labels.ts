@@ -16,8 +16,8 @@ import {
   suggestLabelValue,
 } from "./rules/names.ts";
 import {
-  andMore,
-  FINDINGS_PER_RULE,
+  MAX_FINDINGS_PER_RULE,
+  overflowFinding,
   type Path,
   type Problem,
   type RuleInfo,
@@ -35,7 +35,7 @@ export const ANNOTATION_RULE: RuleInfo = { id: "pinnace/annotation", severity: "
  * Returns the same service object if all are valid.
  */
 export function dropLabels(service: Service): { service: Service; findings: readonly Finding[] } {
-  const dropped = new Dropped(`${service.namespace}/${service.name}`);
+  const dropped = new LabelFilter(`${service.namespace}/${service.name}`);
   const labels = dropped.labels(service.labels, ["labels"], KUBERNETES);
   const annotations = dropped.annotations(service.annotations);
   const endpoints = service.endpoints.map((endpoint, index): Endpoint => {
@@ -46,19 +46,19 @@ export function dropLabels(service: Service): { service: Service; findings: read
   return { service: { ...service, labels, annotations, endpoints }, findings: dropped.findings };
 }
 
-interface PushValidator {
+interface LabelSyntax {
   readonly isKey: (key: string) => boolean;
   readonly isValue: (value: string) => boolean;
 }
 
 /** Kubernetes API syntax, for object labels. */
-const KUBERNETES: PushValidator = { isKey: isQualifiedName, isValue: isLabelValue };
+const KUBERNETES: LabelSyntax = { isKey: isQualifiedName, isValue: isLabelValue };
 
 /** Istio's syntax, for endpoint labels. */
-const ISTIO: PushValidator = { isKey: isIstioTagKey, isValue: isIstioTagValue };
+const ISTIO: LabelSyntax = { isKey: isIstioTagKey, isValue: isIstioTagValue };
 
 /** Filters labels and annotations, and collects findings for the dropped ones. */
-class Dropped {
+class LabelFilter {
   count = 0;
   readonly #subject: string;
   readonly #findings: Finding[] = [];
@@ -68,13 +68,13 @@ class Dropped {
   }
 
   get findings(): readonly Finding[] {
-    const more = this.count - FINDINGS_PER_RULE;
+    const more = this.count - MAX_FINDINGS_PER_RULE;
     return more > 0
-      ? [...this.#findings, andMore(LABEL_RULE, this.#subject, more)]
+      ? [...this.#findings, overflowFinding(LABEL_RULE, this.#subject, more)]
       : this.#findings;
   }
 
-  labels(labels: StringMap, path: Path, { isKey, isValue }: PushValidator): StringMap {
+  labels(labels: StringMap, path: Path, { isKey, isValue }: LabelSyntax): StringMap {
     return this.#filter(labels, (key) => {
       const value = labels[key]!;
       if (isKey(key) && isValue(value)) return true;
@@ -102,7 +102,7 @@ class Dropped {
   }
 
   #add(rule: RuleInfo, problem: Problem): void {
-    if (++this.count <= FINDINGS_PER_RULE) {
+    if (++this.count <= MAX_FINDINGS_PER_RULE) {
       this.#findings.push(toFinding(rule, this.#subject, [], problem));
     }
   }

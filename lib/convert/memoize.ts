@@ -10,14 +10,14 @@
  */
 export function memoize<T, R>(
   check: (items: readonly T[]) => R,
-  outline: (item: T) => unknown,
+  project: (item: T) => unknown,
 ): (items: readonly T[]) => R {
   let last: { readonly items: readonly T[]; readonly result: R } | undefined;
-  const same = (a: T, b: T) => JSON.stringify(outline(a)) === JSON.stringify(outline(b));
+  const same = (a: T, b: T) => JSON.stringify(project(a)) === JSON.stringify(project(b));
   return (items) => {
-    const stands = last?.items.length === items.length &&
+    const isUnchanged = last?.items.length === items.length &&
       last.items.every((item, at) => item === items[at] || same(item, items[at]!));
-    last = { items, result: stands ? last!.result : check(items) };
+    last = { items, result: isUnchanged ? last!.result : check(items) };
     return last.result;
   };
 }

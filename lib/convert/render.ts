@@ -6,8 +6,8 @@
 import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";
-import { type JsonObject, messageJson, timeText } from "../wire/proto_json.ts";
-import { isOwnTime } from "./encode_resource.ts";
+import { formatTimestamp, type JsonObject, messageJson } from "../wire/proto_json.ts";
+import { isExplicitTime } from "./encode_resource.ts";
 
 /** An Istio object in Kubernetes API form. Keys are in output order. */
 export interface RenderedObject {
@@ -27,14 +27,14 @@ export interface RenderedObject {
 const TYPE_PREFIX = "type.googleapis.com/";
 
 /** Fields to render first, by kind. The others follow in field number order. */
-const FIRST: { readonly [kind: string]: readonly string[] } = {
+const LEADING_FIELDS: { readonly [kind: string]: readonly string[] } = {
   ServiceEntry: [
     ...["hosts", "addresses", "ports", "location", "resolution", "endpoints", "workloadSelector"],
   ],
 };
 
 /** Fields that are rendered even when they have their default value. */
-const ALWAYS: { readonly [kind: string]: JsonObject } = {
+const EXPLICIT_DEFAULTS: { readonly [kind: string]: JsonObject } = {
   ServiceEntry: { location: "MESH_EXTERNAL", resolution: "NONE" },
 };
 
@@ -70,15 +70,17 @@ export function renderResource(resource: Resource): RenderedObject {
       ...(namespace === undefined ? {} : { namespace }),
       ...nonEmpty("labels", metadata?.labels ?? {}),
       ...nonEmpty("annotations", metadata?.annotations ?? {}),
-      ...(time !== undefined && isOwnTime(time) ? { creationTimestamp: timeText(time) } : {}),
+      ...(time !== undefined && isExplicitTime(time)
+        ? { creationTimestamp: formatTimestamp(time) }
+        : {}),
     },
-    spec: ordered({ ...ALWAYS[kind.kind], ...json }, FIRST[kind.kind] ?? []),
+    spec: ordered({ ...EXPLICIT_DEFAULTS[kind.kind], ...json }, LEADING_FIELDS[kind.kind] ?? []),
   };
 }
 
 function ordered(fields: JsonObject, first: readonly string[]): JsonObject {
-  const there = first.filter((name) => Object.hasOwn(fields, name));
-  return { ...Object.fromEntries(there.map((name) => [name, fields[name]!])), ...fields };
+  const present = first.filter((name) => Object.hasOwn(fields, name));
+  return { ...Object.fromEntries(present.map((name) => [name, fields[name]!])), ...fields };
 }
 
 function nonEmpty<K extends string>(key: K, map: StringMap): { [P in K]?: StringMap } {

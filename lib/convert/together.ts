@@ -5,7 +5,7 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { Neighbour, ServicePort } from "../model/service.ts";
+import type { ServiceOutline, ServicePort } from "../model/service.ts";
 import { checkAliases } from "./aliases.ts";
 import { audienceOf } from "../model/audience.ts";
 import { type AddressRange, toRange } from "./rules/syntax/addresses.ts";
@@ -33,12 +33,12 @@ export const FINDINGS_PER_PORT = 10;
  * If two services map to the same listener, one gets no traffic. Two services are compared only if
  * some namespace can see both.
  */
-export function checkTogether(services: readonly Neighbour[]): ServiceFinding[] {
+export function checkAcrossServices(services: readonly ServiceOutline[]): ServiceFinding[] {
   return [...checkPorts(services), ...checkAliases(services), ...checkWildcards(services)];
 }
 
-function checkPorts(services: readonly Neighbour[]): ServiceFinding[] {
-  const byPort = new Map<number, Claim[]>();
+function checkPorts(services: readonly ServiceOutline[]): ServiceFinding[] {
+  const byPort = new Map<number, PortClaim[]>();
   services.forEach((service, index) => {
     service.ports.forEach((port, portIndex) => {
       if (!isPlainTcp(port)) return;
@@ -51,33 +51,33 @@ function checkPorts(services: readonly Neighbour[]): ServiceFinding[] {
   return [...byPort.values()].flatMap((claims) => claims.length < 2 ? [] : checkPort(claims));
 }
 
-interface Claim {
-  readonly service: Neighbour;
+interface PortClaim {
+  readonly service: ServiceOutline;
   readonly index: number;
   readonly portIndex: number;
 }
 
 /** A claim, the earlier claim that it conflicts with, and the address in conflict. */
-interface Clash {
-  readonly claim: Claim;
-  readonly earlier: Claim;
+interface PortConflict {
+  readonly claim: PortClaim;
+  readonly earlier: PortClaim;
   readonly address: string;
 }
 
-function checkPort(claims: readonly Claim[]): ServiceFinding[] {
-  const clashes = [
-    ...clashesOfWildcards(claims.filter(({ service }) => service.addresses.length === 0)),
-    ...clashesOfRanges(claims.filter(({ service }) => service.addresses.length > 0)),
+function checkPort(claims: readonly PortClaim[]): ServiceFinding[] {
+  const conflicts = [
+    ...addresslessConflicts(claims.filter(({ service }) => service.addresses.length === 0)),
+    ...rangeConflicts(claims.filter(({ service }) => service.addresses.length > 0)),
   ];
-  const findings = clashes.slice(0, FINDINGS_PER_PORT).map(describe);
-  const more = clashes.length - findings.length;
+  const findings = conflicts.slice(0, FINDINGS_PER_PORT).map(describe);
+  const more = conflicts.length - findings.length;
   if (more <= 0) return findings;
   const last = findings.pop()!;
   const message = `${last.finding.message} (and ${more} more conflicts on this port)`;
   return [...findings, { ...last, finding: { ...last.finding, message } }];
 }
 
-function describe({ claim, earlier, address }: Clash): ServiceFinding {
+function describe({ claim, earlier, address }: PortConflict): ServiceFinding {
   const { service, index, portIndex } = claim;
   const other = `${earlier.service.namespace}/${earlier.service.name}`;
   const port = service.ports[portIndex]!.number;
@@ -92,10 +92,10 @@ function describe({ claim, earlier, address }: Clash): ServiceFinding {
 }
 
 /** Pairs each claim on 0.0.0.0 with the first earlier claim visible from the same namespace. */
-function clashesOfWildcards(claims: readonly Claim[]): Clash[] {
-  const seen = new Audience();
+function addresslessConflicts(claims: readonly PortClaim[]): PortConflict[] {
+  const visible = new VisibleClaims();
   return claims.flatMap((claim) => {
-    const earlier = seen.meet(claim);
+    const earlier = visible.findAndAdd(claim);
     return earlier === undefined ? [] : [{ claim, earlier, address: "" }];
   });
 }
@@ -103,36 +103,38 @@ function clashesOfWildcards(claims: readonly Claim[]): Clash[] {
 interface RangeClaim {
   readonly range: AddressRange;
   readonly address: string;
-  readonly claim: Claim;
+  readonly claim: PortClaim;
 }
 
 /**
  * Finds overlapping address ranges. Two CIDR prefixes are either nested or disjoint, so a short
  * stack holds all ranges that enclose the current one.
  */
-function clashesOfRanges(claims: readonly Claim[]): Clash[] {
+function rangeConflicts(claims: readonly PortClaim[]): PortConflict[] {
   const ranges = claims.flatMap(rangesOf);
   ranges.sort(({ range: a, claim: { index: i } }, { range: b, claim: { index: j } }) =>
     compare(a.first, b.first) || compare(b.last, a.last) || i - j
   );
-  const clashes = new Map<number, Clash>();
-  const around: { range: AddressRange; seen: Audience }[] = [];
+  const conflicts = new Map<number, PortConflict>();
+  const enclosing: { range: AddressRange; visible: VisibleClaims }[] = [];
   for (const { range, address, claim } of ranges) {
-    while (around.length > 0 && around.at(-1)!.range.last < range.first) around.pop();
-    const { first, last } = around.at(-1)?.range ?? {};
-    if (first !== range.first || last !== range.last) around.push({ range, seen: new Audience() });
-    const holders = around.map(({ seen }, depth) =>
-      depth === around.length - 1 ? seen.meet(claim) : seen.find(claim)
+    while (enclosing.length > 0 && enclosing.at(-1)!.range.last < range.first) enclosing.pop();
+    const { first, last } = enclosing.at(-1)?.range ?? {};
+    if (first !== range.first || last !== range.last) {
+      enclosing.push({ range, visible: new VisibleClaims() });
+    }
+    const holders = enclosing.map(({ visible }, depth) =>
+      depth === enclosing.length - 1 ? visible.findAndAdd(claim) : visible.find(claim)
     );
     const earlier = holders.find((holder) => holder !== undefined);
-    if (earlier !== undefined && !clashes.has(claim.index)) {
-      clashes.set(claim.index, { claim, earlier, address });
+    if (earlier !== undefined && !conflicts.has(claim.index)) {
+      conflicts.set(claim.index, { claim, earlier, address });
     }
   }
-  return [...clashes.values()];
+  return [...conflicts.values()];
 }
 
-function rangesOf(claim: Claim): RangeClaim[] {
+function rangesOf(claim: PortClaim): RangeClaim[] {
   return claim.service.addresses.flatMap((address) => {
     const range = toRange(address);
     return range === undefined ? [] : [{ range, address, claim }];
@@ -140,15 +142,15 @@ function rangesOf(claim: Claim): RangeClaim[] {
 }
 
 /** Records the first claim visible from each namespace. */
-class Audience {
+class VisibleClaims {
   /** The first claim visible from every namespace. */
-  #everywhere: Claim | undefined;
+  #everywhere: PortClaim | undefined;
   /** The first claim visible from any namespace. */
-  #anywhere: Claim | undefined;
-  readonly #byNamespace = new Map<string, Claim>();
+  #anywhere: PortClaim | undefined;
+  readonly #byNamespace = new Map<string, PortClaim>();
 
   /** Returns a recorded claim by another service that shares a viewing namespace with this one. */
-  find({ index, service }: Claim): Claim | undefined {
+  find({ index, service }: PortClaim): PortClaim | undefined {
     const audience = audienceOf(service);
     const candidates = audience === "*"
       ? [this.#everywhere, this.#anywhere]
@@ -157,8 +159,8 @@ class Audience {
   }
 
   /** Like {@link find}, but also records the claim. */
-  meet(claim: Claim): Claim | undefined {
-    const met = this.find(claim);
+  findAndAdd(claim: PortClaim): PortClaim | undefined {
+    const earlier = this.find(claim);
     const audience = audienceOf(claim.service);
     if (audience === "*") this.#everywhere ??= claim;
     if (audience.length > 0) this.#anywhere ??= claim;
@@ -167,7 +169,7 @@ class Audience {
         if (!this.#byNamespace.has(namespace)) this.#byNamespace.set(namespace, claim);
       }
     }
-    return met;
+    return earlier;
   }
 }
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ownNames } from "../model/own_names.ts";
+import { generatedNames } from "../model/own_names.ts";
 import type { Endpoint, Service, ServicePort } from "../model/service.ts";
 import type {
   DestinationRule,
@@ -33,7 +33,7 @@ export function toDestinationRules(
   const trafficPolicy = failoverPolicy(endpoints, service);
   const names = Object.keys(subsets).sort();
   if (names.length === 0 && trafficPolicy === undefined) return [];
-  return ownNames(service).DestinationRule.map((name, index) => ({
+  return generatedNames(service).DestinationRule.map((name, index) => ({
     name,
     message: {
       host: hosts[index]!,
@@ -53,7 +53,7 @@ export function toVirtualService(service: Service): Partially<VirtualService> | 
   if (split === undefined) return undefined;
   const hosts = distinctHosts(service.hosts);
   const route = toDestinations(service.hosts[0]!, split);
-  const { http, tls, tcp } = sortPorts(ports);
+  const { http, tls, tcp } = groupPortsByRouteType(ports);
   if (http.length + tls.length + tcp.length === 0) return undefined;
   return {
     hosts,
@@ -70,7 +70,7 @@ export function toVirtualService(service: Service): Partially<VirtualService> | 
 }
 
 /** Groups ports by Istio route type. UDP ports are omitted because Istio does not route them. */
-export function sortPorts(
+export function groupPortsByRouteType(
   ports: readonly ServicePort[],
 ): Readonly<Record<"http" | "tls" | "tcp", readonly ServicePort[]>> {
   const isPlain = (protocol: string) => protocol === "" || (isTcp(protocol) && !isTls(protocol));
@@ -82,7 +82,7 @@ export function sortPorts(
 }
 
 /** Istio 1.7 and earlier require the weights of a route to add up to this. */
-export const WHOLE = 100;
+export const TOTAL_WEIGHT = 100;
 
 /**
  * Returns the positive weights, sorted by subset name. They are scaled to add up to 100 if that
@@ -94,7 +94,7 @@ export function scaledWeights(
   const shares = Object.keys(split).sort().map((name) => [name, split[name]!] as const)
     .filter(([, weight]) => weight > 0);
   const sum = shares.reduce((total, [, weight]) => total + weight, 0);
-  const scaled = shares.map(([name, weight]) => [name, weight * WHOLE / sum] as const);
+  const scaled = shares.map(([name, weight]) => [name, weight * TOTAL_WEIGHT / sum] as const);
   return scaled.every(([, weight]) => Number.isInteger(weight)) ? scaled : shares;
 }
 

@@ -5,8 +5,8 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { Neighbour } from "../model/service.ts";
-import { enumerate, quote } from "./rules/names.ts";
+import type { ServiceOutline } from "../model/service.ts";
+import { formatNames, quote } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 
 /** The traffic rules of a wildcard host also apply to other services. */
@@ -17,55 +17,63 @@ export const WILDCARD_RULE: RuleInfo = { id: "pinnace/traffic-wildcard", severit
  * neither. Runs in linear time.
  */
 export function checkWildcards(
-  services: readonly Neighbour[],
+  services: readonly ServiceOutline[],
 ): { readonly service: number; readonly finding: Finding }[] {
-  const rulers = new Map<string, Ruler>();
+  const wildcards = new Map<string, WildcardOwner>();
   services.forEach((service, index) => {
-    if (!isDirected(service)) return;
-    service.hosts.forEach((host, place) => {
+    if (!hasTrafficRules(service)) return;
+    service.hosts.forEach((host, hostIndex) => {
       if (host.startsWith("*.")) {
-        rulers.set(host.slice(1).toLowerCase(), { index, place, under: new Set() });
+        wildcards.set(host.slice(1).toLowerCase(), { index, hostIndex, covered: new Set() });
       }
     });
   });
-  if (rulers.size === 0) return [];
+  if (wildcards.size === 0) return [];
   for (const service of services) {
-    if (isDirected(service)) continue;
+    if (hasTrafficRules(service)) continue;
     for (const host of service.hosts) {
-      rulerOf(host.toLowerCase(), rulers)?.under.add(`${service.namespace}/${service.name}`);
+      longestWildcard(host.toLowerCase(), wildcards)?.covered.add(
+        `${service.namespace}/${service.name}`,
+      );
     }
   }
-  return [...rulers.values()].filter(({ under }) => under.size > 0).map((ruler) => ({
-    service: ruler.index,
-    finding: describe(services[ruler.index]!, ruler),
+  return [...wildcards.values()].filter(({ covered }) => covered.size > 0).map((wildcard) => ({
+    service: wildcard.index,
+    finding: describe(services[wildcard.index]!, wildcard),
   }));
 }
 
 /** A wildcard host with traffic rules, and the services that it covers. */
-interface Ruler {
+interface WildcardOwner {
   readonly index: number;
-  readonly place: number;
-  readonly under: Set<string>;
+  readonly hostIndex: number;
+  readonly covered: Set<string>;
 }
 
 /** Returns the longest wildcard that matches the host. */
-function rulerOf(host: string, rulers: ReadonlyMap<string, Ruler>): Ruler | undefined {
+function longestWildcard(
+  host: string,
+  wildcards: ReadonlyMap<string, WildcardOwner>,
+): WildcardOwner | undefined {
   for (let dot = host.indexOf("."); dot >= 0; dot = host.indexOf(".", dot + 1)) {
-    const ruler = rulers.get(host.slice(dot));
-    if (ruler !== undefined) return ruler;
+    const wildcard = wildcards.get(host.slice(dot));
+    if (wildcard !== undefined) return wildcard;
   }
   return undefined;
 }
 
-function describe({ namespace, name, hosts }: Neighbour, { place, under }: Ruler): Finding {
+function describe(
+  { namespace, name, hosts }: ServiceOutline,
+  { hostIndex, covered }: WildcardOwner,
+): Finding {
   return toFinding(WILDCARD_RULE, `${namespace}/${name}`, [], {
-    path: ["hosts", place],
-    message: `the traffic rules for ${quote(hosts[place]!)} also apply to ` +
-      `${enumerate([...under])}, whose hosts match the wildcard`,
+    path: ["hosts", hostIndex],
+    message: `the traffic rules for ${quote(hosts[hostIndex]!)} also apply to ` +
+      `${formatNames([...covered])}, whose hosts match the wildcard`,
     hint: "give those services their own `split`, or list this service's hosts explicitly",
   });
 }
 
-function isDirected({ split, failover }: Neighbour): boolean {
+function hasTrafficRules({ split, failover }: ServiceOutline): boolean {
   return split !== undefined || failover !== undefined;
 }

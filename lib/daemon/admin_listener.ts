@@ -13,7 +13,7 @@ import { ListenError } from "../net/listen/listener.ts";
 import { TlsFilesError } from "../net/tls/tls_files.ts";
 import { TlsServer } from "../net/tls/tls_server.ts";
 import { Keyring } from "../net/auth/keyring.ts";
-import type { ListenersOptions, OpenPort } from "../net/listen/listeners.ts";
+import type { ListenersOptions, ListenerStatus } from "../net/listen/listeners.ts";
 
 export interface AdminListenerOptions extends Pick<ListenersOptions, "folder" | "hooks" | "ports"> {
   /** Returns the current `limits.adminConnections`. If absent, the default applies. */
@@ -43,7 +43,7 @@ export class AdminListener implements AsyncDisposable {
   }
 
   /** The port, or undefined until it is open. */
-  get port(): OpenPort | undefined {
+  get port(): ListenerStatus | undefined {
     const tls = this.#tls && { tls: this.#tls.status() };
     return this.#server &&
       { configured: this.#configured, address: this.#server.address, alive: true, ...tls };
@@ -63,8 +63,8 @@ export class AdminListener implements AsyncDisposable {
       await this[Symbol.asyncDispose]();
       if (cause instanceof ListenError) throw new AdminListenError(cause.message, { cause });
       if (!(cause instanceof TlsFilesError)) throw cause;
-      const why = `${cause.message}; ${cause.hint}`;
-      throw new AdminListenError(`cannot listen on ${this.#configured} with TLS: ${why}`, {
+      const reason = `${cause.message}; ${cause.hint}`;
+      throw new AdminListenError(`cannot listen on ${this.#configured} with TLS: ${reason}`, {
         cause,
       });
     }

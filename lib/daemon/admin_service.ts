@@ -13,13 +13,13 @@ import {
   buildStatus,
   type Status,
   type StatusCertificate,
-  type StatusListen,
+  type StatusListener,
   type StatusSource,
 } from "../admin/status.ts";
 import { type AdminToken, loadToken } from "../admin/token.ts";
 import type { Finding } from "../model/finding.ts";
 import type { AdminAccess, Settings } from "../model/settings.ts";
-import { CONTEST_RULES } from "../publish/merge/conflict_findings.ts";
+import { CONFLICT_RULES } from "../publish/merge/conflict_findings.ts";
 import { monotonicClock } from "../base/clock.ts";
 import type { Alert, Publisher } from "../publish/publisher.ts";
 import type { Rollout } from "../rollout/rollout.ts";
@@ -28,14 +28,14 @@ import type { SnapshotStore } from "../store/store.ts";
 import type { SessionInfo } from "../server/session/session.ts";
 import type { WithholdingReason } from "../server/session/withholding.ts";
 import { AdminListener, type AdminListenerOptions } from "./admin_listener.ts";
-import type { OpenPort } from "../net/listen/listeners.ts";
+import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { fixedPart } from "../net/listen/live_access.ts";
 import type { ReloadState } from "./config/reloader.ts";
 import { VERSION } from "../base/version.ts";
 
 /** Accessors for the state that the admin endpoints report. */
-export interface OfficeSources {
-  readonly door: () => AdminListenerOptions;
+export interface AdminServiceSources {
+  readonly listenerOptions: () => AdminListenerOptions;
   readonly cache: SnapshotCache;
   readonly store: SnapshotStore;
   readonly publisher: () => Publisher;
@@ -51,8 +51,8 @@ export interface OfficeSources {
   readonly sinks: () => readonly SinkStatus[];
   /** The discovery ports (`listen`) and the receiver ports (`receive`). */
   readonly ports: () => {
-    readonly listen: readonly OpenPort[];
-    readonly receive: readonly OpenPort[];
+    readonly listen: readonly ListenerStatus[];
+    readonly receive: readonly ListenerStatus[];
   };
   /** The certificates presented on outbound connections. */
   readonly clientCertificates: () => readonly StatusCertificate[];
@@ -71,7 +71,7 @@ export interface OfficeSources {
 /** Serves status, metrics and health. Disposing it closes the admin listener. */
 export class AdminService implements AsyncDisposable {
   readonly metrics: Metrics;
-  readonly #sources: OfficeSources;
+  readonly #sources: AdminServiceSources;
   readonly #startedAt = monotonicClock.now();
   readonly #heartbeat: Heartbeat;
   #instance = "";
@@ -79,7 +79,7 @@ export class AdminService implements AsyncDisposable {
   #configured: string | undefined;
   #server: AdminListener | undefined;
 
-  constructor(sources: OfficeSources) {
+  constructor(sources: AdminServiceSources) {
     this.#sources = sources;
     this.#heartbeat = new Heartbeat(() => performance.now(), sources.pushLoop);
     this.metrics = new Metrics({
@@ -93,7 +93,7 @@ export class AdminService implements AsyncDisposable {
       notices: sources.notices,
       reload: sources.reload,
       conflicts: () =>
-        sources.findings().filter(({ rule }) => CONTEST_RULES.some(({ id }) => id === rule)),
+        sources.findings().filter(({ rule }) => CONFLICT_RULES.some(({ id }) => id === rule)),
       withholding: () => sources.withheld().length > 0,
       streams: sources.sessions,
       sinks: sources.sinks,
@@ -116,7 +116,7 @@ export class AdminService implements AsyncDisposable {
   }
 
   /** Sets the access rules, which apply from the next request. */
-  allow({ adminAccess }: Settings): void {
+  configureAccess({ adminAccess }: Settings): void {
     this.#server?.allow(adminAccess);
   }
 
@@ -147,9 +147,9 @@ export class AdminService implements AsyncDisposable {
     if (!at.ok) throw new AdminListenError(`\`admin\`: ${at.message}; ${at.hint}`);
     const { publisher } = this.#sources;
     const token = await this.#token();
-    const door = new AdminListener(admin, this.#sources.door());
+    const listenerOptions = new AdminListener(admin, this.#sources.listenerOptions());
     try {
-      await door.open({
+      await listenerOptions.open({
         host: at.host,
         port: at.port,
         token,
@@ -170,7 +170,7 @@ export class AdminService implements AsyncDisposable {
           },
         },
       }, access);
-      return door;
+      return listenerOptions;
     } catch (error) {
       if (!(error instanceof AdminListenError)) throw error;
       throw new AdminListenError(`${error.message}; change \`admin\` in the configuration`, {
@@ -195,7 +195,7 @@ export class AdminService implements AsyncDisposable {
     if (this.#hasPorts && listen.length === 0) return { ok: false, reason: "no port is open" };
     const dead = [...listen, ...receive].find(({ alive }) => !alive);
     if (dead === undefined) return { ok: true };
-    if (dead.waits !== undefined) return { ok: false, reason: dead.waits };
+    if (dead.waitingReason !== undefined) return { ok: false, reason: dead.waitingReason };
     return { ok: false, reason: `${dead.address} is not accepting connections; reopening it` };
   }
 
@@ -208,7 +208,10 @@ export class AdminService implements AsyncDisposable {
       version: VERSION,
       startedAt: this.#startedAt,
       now: monotonicClock.now(),
-      listen: [...listen.map(shown("peers")), ...receive.map(shown("sources"))],
+      listen: [
+        ...listen.map(toListenerStatus("peers")),
+        ...receive.map(toListenerStatus("sources")),
+      ],
       snapshot: cache.current?.snapshot,
       publisher: publishing,
       withheld: this.#sources.withheld(),
@@ -231,17 +234,22 @@ export class AdminService implements AsyncDisposable {
   /** Returns the server certificates of all ports and the outbound client certificates. */
   #certificates(): StatusCertificate[] {
     const { listen, receive } = this.#sources.ports();
-    const of = (use: string) => ({ configured, tls, waits }: OpenPort): StatusCertificate[] => {
-      if (waits !== undefined) return [{ use: `${use} ${configured}`, problem: waits }];
+    const certificatesOf = (use: string) =>
+    (
+      { configured, tls, waitingReason }: ListenerStatus,
+    ): StatusCertificate[] => {
+      if (waitingReason !== undefined) {
+        return [{ use: `${use} ${configured}`, problem: waitingReason }];
+      }
       if (tls === undefined) return [];
       const { subject, notAfter, problem } = tls;
-      const what = problem === undefined ? {} : { problem: problem.message };
-      return [{ use: `${use} ${configured}`, subject, notAfter, ...what }];
+      const problemField = problem === undefined ? {} : { problem: problem.message };
+      return [{ use: `${use} ${configured}`, subject, notAfter, ...problemField }];
     };
     return [
-      ...listen.flatMap(of("listen")),
-      ...receive.flatMap(of("receive")),
-      ...this.#server?.port === undefined ? [] : of("admin")(this.#server.port),
+      ...listen.flatMap(certificatesOf("listen")),
+      ...receive.flatMap(certificatesOf("receive")),
+      ...this.#server?.port === undefined ? [] : certificatesOf("admin")(this.#server.port),
       ...this.#sources.clientCertificates(),
     ];
   }
@@ -264,8 +272,14 @@ export class AdminService implements AsyncDisposable {
   }
 }
 
-const shown = (use: StatusListen["use"]) => (port: OpenPort): StatusListen => {
-  const { address, tls, alive, waits } = port;
+const toListenerStatus = (use: StatusListener["use"]) => (port: ListenerStatus): StatusListener => {
+  const { address, tls, alive, waitingReason } = port;
   // Only a TLS port can be waiting to open.
-  return { address, use, tls: tls !== undefined || waits !== undefined, alive, problem: waits };
+  return {
+    address,
+    use,
+    tls: tls !== undefined || waitingReason !== undefined,
+    alive,
+    problem: waitingReason,
+  };
 };

@@ -16,7 +16,7 @@ import { httpTarget } from "../net/http/target.ts";
  * Milliseconds between alert checks. An alert that fires and resolves between two checks is not
  * reported.
  */
-const EVERY = 1000;
+const POLL_INTERVAL = 1000;
 
 export interface AlertingOptions {
   readonly log: Log;
@@ -31,7 +31,7 @@ export class Alerting implements AsyncDisposable {
   readonly webhook: Webhook;
   readonly #alerts: AlertingOptions["alerts"];
   readonly #logger: Logger;
-  readonly #timer = setInterval(() => this.#look(), EVERY);
+  readonly #timer = setInterval(() => this.#poll(), POLL_INTERVAL);
   #settings: Settings | undefined;
   #firing = new Map<string, Alert>();
 
@@ -66,15 +66,15 @@ export class Alerting implements AsyncDisposable {
     await this.webhook[Symbol.asyncDispose]();
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#settings === undefined) return;
     const before = this.#firing;
     this.#firing = new Map(this.#alerts().map((one) => [`${one.kind} ${one.subject}`, one]));
-    for (const [key, alert] of before) if (!this.#firing.has(key)) this.#tell("resolved", alert);
-    for (const [key, alert] of this.#firing) if (!before.has(key)) this.#tell("firing", alert);
+    for (const [key, alert] of before) if (!this.#firing.has(key)) this.#report("resolved", alert);
+    for (const [key, alert] of this.#firing) if (!before.has(key)) this.#report("firing", alert);
   }
 
-  #tell(status: "firing" | "resolved", alert: Alert): void {
+  #report(status: "firing" | "resolved", alert: Alert): void {
     this.#post(status, alert);
     const { kind, subject, message: what } = alert;
     // Other alert kinds are logged at their origin, and so is each NACK.

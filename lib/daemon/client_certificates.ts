@@ -10,8 +10,8 @@ import { expandTls } from "../config/settings/expand_dial.ts";
 import type { ClientTlsSettings, Settings, TlsFiles } from "../model/settings.ts";
 import type { Clock } from "../base/clock.ts";
 import { readClientFiles } from "../net/tls/client_tls.ts";
-import { dateOf } from "../net/tls/date_of.ts";
-import type { OwnCertificate } from "../net/tls/tls_files.ts";
+import { formatCertDate } from "../net/tls/date_of.ts";
+import type { LocalCertificate } from "../net/tls/tls_files.ts";
 
 /** One use of a client certificate, with the absolute paths of its files. */
 export interface ClientUse {
@@ -28,28 +28,28 @@ export function clientUses(
   { sinks, pull, verify = [], webhook }: Settings,
   folder: string,
 ): ClientUse[] {
-  const of = (use: string, tls: ClientTlsSettings | undefined): ClientUse[] => {
+  const usesOf = (use: string, tls: ClientTlsSettings | undefined): ClientUse[] => {
     const expanded = tls && expandTls(tls, { folder });
     const files = expanded?.ok ? expanded.tls.files : undefined;
-    return files !== undefined && mayHoldOurs(files) ? [{ use, files }] : [];
+    return files !== undefined && mayHaveClientCertificate(files) ? [{ use, files }] : [];
   };
   return [
-    ...sinks.flatMap(({ name, tls }) => of(`sink ${name}`, tls)),
-    ...pull.flatMap(({ url, tls }) => of(`pull ${url}`, tls)),
-    ...verify.flatMap(({ tls }, index) => of(`verify ${index + 1}`, tls)),
-    ...of("webhook", webhook?.tls),
+    ...sinks.flatMap(({ name, tls }) => usesOf(`sink ${name}`, tls)),
+    ...pull.flatMap(({ url, tls }) => usesOf(`pull ${url}`, tls)),
+    ...verify.flatMap(({ tls }, index) => usesOf(`verify ${index + 1}`, tls)),
+    ...usesOf("webhook", webhook?.tls),
   ];
 }
 
-function mayHoldOurs(files: TlsFiles): boolean {
+function mayHaveClientCertificate(files: TlsFiles): boolean {
   return files.kind === "folder" || files.cert !== undefined || files.key !== undefined;
 }
 
 /** Milliseconds between reads of the files. */
-const EVERY = 60_000;
+const POLL_INTERVAL = 60_000;
 
-interface Found {
-  readonly own?: OwnCertificate;
+interface ReadResult {
+  readonly own?: LocalCertificate;
   readonly problem?: string;
 }
 
@@ -58,8 +58,8 @@ export class ClientCertificates implements Disposable {
   readonly #clock: Clock;
   #uses: readonly ClientUse[] = [];
   /** Keyed by `keyOf(files)`. */
-  #found: ReadonlyMap<string, Found> = new Map();
-  #round = new AbortController();
+  #results: ReadonlyMap<string, ReadResult> = new Map();
+  #polling = new AbortController();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -69,9 +69,9 @@ export class ClientCertificates implements Disposable {
   configure(uses: readonly ClientUse[]): void {
     if (JSON.stringify(uses) === JSON.stringify(this.#uses)) return;
     this.#uses = uses;
-    this.#round.abort();
-    this.#round = new AbortController();
-    if (uses.length > 0) void this.#follow(this.#round.signal);
+    this.#polling.abort();
+    this.#polling = new AbortController();
+    if (uses.length > 0) void this.#poll(this.#polling.signal);
   }
 
   /**
@@ -80,46 +80,46 @@ export class ClientCertificates implements Disposable {
    */
   list(): readonly StatusCertificate[] {
     return this.#uses.flatMap(({ use, files }): StatusCertificate[] => {
-      const { own, problem } = this.#found.get(keyOf(files)) ?? {};
+      const { own, problem } = this.#results.get(keyOf(files)) ?? {};
       if (own === undefined) return problem === undefined ? [] : [{ use, problem }];
       const { subject, notAfter } = own;
-      const why = problem ?? this.#agingOf(own);
-      return [{ use, subject, notAfter, ...(why === undefined ? {} : { problem: why }) }];
+      const reason = problem ?? this.#validityProblem(own);
+      return [{ use, subject, notAfter, ...(reason === undefined ? {} : { problem: reason }) }];
     });
   }
 
   [Symbol.dispose](): void {
-    this.#round.abort();
+    this.#polling.abort();
   }
 
-  async #follow(signal: AbortSignal): Promise<void> {
+  async #poll(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const found = new Map<string, Found>();
+      const results = new Map<string, ReadResult>();
       for (const { files } of this.#uses) {
         const key = keyOf(files);
-        if (!found.has(key)) found.set(key, await this.#look(files, signal));
+        if (!results.has(key)) results.set(key, await this.#read(files, signal));
         if (signal.aborted) return;
       }
-      this.#found = found;
-      await this.#clock.sleep(EVERY, signal);
+      this.#results = results;
+      await this.#clock.sleep(POLL_INTERVAL, signal);
     }
   }
 
-  async #look(files: TlsFiles, signal: AbortSignal): Promise<Found> {
+  async #read(files: TlsFiles, signal: AbortSignal): Promise<ReadResult> {
     try {
       const { own } = await readClientFiles(files, signal);
       return own === undefined ? {} : { own };
     } catch (error) {
       const problem = errorMessage(error);
-      return { ...this.#found.get(keyOf(files)), problem };
+      return { ...this.#results.get(keyOf(files)), problem };
     }
   }
 
-  #agingOf({ subject, notBefore, notAfter }: OwnCertificate): string | undefined {
+  #validityProblem({ subject, notBefore, notAfter }: LocalCertificate): string | undefined {
     const now = this.#clock.now();
-    if (notAfter < now) return `the certificate ${subject} expired on ${dateOf(notAfter)}`;
+    if (notAfter < now) return `the certificate ${subject} expired on ${formatCertDate(notAfter)}`;
     if (notBefore <= now) return undefined;
-    return `the certificate ${subject} is not valid before ${dateOf(notBefore)}`;
+    return `the certificate ${subject} is not valid before ${formatCertDate(notBefore)}`;
   }
 }
 

@@ -7,7 +7,7 @@
 import { logUnresolved } from "./telemetry/peer_log.ts";
 import type { SinkStatus } from "../plugin/sink.ts";
 import type { Dial } from "../net/dial/dial_target.ts";
-import { observers } from "../server/session/session_info.ts";
+import { combineObservers } from "../server/session/session_info.ts";
 import { AdminListenError } from "../admin/http.ts";
 import { makeSeed } from "../config/worker/seed.ts";
 import type { Log } from "../log/log.ts";
@@ -23,7 +23,7 @@ import { type Publication, SnapshotCache } from "../snapshot/cache.ts";
 import type { SnapshotStore } from "../store/store.ts";
 import { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
 import { ListenError } from "../net/listen/listener.ts";
-import { takesFromUs } from "../sources/xds/node.ts";
+import { hasAdsClient } from "../sources/xds/node.ts";
 import { Sender } from "../net/grpc/sender.ts";
 import { ServingState } from "../net/grpc/serving_state.ts";
 import { Alerting } from "./alerting.ts";
@@ -35,16 +35,16 @@ import { dialWith, resolveHost } from "../net/dial/system_dial.ts";
 import { DiscoveryServer } from "../server/discovery_server.ts";
 import { SourceManager } from "./source_manager.ts";
 import { type Ports, portsOf, withAccess, withPorts } from "../net/listen/live_access.ts";
-import { observe, type Telemetry } from "./telemetry/telemetry.ts";
+import { createTelemetry, type Telemetry } from "./telemetry/telemetry.ts";
 import { AdminService } from "./admin_service.ts";
 import { sinkAlerts, SinkManager } from "./sink_manager.ts";
 import { logPorts } from "./telemetry/port_log.ts";
-import { RestartNeeds } from "./config/restart_needs.ts";
+import { RestartTracker } from "./config/restart_needs.ts";
 import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
 import { RolloutController } from "./rollout_controller.ts";
 import { folderOf } from "./config/store_place.ts";
 import { MergeController } from "../publish/merge/merge_controller.ts";
-import { openOnes, refuseIdle } from "../net/listen/waiting_port.ts";
+import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
 
 export interface DaemonOptions extends Pick<ConfigStateOptions, "config" | "record" | "records"> {
   readonly store: SnapshotStore;
@@ -63,7 +63,7 @@ export class NothingToServeError extends Error {
 }
 
 /** Milliseconds that peers get to disconnect at shutdown. */
-const DRAIN = 3000;
+const DRAIN_TIMEOUT = 3000;
 
 /** The running process. Disposing it drains connections within 5 s. */
 export class Daemon implements AsyncDisposable {
@@ -92,7 +92,7 @@ export class Daemon implements AsyncDisposable {
   readonly #sources: SourceManager;
   readonly #adminService: AdminService;
   readonly #telemetry: Telemetry;
-  readonly #restartNeeds: RestartNeeds;
+  readonly #restartTracker: RestartTracker;
   readonly #dial: Dial = dialWith(() => this.#settings!.limits);
   readonly #merge: MergeController;
   readonly #clientCertificates = new ClientCertificates(systemClock);
@@ -113,10 +113,10 @@ export class Daemon implements AsyncDisposable {
     this.#options = options;
     this.#log = log;
     this.#folder = folderOf(options.config);
-    this.#restartNeeds = new RestartNeeds(log.logger("config"));
+    this.#restartTracker = new RestartTracker(log.logger("config"));
     this.#merge = new MergeController(log);
     this.#adminService = this.#makeAdminService();
-    this.#telemetry = observe(log, this.#adminService.metrics, this.#cache);
+    this.#telemetry = createTelemetry(log, this.#adminService.metrics, this.#cache);
     this.#cache.subscribe(() => this.#serving.set(true));
     this.#publisher = this.#makePublisher();
     this.#rollouts = this.#makeRolloutController();
@@ -144,14 +144,14 @@ export class Daemon implements AsyncDisposable {
         this.#adminService.metrics.reloaded(result.ok);
         this.#configState.loaded(result);
       },
-      read: (settings) => this.#read(settings),
+      read: (settings) => this.#onSettingsRead(settings),
     });
     this.#discovery = new DiscoveryServer({
       ...this.#portOptions("listen"),
       log,
       targets: this.#rollouts.rollout,
       sender: this.#sender,
-      observer: observers(this.#telemetry.sessions, this.#rollouts.observer),
+      observer: combineObservers(this.#telemetry.sessions, this.#rollouts.observer),
       collections: () => this.#collections(),
       state: this.#serving,
     });
@@ -168,12 +168,12 @@ export class Daemon implements AsyncDisposable {
 
   /** The open discovery addresses, for sinks and clients. */
   get addresses(): readonly string[] {
-    return openOnes(this.#discovery.ports);
+    return openAddresses(this.#discovery.ports);
   }
 
   /** The open receiver addresses, for sources. */
-  get receiving(): readonly string[] {
-    return openOnes(this.#sources.ports);
+  get receiverAddresses(): readonly string[] {
+    return openAddresses(this.#sources.ports);
   }
 
   /** The URL of the admin listener. */
@@ -199,7 +199,7 @@ export class Daemon implements AsyncDisposable {
       this.#files[Symbol.asyncDispose](),
       this.#configState[Symbol.asyncDispose](),
       this.#sinks[Symbol.asyncDispose](),
-      this.#discovery.drain(DRAIN),
+      this.#discovery.drain(DRAIN_TIMEOUT),
       this.#sources[Symbol.asyncDispose](),
       this.#adminService[Symbol.asyncDispose](),
       this.#publisher[Symbol.asyncDispose](),
@@ -241,7 +241,7 @@ export class Daemon implements AsyncDisposable {
     {
       using _ = this.#publisher.pause(); // Publish all sources in one snapshot.
       await this.#sources.load(stored?.snapshot);
-      this.#merge.settle();
+      this.#merge.finishRestore();
     }
     // A push may have been ACKed before any snapshot included it. Publish it before serving, so
     // that no peer sees older data.
@@ -265,26 +265,26 @@ export class Daemon implements AsyncDisposable {
     this.#sender.cutAfter(stalled);
     await this.#discovery.open(settings);
     await this.#sources.open(settings);
-    refuseIdle({ listen: this.#discovery.ports, receive: this.#sources.ports }, settings);
+    throwIfIdle({ listen: this.#discovery.ports, receive: this.#sources.ports }, settings);
     await this.#adminService.open(settings);
     this.#allow(settings);
-    this.#restartNeeds.applied(settings);
+    this.#restartTracker.applied(settings);
   }
 
   /** Applies the settings that can change at run time, and logs changes that need a restart. */
   #reconfigure(settings: Settings): void {
     if (this.#configured === settings) return;
     this.#configured = settings;
-    this.#follow(settings);
+    this.#applyChanges(settings);
   }
 
-  #read(settings: Settings): void {
+  #onSettingsRead(settings: Settings): void {
     const same = JSON.stringify(portsOf(settings)) === JSON.stringify(this.#ports);
     this.#ports = portsOf(settings);
-    if (this.#started && !same) this.#follow(this.#configured!);
+    if (this.#started && !same) this.#applyChanges(this.#configured!);
   }
 
-  #follow(published: Settings): void {
+  #applyChanges(published: Settings): void {
     const before = this.#settings!;
     const wanted = this.#ports ?? before;
     // Peers identify this process by `instance`, so changing it needs a restart.
@@ -294,11 +294,13 @@ export class Daemon implements AsyncDisposable {
     };
     this.#allow(settings);
     this.#applyLive(settings);
-    this.#restartNeeds.configured(withPorts(published, wanted));
+    this.#restartTracker.configured(withPorts(published, wanted));
   }
 
   #allow(settings: Settings): void {
-    for (const part of [this.#discovery, this.#sources, this.#adminService]) part.allow(settings);
+    for (const part of [this.#discovery, this.#sources, this.#adminService]) {
+      part.configureAccess(settings);
+    }
   }
 
   #applyLive(settings: Settings): void {
@@ -309,7 +311,7 @@ export class Daemon implements AsyncDisposable {
     if (this.#configState.mayDial) this.#sinks.configure(settings);
     this.#clientCertificates.configure(clientUses(settings, this.#folder));
     this.#sources.configure(settings);
-    if (this.#merge.configure(settings.receive)) this.#publisher.reunited();
+    if (this.#merge.configure(settings.receive)) this.#publisher.mergeSettingsChanged();
   }
 
   #collections(): Resolver {
@@ -318,7 +320,7 @@ export class Daemon implements AsyncDisposable {
 
   #makeAdminService(): AdminService {
     return new AdminService({
-      door: () => ({
+      listenerOptions: () => ({
         ...this.#portOptions("admin"),
         connections: () => this.#bounds.adminConnections,
       }),
@@ -365,27 +367,32 @@ export class Daemon implements AsyncDisposable {
 
   #makePublisher(): Publisher {
     const { store } = this.#options;
-    const tell = (event: PublisherEvent) => {
+    const onEvent = (event: PublisherEvent) => {
       if (event.kind === "restored") this.#log.configure(event.stored.snapshot.settings.log);
       if (event.kind === "released" && event.why === "confirmed" && event.part !== undefined) {
         this.#sources.sources.confirmed(event.part);
       }
       this.#configState.observe(event);
       this.#telemetry.publisher(event);
-      if (event.kind === "published") this.#merge.say();
+      if (event.kind === "published") this.#merge.logFindings();
     };
     return new Publisher({
       cache: this.#cache,
       store,
       clock: monotonicClock,
-      unite: this.#merge.unite,
-      onEvent: tell,
+      createMerger: this.#merge.createMerger,
+      onEvent: onEvent,
     });
   }
 
   #portOptions(use: "listen" | "receive" | "admin") {
     const ports = logPorts(this.#log, use);
-    return { folder: this.#folder, hooks: this.#telemetry.listeners, ports, room: this.#limiter };
+    return {
+      folder: this.#folder,
+      hooks: this.#telemetry.listeners,
+      ports,
+      limiter: this.#limiter,
+    };
   }
 
   #makeSourceManager(): SourceManager {
@@ -403,7 +410,7 @@ export class Daemon implements AsyncDisposable {
       offer: (name, collections, options) => this.#publisher.offer(name, collections, options),
       pause: () => this.#publisher.pause(),
       allowed: (name, namespaces) => {
-        if (this.#merge.allow(name, namespaces)) this.#publisher.reunited();
+        if (this.#merge.allow(name, namespaces)) this.#publisher.mergeSettingsChanged();
       },
       onEvent: this.#telemetry.sources,
       observer: this.#telemetry.receiver,
@@ -414,7 +421,7 @@ export class Daemon implements AsyncDisposable {
         dial: this.#dial,
         resolve: resolveHost,
         observer: this.#telemetry.pulls,
-        serves: (node, address) => takesFromUs(this.#discovery.sessions.list(), node, address),
+        hasClient: (node, address) => hasAdsClient(this.#discovery.sessions.list(), node, address),
       },
     });
   }

@@ -11,22 +11,22 @@ import { matchesPattern } from "../base/pattern.ts";
 import type { VerifySettings } from "../model/settings.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Member } from "../rollout/member.ts";
-import { type HeldObject, ReadBack } from "../rollout/read_back.ts";
+import { type PeerObject, ReadBack } from "../rollout/read_back.ts";
 import { HttpCallError } from "../net/http/json_call.ts";
 import type { DesiredState } from "../server/session/membership.ts";
 import type { SessionInfo } from "../server/session/session_info.ts";
 
 /** Milliseconds between checks for a due read: normally, and after a failure. */
-const PAUSE = { usual: 500, failed: 2000 };
+const POLL_INTERVAL = { usual: 500, failed: 2000 };
 
 export interface IstiodReaderOptions
   extends Pick<VerifySettings, "url" | "node" | "every" | "within"> {
   /** Fetches the JSON of `/debug/configz`. Rejects with an `HttpCallError`. */
-  readonly ask: (signal: AbortSignal) => Promise<unknown>;
+  readonly fetchConfig: (signal: AbortSignal) => Promise<unknown>;
   readonly sessions: () => readonly SessionInfo[];
   readonly clock: Clock;
   /** Called once for each persistent mismatch. Must not throw. */
-  readonly onRefusal: (message: string) => void;
+  readonly onMismatch: (message: string) => void;
 }
 
 /** Verifies one istiod from construction until disposal. */
@@ -35,7 +35,7 @@ export class IstiodReader implements AsyncDisposable {
   readonly #end = new AbortController();
   readonly #loop: Promise<void>;
   /** Reset when the wave changes, because each wave numbers its own steps. */
-  #known: { readonly wave: number; readonly readBack: ReadBack } | undefined;
+  #verification: { readonly wave: number; readonly readBack: ReadBack } | undefined;
   /** The time of the last read and the keys of the streams it covered. */
   #last = { at: -Infinity, streams: "" };
   #seenAt: number;
@@ -59,10 +59,10 @@ export class IstiodReader implements AsyncDisposable {
   }
 
   /** Returns `member` with the read-back result applied, if the stream belongs to this istiod. */
-  of(session: SessionInfo, member: Member): Member {
-    if (!this.#isMeant(session)) return member;
-    if (this.#known?.wave !== member.wave) return { ...member, answered: 0 };
-    return this.#known.readBack.of(member);
+  applyTo(session: SessionInfo, member: Member): Member {
+    if (!this.#matches(session)) return member;
+    if (this.#verification?.wave !== member.wave) return { ...member, answered: 0 };
+    return this.#verification.readBack.of(member);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -70,7 +70,7 @@ export class IstiodReader implements AsyncDisposable {
     await this.#loop;
   }
 
-  #isMeant({ peer }: SessionInfo): boolean {
+  #matches({ peer }: SessionInfo): boolean {
     return peer?.metadata?.GENERATOR === "api" && matchesPattern(this.#options.node, peer.id);
   }
 
@@ -78,51 +78,51 @@ export class IstiodReader implements AsyncDisposable {
     const { clock } = this.#options;
     const { signal } = this.#end;
     while (!signal.aborted) {
-      const message = await this.#look();
+      const message = await this.#poll();
       this.#problem = message === undefined
         ? undefined
         : { since: this.#problem?.since ?? clock.now(), message };
-      await clock.sleep(message === undefined ? PAUSE.usual : PAUSE.failed, signal);
+      await clock.sleep(message === undefined ? POLL_INTERVAL.usual : POLL_INTERVAL.failed, signal);
     }
   }
 
   /** Reads from istiod if a read is due. Returns the problem that prevents verification, if any. */
-  async #look(): Promise<string | undefined> {
+  async #poll(): Promise<string | undefined> {
     const { sessions, clock, every, node, within } = this.#options;
-    const streams = sessions().filter((one) => this.#isMeant(one) && one.goal !== undefined);
-    const goal = streams[0]?.goal;
-    if (goal === undefined) {
+    const streams = sessions().filter((one) => this.#matches(one) && one.desired !== undefined);
+    const desired = streams[0]?.desired;
+    if (desired === undefined) {
       if (clock.now() - this.#seenAt < every) return undefined;
       return `no connected istiod has a node id that matches ${node}`;
     }
     this.#seenAt = clock.now();
-    if (streams.some((one) => one.wave !== goal.wave || one.goal!.view !== goal.view)) {
+    if (streams.some((one) => one.wave !== desired.wave || one.desired!.view !== desired.view)) {
       return `the istiods whose node id matches ${node} are served different resources; ` +
         "set `node` to match only the one at this URL";
     }
-    if (this.#known?.wave !== goal.wave) {
-      this.#known = { wave: goal.wave, readBack: new ReadBack(within) };
+    if (this.#verification?.wave !== desired.wave) {
+      this.#verification = { wave: desired.wave, readBack: new ReadBack(within) };
     }
-    const { readBack } = this.#known;
+    const { readBack } = this.#verification;
     const keys = streams.map(({ key }) => key).join();
-    const isDue = readBack.isOpen(goal.step) || keys !== this.#last.streams ||
+    const isDue = readBack.isPending(desired.step) || keys !== this.#last.streams ||
       clock.now() - this.#last.at >= every;
     if (!isDue) return undefined;
-    if (streams.some((one) => one.member?.()?.answered !== goal.step)) {
+    if (streams.some((one) => one.member?.()?.answered !== desired.step)) {
       return this.#problem?.message;
     }
-    const held = await this.#read();
-    if (typeof held === "string") return held;
-    const acked = { step: goal.step, collections: askedFor(streams[0]!, goal) };
-    const refusal = readBack.take(acked, held, clock.now());
-    if (refusal !== undefined) this.#options.onRefusal(refusal.message);
+    const objects = await this.#read();
+    if (typeof objects === "string") return objects;
+    const acked = { step: desired.step, collections: subscribedCollections(streams[0]!, desired) };
+    const mismatch = readBack.record(acked, objects, clock.now());
+    if (mismatch !== undefined) this.#options.onMismatch(mismatch.message);
     this.#last = { at: clock.now(), streams: keys };
     return undefined;
   }
 
-  async #read(): Promise<readonly HeldObject[] | string> {
+  async #read(): Promise<readonly PeerObject[] | string> {
     try {
-      return heldIn(await this.#options.ask(this.#end.signal)) ??
+      return parseConfigz(await this.#options.fetchConfig(this.#end.signal)) ??
         "the response is not a list of Istio objects; check that this is istiod's monitoring port";
     } catch (error) {
       if (!(error instanceof HttpCallError)) throw error;
@@ -134,7 +134,7 @@ export class IstiodReader implements AsyncDisposable {
 }
 
 /** Returns the collections that the stream subscribed to. An older istiod requests fewer kinds. */
-function askedFor(
+function subscribedCollections(
   session: SessionInfo,
   { view }: DesiredState,
 ): DesiredState["view"]["collections"] {
@@ -142,15 +142,19 @@ function askedFor(
   return new Map(view.collections.entries().filter(([kind]) => kinds.has(kind)));
 }
 
-function heldIn(answer: unknown): HeldObject[] | undefined {
-  if (!Array.isArray(answer)) return undefined;
-  const held: HeldObject[] = [];
-  for (const one of answer) {
+function parseConfigz(response: unknown): PeerObject[] | undefined {
+  if (!Array.isArray(response)) return undefined;
+  const objects: PeerObject[] = [];
+  for (const one of response) {
     if (!isMapping(one) || !isMapping(one.metadata)) return undefined;
     const { namespace = "", name, resourceVersion = "" } = one.metadata;
-    const texts = [one.kind, namespace, name, resourceVersion];
-    if (texts.some((text) => typeof text !== "string")) return undefined;
-    held.push({ kind: `${one.kind}`, name: `${namespace}/${name}`, version: `${resourceVersion}` });
+    const values = [one.kind, namespace, name, resourceVersion];
+    if (values.some((value) => typeof value !== "string")) return undefined;
+    objects.push({
+      kind: `${one.kind}`,
+      name: `${namespace}/${name}`,
+      version: `${resourceVersion}`,
+    });
   }
-  return held;
+  return objects;
 }

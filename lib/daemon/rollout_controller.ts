@@ -4,7 +4,7 @@
  * @module
  */
 import { Supervisor } from "../base/supervisor.ts";
-import { observers } from "../server/session/session_info.ts";
+import { combineObservers } from "../server/session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import type { Settings, VerifySettings } from "../model/settings.ts";
 import { monotonicClock } from "../base/clock.ts";
@@ -31,7 +31,7 @@ export class RolloutController implements AsyncDisposable {
   readonly rollout: Rollout;
   /** Forwards each NACK to the rollout. */
   readonly observer: SessionObserver = {
-    ...observers(),
+    ...combineObservers(),
     event: (session, { kind }) => {
       const member = kind === "nack" ? session.member?.() : undefined;
       if (member === undefined) return;
@@ -41,7 +41,7 @@ export class RolloutController implements AsyncDisposable {
   };
   readonly #options: RolloutControllerOptions;
   readonly #nacked = new WeakSet<SessionInfo>();
-  readonly #readers = new Supervisor((settings: VerifySettings) => this.#read(settings));
+  readonly #readers = new Supervisor((settings: VerifySettings) => this.#createReader(settings));
 
   constructor(options: RolloutControllerOptions) {
     this.#options = options;
@@ -61,15 +61,15 @@ export class RolloutController implements AsyncDisposable {
 
   /** Returns the rollout alerts and the verification failures. */
   alerts(): Alert[] {
-    const unread = this.#readers.tasks.flatMap(({ url, problem }): Alert[] => {
+    const verifyAlerts = this.#readers.tasks.flatMap(({ url, problem }): Alert[] => {
       if (problem === undefined) return [];
       const message = `cannot verify ${url}: ${problem.message}`;
       return [{ kind: "verifyFailed", subject: url, since: problem.since, message }];
     });
     // This runs every second, so skip the many sessions that never sent a NACK.
     const verifies = this.#readers.tasks.length > 0;
-    const suspects = this.#options.sessions().filter((one) => verifies || this.#nacked.has(one));
-    return [...this.rollout.status(this.#membersOf(suspects)).alerts, ...unread];
+    const candidates = this.#options.sessions().filter((one) => verifies || this.#nacked.has(one));
+    return [...this.rollout.status(this.#membersOf(candidates)).alerts, ...verifyAlerts];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -80,25 +80,31 @@ export class RolloutController implements AsyncDisposable {
     const readers = this.#readers.tasks;
     const streams = sessions.flatMap((session) => {
       let member = session.member?.();
-      for (const reader of readers) member &&= reader.of(session, member);
+      for (const reader of readers) member &&= reader.applyTo(session, member);
       return member ?? [];
     });
     return [...streams, ...this.#options.sinks()];
   }
 
-  #read(settings: VerifySettings): IstiodReader {
+  #createReader(settings: VerifySettings): IstiodReader {
     const { folder, sessions, log } = this.#options;
-    const ask = async (signal: AbortSignal) => {
+    const fetchConfig = async (signal: AbortSignal) => {
       const target = httpTarget(settings, folder);
       const { url } = target;
       url.pathname = url.pathname.replace(/(\/debug\/configz)?\/?$/, "/debug/configz");
       return await getJson(target, signal);
     };
-    const onRefusal = (what: string) =>
+    const onMismatch = (what: string) =>
       log.logger("rollout").warn("rejected by the peer (verification failed)", {
         istiod: settings.url,
         what,
       });
-    return new IstiodReader({ ...settings, clock: monotonicClock, sessions, ask, onRefusal });
+    return new IstiodReader({
+      ...settings,
+      clock: monotonicClock,
+      sessions,
+      fetchConfig,
+      onMismatch,
+    });
   }
 }

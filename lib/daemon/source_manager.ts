@@ -18,7 +18,7 @@ import { monotonicClock } from "../base/clock.ts";
 import type { Alert, HeldCandidate } from "../publish/publishing.ts";
 import type { Collections } from "../publish/source_states.ts";
 import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
-import type { OpenPort } from "../net/listen/listeners.ts";
+import type { ListenerStatus } from "../net/listen/listeners.ts";
 import { Supervisor } from "../base/supervisor.ts";
 import type { Logger } from "../log/log.ts";
 import { pluginOf } from "../plugin/plugin.ts";
@@ -27,7 +27,8 @@ import * as kinds from "../sources/mod.ts";
 import { sourceStatuses } from "./source_status.ts";
 import { ReceiverListener, type ReceiverListenerOptions } from "../sources/mcp/listener.ts";
 
-export interface SourceManagerOptions extends Omit<ReceiverListenerOptions, "registry" | "judge"> {
+export interface SourceManagerOptions
+  extends Omit<ReceiverListenerOptions, "registry" | "validate"> {
   readonly store: SourceStore;
   readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
   /** Publishes a source's resources; see `Publisher.offer`. */
@@ -38,14 +39,14 @@ export interface SourceManagerOptions extends Omit<ReceiverListenerOptions, "reg
   readonly onEvent: (event: SourceEvent) => void;
   readonly workerUrl: string;
   readonly pullLog: Logger;
-  readonly streams: Omit<SourceStreams, "registry" | "judge" | "sender">;
+  readonly streams: Omit<SourceStreams, "registry" | "validate" | "sender">;
 }
 
 /** Receives resources from remote sources. Disposing it closes all streams. */
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
   readonly #warmup: Warmup;
-  readonly #judge: ValidationWorker;
+  readonly #validator: ValidationWorker;
   readonly #listener: ReceiverListener;
   readonly #pulls: Supervisor<{ config: SourceSettings; instance: string }, RunningSource>;
 
@@ -64,13 +65,13 @@ export class SourceManager implements AsyncDisposable {
     });
     this.#warmup = new Warmup({ ...options.warmup, clock: monotonicClock, sources: this.sources });
     const { workerUrl } = options;
-    this.#judge = new ValidationWorker({
+    this.#validator = new ValidationWorker({
       createWorker: () => new Worker(workerUrl, { type: "module", name: "judge" }),
     });
-    const { judge } = this.#judge;
-    this.#listener = new ReceiverListener({ ...options, registry: this.sources, judge });
+    const { validate } = this.#validator;
+    this.#listener = new ReceiverListener({ ...options, registry: this.sources, validate });
     const { folder, sender, pullLog: log } = options;
-    const streams = { ...options.streams, registry: this.sources, judge, sender };
+    const streams = { ...options.streams, registry: this.sources, validate, sender };
     const host = { folder, log, streams, clock: monotonicClock, random: Math.random };
     this.#pulls = new Supervisor(({ config, instance }) => {
       const source = pluginOf<Source>(kinds, config.kind ?? "xds");
@@ -79,7 +80,7 @@ export class SourceManager implements AsyncDisposable {
   }
 
   /** The receiver ports. */
-  get ports(): readonly OpenPort[] {
+  get ports(): readonly ListenerStatus[] {
     return this.#listener.ports;
   }
 
@@ -102,7 +103,7 @@ export class SourceManager implements AsyncDisposable {
   /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */
   async load(restored: Snapshot | undefined): Promise<void> {
     if (restored !== undefined) this.sources.configure(rulesOf(restored.settings));
-    const { collections = NOTHING, origins = NOTHING } = restored ?? {};
+    const { collections = NO_COLLECTIONS, origins = NO_COLLECTIONS } = restored ?? {};
     await this.sources.load({ served: collections, origins });
     await this.#warmup.load(restored === undefined ? 0 : resourceCount(restored));
   }
@@ -117,7 +118,7 @@ export class SourceManager implements AsyncDisposable {
   }
 
   /** Sets the receiver's access rules. They also apply to open streams. */
-  allow({ receive }: Settings): void {
+  configureAccess({ receive }: Settings): void {
     this.#listener.allow(receive);
   }
 
@@ -136,7 +137,7 @@ export class SourceManager implements AsyncDisposable {
       this.#pulls[Symbol.asyncDispose](),
       this.#listener[Symbol.asyncDispose](),
     ]);
-    await this.#judge[Symbol.asyncDispose]();
+    await this.#validator[Symbol.asyncDispose]();
     await this.sources[Symbol.asyncDispose]();
   }
 }
@@ -145,4 +146,4 @@ function rulesOf({ receive, pull }: Settings): SourceRules {
   return { ...(receive === undefined ? {} : { receive }), pull, kinds: Object.keys(kinds) };
 }
 
-const NOTHING: Collections = new Map();
+const NO_COLLECTIONS: Collections = new Map();

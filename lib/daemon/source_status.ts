@@ -10,7 +10,7 @@ import type { HeldCandidate } from "../publish/publishing.ts";
 import type { PullStatus } from "../plugin/source.ts";
 import type { ReceivedStreamInfo } from "../sources/mcp/receiver_observer.ts";
 
-export interface SourceFacts {
+export interface SourceStatusInput {
   readonly known: readonly SourceStatus[];
   readonly streams: readonly ReceivedStreamInfo[];
   readonly pulls: readonly PullStatus[];
@@ -20,35 +20,41 @@ export interface SourceFacts {
 /**
  * Returns the status of every registered source and of each pull that has delivered nothing yet.
  */
-export function sourceStatuses({ known, streams, pulls, held }: SourceFacts): StatusSource[] {
-  const byName: FactsByName = {
+export function sourceStatuses({ known, streams, pulls, held }: SourceStatusInput): StatusSource[] {
+  const byName: SourceIndex = {
     streams: Map.groupBy(streams, ({ source }) => source),
     pulls: new Map(pulls.map((pull) => [pull.url, pull])),
     held: new Map(held.map((candidate) => [candidate.part, candidate])),
   };
   const names = new Set(known.map(({ name }) => name));
-  const newly = pulls.filter(({ url }) => !names.has(url));
-  return [...known.map((source) => ofKnown(source, byName)), ...newly.map(ofPull)];
+  const unregistered = pulls.filter(({ url }) => !names.has(url));
+  return [
+    ...known.map((source) => registeredStatus(source, byName)),
+    ...unregistered.map(pullStatus),
+  ];
 }
 
 /** Indexed by source name, because there may be a thousand sources with a stream each. */
-interface FactsByName {
+interface SourceIndex {
   readonly streams: ReadonlyMap<string, readonly ReceivedStreamInfo[]>;
   readonly pulls: ReadonlyMap<string, PullStatus>;
   readonly held: ReadonlyMap<string | undefined, HeldCandidate>;
 }
 
-function ofKnown(source: SourceStatus, { streams, pulls, held }: FactsByName): StatusSource {
+function registeredStatus(
+  source: SourceStatus,
+  { streams, pulls, held }: SourceIndex,
+): StatusSource {
   const { name, state, since, address, instance, resources, lastPushAt, refused, saveError } =
     source;
   const { site, activeMember } = source;
-  const own = streams.get(name) ?? [];
+  const sourceStreams = streams.get(name) ?? [];
   const pull = pulls.get(name);
   const waiting = held.get(name);
   return {
     name,
     via: source.pulled ? "pull" : "receive",
-    address: own.at(-1)?.address ?? pull?.address ?? address,
+    address: sourceStreams.at(-1)?.address ?? pull?.address ?? address,
     instance,
     ...(site && { site }),
     ...(activeMember && { activeMember }),
@@ -58,26 +64,27 @@ function ofKnown(source: SourceStatus, { streams, pulls, held }: FactsByName): S
     lastPushAt,
     refused,
     held: waiting && { id: waiting.id, message: waiting.message },
-    lastError: saveError ?? (state === "connected" ? notAsked(own) : pull?.lastError),
-    streams: pull === undefined ? own.map(ofStream) : pulled(pull),
+    lastError: saveError ??
+      (state === "connected" ? describeDeferred(sourceStreams) : pull?.lastError),
+    streams: pull === undefined ? sourceStreams.map(streamStatus) : pullStreams(pull),
   };
 }
 
 /** Describes the collections that are currently not requested from a connected source. */
-function notAsked(streams: readonly ReceivedStreamInfo[]): string | undefined {
+function describeDeferred(streams: readonly ReceivedStreamInfo[]): string | undefined {
   const kinds = streams.flatMap((stream) => stream.collections()).flatMap((one) =>
     one.askedAgainAt === undefined ? [] : [kindByCollection(one.collection)?.kind ?? one.collection]
   );
   if (kinds.length === 0) return undefined;
-  const more = kinds.length > FEW ? ` and ${kinds.length - FEW} more` : "";
-  return `temporarily not requested: ${kinds.slice(0, FEW).join(", ")}${more}; ` +
+  const more = kinds.length > MAX_LISTED ? ` and ${kinds.length - MAX_LISTED} more` : "";
+  return `temporarily not requested: ${kinds.slice(0, MAX_LISTED).join(", ")}${more}; ` +
     "the source closed earlier streams on these";
 }
 
 /** Maximum number of kinds to list by name. */
-const FEW = 3;
+const MAX_LISTED = 3;
 
-function ofPull(pull: PullStatus): StatusSource {
+function pullStatus(pull: PullStatus): StatusSource {
   const { url, address, lastError } = pull;
   return {
     name: url,
@@ -86,19 +93,19 @@ function ofPull(pull: PullStatus): StatusSource {
     state: "waiting",
     resources: {},
     lastError,
-    streams: pulled(pull),
+    streams: pullStreams(pull),
   };
 }
 
 /** Returns the stream of a pull, or none if it is disconnected. */
-function pulled({ address, state, types }: PullStatus): StatusSource["streams"] {
+function pullStreams({ address, state, types }: PullStatus): StatusSource["streams"] {
   if (address === undefined || state.kind !== "up") return [];
   const nacks = types.reduce((sum, type) => sum + type.nacks, 0);
   const pushes = types.reduce((sum, type) => sum + type.acks, nacks);
   return [{ address, openedAt: state.since, pushes, nacks }];
 }
 
-function ofStream(stream: ReceivedStreamInfo): StatusSource["streams"][number] {
+function streamStatus(stream: ReceivedStreamInfo): StatusSource["streams"][number] {
   const { address, openedAt } = stream;
   let [pushes, nacks] = [0, 0];
   for (const collection of stream.collections()) {

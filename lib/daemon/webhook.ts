@@ -9,12 +9,12 @@ import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { HttpCallError } from "../net/http/json_call.ts";
 
 /** Maximum number of queued notifications. Beyond it, the oldest is dropped. */
-export const MOST_WAITING = 100;
+export const MAX_QUEUED = 100;
 
 /** Maximum attempts per notification. Together they take about ten minutes. */
-export const ATTEMPTS = 20;
+export const MAX_ATTEMPTS = 20;
 
-const RETRY: Backoff = { first: 1000, most: 60_000 };
+const RETRY: Backoff = { initial: 1000, max: 60_000 };
 
 export interface WebhookOptions {
   /** Makes one attempt at the currently configured URL. Rejects with an `HttpCallError`. */
@@ -31,7 +31,7 @@ export class Webhook implements AsyncDisposable {
   /** Counts of delivered and dropped notifications, and of failed attempts. */
   readonly counts = { delivered: 0, failed: 0, dropped: 0 };
   readonly #options: WebhookOptions;
-  readonly #waiting: unknown[] = [];
+  readonly #queue: unknown[] = [];
   readonly #end = new AbortController();
   #running: Promise<void> | undefined;
 
@@ -42,21 +42,21 @@ export class Webhook implements AsyncDisposable {
   /** Queues a notification and returns immediately. */
   send(notice: unknown): void {
     if (this.#end.signal.aborted) return;
-    if (this.#waiting.push(notice) > MOST_WAITING) {
-      this.#waiting.shift();
-      this.#drop(`more than ${MOST_WAITING} notifications are queued`);
+    if (this.#queue.push(notice) > MAX_QUEUED) {
+      this.#queue.shift();
+      this.#drop(`more than ${MAX_QUEUED} notifications are queued`);
     }
     this.#running ??= this.#run();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#waiting.length = 0;
+    this.#queue.length = 0;
     this.#end.abort();
     await this.#running;
   }
 
   async #run(): Promise<void> {
-    while (this.#waiting.length > 0) await this.#deliver(this.#waiting.shift());
+    while (this.#queue.length > 0) await this.#deliver(this.#queue.shift());
     this.#running = undefined;
   }
 
@@ -72,7 +72,7 @@ export class Webhook implements AsyncDisposable {
         if (signal.aborted) return;
         if (!(error instanceof HttpCallError)) throw error;
         this.counts.failed++;
-        if (attempt === ATTEMPTS || isHopeless(error)) return this.#drop(error.message);
+        if (attempt === MAX_ATTEMPTS || isPermanent(error)) return this.#drop(error.message);
         onFailure(error.message, false);
       }
       await clock.sleep(backoffDelay(attempt, random(), RETRY), signal);
@@ -89,6 +89,6 @@ export class Webhook implements AsyncDisposable {
  * Whether the webhook rejected the notification itself. Other errors are retried, because a token
  * or URL may be corrected in the meantime.
  */
-function isHopeless({ status = 0 }: HttpCallError): boolean {
+function isPermanent({ status = 0 }: HttpCallError): boolean {
   return [400, 413, 415, 422].includes(status);
 }

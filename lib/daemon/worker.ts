@@ -23,7 +23,7 @@ export type WorkerRole = "load" | "judge" | "watch";
 /**
  * Imports a role and returns the function that starts it. Throws a TypeError for an unknown role.
  */
-export async function workerOf(role: string): Promise<(thread: WorkerThread) => void> {
+export async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => void> {
   switch (role as WorkerRole) {
     case "load": {
       const [{ startWorker }, { istioConverter }, { registerKinds }] = await Promise.all([

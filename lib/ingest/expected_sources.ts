@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { fitsSource, sourceRule } from "../model/identity_pattern.ts";
+import { matchesSourcePattern, sourceRule } from "../model/identity_pattern.ts";
 import { DEFAULT_WARMUP, type ReceiveSettings, type WarmupLimit } from "../model/settings.ts";
 import { isPulled, type NamedSource, siteSourceName, type SourceRules } from "./source_rules.ts";
 
@@ -27,7 +27,7 @@ export function expectedSources(rules: SourceRules): Expectation[] {
     limit: milliseconds(receive?.warmup),
     isMetBy: ({ name, namedBy, site }) =>
       (site !== undefined && [site, siteSourceName(site)].includes(pattern)) ||
-      (!isPulled(name, rules) && fitsSource(pattern, name, namedBy)),
+      (!isPulled(name, rules) && matchesSourcePattern(pattern, name, namedBy)),
   }));
   const pulled = pull.map(({ url, warmup }): Expectation => ({
     label: url,

@@ -35,8 +35,8 @@ export class Expiry {
 
   async #run(until: number, signal: AbortSignal): Promise<void> {
     // A single timer cannot be set for more than 24 days.
-    for (let left; (left = until - this.#clock.now()) > 0 && !signal.aborted;) {
-      await this.#clock.sleep(Math.min(left, DAY), signal);
+    for (let remaining; (remaining = until - this.#clock.now()) > 0 && !signal.aborted;) {
+      await this.#clock.sleep(Math.min(remaining, DAY), signal);
     }
     if (!signal.aborted) this.#expired();
   }

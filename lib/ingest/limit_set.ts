@@ -8,7 +8,7 @@ import type { Collections } from "../publish/source_states.ts";
 import type { SourceSet } from "./received.ts";
 
 /** Returns the number of resources by kind. Omits empty kinds. */
-export function countOf(collections: Collections): Record<string, number> {
+export function countByKind(collections: Collections): Record<string, number> {
   const counts = [...collections].map(([kind, { size }]) => [kind, size] as const);
   return Object.fromEntries(counts.filter(([, size]) => size > 0));
 }
@@ -25,23 +25,25 @@ export function limitTo(
   if (namespaces.length === 0 && kinds === undefined) return set;
   const patterns = namespaces.length === 0 ? ["*"] : namespaces;
   const collections = new Map(set.collections);
-  const told = new Map(set.told);
+  const versions = new Map(set.upstreamVersions);
   for (const [kind, collection] of set.collections) {
     const outside: string[] = [];
-    const barred = kinds?.includes(kind) === false;
+    const isKindDenied = kinds?.includes(kind) === false;
     for (const { name } of collection) {
-      if (barred || !matchesAny(patterns, name.slice(0, name.indexOf("/")))) outside.push(name);
+      if (isKindDenied || !matchesAny(patterns, name.slice(0, name.indexOf("/")))) {
+        outside.push(name);
+      }
     }
     if (outside.length === 0) continue;
     collections.set(kind, collection.patch([], outside));
-    const left = new Map(told.get(kind));
-    for (const name of outside) left.delete(name);
-    told.set(kind, left);
+    const remaining = new Map(versions.get(kind));
+    for (const name of outside) remaining.delete(name);
+    versions.set(kind, remaining);
   }
   const same = [...collections].every(([kind, collection]) =>
     set.collections.get(kind) === collection
   );
-  return same ? set : { collections, told };
+  return same ? set : { collections, upstreamVersions: versions };
 }
 
 /** Returns the resources of `collections` whose names are also in `others`. */

@@ -4,12 +4,12 @@
  * @module
  */
 
-const PROOFS: ReadonlySet<string> = new Set(["uri", "dns", "token", "jwt"]);
+const AUTHENTICATED_METHODS: ReadonlySet<string> = new Set(["uri", "dns", "token", "jwt"]);
 
 /**
  * Whether a name established by this method is authenticated, so that no other source can claim it.
  * True for `uri`, `dns`, `token` and `jwt`; false for `instance` and `address`.
  */
-export function isProof(namedBy: string | undefined): boolean {
-  return PROOFS.has(namedBy ?? "");
+export function isAuthenticatedBy(namedBy: string | undefined): boolean {
+  return AUTHENTICATED_METHODS.has(namedBy ?? "");
 }

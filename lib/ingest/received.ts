@@ -23,7 +23,7 @@ export interface ReceivedResource {
   /** Has Pinnace's content hash as its version, also in the encoded bytes. */
   readonly resource: Resource;
   /** The version that the source assigned. It is sent back in `initial_resource_versions`. */
-  readonly told: string;
+  readonly upstreamVersion: string;
 }
 
 /** The outcome of validating a push. Plain data, so that a worker can post it. */
@@ -51,7 +51,7 @@ export type ValidationResult =
     readonly findings: readonly Finding[];
   };
 
-export interface JudgeOptions {
+export interface ValidationOptions {
   /** The encoding of the push. `services` is a JSON array of `Service`. */
   readonly protocol: "mcp" | "sotw" | "delta" | "services";
   /** Patterns of the namespaces that the source may write to. Empty allows all. */
@@ -69,7 +69,7 @@ export interface JudgeOptions {
  */
 export type PushValidator = (
   bytes: Uint8Array,
-  options: JudgeOptions,
+  options: ValidationOptions,
   signal: AbortSignal,
 ) => Promise<ValidationResult>;
 
@@ -78,7 +78,7 @@ export interface SourceSet {
   /** Keyed by Kubernetes kind. Kinds without resources may be missing. */
   readonly collections: ReadonlyMap<string, Collection>;
   /** The versions that the source assigned, by kind and name. */
-  readonly told: ReadonlyMap<string, ReadonlyMap<string, string>>;
+  readonly upstreamVersions: ReadonlyMap<string, ReadonlyMap<string, string>>;
 }
 
 /** The mutable part of a source's stored state. */

@@ -7,7 +7,7 @@
 import type { ValidationResult } from "./received.ts";
 
 /** Describes a source that has opened a stream. */
-export interface SourceIntroduction {
+export interface SourceStreamInfo {
   readonly name: string;
   /** The address to display. For an inbound source, its IP address. */
   readonly address: string;
@@ -31,7 +31,7 @@ export interface SourceIntroduction {
 }
 
 /** The outcome of applying a valid push. */
-export type Taken =
+export type TakeResult =
   | { readonly ok: true }
   /** The push could not be applied or saved. The source may send it again. */
   | { readonly ok: false; readonly message: string };
@@ -52,17 +52,17 @@ export interface SourceConnection extends Disposable {
    */
   requested?(types: readonly string[], isReceiving?: () => boolean): void;
   /** Returns `initial_resource_versions` for an MCP collection or type URL. */
-  held(type: string): Readonly<Record<string, string>>;
+  initialVersions(type: string): Readonly<Record<string, string>>;
   /** Applies a valid push. Resolves when it is saved or the attempt has failed. Never rejects. */
   take(
-    judgement: Extract<ValidationResult, { kind: "accepted" }>,
+    result: Extract<ValidationResult, { kind: "accepted" }>,
     signal: AbortSignal,
-  ): Promise<Taken>;
+  ): Promise<TakeResult>;
   /** Records that a push was rejected. */
-  refused(judgement: Extract<ValidationResult, { kind: "refused" }>): void;
+  refused(result: Extract<ValidationResult, { kind: "refused" }>): void;
 }
 
 export interface SourceRegistry {
   /** Registers a source's stream, and closes any earlier stream with the same name. */
-  connect(source: SourceIntroduction): SourceConnection | { readonly refused: string };
+  connect(source: SourceStreamInfo): SourceConnection | { readonly refused: string };
 }

@@ -4,20 +4,20 @@
  * @module
  */
 import type { SourceSet, SourceState, StoredSource, ValidationResult } from "./received.ts";
-import type { SourceConnection, SourceIntroduction, Taken } from "./registry.ts";
+import type { SourceConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
 import type { OfferOptions } from "../publish/publishing.ts";
-import { countOf, limitTo } from "./limit_set.ts";
+import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { isProof } from "./proof.ts";
+import { isAuthenticatedBy } from "./proof.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
-import { addMissing, applyPush, byteLengthOf, heldVersions, sizeProblem } from "./source_set.ts";
+import { addMissing, applyPush, byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
 import type { SourceContext } from "./source_context.ts";
 import { SyncProgress } from "./sync_progress.ts";
 
-interface Live {
-  readonly introduction: SourceIntroduction;
+interface ActiveStream {
+  readonly info: SourceStreamInfo;
   readonly since: number;
   /** Whether the stream counts as connected. If so, the `connected` event was emitted. */
   connected: boolean;
@@ -34,14 +34,14 @@ export class KnownSource {
   #namedBy: string | undefined;
   #set: SourceSet;
   /** The last set that passed the guard. Differs from `#set` during a hold. */
-  #effect: SourceSet;
-  #live: Live | undefined;
+  #accepted: SourceSet;
+  #stream: ActiveStream | undefined;
   #staleSince: number;
   #namespaces: readonly string[] = [];
   #keep: number | undefined;
   readonly #expiry: Expiry;
   #lastPushAt: number | undefined;
-  readonly #rejected = new RejectedPushes<Live | undefined>();
+  readonly #rejected = new RejectedPushes<ActiveStream | undefined>();
   #held: boolean;
   #leaving: boolean;
   #retired = false;
@@ -53,7 +53,7 @@ export class KnownSource {
     this.#context = context;
     this.#firstSeen = stored.firstSeen;
     this.#namedBy = stored.namedBy;
-    this.#effect = stored.set;
+    this.#accepted = stored.set;
     this.#set = stored.held ?? stored.set;
     this.#held = stored.held !== undefined;
     this.#leaving = stored.leaving ?? false;
@@ -84,12 +84,12 @@ export class KnownSource {
 
   /** Whether the source is disconnected and has no resources, so that removing it has no effect. */
   get isIdle(): boolean {
-    return this.#live === undefined && !this.#held && byteLengthOf(this.#set) === 0;
+    return this.#stream === undefined && !this.#held && byteLengthOf(this.#set) === 0;
   }
 
   /** The last set that passed the guard. */
   get accepted(): SourceSet {
-    return this.#effect;
+    return this.#accepted;
   }
 
   /** The name of the site that the source is a member of. */
@@ -98,17 +98,17 @@ export class KnownSource {
   }
 
   get isConnected(): boolean {
-    return this.#live?.connected === true;
+    return this.#stream?.connected === true;
   }
 
   /** Whether the current stream has delivered every requested collection. */
   get isSynced(): boolean {
-    return this.#live?.synced === true;
+    return this.#stream?.synced === true;
   }
 
   /** Whether the current state is in the store. */
   get isSaved(): boolean {
-    return this.#saver.holds(this.#state);
+    return this.#saver.isSaved(this.#state);
   }
 
   /** Whether the guard holds the removal of the source. */
@@ -125,14 +125,14 @@ export class KnownSource {
   /** Offers the accepted set, bypassing the guard. A site member offers nothing. */
   offerAccepted(options: Partial<OfferOptions> = {}): void {
     const { clock, offer } = this.#context;
-    const collections = this.#site === undefined ? this.#effect.collections : undefined;
+    const collections = this.#site === undefined ? this.#accepted.collections : undefined;
     offer(this.name, collections, { changedAt: clock.now(), ...options, trusted: true });
   }
 
   /** Offers the held set, if any, so that it waits for confirmation again. */
   offerHeld(): void {
     if (!this.#held) return;
-    this.#give({ changedAt: this.#context.clock.now(), held: true });
+    this.#offer({ changedAt: this.#context.clock.now(), held: true });
     if (!this.#held) void this.#save();
   }
 
@@ -146,9 +146,9 @@ export class KnownSource {
 
   /** Adds the resources that were served from a new member. Only for sites. */
   absorb(collections: SourceSet["collections"]): void {
-    const merged = addMissing(this.#effect, collections);
-    if (merged === this.#effect) return;
-    this.#effect = merged;
+    const merged = addMissing(this.#accepted, collections);
+    if (merged === this.#accepted) return;
+    this.#accepted = merged;
     if (!this.#held) this.#set = merged;
     this.offerAccepted();
     this.offerHeld();
@@ -160,7 +160,7 @@ export class KnownSource {
     if (set === this.#set) return;
     const pause = this.#context.pause();
     this.#set = set;
-    this.#give({ changedAt: this.#context.clock.now() });
+    this.#offer({ changedAt: this.#context.clock.now() });
     void this.#saver.commit(this.#state, pause);
   }
 
@@ -173,17 +173,21 @@ export class KnownSource {
    * Sets the allowed namespaces and kinds, and how long the source is kept while disconnected.
    * Drops resources that are not allowed.
    */
-  allow(namespaces: readonly string[], keep: number | undefined, kinds?: readonly string[]): void {
+  applyPolicy(
+    namespaces: readonly string[],
+    keep: number | undefined,
+    kinds?: readonly string[],
+  ): void {
     this.#namespaces = namespaces;
     this.#context.allowed(this.name, namespaces);
     if (keep !== this.#keep) {
       this.#keep = keep;
-      this.#await();
+      this.#updateExpiry();
     }
     const limited = limitTo(this.#set, namespaces, kinds);
     if (limited === this.#set) return;
     this.#set = limited;
-    this.#give({ changedAt: this.#context.clock.now(), held: this.#held });
+    this.#offer({ changedAt: this.#context.clock.now(), held: this.#held });
     void this.#save();
   }
 
@@ -193,18 +197,18 @@ export class KnownSource {
   }
 
   /** Whether the name was ever authenticated. If so, an unauthenticated stream cannot claim it. */
-  get isProven(): boolean {
-    return isProof(this.#namedBy);
+  get wasAuthenticated(): boolean {
+    return isAuthenticatedBy(this.#namedBy);
   }
 
   /** Registers a new stream and closes the previous one. */
-  connect(introduction: SourceIntroduction): SourceConnection {
+  connect(info: SourceStreamInfo): SourceConnection {
     this.end("replaced by a newer stream from the same source");
-    const live: Live = { introduction, since: this.#context.clock.now(), connected: false };
-    this.#live = live;
-    if (!this.isProven && introduction.namedBy !== undefined) this.#namedBy = introduction.namedBy;
+    const stream: ActiveStream = { info, since: this.#context.clock.now(), connected: false };
+    this.#stream = stream;
+    if (!this.wasAuthenticated && info.namedBy !== undefined) this.#namedBy = info.namedBy;
     this.#expiry.stop();
-    if (introduction.tentative !== true) this.#connected(live);
+    if (info.tentative !== true) this.#markConnected(stream);
     // deno-lint-ignore no-this-alias
     const source = this;
     return {
@@ -212,16 +216,16 @@ export class KnownSource {
       get namespaces() {
         return source.#namespaces;
       },
-      cautious: introduction.resumes !== true,
-      requested: (types, isReceiving) => this.#track(live, types, isReceiving),
+      cautious: info.resumes !== true,
+      requested: (types, isReceiving) => this.#trackSync(stream, types, isReceiving),
       // Includes a set that the guard holds, because the source got an ACK for it.
-      held: (type) => heldVersions(this.#set, type),
-      take: (judgement, signal) => this.#take(live, judgement, signal),
-      refused: (judgement) => {
-        this.#connected(live);
-        this.#noteRefusal(judgement);
+      initialVersions: (type) => initialVersions(this.#set, type),
+      take: (result, signal) => this.#take(stream, result, signal),
+      refused: (result) => {
+        this.#markConnected(stream);
+        this.#recordRejection(result);
       },
-      [Symbol.dispose]: () => this.#over(live),
+      [Symbol.dispose]: () => this.#disconnect(stream),
     };
   }
 
@@ -235,25 +239,25 @@ export class KnownSource {
 
   /** Closes the current stream, if any. */
   end(reason: string): void {
-    const live = this.#live;
-    if (live === undefined) return;
-    this.#over(live);
-    live.introduction.end(reason);
+    const stream = this.#stream;
+    if (stream === undefined) return;
+    this.#disconnect(stream);
+    stream.info.end(reason);
   }
 
   status(): SourceStatus {
     const { name } = this;
-    const { address, instance } = this.#live?.introduction ?? {};
+    const { address, instance } = this.#stream?.info ?? {};
     const refused = this.#rejected.latest;
     return {
       name,
-      state: this.#live?.connected === true ? "connected" : "stale",
-      since: this.#live?.connected === true ? this.#live.since : this.#staleSince,
+      state: this.#stream?.connected === true ? "connected" : "stale",
+      since: this.#stream?.connected === true ? this.#stream.since : this.#staleSince,
       ...(address === undefined ? {} : { address }),
       ...(instance === undefined ? {} : { instance }),
       ...(this.#site === undefined ? {} : { site: this.#site }),
-      resources: countOf(this.#effect.collections),
-      streams: this.#live === undefined ? 0 : 1,
+      resources: countByKind(this.#accepted.collections),
+      streams: this.#stream === undefined ? 0 : 1,
       ...(this.#lastPushAt === undefined ? {} : { lastPushAt: this.#lastPushAt }),
       ...(refused && { refused }),
       held: this.#held,
@@ -264,7 +268,7 @@ export class KnownSource {
   /** Accepts the held set after it has been confirmed. */
   confirmed(): void {
     this.#held = false;
-    this.#effect = this.#set;
+    this.#accepted = this.#set;
     void this.#save();
   }
 
@@ -281,34 +285,34 @@ export class KnownSource {
   }
 
   async #take(
-    live: Live,
-    judgement: Extract<ValidationResult, { kind: "accepted" }>,
+    stream: ActiveStream,
+    result: Extract<ValidationResult, { kind: "accepted" }>,
     signal: AbortSignal,
-  ): Promise<Taken> {
+  ): Promise<TakeResult> {
     // Only the newest stream of a source may push.
-    if (live !== this.#live) return { ok: false, message: "replaced by a newer stream" };
+    if (stream !== this.#stream) return { ok: false, message: "replaced by a newer stream" };
     if (signal.aborted || this.#context.signal.aborted) {
       return { ok: false, message: "the stream is closed" };
     }
-    this.#connected(live);
-    const { head, resources, removed } = judgement;
+    this.#markConnected(stream);
+    const { head, resources, removed } = result;
     const { clock, onEvent } = this.#context;
     this.#lastPushAt = clock.now();
-    this.#rejected.accepted(head.type, live);
-    const next = applyPush(this.#set, judgement);
+    this.#rejected.accepted(head.type, stream);
+    const next = applyPush(this.#set, result);
     if (next === this.#set && this.isSaved) {
-      live.progress?.accepted(head.type);
+      stream.progress?.accepted(head.type);
       return { ok: true };
     }
-    const tooLarge = sizeProblem(this.#set, next, this.#context.mostBytes);
+    const tooLarge = sizeProblem(this.#set, next, this.#context.maxSetBytes);
     if (tooLarge !== undefined) {
-      this.#noteRefusal({ kind: "refused", head, findings: [], message: tooLarge });
+      this.#recordRejection({ kind: "refused", head, findings: [], message: tooLarge });
       return { ok: false, message: tooLarge };
     }
     this.#set = next;
     // Save before publishing, so that a restart does not serve less than was served before.
     const pause = this.#context.pause();
-    this.#give({ changedAt: this.#lastPushAt });
+    this.#offer({ changedAt: this.#lastPushAt });
     this.#context.changed(this);
     onEvent({
       kind: "pushed",
@@ -320,7 +324,7 @@ export class KnownSource {
       held: this.#held,
     });
     const problem = await this.#saver.commit(this.#state, pause, signal);
-    live.progress?.accepted(head.type);
+    stream.progress?.accepted(head.type);
     if (problem === undefined) return { ok: true };
     return {
       ok: false,
@@ -328,16 +332,16 @@ export class KnownSource {
     };
   }
 
-  #give(options: OfferOptions): void {
+  #offer(options: OfferOptions): void {
     // The set of a site member is offered, and guarded, by its site.
     this.#held = this.#site === undefined &&
       this.#context.offer(this.name, this.#set.collections, options) === "held";
-    if (!this.#held) this.#effect = this.#set;
+    if (!this.#held) this.#accepted = this.#set;
   }
 
   get #state(): SourceState {
     return {
-      set: this.#effect,
+      set: this.#accepted,
       ...(this.#held && { held: this.#set }),
       ...(this.#leaving && { leaving: true }),
       ...(this.#site !== undefined && { site: this.#site }),
@@ -348,30 +352,30 @@ export class KnownSource {
     return this.#saver.save(this.#state);
   }
 
-  #noteRefusal({ head, message }: Extract<ValidationResult, { kind: "refused" }>): void {
+  #recordRejection({ head, message }: Extract<ValidationResult, { kind: "refused" }>): void {
     this.#lastPushAt = this.#context.clock.now();
-    this.#live?.progress?.rejected(head.type);
-    this.#rejected.add(head.type, this.#live, { at: this.#lastPushAt, message });
+    this.#stream?.progress?.rejected(head.type);
+    this.#rejected.add(head.type, this.#stream, { at: this.#lastPushAt, message });
     this.#context.onEvent({ kind: "refused", name: this.name, type: head.type, message });
   }
 
-  #track(live: Live, types: readonly string[], isReceiving?: () => boolean): void {
+  #trackSync(stream: ActiveStream, types: readonly string[], isReceiving?: () => boolean): void {
     const { clock, signal, changed, onEvent } = this.#context;
     const onSynced = () => {
-      live.synced = true;
+      stream.synced = true;
       changed(this);
       // A source without resources has no file yet, and a restart would wait for it again.
       if (byteLengthOf(this.#set) === 0) void this.#save();
       onEvent({ kind: "synced", name: this.name });
     };
-    const answersAll = live.introduction.resumes === true;
-    live.progress = new SyncProgress({ types, answersAll, isReceiving, clock, signal, onSynced });
+    const answersAll = stream.info.resumes === true;
+    stream.progress = new SyncProgress({ types, answersAll, isReceiving, clock, signal, onSynced });
   }
 
-  #connected(live: Live): void {
-    if (live.connected) return;
-    live.connected = true;
-    const { name, address, instance, namedBy } = live.introduction;
+  #markConnected(stream: ActiveStream): void {
+    if (stream.connected) return;
+    stream.connected = true;
+    const { name, address, instance, namedBy } = stream.info;
     this.#context.onEvent({
       kind: "connected",
       name,
@@ -381,21 +385,21 @@ export class KnownSource {
     });
   }
 
-  #over(live: Live): void {
-    if (live !== this.#live) return;
-    this.#live = undefined;
-    live.progress?.[Symbol.dispose]();
-    if (live.connected) {
+  #disconnect(stream: ActiveStream): void {
+    if (stream !== this.#stream) return;
+    this.#stream = undefined;
+    stream.progress?.[Symbol.dispose]();
+    if (stream.connected) {
       this.#staleSince = this.#context.clock.now();
       this.#context.onEvent({ kind: "disconnected", name: this.name });
     }
     this.#context.changed(this);
-    this.#await();
+    this.#updateExpiry();
   }
 
   /** Runs the expiry timer while the source is disconnected, and stops it otherwise. */
-  #await(): void {
-    if (this.#keep === undefined || this.#live !== undefined) this.#expiry.stop();
+  #updateExpiry(): void {
+    if (this.#keep === undefined || this.#stream !== undefined) this.#expiry.stop();
     else this.#expiry.start(this.#staleSince + this.#keep);
   }
 }

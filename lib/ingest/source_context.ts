@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../base/clock.ts";
 import type { OfferOptions } from "../publish/publishing.ts";
-import type { Collections, Offered } from "../publish/source_states.ts";
+import type { Collections, OfferResult } from "../publish/source_states.ts";
 import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
 
@@ -17,7 +17,7 @@ export interface SourceContext<Source> {
     name: string,
     collections: Collections | undefined,
     options: OfferOptions,
-  ) => Offered;
+  ) => OfferResult;
   readonly onEvent: (event: SourceEvent) => void;
   /** Aborted when the registry is closed. */
   readonly signal: AbortSignal;
@@ -30,5 +30,5 @@ export interface SourceContext<Source> {
   /** Called when the set or connection of a source changes, so that its site can be updated. */
   readonly changed: (source: Source) => void;
   /** The maximum size of one source's set, in bytes. */
-  readonly mostBytes: number;
+  readonly maxSetBytes: number;
 }

@@ -9,14 +9,14 @@ import { Collection } from "../snapshot/collection.ts";
 import type { ReceivedResource, SourceSet, ValidationResult } from "./received.ts";
 import { UpstreamVersions } from "./upstream_versions.ts";
 
-const NONE = Collection.empty(MCP_RESOURCE_TYPE_URL);
-const UNTOLD = UpstreamVersions.of(new Map());
+const EMPTY_COLLECTION = Collection.empty(MCP_RESOURCE_TYPE_URL);
+const NO_VERSIONS = UpstreamVersions.of(new Map());
 
 /** Copied resources share buffers of up to this size, in bytes. */
-const BLOCK = 16 * 1024;
+const BLOCK_BYTES = 16 * 1024;
 
 export function emptySet(): SourceSet {
-  return { collections: new Map(), told: new Map() };
+  return { collections: new Map(), upstreamVersions: new Map() };
 }
 
 /**
@@ -30,15 +30,18 @@ export function applyPush(
 ): SourceSet {
   const { kindName, resources } = push;
   if (kindName === undefined) return set;
-  const held = set.collections.get(kindName) ?? NONE;
-  const told = UpstreamVersions.of(set.told.get(kindName) ?? UNTOLD);
-  const removed = push.head.incremental ? push.removed : missing(told, resources);
-  const collection = held.patch(copyChanged(held, resources), removed);
-  const versions = told.patch(resources.map((one) => [one.resource.name, one.told]), removed);
-  if (collection === held && versions === told) return set;
+  const current = set.collections.get(kindName) ?? EMPTY_COLLECTION;
+  const currentVersions = UpstreamVersions.of(set.upstreamVersions.get(kindName) ?? NO_VERSIONS);
+  const removed = push.head.incremental ? push.removed : omittedNames(currentVersions, resources);
+  const collection = current.patch(copyChanged(current, resources), removed);
+  const versions = currentVersions.patch(
+    resources.map((one) => [one.resource.name, one.upstreamVersion]),
+    removed,
+  );
+  if (collection === current && versions === currentVersions) return set;
   return {
     collections: new Map(set.collections).set(kindName, collection),
-    told: new Map(set.told).set(kindName, versions),
+    upstreamVersions: new Map(set.upstreamVersions).set(kindName, versions),
   };
 }
 
@@ -46,18 +49,18 @@ export function applyPush(
  * Returns `initial_resource_versions` for the first request: the source's versions by name.
  * `collection` is an MCP collection or a type URL. The result is empty if it is unknown.
  */
-export function heldVersions(set: SourceSet, collection: string): Record<string, string> {
+export function initialVersions(set: SourceSet, collection: string): Record<string, string> {
   const kind = kindByCollection(collection) ?? kindByTypeUrl(collection);
-  return Object.fromEntries(set.told.get(kind?.kind ?? "") ?? []);
+  return Object.fromEntries(set.upstreamVersions.get(kind?.kind ?? "") ?? []);
 }
 
 /** Returns the set plus the resources whose names it lacks, or the set itself if there are none. */
 export function addMissing(set: SourceSet, others: SourceSet["collections"]): SourceSet {
   let { collections } = set;
   for (const [kind, other] of others) {
-    const own = collections.get(kind) ?? NONE;
-    const added = [...other].filter(({ name }) => own.get(name) === undefined);
-    if (added.length > 0) collections = new Map(collections).set(kind, own.patch(added, []));
+    const existing = collections.get(kind) ?? EMPTY_COLLECTION;
+    const added = [...other].filter(({ name }) => existing.get(name) === undefined);
+    if (added.length > 0) collections = new Map(collections).set(kind, existing.patch(added, []));
   }
   return collections === set.collections ? set : { ...set, collections };
 }
@@ -73,28 +76,33 @@ export function byteLengthOf(set: SourceSet): number {
 export function sizeProblem(
   before: SourceSet,
   next: SourceSet,
-  mostBytes: number,
+  maxSetBytes: number,
 ): string | undefined {
   const size = byteLengthOf(next);
-  if (size <= mostBytes || size < byteLengthOf(before)) return undefined;
-  return `the resources of this source would total ${size} bytes; the limit is ${mostBytes}`;
+  if (size <= maxSetBytes || size < byteLengthOf(before)) return undefined;
+  return `the resources of this source would total ${size} bytes; the limit is ${maxSetBytes}`;
 }
 
 /** Returns the known names that a full push omits. */
-function missing(told: UpstreamVersions, resources: readonly ReceivedResource[]): string[] {
+function omittedNames(
+  currentVersions: UpstreamVersions,
+  resources: readonly ReceivedResource[],
+): string[] {
   const named = new Set(resources.map(({ resource }) => resource.name));
-  return [...told.keys()].filter((name) => !named.has(name));
+  return [...currentVersions.keys()].filter((name) => !named.has(name));
 }
 
 /** Returns the resources that are new or changed, with their bytes copied out of the push. */
-function copyChanged(held: Collection, resources: readonly ReceivedResource[]): Resource[] {
+function copyChanged(current: Collection, resources: readonly ReceivedResource[]): Resource[] {
   const changed = resources.map(({ resource }) => resource)
-    .filter(({ name, version }) => held.get(name)?.version !== version);
+    .filter(({ name, version }) => current.get(name)?.version !== version);
   const out: Resource[] = [];
   for (let from = 0; from < changed.length;) {
     let to = from;
     let size = 0;
-    while (to < changed.length && (to === from || size + changed[to]!.bytes.length <= BLOCK)) {
+    while (
+      to < changed.length && (to === from || size + changed[to]!.bytes.length <= BLOCK_BYTES)
+    ) {
       size += changed[to++]!.bytes.length;
     }
     const block = new Uint8Array(size);

@@ -6,15 +6,15 @@
  * @module
  */
 import type { Clock } from "../base/clock.ts";
-import type { Collections, Offered } from "../publish/source_states.ts";
+import type { Collections, OfferResult } from "../publish/source_states.ts";
 import type { OfferOptions, Outcome } from "../publish/publishing.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
-import { countOf, limitToNames } from "./limit_set.ts";
-import type { SourceConnection, SourceIntroduction, SourceRegistry } from "./registry.ts";
+import { countByKind, limitToNames } from "./limit_set.ts";
+import type { SourceConnection, SourceRegistry, SourceStreamInfo } from "./registry.ts";
 import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
-import { isProof } from "./proof.ts";
+import { isAuthenticatedBy } from "./proof.ts";
 import { KnownSource } from "./source.ts";
 import type { SourceContext } from "./source_context.ts";
 import type { ForgetReason, SourceEvent, SourceStatus } from "./source_events.ts";
@@ -29,7 +29,7 @@ export interface SourcesOptions {
     name: string,
     collections: Collections | undefined,
     options: OfferOptions,
-  ) => Offered;
+  ) => OfferResult;
   /**
    * Suspends publishing until disposed, so that a set can be saved first. See `Publisher.pause`.
    */
@@ -42,7 +42,7 @@ export interface SourcesOptions {
   /** Must not throw. */
   readonly onEvent: (event: SourceEvent) => void;
   /** The maximum size of one source's set, in bytes. Default: {@link MAX_SET_BYTES}. */
-  readonly mostBytes?: number;
+  readonly maxSetBytes?: number;
 }
 
 /** The parts of a restored snapshot that the registry needs. */
@@ -54,10 +54,10 @@ export interface Restored {
 }
 
 /** The default size limit of one source's set, in bytes: about 350,000 ServiceEntries. */
-export const MOST_BYTES = 128 * 1024 * 1024;
+export const MAX_SET_BYTES = 128 * 1024 * 1024;
 
 /** How long disposal waits for pending saves, in milliseconds. */
-const CLOSE_WITHIN = 2000;
+const CLOSE_TIMEOUT = 2000;
 
 /**
  * The registry of all sources. Disposing it stops its timers and saves unsaved sets. Streams must
@@ -73,12 +73,12 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   readonly #sites = new Sites(this.#sources, (name) => this.#addSite(name));
   #rules: SourceRules = { pull: [] };
   /** The latest `firstSeen` of any source. */
-  #lastSeen = -Infinity;
+  #latestFirstSeen = -Infinity;
 
   constructor(options: SourcesOptions) {
     this.#options = options;
     this.#context = {
-      mostBytes: MOST_BYTES,
+      maxSetBytes: MAX_SET_BYTES,
       ...options,
       save: async (source) => {
         await this.#removing.get(source.name);
@@ -118,8 +118,8 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     // Offer what each source owned before offering its full set, so that no ownership changes.
     const offering = [...this.#sources.values()].filter(({ site }) => site === undefined);
     for (const { name, accepted } of offering) {
-      const had = limitToNames(accepted.collections, bySource.get(name) ?? new Map());
-      this.#options.offer(name, had, options);
+      const owned = limitToNames(accepted.collections, bySource.get(name) ?? new Map());
+      this.#options.offer(name, owned, options);
     }
     for (const source of offering) source.offerAccepted(options);
   }
@@ -139,7 +139,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
       }
       if (source.leaving) source.offerAccepted();
       source.leaving = false;
-      source.allow(policy.namespaces, policy.keep, policy.kinds);
+      source.applyPolicy(policy.namespaces, policy.keep, policy.kinds);
       source.offerHeld();
       const site = this.#sites.of(source);
       if (site && policy.site !== source.site && canReplace(source, site)) replaced.add(site);
@@ -147,33 +147,35 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     }
     for (const source of unconfigured) {
       if (replaced.has(source)) void this.#remove(source, "unconfigured");
-      else this.#takeOut(source);
+      else this.#removeGuarded(source);
     }
     for (const source of this.#sources.values()) this.#sites.update(source);
   }
 
-  connect(introduction: SourceIntroduction): SourceConnection | { readonly refused: string } {
-    const { name } = introduction;
+  connect(info: SourceStreamInfo): SourceConnection | { readonly refused: string } {
+    const { name } = info;
     if (isSite(name)) return { refused: `the name ${name} is reserved for a site` };
-    const policy = policyOf(introduction, this.#rules);
-    const namespaces = introduction.namespaces ?? policy?.namespaces;
+    const policy = policyOf(info, this.#rules);
+    const namespaces = info.namespaces ?? policy?.namespaces;
     if (namespaces === undefined) return { refused: `no rule allows source ${name}` };
     let source = this.#sources.get(name);
     if (source === undefined) {
-      if (this.#sources.size >= MAX_SOURCES && !this.#makeRoom()) {
+      if (this.#sources.size >= MAX_SOURCES && !this.#evictIdle()) {
         return { refused: `too many sources; the limit is ${MAX_SOURCES}` };
       }
-      source = this.#add({ name, set: emptySet(), firstSeen: this.#seenNow() });
+      source = this.#add({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
     }
-    if (source.isProven && !isPulled(name, this.#rules) && !isProof(introduction.namedBy)) {
+    if (
+      source.wasAuthenticated && !isPulled(name, this.#rules) && !isAuthenticatedBy(info.namedBy)
+    ) {
       return {
         refused: `${name} has authenticated before and must present a certificate or token`,
       };
     }
     using _ = this.#options.pause();
-    source.allow(namespaces, policy?.keep, policy?.kinds);
+    source.applyPolicy(namespaces, policy?.keep, policy?.kinds);
     this.#sites.assign(source, policy?.site);
-    return source.connect(introduction);
+    return source.connect(info);
   }
 
   /** Called when a held change of this source is confirmed. */
@@ -218,7 +220,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
         "stop it first, or remove it from the configuration";
       return { ok: false, message };
     }
-    const effect = this.#describeForgetting(source);
+    const effect = this.#describeRemoval(source);
     const removed = await Promise.all(all.map((one) => this.#removeWithSite(one, "requested")));
     return removed.every(Boolean) ? { ok: true, message: `forgot ${name}${effect}` } : {
       ok: false,
@@ -236,7 +238,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     this.stop();
     const done = new AbortController();
     const saved = Promise.all([...this.#sources.values()].map((source) => source.flush()));
-    await Promise.race([saved, this.#options.clock.sleep(CLOSE_WITHIN, done.signal)]);
+    await Promise.race([saved, this.#options.clock.sleep(CLOSE_TIMEOUT, done.signal)]);
     done.abort();
   }
 
@@ -244,7 +246,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
    * Evicts a disconnected source without resources, so that a client that tries many names cannot
    * lock others out. Returns false if there is none.
    */
-  #makeRoom(): boolean {
+  #evictIdle(): boolean {
     const idle = this.#sources.values().find(({ name, isIdle }) => isIdle && !isSite(name));
     if (idle !== undefined) void this.#remove(idle, "expired");
     return idle !== undefined;
@@ -259,29 +261,31 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   /** Rebuilds a lost set from the snapshot. Empty upstream versions make the source resend all. */
   #recover(name: string, collections: Collections): void {
     const { onEvent } = this.#options;
-    const unknown = (collection: Iterable<{ readonly name: string }>) =>
+    const emptyVersions = (collection: Iterable<{ readonly name: string }>) =>
       new Map(Array.from(collection, ({ name }) => [name, ""] as const));
-    const told = new Map([...collections].map(([kind, all]) => [kind, unknown(all)] as const));
-    const set = { collections, told };
-    this.#restore({ name, set, firstSeen: this.#seenNow() }).recovered();
+    const versions = new Map(
+      [...collections].map(([kind, all]) => [kind, emptyVersions(all)] as const),
+    );
+    const set = { collections, upstreamVersions: versions };
+    this.#restore({ name, set, firstSeen: this.#nextFirstSeen() }).recovered();
     const resources = [...collections.values()].reduce((sum, { size }) => sum + size, 0);
     onEvent({ kind: "recovered", name, resources });
   }
 
   /** Returns a `firstSeen` later than all others, even if the clock was set back. */
-  #seenNow(): number {
-    return Math.max(this.#options.clock.now(), this.#lastSeen + 1);
+  #nextFirstSeen(): number {
+    return Math.max(this.#options.clock.now(), this.#latestFirstSeen + 1);
   }
 
   #add(stored: StoredSource): KnownSource {
-    this.#lastSeen = Math.max(this.#lastSeen, stored.firstSeen);
+    this.#latestFirstSeen = Math.max(this.#latestFirstSeen, stored.firstSeen);
     const source = new KnownSource(stored, this.#context);
     this.#sources.set(stored.name, source);
     return source;
   }
 
   #addSite(name: string): KnownSource {
-    return this.#restore({ name, set: emptySet(), firstSeen: this.#seenNow() });
+    return this.#restore({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
   }
 
   #updateSiteOf(source: KnownSource): void {
@@ -290,7 +294,7 @@ export class Sources implements SourceRegistry, AsyncDisposable {
     if (site && !this.#end.signal.aborted && policyOf(site, this.#rules)) this.#sites.update(site);
   }
 
-  #takeOut(source: KnownSource): void {
+  #removeGuarded(source: KnownSource): void {
     const { name, leaving } = source;
     // A missing `receive` key may be a truncated file, so it needs confirmation at any size.
     const held = leaving || (this.#rules.receive === undefined && !isPulled(name, this.#rules));
@@ -303,9 +307,9 @@ export class Sources implements SourceRegistry, AsyncDisposable {
   }
 
   /** Describes the effect on served resources. The result is appended to "forgot NAME". */
-  #describeForgetting(source: KnownSource): string {
+  #describeRemoval(source: KnownSource): string {
     const count = ({ accepted }: KnownSource) =>
-      Object.values(countOf(accepted.collections)).reduce((a, b) => a + b, 0);
+      Object.values(countByKind(accepted.collections)).reduce((a, b) => a + b, 0);
     const site = this.#sites.of(source);
     if (site === undefined) return ` (resources: ${count(source)})`;
     if (!this.#isLastMember(source)) return `; ${site.name} keeps its resources`;

@@ -5,8 +5,8 @@
  */
 
 /** Changes are merged into the base once they exceed both this count and 1/64 of the base. */
-const LEAST_CHANGES = 64;
-const SHARE = 64;
+const MIN_OVERLAY_SIZE = 64;
+const OVERLAY_DIVISOR = 64;
 
 /**
  * A base map with an overlay of recent changes. The cost of a small patch is proportional to the
@@ -52,23 +52,23 @@ export class UpstreamVersions implements ReadonlyMap<string, string> {
       changes.set(name, version);
     }
     const next = new UpstreamVersions(this.#base, changes, size);
-    const isSmall = changes.size <= Math.max(LEAST_CHANGES, this.#base.size / SHARE);
+    const isSmall = changes.size <= Math.max(MIN_OVERLAY_SIZE, this.#base.size / OVERLAY_DIVISOR);
     return isSmall ? next : UpstreamVersions.of(new Map(next));
   }
 
   /** Returns the current version of each name that differs in `from`, or undefined if deleted. */
   changesSince(from: ReadonlyMap<string, string>): Map<string, string | undefined> {
     const out = new Map<string, string | undefined>();
-    const look = (name: string) => {
+    const compare = (name: string) => {
       const version = this.get(name);
       if (version !== from.get(name)) out.set(name, version);
     };
     if (from instanceof UpstreamVersions && from.#base === this.#base) {
-      for (const name of from.#changes.keys()) look(name);
-      for (const name of this.#changes.keys()) look(name);
+      for (const name of from.#changes.keys()) compare(name);
+      for (const name of this.#changes.keys()) compare(name);
     } else {
-      for (const name of from.keys()) look(name);
-      for (const name of this.keys()) look(name);
+      for (const name of from.keys()) compare(name);
+      for (const name of this.keys()) compare(name);
     }
     return out;
   }

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { enumerate } from "../convert/rules/names.ts";
+import { formatNames } from "../convert/rules/names.ts";
 import type { Clock } from "../base/clock.ts";
-import { SAVE_BUDGET } from "../publish/publisher_status.ts";
+import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
 import type { Alert } from "../publish/publishing.ts";
 import { type Expectation, expectedSources } from "./expected_sources.ts";
 import { Expiry } from "./expiry.ts";
@@ -63,7 +63,7 @@ export class Warmup implements Disposable {
     if (this.#isOver) return;
     this.#startedAt ??= this.#options.clock.now();
     this.#unmet = expectedSources(rules);
-    for (const name of this.#synced) this.#credit(name);
+    for (const name of this.#synced) this.#markMet(name);
     this.#update();
   }
 
@@ -71,9 +71,9 @@ export class Warmup implements Disposable {
   synced(name: string): void {
     if (this.#isOver || this.#synced.has(name)) return;
     this.#synced.add(name);
-    this.#credit(name);
+    this.#markMet(name);
     this.#update();
-    if (this.#warming) void this.#record();
+    if (this.#warming) void this.#updateMarker();
   }
 
   /** Records that a source's resources were removed. */
@@ -100,7 +100,7 @@ export class Warmup implements Disposable {
     return this.#end.signal.aborted || (!this.#warming && this.#expired.size === 0);
   }
 
-  #credit(name: string): void {
+  #markMet(name: string): void {
     const source = this.#options.sources.find(name);
     if (source !== undefined) this.#unmet = this.#unmet.filter(({ isMetBy }) => !isMetBy(source));
   }
@@ -123,14 +123,14 @@ export class Warmup implements Disposable {
     const bound = longest === Infinity
       ? "no time limit"
       : `at most ${longest / 1000} s after the start`;
-    const names = enumerate(awaited.map(({ label }) => label));
+    const names = formatNames(awaited.map(({ label }) => label));
     this.#withhold(`warming up: waiting for ${names} to sync (${bound})`);
   }
 
   async #finish(): Promise<void> {
     this.#warming = false;
     this.#timer.stop();
-    await Promise.all([this.#options.flushed(), this.#withinBudget(this.#record())]);
+    await Promise.all([this.#options.flushed(), this.#withinBudget(this.#updateMarker())]);
     if (!this.#end.signal.aborted) this.#withhold(undefined);
   }
 
@@ -141,7 +141,7 @@ export class Warmup implements Disposable {
   /**
    * Updates the marker only once the sources are saved, since a full disk still allows removing it.
    */
-  async #record(): Promise<void> {
+  async #updateMarker(): Promise<void> {
     if (this.#awaitsSave) return;
     const { sources, clock, marker } = this.#options;
     const { signal } = this.#end;
@@ -153,7 +153,7 @@ export class Warmup implements Disposable {
 
   async #withinBudget(saving: Promise<void>): Promise<void> {
     const done = new AbortController();
-    await Promise.race([saving, this.#options.clock.sleep(SAVE_BUDGET, done.signal)]);
+    await Promise.race([saving, this.#options.clock.sleep(SAVE_TIMEOUT, done.signal)]);
     done.abort();
   }
 }

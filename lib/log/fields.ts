@@ -13,21 +13,21 @@ export type FieldValue = string | number | boolean | null | readonly (string | n
 const REDACTED = "[redacted]";
 
 /** Maximum characters per value. */
-const LONGEST = 2_000;
+const MAX_VALUE_LENGTH = 2_000;
 /** Maximum elements per list. */
-const ELEMENTS = 20;
+const MAX_ELEMENTS = 20;
 /** Maximum fields per line. */
-const PAIRS = 64;
+const MAX_FIELDS = 64;
 /** Maximum depth of nested objects and of error causes. */
-const DEPTH = 4;
+const MAX_DEPTH = 4;
 
-const SECRET =
+const SECRET_NAME =
   /authorization|authentication|^auth$|token(?!file)|secret|passw|cookie|credential|private|api[-_]?key|^key$/i;
-const SCHEME = /^(bearer|basic|digest|negotiate|token)\s/i;
+const AUTH_SCHEME = /^(bearer|basic|digest|negotiate|token)\s/i;
 
 /** Returns whether a header, setting or field with this name must be redacted. */
 function isSecretName(name: string): boolean {
-  return SECRET.test(name);
+  return SECRET_NAME.test(name);
 }
 
 /**
@@ -45,50 +45,52 @@ function collect(pairs: [string, FieldValue][], prefix: string, value: Fields, d
   for (const [key, one] of Object.entries(value)) {
     if (one === undefined || typeof one === "function") continue;
     const name = prefix + key;
-    if (pairs.length >= PAIRS) return;
+    if (pairs.length >= MAX_FIELDS) return;
     if (isSecretName(key)) pairs.push([name, REDACTED]);
-    else if (isPlain(one) && depth < DEPTH) collect(pairs, `${name}.`, one, depth + 1);
-    else pairs.push([name, written(one)]);
+    else if (isPlainObject(one) && depth < MAX_DEPTH) collect(pairs, `${name}.`, one, depth + 1);
+    else pairs.push([name, toFieldValue(one)]);
   }
 }
 
-function isPlain(value: unknown): value is Fields {
+function isPlainObject(value: unknown): value is Fields {
   if (typeof value !== "object" || value === null) return false;
   const prototype = Object.getPrototypeOf(value);
   return prototype === Object.prototype || prototype === null;
 }
 
-function written(value: unknown): FieldValue {
+function toFieldValue(value: unknown): FieldValue {
   if (value === null || typeof value === "boolean") return value;
   if (typeof value === "number") return Number.isFinite(value) ? value : String(value);
-  if (typeof value === "string") return SCHEME.test(value) ? REDACTED : cut(value);
-  if (value instanceof Error) return cut(explain(value));
+  if (typeof value === "string") return AUTH_SCHEME.test(value) ? REDACTED : truncate(value);
+  if (value instanceof Error) return truncate(formatErrorChain(value));
   if (value instanceof Date) return isNaN(value.getTime()) ? "invalid date" : value.toISOString();
   if (value instanceof Uint8Array) return `${value.length} bytes`;
   if (Array.isArray(value) || value instanceof Set) return list([...value]);
-  return cut(isPlain(value) ? "…" : String(value));
+  return truncate(isPlainObject(value) ? "…" : String(value));
 }
 
 function list(values: readonly unknown[]): readonly (string | number | boolean)[] {
-  const shown = values.slice(0, ELEMENTS).map((value) => {
-    const one = written(value);
+  const shown = values.slice(0, MAX_ELEMENTS).map((value) => {
+    const one = toFieldValue(value);
     return typeof one === "object" ? String(one) : one;
   });
-  return values.length > ELEMENTS ? [...shown, `… ${values.length - ELEMENTS} more`] : shown;
+  return values.length > MAX_ELEMENTS
+    ? [...shown, `… ${values.length - MAX_ELEMENTS} more`]
+    : shown;
 }
 
-function cut(text: string): string {
-  return text.length > LONGEST
-    ? `${text.slice(0, LONGEST)}… ${text.length - LONGEST} more characters`
+function truncate(text: string): string {
+  return text.length > MAX_VALUE_LENGTH
+    ? `${text.slice(0, MAX_VALUE_LENGTH)}… ${text.length - MAX_VALUE_LENGTH} more characters`
     : text;
 }
 
 /** Formats an error and its chain of causes as one line. */
-export function explain(error: unknown): string {
+export function formatErrorChain(error: unknown): string {
   const parts: string[] = [];
   let one: unknown = error;
   // Limit the depth, not the number of parts, because causes can form a cycle.
-  for (let depth = 0; one !== undefined && one !== null && depth < DEPTH; depth++) {
+  for (let depth = 0; one !== undefined && one !== null && depth < MAX_DEPTH; depth++) {
     const text = one instanceof Error ? one.message || one.name : String(one);
     // A wrapping error often repeats the message of its cause.
     if (!parts.some((part) => part.includes(text))) parts.push(text);

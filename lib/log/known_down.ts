@@ -8,13 +8,13 @@
  * A target that has neither failed nor connected this many milliseconds after its retry was due is
  * assumed to be no longer dialled.
  */
-const FORGET_AFTER = 600_000;
+const EXPIRE_AFTER = 600_000;
 
 /** The set of targets that are down. Entries expire for targets such as removed replicas. */
-export class KnownDown {
+export class DownTargets {
   readonly #now: () => number;
   /** Expiry time by target, ordered by last failure. */
-  readonly #until = new Map<string, number>();
+  readonly #expiries = new Map<string, number>();
 
   /** `now` returns milliseconds from any origin. */
   constructor(now: () => number = () => performance.now()) {
@@ -24,24 +24,24 @@ export class KnownDown {
   /**
    * Records a failure to be retried in `retryInMs`. Returns whether the target was already down.
    */
-  failed(who: string, retryInMs: number): boolean {
+  failed(target: string, retryInMs: number): boolean {
     const now = this.#now();
-    for (const [one, until] of this.#until) {
+    for (const [one, until] of this.#expiries) {
       if (until > now) break;
-      this.#until.delete(one);
+      this.#expiries.delete(one);
     }
-    const known = this.#until.delete(who);
-    this.#until.set(who, now + retryInMs + FORGET_AFTER);
+    const known = this.#expiries.delete(target);
+    this.#expiries.set(target, now + retryInMs + EXPIRE_AFTER);
     return known;
   }
 
   /** Records a successful connection. */
-  up(who: string): void {
-    this.#until.delete(who);
+  up(target: string): void {
+    this.#expiries.delete(target);
   }
 
   /** Number of tracked targets. */
   get size(): number {
-    return this.#until.size;
+    return this.#expiries.size;
   }
 }

@@ -16,7 +16,7 @@ import type { Fields } from "./fields.ts";
 import { formatJson, formatText, type Line } from "./format.ts";
 import type { LogSink } from "./stream_sink.ts";
 
-export { explain, type Fields } from "./fields.ts";
+export { type Fields, formatErrorChain as explain } from "./fields.ts";
 export {
   type ByteWriter,
   type LogSink,
@@ -106,25 +106,25 @@ export class Logger {
 
   /** Logs detail that is useful only for troubleshooting. */
   debug(message: string, fields?: Fields): void {
-    this.#say("debug", message, fields);
+    this.#emit("debug", message, fields);
   }
 
   /** Logs normal operation. */
   info(message: string, fields?: Fields): void {
-    this.#say("info", message, fields);
+    this.#emit("info", message, fields);
   }
 
   /** Logs a problem that needs attention but does not stop the process from working. */
   warn(message: string, fields?: Fields): void {
-    this.#say("warn", message, fields);
+    this.#emit("warn", message, fields);
   }
 
   /** Logs a failure. */
   error(message: string, fields?: Fields): void {
-    this.#say("error", message, fields);
+    this.#emit("error", message, fields);
   }
 
-  #say(level: LogLevel, message: string, fields: Fields | undefined): void {
+  #emit(level: LogLevel, message: string, fields: Fields | undefined): void {
     if (!this.#log.enabled(level)) return;
     const all = fields === undefined ? this.#fields : { ...this.#fields, ...fields };
     this.#log.write(level, this.category, message, all);
@@ -150,7 +150,7 @@ class LineHandler extends BaseHandler {
   }
 
   enabled(level: LogLevel): boolean {
-    return NUMBERS[level] >= this.level;
+    return LEVEL_NUMBERS[level] >= this.level;
   }
 
   override format(record: LogRecord): string {
@@ -169,7 +169,7 @@ class LineHandler extends BaseHandler {
   }
 }
 
-const NUMBERS: Readonly<Record<LogLevel, number>> = {
+const LEVEL_NUMBERS: Readonly<Record<LogLevel, number>> = {
   debug: LogLevels.DEBUG,
   info: LogLevels.INFO,
   warn: LogLevels.WARN,

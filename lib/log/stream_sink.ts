@@ -19,27 +19,27 @@ export interface StreamSinkOptions {
 }
 
 /** Target size of one write, in bytes. */
-const BATCH = 64 * 1024;
+const BATCH_BYTES = 64 * 1024;
 
 /** Writes lines to a stream in order, without blocking the caller. */
 export class StreamSink implements AsyncDisposable {
   readonly #writer: ByteWriter;
-  readonly #buffer: number;
+  readonly #maxBytes: number;
   readonly #encoder = new TextEncoder();
   #lines: Uint8Array[] = [];
-  #waiting = 0;
+  #bufferedBytes = 0;
   #dropped = 0;
   #writing: Promise<void> | undefined;
 
   constructor(writer: ByteWriter, options: StreamSinkOptions = {}) {
     this.#writer = writer;
-    this.#buffer = options.buffer ?? 1024 * 1024;
+    this.#maxBytes = options.buffer ?? 1024 * 1024;
   }
 
   /** Queues a line, or drops it if the buffer is full. */
   readonly write: LogSink = (line) => {
     const bytes = this.#encoder.encode(`${line}\n`);
-    if (this.#waiting + bytes.length > this.#buffer) {
+    if (this.#bufferedBytes + bytes.length > this.#maxBytes) {
       this.#dropped++;
       return;
     }
@@ -50,8 +50,8 @@ export class StreamSink implements AsyncDisposable {
   /** Waits up to `deadline` milliseconds for all queued lines to be written. */
   async flush(deadline: number): Promise<void> {
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const late = new Promise<void>((resolve) => timer = setTimeout(resolve, deadline));
-    await Promise.race([this.#writing, late]);
+    const timeout = new Promise<void>((resolve) => timer = setTimeout(resolve, deadline));
+    await Promise.race([this.#writing, timeout]);
     clearTimeout(timer);
   }
 
@@ -62,22 +62,22 @@ export class StreamSink implements AsyncDisposable {
 
   #push(bytes: Uint8Array): void {
     this.#lines.push(bytes);
-    this.#waiting += bytes.length;
+    this.#bufferedBytes += bytes.length;
   }
 
   async #drain(): Promise<void> {
     await Promise.resolve(); // batch the lines logged in the same tick
     while (this.#lines.length > 0) {
-      const batch = this.#take();
+      const batch = this.#nextBatch();
       try {
         await this.#writeAll(batch);
       } catch {
         // The reader is gone and the error cannot be reported anywhere, so drop the queue.
         this.#lines = [];
-        this.#waiting = 0;
+        this.#bufferedBytes = 0;
         break;
       }
-      this.#waiting -= batch.length;
+      this.#bufferedBytes -= batch.length;
       if (this.#dropped > 0 && this.#lines.length === 0) {
         this.#push(this.#encoder.encode(`… ${this.#dropped} log lines dropped: reader too slow\n`));
         this.#dropped = 0;
@@ -87,10 +87,10 @@ export class StreamSink implements AsyncDisposable {
   }
 
   /** Dequeues and concatenates the next batch. It counts as buffered until it is written. */
-  #take(): Uint8Array {
+  #nextBatch(): Uint8Array {
     let size = 0;
     let count = 0;
-    while (count < this.#lines.length && (count === 0 || size < BATCH)) {
+    while (count < this.#lines.length && (count === 0 || size < BATCH_BYTES)) {
       size += this.#lines[count++]!.length;
     }
     const batch = new Uint8Array(size);

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { fitsIdentity } from "./identity_pattern.ts";
+import { matchesIdentityPattern } from "./identity_pattern.ts";
 import { matchesPattern } from "../base/pattern.ts";
 
 /** The resources that a caller may read, or that a source may write. */
-export interface Rights {
+export interface AccessScope {
   /** Namespace patterns. If absent, every namespace is allowed. */
   readonly namespaces?: readonly string[];
   /** Istio kinds. If absent, every kind is allowed. */
@@ -18,7 +18,7 @@ export interface Rights {
  * An entry of `allow`. Each of `identity`, `token` and `jwt` that is set must match. If none is
  * set, the rule matches every caller.
  */
-export interface AllowRule extends Rights {
+export interface AllowRule extends AccessScope {
   /** Pattern for a URI or DNS name in the client's certificate. */
   readonly identity?: string;
   /** Pattern for a name in `tokens`. */
@@ -61,7 +61,7 @@ export interface Bearer {
 }
 
 /** A caller's verified identities. */
-export interface Proofs {
+export interface VerifiedCaller {
   /** The URIs and DNS names in the verified certificate. Undefined if none was presented. */
   readonly certified: readonly string[] | undefined;
   readonly bearer: Bearer | undefined;
@@ -84,17 +84,17 @@ export interface Denial {
 }
 
 /** Whether a port accepts bearer tokens. */
-export function takesBearers({ tokens = {}, jwt }: BearerSettings): boolean {
+export function acceptsBearerTokens({ tokens = {}, jwt }: BearerSettings): boolean {
   return jwt !== undefined || Object.keys(tokens).length > 0;
 }
 
 /** Whether the permissions are restricted to certain namespaces or kinds. */
-export function isLimited(rights: Rights | undefined): rights is Rights {
+export function isLimited(rights: AccessScope | undefined): rights is AccessScope {
   return rights?.namespaces !== undefined || rights?.kinds !== undefined;
 }
 
 /** Returns a key that is equal for equal permissions, regardless of list order. */
-export function rightsKey({ namespaces, kinds }: Rights = {}): string {
+export function scopeKey({ namespaces, kinds }: AccessScope = {}): string {
   return JSON.stringify([namespaces?.toSorted(), kinds?.toSorted()]);
 }
 
@@ -109,31 +109,31 @@ export function bearerToken(header: string | undefined): string | undefined {
 }
 
 /** Authorizes a caller. Its certificate and token, if any, must already be verified. */
-export function decide(access: Access, proofs: Proofs): Grant | Denial {
-  const { certified, bearer } = proofs;
-  const proven = certified !== undefined || bearer !== undefined;
-  const who = bearer === undefined ? {} : { bearer };
-  if (access.allow.length === 0 && (proven || !takesBearers(access))) return who;
-  const rule = access.allow.values().map(longRule).find((one) => fits(one, proofs));
-  if (rule !== undefined) return { ...who, rule };
-  if (!proven) {
-    const message = takesBearers(access)
+export function decide(access: Access, caller: VerifiedCaller): Grant | Denial {
+  const { certified, bearer } = caller;
+  const authenticated = certified !== undefined || bearer !== undefined;
+  const grant = bearer === undefined ? {} : { bearer };
+  if (access.allow.length === 0 && (authenticated || !acceptsBearerTokens(access))) return grant;
+  const rule = access.allow.values().map(expandRule).find((one) => matchesRule(one, caller));
+  if (rule !== undefined) return { ...grant, rule };
+  if (!authenticated) {
+    const message = acceptsBearerTokens(access)
       ? "a token (authorization: Bearer …) or a client certificate is required"
       : "a client certificate is required";
     return { code: "UNAUTHENTICATED", message };
   }
   const names = [...certified ?? [], ...bearer === undefined ? [] : [bearerName(bearer)]];
-  const called = names.join(", ") || "a certificate without names";
-  return { code: "PERMISSION_DENIED", message: `no \`allow\` rule matches ${called}` };
+  const callerNames = names.join(", ") || "a certificate without names";
+  return { code: "PERMISSION_DENIED", message: `no \`allow\` rule matches ${callerNames}` };
 }
 
 /** Returns the checks that the TLS handshake can enforce before any token is seen. */
 export function handshakePolicy(
   access: Access,
 ): { readonly certificate: "require" | "request"; readonly allow: readonly string[] } {
-  const patterns = access.allow.flatMap((item) => longRule(item).identity ?? []);
+  const patterns = access.allow.flatMap((item) => expandRule(item).identity ?? []);
   const needed = access.allow.length === 0
-    ? !takesBearers(access)
+    ? !acceptsBearerTokens(access)
     : patterns.length === access.allow.length;
   return needed
     ? { certificate: "require", allow: patterns }
@@ -141,14 +141,14 @@ export function handshakePolicy(
 }
 
 /** Expands an entry of `allow` to its long form. */
-export function longRule(item: string | AllowRule): AllowRule {
+export function expandRule(item: string | AllowRule): AllowRule {
   return typeof item === "string" ? { identity: item } : item;
 }
 
-function fits(rule: AllowRule, { certified = [], bearer }: Proofs): boolean {
+function matchesRule(rule: AllowRule, { certified = [], bearer }: VerifiedCaller): boolean {
   const { identity } = rule;
-  const bears = (by: Bearer["by"]) =>
+  const matchesBearer = (by: Bearer["by"]) =>
     rule[by] === undefined || (bearer?.by === by && matchesPattern(rule[by], bearer.name));
-  return bears("token") && bears("jwt") &&
-    (identity === undefined || certified.some((name) => fitsIdentity(identity, name)));
+  return matchesBearer("token") && matchesBearer("jwt") &&
+    (identity === undefined || certified.some((name) => matchesIdentityPattern(identity, name)));
 }

@@ -12,7 +12,7 @@ export interface Exported {
 }
 
 /** Whether the object is visible to clients in the namespace `viewer`. */
-export function isSeenBy({ namespace, exportTo }: Exported, viewer: string): boolean {
+export function isVisibleTo({ namespace, exportTo }: Exported, viewer: string): boolean {
   if (exportTo.length === 0 || exportTo.includes("*")) return true;
   return exportTo.includes(viewer) || (namespace === viewer && exportTo.includes("."));
 }

@@ -14,8 +14,8 @@ export function describe(value: unknown): string {
 }
 
 /** Truncates a string that is longer than `maxLength` and appends an ellipsis. */
-export function shorten(text: string, most = 60): string {
-  return text.length > most ? `${text.slice(0, most - 3)}…` : text;
+export function shorten(text: string, maxLength = 60): string {
+  return text.length > maxLength ? `${text.slice(0, maxLength - 3)}…` : text;
 }
 
 /** Describes the last segment of a path: `` `ports` ``, `` item 2 of `ports` ``. */

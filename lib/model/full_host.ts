@@ -9,6 +9,6 @@
  * in `namespace`.
  */
 export function fullHost(host: string, namespace: string, domain: string): string {
-  const small = host.toLowerCase();
-  return small.includes(".") || small === "*" ? small : `${small}.${namespace}.${domain}`;
+  const lower = host.toLowerCase();
+  return lower.includes(".") || lower === "*" ? lower : `${lower}.${namespace}.${domain}`;
 }

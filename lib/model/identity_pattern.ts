@@ -20,22 +20,26 @@ export interface SourceRule {
  * Any other matches only DNS names, ignoring case. Without this split, `*.example.org` would admit
  * `spiffe://…/sa/x.example.org`. Only `*` matches both.
  */
-export function fitsIdentity(pattern: string, name: string): boolean {
+export function matchesIdentityPattern(pattern: string, name: string): boolean {
   if (/^\*+$/.test(pattern)) return true;
-  if (isOfUris(pattern) !== isOfUris(name)) return false;
-  if (isOfUris(name)) return matchesPattern(pattern, name);
+  if (isUriLike(pattern) !== isUriLike(name)) return false;
+  if (isUriLike(name)) return matchesPattern(pattern, name);
   return matchesPattern(pattern.toLowerCase(), name.toLowerCase());
 }
 
 /**
  * Whether a source name matches a pattern. A name from a certificate (`namedBy` is `uri` or `dns`)
- * follows {@link fitsIdentity}; any other is matched case-sensitively. A JWT issuer can choose any
+ * follows {@link matchesIdentityPattern}; any other is matched case-sensitively. A JWT issuer can choose any
  * subject, so JWT names match only `jwt:…` patterns and `*`.
  */
-export function fitsSource(pattern: string, name: string, namedBy: string | undefined): boolean {
+export function matchesSourcePattern(
+  pattern: string,
+  name: string,
+  namedBy: string | undefined,
+): boolean {
   if (namedBy === "jwt" && !/^(?:jwt:|\*+$)/.test(pattern)) return false;
   const certified = namedBy === "uri" || namedBy === "dns";
-  return certified ? fitsIdentity(pattern, name) : matchesPattern(pattern, name);
+  return certified ? matchesIdentityPattern(pattern, name) : matchesPattern(pattern, name);
 }
 
 /**
@@ -48,9 +52,9 @@ export function sourceRule(
   namedBy: string | undefined,
 ): SourceRule | undefined {
   if (from.length === 0) return { source: "*", namespaces: [] };
-  return from.find(({ source }) => fitsSource(source, name, namedBy));
+  return from.find(({ source }) => matchesSourcePattern(source, name, namedBy));
 }
 
-function isOfUris(text: string): boolean {
+function isUriLike(text: string): boolean {
   return /[:/]/.test(text);
 }

@@ -6,15 +6,15 @@
 import type { Endpoint, Service } from "./service.ts";
 
 /** The fields of a service that determine whether `drain` applies. */
-export type Operated = Pick<Service, "endpoints" | "minHealthy">;
+export type DrainInput = Pick<Service, "endpoints" | "minHealthy">;
 
 /**
  * Whether `drain` applies to this service. If every endpoint is draining, or the share of the
  * others is below `minHealthy`, it is ignored and all endpoints stay in service.
  */
-export function honoursDrain({ endpoints, minHealthy = 0 }: Operated): boolean {
-  const staying = endpoints.filter(({ drain }) => drain !== true).length;
-  return staying > 0 && staying >= minHealthy * endpoints.length;
+export function honoursDrain({ endpoints, minHealthy = 0 }: DrainInput): boolean {
+  const active = endpoints.filter(({ drain }) => drain !== true).length;
+  return active > 0 && active >= minHealthy * endpoints.length;
 }
 
 /**
@@ -26,12 +26,12 @@ export function prioritiesOf(
   endpoints: readonly Pick<Endpoint, "locality">[],
   failover: readonly string[] = [],
 ): readonly number[] {
-  const places = endpoints.map(({ locality }) => {
-    const place = failover.findIndex((one) => isWithin(locality, one));
-    return place < 0 ? failover.length : place;
+  const ranks = endpoints.map(({ locality }) => {
+    const rank = failover.findIndex((one) => isWithin(locality, one));
+    return rank < 0 ? failover.length : rank;
   });
-  const taken = [...new Set(places)].sort((a, b) => a - b);
-  return places.map((place) => taken.indexOf(place));
+  const usedRanks = [...new Set(ranks)].sort((a, b) => a - b);
+  return ranks.map((rank) => usedRanks.indexOf(rank));
 }
 
 /** Whether a locality (`region/zone/subzone`) equals `outer` or lies within it. */

@@ -7,24 +7,26 @@
 import type { Service } from "./service.ts";
 
 /** The kinds that are generated from services. */
-export const OWN_KINDS = ["ServiceEntry", "VirtualService", "DestinationRule"] as const;
+export const GENERATED_KINDS = ["ServiceEntry", "VirtualService", "DestinationRule"] as const;
 
-export type OwnKind = (typeof OWN_KINDS)[number];
+export type GeneratedKind = (typeof GENERATED_KINDS)[number];
 
 /** The fields of a service that determine the names of its objects. */
-export type Named = Pick<Service, "name" | "hosts" | "subsets" | "split" | "failover">;
+export type NamingInput = Pick<Service, "name" | "hosts" | "subsets" | "split" | "failover">;
 
 /** Prefix of the labels that order endpoints by `failover`. */
 export const FAILOVER_LABEL = "pinnace-failover-";
 
 /** Maximum length of a Kubernetes object name. */
-const MOST_CHARACTERS = 253;
+const MAX_NAME_LENGTH = 253;
 
 /**
  * Returns the names, without the namespace, of the objects that a service may generate for each
  * kind.
  */
-export function ownNames(service: Named): Readonly<Record<OwnKind, readonly string[]>> {
+export function generatedNames(
+  service: NamingInput,
+): Readonly<Record<GeneratedKind, readonly string[]>> {
   const { name, hosts, subsets, split, failover } = service;
   return {
     ServiceEntry: [name],
@@ -42,5 +44,5 @@ export function ownNames(service: Named): Readonly<Record<OwnKind, readonly stri
 function destinationRuleName(name: string, index: number): string {
   if (index === 0) return name;
   const suffix = `-host-${index + 1}`;
-  return name.slice(0, MOST_CHARACTERS - suffix.length).replace(/[-.]+$/, "") + suffix;
+  return name.slice(0, MAX_NAME_LENGTH - suffix.length).replace(/[-.]+$/, "") + suffix;
 }

@@ -21,29 +21,29 @@ export interface Re2Expression {
    * Whether the expression changes meaning or is rejected if characters are bytes. Envoy runs RE2
    * in Latin-1 mode.
    */
-  readonly wide: boolean;
+  readonly needsUtf8: boolean;
 }
 
 /** Maximum length of an expression, in UTF-16 code units. */
-const LONGEST = 5000;
+const MAX_LENGTH = 5000;
 /** Maximum nesting depth of groups. Go and C++ allow 1000. */
-const DEEPEST = 100;
+const MAX_DEPTH = 100;
 /** RE2's limit on a repetition count, and on the product of nested counts. */
 const MAX_REPEAT = 1000;
 
 /** Instructions in every program. */
-const BASE = 5;
+const BASE_SIZE = 5;
 /** Instructions for the marks and jumps of a repetition, a group or an extra alternative. */
-const JUMPS = 3;
+const JUMP_SIZE = 3;
 /** Instructions to match any non-ASCII character in UTF-8. */
-const NOT_ASCII = 6;
+const NON_ASCII_SIZE = 6;
 /** Instructions to match a non-ASCII range in UTF-8. */
-const WIDE_RANGE = 30;
+const WIDE_RANGE_SIZE = 30;
 /** Instructions to match a Unicode class. The largest have about 700 ranges. */
-const UNICODE = 1000;
+const UNICODE_CLASS_SIZE = 1000;
 
 /** Maximum number of ASCII ranges in a Perl or POSIX class. */
-const RANGES = 4;
+const MAX_CLASS_RANGES = 4;
 const POSIX =
   /\[:\^?(?:alnum|alpha|ascii|blank|cntrl|digit|graph|lower|print|punct|space|upper|word|xdigit):\]/y;
 /** The Unicode classes that every implementation supports. */
@@ -70,29 +70,29 @@ interface Atom extends Part {
   readonly bytes?: boolean;
 }
 
-class NoExpression extends Error {}
+class Re2SyntaxError extends Error {}
 
 /**
  * Parses an expression. Returns undefined if it is too long or any RE2 implementation would reject
  * it.
  */
-export function readRe2(text: string): Re2Expression | undefined {
-  if (text.length > LONGEST || !text.isWellFormed()) return undefined;
+export function parseRe2(text: string): Re2Expression | undefined {
+  if (text.length > MAX_LENGTH || !text.isWellFormed()) return undefined;
   try {
-    return new Reader(text).read();
+    return new Parser(text).read();
   } catch (error) {
-    if (error instanceof NoExpression) return undefined;
+    if (error instanceof Re2SyntaxError) return undefined;
     throw error;
   }
 }
 
-class Reader {
+class Parser {
   readonly #text: string;
   /** Whether case folding is enabled anywhere in the expression. */
   readonly #folds: boolean;
   #at = 0;
   #depth = 0;
-  #wide = false;
+  #needsUtf8 = false;
   #copied = 0;
   #plain = "";
   #bare = "";
@@ -103,18 +103,23 @@ class Reader {
   }
 
   read(): Re2Expression {
-    const { size } = this.#choice();
-    if (this.#at < this.#text.length) throw new NoExpression();
+    const { size } = this.#alternation();
+    if (this.#at < this.#text.length) throw new Re2SyntaxError();
     this.#replace(this.#at, "", "");
-    return { text: this.#plain, bare: this.#bare, size: size + BASE, wide: this.#wide };
+    return {
+      text: this.#plain,
+      bare: this.#bare,
+      size: size + BASE_SIZE,
+      needsUtf8: this.#needsUtf8,
+    };
   }
 
   /** Parses alternatives up to a closing parenthesis or the end of the input. */
-  #choice(): Part {
+  #alternation(): Part {
     let { size, repeats } = this.#sequence();
     while (this.#take("|")) {
       const next = this.#sequence();
-      size += next.size + JUMPS;
+      size += next.size + JUMP_SIZE;
       repeats = Math.max(repeats, next.repeats);
     }
     return { size, repeats };
@@ -135,15 +140,15 @@ class Reader {
     const range = this.#repetition();
     if (range === undefined) return atom;
     this.#take("?");
-    if (!atom.repeatable || this.#text[this.#at] === "{") throw new NoExpression();
-    if (this.#repetition() !== undefined) throw new NoExpression();
-    if (atom.bytes) this.#wide = true;
+    if (!atom.repeatable || this.#text[this.#at] === "{") throw new Re2SyntaxError();
+    if (this.#repetition() !== undefined) throw new Re2SyntaxError();
+    if (atom.bytes) this.#needsUtf8 = true;
     const [from, to] = range;
     const repeats = atom.repeats * Math.max(1, from, to ?? 0);
-    if (repeats > MAX_REPEAT) throw new NoExpression();
+    if (repeats > MAX_REPEAT) throw new Re2SyntaxError();
     const times = Math.max(1, from, to ?? 0);
     const optional = to === undefined ? 1 : to - from;
-    return { size: atom.size * times + JUMPS * optional, repeats };
+    return { size: atom.size * times + JUMP_SIZE * optional, repeats };
   }
 
   /**
@@ -157,13 +162,13 @@ class Reader {
     const start = this.#at;
     const counts = this.#match(COUNTS);
     if (counts === undefined) return undefined;
-    const [, least = "", comma, most = ""] = counts;
+    const [, minDigits = "", comma, maxDigits = ""] = counts;
     // With a leading zero, some implementations read a number and others a literal.
-    if (/^0\d/.test(least) || /^0\d/.test(most)) throw new NoExpression();
-    const from = Number(least);
-    const to = comma === undefined ? from : most === "" ? undefined : Number(most);
+    if (/^0\d/.test(minDigits) || /^0\d/.test(maxDigits)) throw new Re2SyntaxError();
+    const from = Number(minDigits);
+    const to = comma === undefined ? from : maxDigits === "" ? undefined : Number(maxDigits);
     if (from > MAX_REPEAT || (to ?? from) > MAX_REPEAT || (to ?? from) < from) {
-      throw new NoExpression();
+      throw new Re2SyntaxError();
     }
     this.#replace(start, counts[0], "{1}");
     return [from, to];
@@ -171,8 +176,8 @@ class Reader {
 
   #atom(): Atom {
     const start = this.#at;
-    const letter = String.fromCodePoint(this.#text.codePointAt(start)!);
-    switch (letter) {
+    const char = String.fromCodePoint(this.#text.codePointAt(start)!);
+    switch (char) {
       case "(":
         return this.#group();
       case "[":
@@ -180,17 +185,17 @@ class Reader {
       case "*":
       case "+":
       case "?":
-        throw new NoExpression();
+        throw new Re2SyntaxError();
     }
-    if (letter === "{" && this.#match(COUNTS) !== undefined) throw new NoExpression();
-    this.#at += letter.length;
+    if (char === "{" && this.#match(COUNTS) !== undefined) throw new Re2SyntaxError();
+    this.#at += char.length;
     // Java's RE2 rejects a repetition of a literal brace.
-    if ("^${".includes(letter)) return { ...atom(JUMPS), repeatable: false };
-    if (letter === ".") return atom(2 + NOT_ASCII);
-    if (letter === "\\") return this.#escape();
-    if (letter.codePointAt(0)! < 0x80) return atom(this.#letterSize(letter));
-    if (this.#folds) this.#wide = true;
-    return { ...atom(this.#folds ? WIDE_RANGE : 4), bytes: true };
+    if ("^${".includes(char)) return { ...atom(JUMP_SIZE), repeatable: false };
+    if (char === ".") return atom(2 + NON_ASCII_SIZE);
+    if (char === "\\") return this.#escape();
+    if (char.codePointAt(0)! < 0x80) return atom(this.#charSize(char));
+    if (this.#folds) this.#needsUtf8 = true;
+    return { ...atom(this.#folds ? WIDE_RANGE_SIZE : 4), bytes: true };
   }
 
   #group(): Atom {
@@ -201,34 +206,34 @@ class Reader {
     const captures = name !== undefined || this.#match(FLAGGED_GROUP) === undefined;
     if (name === undefined && captures) {
       this.#at++;
-      if (this.#text[this.#at] === "?") throw new NoExpression();
+      if (this.#text[this.#at] === "?") throw new Re2SyntaxError();
     }
-    if (++this.#depth > DEEPEST) throw new NoExpression();
-    const { size, repeats } = this.#choice();
+    if (++this.#depth > MAX_DEPTH) throw new Re2SyntaxError();
+    const { size, repeats } = this.#alternation();
     this.#depth--;
-    if (!this.#take(")")) throw new NoExpression();
-    return { size: captures ? size + JUMPS : size, repeats, repeatable: true };
+    if (!this.#take(")")) throw new Re2SyntaxError();
+    return { size: captures ? size + JUMP_SIZE : size, repeats, repeatable: true };
   }
 
   /** Parses an escape outside a character class, starting after the backslash. */
   #escape(): Atom {
-    const known = this.#escapedClass();
-    if (known !== undefined) return atom(known);
+    const classSize = this.#escapedClass();
+    if (classSize !== undefined) return atom(classSize);
     if (/[bBAz]/.test(this.#text[this.#at] ?? "")) {
       this.#at++;
-      return { ...atom(JUMPS), repeatable: false };
+      return { ...atom(JUMP_SIZE), repeatable: false };
     }
-    const code = this.#escapedLetter();
-    if (code >= 0x80) this.#wide = true;
-    return atom(code >= 0x80 ? WIDE_RANGE : this.#letterSize(String.fromCharCode(code)));
+    const code = this.#escapedChar();
+    if (code >= 0x80) this.#needsUtf8 = true;
+    return atom(code >= 0x80 ? WIDE_RANGE_SIZE : this.#charSize(String.fromCharCode(code)));
   }
 
   /**
    * Returns the size of an ASCII character. `k` and `s` also fold to the non-ASCII Kelvin sign and
    * long s.
    */
-  #letterSize(letter: string): number {
-    return this.#folds && /[ks]/i.test(letter) ? NOT_ASCII : 1;
+  #charSize(char: string): number {
+    return this.#folds && /[ks]/i.test(char) ? NON_ASCII_SIZE : 1;
   }
 
   /**
@@ -236,32 +241,32 @@ class Reader {
    * undefined if the escape is not a class.
    */
   #escapedClass(): number | undefined {
-    const letter = this.#text[this.#at] ?? "";
+    const char = this.#text[this.#at] ?? "";
     if (this.#match(UNICODE_CLASS) !== undefined) {
-      this.#wide = true;
-      return UNICODE;
+      this.#needsUtf8 = true;
+      return UNICODE_CLASS_SIZE;
     }
-    if (!/[dDsSwW]/.test(letter)) return undefined;
+    if (!/[dDsSwW]/.test(char)) return undefined;
     this.#at++;
-    const ranges = letter.toLowerCase() === "d" ? 1 : RANGES;
-    return letter < "a" ? ranges + 1 + NOT_ASCII : ranges + (this.#folds ? NOT_ASCII : 0);
+    const ranges = char.toLowerCase() === "d" ? 1 : MAX_CLASS_RANGES;
+    return char < "a" ? ranges + 1 + NON_ASCII_SIZE : ranges + (this.#folds ? NON_ASCII_SIZE : 0);
   }
 
   /** Parses an escaped character, starting after the backslash, and returns its code point. */
-  #escapedLetter(): number {
+  #escapedChar(): number {
     const hex = this.#match(HEX);
     if (hex !== undefined) {
       const code = parseInt(hex[1] ?? hex[2]!, 16);
-      if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) throw new NoExpression();
+      if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) throw new Re2SyntaxError();
       return code;
     }
     const octal = this.#match(OCTAL);
     if (octal !== undefined) return parseInt(octal[0], 8);
-    const letter = this.#text[this.#at++] ?? "";
-    const control = "abtnvfr".indexOf(letter);
-    if (control >= 0 && letter !== "b" && letter !== "") return 7 + control;
-    if (!/^[ -/:-@[-`{-~]$/.test(letter)) throw new NoExpression();
-    return letter.charCodeAt(0);
+    const char = this.#text[this.#at++] ?? "";
+    const control = "abtnvfr".indexOf(char);
+    if (control >= 0 && char !== "b" && char !== "") return 7 + control;
+    if (!/^[ -/:-@[-`{-~]$/.test(char)) throw new Re2SyntaxError();
+    return char.charCodeAt(0);
   }
 
   /** Parses a bracketed class and returns its size. */
@@ -274,44 +279,44 @@ class Reader {
       size += this.#classItem();
     }
     this.#at++;
-    if (this.#folds) size += 2 * NOT_ASCII;
-    return negated ? size + 1 + NOT_ASCII : size;
+    if (this.#folds) size += 2 * NON_ASCII_SIZE;
+    return negated ? size + 1 + NON_ASCII_SIZE : size;
   }
 
   #classItem(): number {
     if (this.#text.startsWith("[:", this.#at)) {
       const posix = this.#match(POSIX);
-      if (posix === undefined) throw new NoExpression();
-      return posix[0][2] === "^" ? RANGES + 1 + NOT_ASCII : RANGES;
+      if (posix === undefined) throw new Re2SyntaxError();
+      return posix[0][2] === "^" ? MAX_CLASS_RANGES + 1 + NON_ASCII_SIZE : MAX_CLASS_RANGES;
     }
     if (this.#take("\\")) {
-      const known = this.#escapedClass();
-      if (known !== undefined) return known;
+      const classSize = this.#escapedClass();
+      if (classSize !== undefined) return classSize;
       this.#at--;
     }
-    const from = this.#classLetter();
+    const from = this.#classChar();
     let to = from;
     if (this.#text[this.#at] === "-" && this.#text[this.#at + 1] !== "]") {
       this.#at++;
-      if (this.#text.startsWith("[:", this.#at)) throw new NoExpression();
-      to = this.#classLetter();
+      if (this.#text.startsWith("[:", this.#at)) throw new Re2SyntaxError();
+      to = this.#classChar();
     }
-    if (to < from) throw new NoExpression();
+    if (to < from) throw new Re2SyntaxError();
     if (to < 0x80) return 1;
-    this.#wide = true;
-    return this.#folds ? 3 * WIDE_RANGE : WIDE_RANGE;
+    this.#needsUtf8 = true;
+    return this.#folds ? 3 * WIDE_RANGE_SIZE : WIDE_RANGE_SIZE;
   }
 
-  #classLetter(): number {
-    if (this.#take("\\")) return this.#escapedLetter();
+  #classChar(): number {
+    if (this.#take("\\")) return this.#escapedChar();
     const code = this.#text.codePointAt(this.#at);
-    if (code === undefined) throw new NoExpression();
+    if (code === undefined) throw new Re2SyntaxError();
     this.#at += code > 0xffff ? 2 : 1;
     return code;
   }
 
-  #take(letter: string): boolean {
-    if (this.#text[this.#at] !== letter) return false;
+  #take(char: string): boolean {
+    if (this.#text[this.#at] !== char) return false;
     this.#at++;
     return true;
   }

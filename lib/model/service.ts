@@ -75,7 +75,7 @@ export interface Service {
 }
 
 /** The fields of a service or a ServiceEntry manifest that can conflict with other services. */
-export type Neighbour = Pick<
+export type ServiceOutline = Pick<
   Service,
   | "name"
   | "namespace"

@@ -8,7 +8,7 @@
 import { isMapping } from "../base/is_mapping.ts";
 
 /** Whether a WorkloadEntry or ServiceEntry endpoint, as written, sets its weight to 0. */
-export function saysWeightZero(entry: unknown): boolean {
+export function hasZeroWeight(entry: unknown): boolean {
   if (!isMapping(entry)) return false;
   const { weight } = entry;
   return weight === 0 || (typeof weight === "string" && /^[-+]?0+$/.test(weight));

@@ -36,7 +36,7 @@ export class SinkMember implements Disposable {
   /** NACKs after the first ACK; undefined before it. */
   #nacks: number | undefined;
   /** Whether the sink gets its wave's snapshot without parked changes. */
-  #spared = false;
+  #withoutParked = false;
   #behindSince: number | undefined;
 
   constructor(config: SinkSettings, sessions: Sessions, clock: Clock) {
@@ -79,7 +79,7 @@ export class SinkMember implements Disposable {
       step,
       count,
       total,
-      spared: this.#spared,
+      withoutParked: this.#withoutParked,
       message: message.slice(0, MAX_MESSAGE),
     };
     this.#update();
@@ -106,10 +106,10 @@ export class SinkMember implements Disposable {
   }
 
   #update(): void {
-    const spare = this.#spared || this.#nack?.total === true;
-    const { wave, spared, state } = this.#sessions.assignSink(this.#config, spare);
+    const spare = this.#withoutParked || this.#nack?.total === true;
+    const { wave, withoutParked, state } = this.#sessions.assignSink(this.#config, spare);
     this.#wave = wave;
-    this.#spared = spared;
+    this.#withoutParked = withoutParked;
     const old = this.#desired;
     if (state?.wave === old?.wave && state?.step === old?.step && state?.view === old?.view) return;
     this.#desired = state;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { PushValidator } from "../ingest/received.ts";
-import type { SourceConnection, SourceRegistry, Taken } from "../ingest/registry.ts";
+import type { SourceConnection, SourceRegistry, TakeResult } from "../ingest/registry.ts";
 import { kindByName } from "../model/kind.ts";
 import type { Service } from "../model/service.ts";
 import type { SourceSettings } from "../model/settings.ts";
@@ -37,7 +37,7 @@ export interface SourceContext extends PluginContext {
    * limited to the entry's `namespaces` and subject to the guard. If one is invalid, none is taken.
    * The last set stays during an outage and after a restart. Await each call before the next.
    */
-  replace(services: readonly SourceService[]): Promise<Taken>;
+  replace(services: readonly SourceService[]): Promise<TakeResult>;
   /** Replaces the default status. */
   report(status: () => PullStatus): void;
   readonly streams: SourceStreams;
@@ -46,13 +46,13 @@ export interface SourceContext extends PluginContext {
 /** The services for sources that speak MCP or xDS. */
 export interface SourceStreams {
   readonly registry: SourceRegistry;
-  readonly judge: PushValidator;
+  readonly validate: PushValidator;
   readonly sender: Sender;
   readonly dial: Dial;
   readonly resolve: Resolve;
   readonly observer: PullObserver;
   /** Whether an xDS client with this node id is connected from this IP address. Detects loops. */
-  readonly serves?: (nodeId: string, address: string) => boolean;
+  readonly hasClient?: (nodeId: string, address: string) => boolean;
 }
 
 export interface PullObserver extends LinkObserver {
@@ -117,7 +117,7 @@ export class RunningSource implements AsyncDisposable {
     services: readonly SourceService[],
     end: (reason: string) => void,
     signal: AbortSignal,
-  ): Promise<Taken> {
+  ): Promise<TakeResult> {
     signal.throwIfAborted();
     const connection = this.#connection ??= this.#connect(end);
     const { name: queue, namespaces } = connection;
@@ -126,7 +126,7 @@ export class RunningSource implements AsyncDisposable {
     );
     const bytes = new TextEncoder().encode(json);
     const options = { protocol: "services", namespaces, queue } as const;
-    const result = await this.#streams.judge(bytes, options, signal);
+    const result = await this.#streams.validate(bytes, options, signal);
     if (result.kind === "unreadable") throw new TypeError(result.message);
     this.#task.up();
     if (result.kind === "refused") connection.refused(result);

@@ -8,28 +8,28 @@ import type { Collection } from "../snapshot/collection.ts";
 import type { Resource } from "../model/resource.ts";
 
 /** Placeholder for content that only the peer has. Compared by identity and never sent. */
-const UNKNOWN_BYTES = new Uint8Array(0);
+const PLACEHOLDER_BYTES = new Uint8Array(0);
 
 /**
  * Returns a placeholder with only a name and a version. The version `""` matches no real version.
  */
-export function unknownResource(name: string, version: string): Resource {
-  return { name, version, bytes: UNKNOWN_BYTES };
+export function placeholderResource(name: string, version: string): Resource {
+  return { name, version, bytes: PLACEHOLDER_BYTES };
 }
 
 /** Whether the resource is a placeholder, which has no content and cannot be sent. */
-export function isUnknown(resource: Resource): boolean {
-  return resource.bytes === UNKNOWN_BYTES;
+export function isPlaceholder(resource: Resource): boolean {
+  return resource.bytes === PLACEHOLDER_BYTES;
 }
 
 /** Whether the peer may not have any version of the resource. */
-export function isInDoubt({ version }: Resource): boolean {
+export function isUnconfirmed({ version }: Resource): boolean {
   return version === "";
 }
 
 /** Whether the collection contains a placeholder. */
-export function hasUnknown(collection: Collection): boolean {
-  for (const resource of collection) if (isUnknown(resource)) return true;
+export function hasPlaceholder(collection: Collection): boolean {
+  for (const resource of collection) if (isPlaceholder(resource)) return true;
   return false;
 }
 
@@ -37,16 +37,16 @@ export function hasUnknown(collection: Collection): boolean {
  * Returns `held` with the versions of `names` cleared, so that a diff against `target` includes
  * them. Skips names that are placeholders in `target`, because they cannot be sent.
  */
-export function doubted(
+export function invalidateVersions(
   held: Collection,
   names: readonly string[],
   target: Collection,
 ): Collection {
   const sendable = names.filter((name) => {
     const resource = target.get(name);
-    return resource === undefined || !isUnknown(resource);
+    return resource === undefined || !isPlaceholder(resource);
   });
-  return held.patch(sendable.map((name) => unknownResource(name, "")), []);
+  return held.patch(sendable.map((name) => placeholderResource(name, "")), []);
 }
 
 /** Matches the resource names that a peer subscribes to. */
@@ -59,7 +59,7 @@ export interface NameFilter {
  * The result shares unchanged resources with `target`, so the cost of a diff is proportional to the
  * changes. Names outside `wanted` are omitted.
  */
-export function heldCollection(
+export function collectionFromVersions(
   versions: Readonly<Record<string, string>>,
   target: Collection,
   wanted: NameFilter,
@@ -67,20 +67,20 @@ export function heldCollection(
   const different: Resource[] = [];
   const missing: string[] = [];
   const names = Object.keys(versions);
-  let met = 0;
+  let matched = 0;
   for (const { name, version } of target) {
     const held = Object.hasOwn(versions, name) ? versions[name] : undefined;
     if (held === undefined) {
       missing.push(name);
       continue;
     }
-    met++;
-    if (held !== version) different.push(unknownResource(name, held));
+    matched++;
+    if (held !== version) different.push(placeholderResource(name, held));
   }
   // Most clients have no deleted resources, in which case the lookups can be skipped.
-  for (const name of met === names.length ? [] : names) {
+  for (const name of matched === names.length ? [] : names) {
     if (wanted.has(name) && target.get(name) === undefined) {
-      different.push(unknownResource(name, versions[name]!));
+      different.push(placeholderResource(name, versions[name]!));
     }
   }
   return target.patch(different, missing);

@@ -7,7 +7,7 @@ import { quote } from "./quote.ts";
 import type { Resolution, Resolver } from "./resolve.ts";
 
 /** A name that no collection has. Resolving it shows how `inner` treats unknown collections. */
-const NOBODYS = "pinnace/none";
+const UNKNOWN_COLLECTION = "pinnace/none";
 
 /**
  * Returns a resolver that delegates the listed collections to `inner` and treats all others as
@@ -19,13 +19,17 @@ export function limitedResolver(inner: Resolver, collections: readonly string[])
   return {
     resolve(collection) {
       if (allowed.has(collection)) return inner.resolve(collection);
-      return withheld(inner, collection, collections);
+      return resolveDisallowed(inner, collection, collections);
     },
   };
 }
 
-function withheld(inner: Resolver, collection: string, served: readonly string[]): Resolution {
-  const unknown = inner.resolve(collection === "" ? "" : NOBODYS);
+function resolveDisallowed(
+  inner: Resolver,
+  collection: string,
+  served: readonly string[],
+): Resolution {
+  const unknown = inner.resolve(collection === "" ? "" : UNKNOWN_COLLECTION);
   if (unknown.kind === "served") return unknown;
   if (collection === "") return unknown;
   const message = `collection ${quote(collection)} is not served to this sink; ` +

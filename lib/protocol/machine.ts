@@ -6,9 +6,9 @@
  */
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type {
-  Answers,
   Push,
   Received,
+  ReplySummary,
   StreamMachine,
   SubscriptionStatus,
   TransitionStatus,
@@ -38,8 +38,8 @@ export abstract class Machine<Request> implements StreamMachine<Request> {
     return this.subscriptions.status();
   }
 
-  answers(): Answers {
-    return this.subscriptions.answers();
+  replySummary(): ReplySummary {
+    return this.subscriptions.replySummary();
   }
 
   renew(type: string, names: Iterable<string>): void {

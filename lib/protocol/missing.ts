@@ -3,61 +3,61 @@
  *
  * @module
  */
-import { has, type IsQuiet, type XdsParts, type XdsSubscriptions } from "./xds_parts.ts";
+import { has, type IsIdle, type XdsParts, type XdsSubscriptions } from "./xds_parts.ts";
 
 /** Clusters for which a wildcard client lacks the cluster itself or its endpoints. */
-export interface Missing {
+export interface MissingClusters {
   /** Not sent yet, or sent and not yet answered. */
-  readonly unheard: readonly string[];
+  readonly unacked: readonly string[];
   /** Rejected by the client. They are not retried until they change. */
-  readonly refused: readonly string[];
+  readonly rejected: readonly string[];
 }
 
-export const NOTHING_MISSING: Missing = { unheard: [], refused: [] };
+export const NOTHING_MISSING: MissingClusters = { unacked: [], rejected: [] };
 
 /** Returns the clusters in `parts` that a wildcard client lacks, or whose endpoints it lacks. */
 export function missingClusters(
   subscriptions: XdsSubscriptions,
-  isQuiet: IsQuiet,
+  isIdle: IsIdle,
   parts: XdsParts,
-): Missing {
-  if (isInPlace(subscriptions, parts)) return NOTHING_MISSING;
+): MissingClusters {
+  if (hasAllClusters(subscriptions, parts)) return NOTHING_MISSING;
   const clusters = subscriptions.get("Cluster");
   const endpoints = subscriptions.get("ClusterLoadAssignment");
-  const unheard: string[] = [];
-  const refused: string[] = [];
+  const unacked: string[] = [];
+  const rejected: string[] = [];
   for (const { name } of parts.Cluster) {
-    const isThere = clusters?.has(name) ?? false;
-    const isAssigned = has(parts.ClusterLoadAssignment, name);
-    if (isThere && (!isAssigned || endpoints?.has(name))) continue;
-    (isHeldBack(subscriptions, isQuiet, name, isThere) ? refused : unheard).push(name);
+    const hasCluster = clusters?.has(name) ?? false;
+    const usesEds = has(parts.ClusterLoadAssignment, name);
+    if (hasCluster && (!usesEds || endpoints?.has(name))) continue;
+    (isStalled(subscriptions, isIdle, name, hasCluster) ? rejected : unacked).push(name);
   }
-  return { unheard, refused };
+  return { unacked, rejected };
 }
 
 /**
  * Whether the client subscribes to the cluster, but no push that could deliver it is queued or in
  * flight. If the client already has the cluster, checks its endpoints instead.
  */
-export function isHeldBack(
+export function isStalled(
   subscriptions: XdsSubscriptions,
-  isQuiet: IsQuiet,
+  isIdle: IsIdle,
   name: string,
-  isThere: boolean,
+  hasCluster: boolean,
 ): boolean {
-  const one = subscriptions.get(isThere ? "ClusterLoadAssignment" : "Cluster");
-  return one !== undefined && one.interest.has(name) && isQuiet(one);
+  const subscription = subscriptions.get(hasCluster ? "ClusterLoadAssignment" : "Cluster");
+  return subscription !== undefined && subscription.subscribed.has(name) && isIdle(subscription);
 }
 
 /**
  * Whether a wildcard client has all these clusters and their endpoints. This fast path compares
  * collection versions only. Always true for other clients.
  */
-export function isInPlace(subscriptions: XdsSubscriptions, parts: XdsParts): boolean {
+export function hasAllClusters(subscriptions: XdsSubscriptions, parts: XdsParts): boolean {
   const clusters = subscriptions.get("Cluster");
-  if (!clusters?.interest.wildcard) return true;
+  if (!clusters?.subscribed.wildcard) return true;
   const { Cluster, ClusterLoadAssignment } = parts;
-  if (!clusters.isWhole(Cluster)) return false;
+  if (!clusters.hasAll(Cluster)) return false;
   const endpoints = subscriptions.get("ClusterLoadAssignment");
-  return endpoints?.isWhole(ClusterLoadAssignment) ?? ClusterLoadAssignment.size === 0;
+  return endpoints?.hasAll(ClusterLoadAssignment) ?? ClusterLoadAssignment.size === 0;
 }

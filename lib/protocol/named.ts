@@ -8,12 +8,12 @@ import type { Resource } from "../model/resource.ts";
 import type { Diff } from "../snapshot/collection.ts";
 
 /** Number of characters searched. Envoy truncates its own messages at this length. */
-const LOOKED_AT = 4096;
+const MAX_SEARCH_LENGTH = 4096;
 
 /** Returns the added or changed resources that `message` mentions by name, without duplicates. */
-export function named(message: string, { from, to }: Diff): Resource[] {
+export function resourcesNamedIn(message: string, { from, to }: Diff): Resource[] {
   const found = new Map<string, Resource>();
-  for (const word of message.slice(0, LOOKED_AT).split(/[\s,;'"`()[\]{}<>]+/)) {
+  for (const word of message.slice(0, MAX_SEARCH_LENGTH).split(/[\s,;'"`()[\]{}<>]+/)) {
     // Also try without trailing punctuation, as in "listener(s) outbound|80: cannot bind".
     for (const name of [word, word.replace(/[:.]+$/, "")]) {
       const resource = to.get(name);

@@ -12,22 +12,22 @@
  */
 import type { Resource } from "../model/resource.ts";
 import type { Collection, Diff } from "../snapshot/collection.ts";
-import { hasUnknown, isUnknown, unknownResource } from "./held.ts";
+import { hasPlaceholder, isPlaceholder, placeholderResource } from "./held.ts";
 
 /** Maximum number of rejected collection versions remembered. The oldest are evicted first. */
-const REMEMBERED = 256;
+const MAX_REJECTED_VERSIONS = 256;
 
 /** Maximum number of names remembered per NACK. For a larger NACK only the version is kept. */
-const NAMES_REMEMBERED = 100;
+const MAX_NAMES_PER_NACK = 100;
 
 /** Maximum number of individually rejected resources remembered. The oldest are evicted first. */
-const BAD_REMEMBERED = 1000;
+const MAX_REJECTED_RESOURCES = 1000;
 
 /**
  * Maximum number of consecutive NACKs whose resource names are used. Beyond that, the peer is
  * assumed to reject everything.
  */
-const NAMED_IN_A_ROW = 10;
+const MAX_NAMED_NACKS = 10;
 
 /** The content to offer to a peer. */
 export interface Proposal {
@@ -52,15 +52,15 @@ export class Parking {
    * Rejected collection versions, oldest first, each with its changed names unless there were too
    * many.
    */
-  readonly #refused = new Map<string, readonly string[] | undefined>();
+  readonly #rejectedVersions = new Map<string, readonly string[] | undefined>();
   /** The last rejected version of each resource that a NACK named, oldest first. */
-  readonly #bad = new Map<string, string>();
-  #named = 0;
-  #lastRefused: string | undefined;
+  readonly #rejectedResources = new Map<string, string>();
+  #namedNacks = 0;
+  #lastRejected: string | undefined;
   /** Whether `#accepted` was inferred by {@link assumePartialAccept}. */
-  #believes = false;
+  #inferred = false;
   /** The last rejected diff. The peer may have applied the resources that its NACK did not name. */
-  #doubtful: Diff | undefined;
+  #partlyApplied: Diff | undefined;
 
   /** The last collection that the peer accepted, or undefined if its state is unknown. */
   get accepted(): Collection | undefined {
@@ -69,7 +69,7 @@ export class Parking {
 
   /** Whether the peer confirmed {@link accepted}, as opposed to it being inferred. */
   get isKnown(): boolean {
-    return this.#accepted !== undefined && !this.#believes;
+    return this.#accepted !== undefined && !this.#inferred;
   }
 
   /** The number of parked resources. */
@@ -81,7 +81,7 @@ export class Parking {
   }
 
   /** Records the collection that the peer reports having. */
-  told(held: Collection): void {
+  setAccepted(held: Collection): void {
     this.#accepted = held;
   }
 
@@ -90,53 +90,55 @@ export class Parking {
    * Set `whole` if the offer will be sent in full, in which case it must contain no placeholders.
    */
   propose(target: Collection, whole: boolean): Proposal | undefined {
-    const neverRefused = this.#lastRefused === undefined && this.#parked === undefined;
-    if (neverRefused) return { target, collection: target };
-    const proposal = this.#withoutBad(this.#nearest(target, whole), whole);
-    if (!this.#refused.has(proposal.collection.version)) return proposal;
+    const neverRejected = this.#lastRejected === undefined && this.#parked === undefined;
+    if (neverRejected) return { target, collection: target };
+    const proposal = this.#withoutRejected(this.#closestProposal(target, whole), whole);
+    if (!this.#rejectedVersions.has(proposal.collection.version)) return proposal;
     this.#parked = target;
     const accepted = this.#accepted;
     if (accepted === undefined) return undefined;
     // This content was rejected before. Revert the names that changed then, or else everything.
-    const names = this.#refused.get(proposal.collection.version);
-    const nearer = names === undefined ? accepted : proposal.collection.revert(names, accepted);
-    const collection = [nearer, accepted].find((candidate) =>
-      !this.#refused.has(candidate.version) && !(whole && hasUnknown(candidate))
+    const names = this.#rejectedVersions.get(proposal.collection.version);
+    const reverted = names === undefined ? accepted : proposal.collection.revert(names, accepted);
+    const collection = [reverted, accepted].find((candidate) =>
+      !this.#rejectedVersions.has(candidate.version) && !(whole && hasPlaceholder(candidate))
     );
     if (collection !== undefined) return { ...proposal, collection };
     // With an inferred state there is no known version to revert to. The peer applies the valid
     // resources of every push, so send the proposal unless it was just rejected.
-    const isAgain = proposal.collection.version === this.#lastRefused;
-    return this.#believes && !isAgain ? proposal : undefined;
+    const isRepeat = proposal.collection.version === this.#lastRejected;
+    return this.#inferred && !isRepeat ? proposal : undefined;
   }
 
   /** Records an ACK. */
   accept({ target, collection }: Proposal): void {
     this.#accepted = collection;
     this.#parked = collection === target ? undefined : target;
-    this.#doubtful = undefined;
-    this.#named = 0;
-    this.#believes = false;
+    this.#partlyApplied = undefined;
+    this.#namedNacks = 0;
+    this.#inferred = false;
   }
 
   /**
    * Records a NACK. `sent` is the diff as it was sent, including names that the peer has since
    * unsubscribed from. `named` lists the changed resources that the NACK mentions.
    */
-  refuse({ target }: Proposal, sent: Diff, named: readonly Resource[] = []): void {
+  reject({ target }: Proposal, sent: Diff, named: readonly Resource[] = []): void {
     const { to: { version }, changed, removed } = sent;
-    this.#lastRefused = version;
-    const isNamed = this.isKnown && named.length > 0 && ++this.#named <= NAMED_IN_A_ROW;
+    this.#lastRejected = version;
+    const isNamed = this.isKnown && named.length > 0 && ++this.#namedNacks <= MAX_NAMED_NACKS;
     this.#parked = isNamed ? undefined : target;
-    this.#doubtful = isNamed && changed.length + removed.length > named.length ? sent : undefined;
-    if (isNamed) this.#note(named);
-    const names = changed.length + removed.length <= NAMES_REMEMBERED
+    this.#partlyApplied = isNamed && changed.length + removed.length > named.length
+      ? sent
+      : undefined;
+    if (isNamed) this.#recordRejected(named);
+    const names = changed.length + removed.length <= MAX_NAMES_PER_NACK
       ? [...changed.map((resource) => resource.name), ...removed]
       : undefined;
-    this.#refused.set(version, names);
-    for (const oldest of this.#refused.keys()) {
-      if (this.#refused.size <= REMEMBERED) break;
-      this.#refused.delete(oldest);
+    this.#rejectedVersions.set(version, names);
+    for (const oldest of this.#rejectedVersions.keys()) {
+      if (this.#rejectedVersions.size <= MAX_REJECTED_VERSIONS) break;
+      this.#rejectedVersions.delete(oldest);
     }
   }
 
@@ -144,9 +146,9 @@ export class Parking {
    * Assumes that a peer whose state was unknown applied all of `sent` except the rejected
    * resources. It may still have older versions of those.
    */
-  believe(sent: Collection, refused: readonly Resource[]): void {
-    this.#accepted = sent.patch(refused.map(({ name }) => unknownResource(name, "")), []);
-    this.#believes = true;
+  assumePartialAccept(sent: Collection, rejected: readonly Resource[]): void {
+    this.#accepted = sent.patch(rejected.map(({ name }) => placeholderResource(name, "")), []);
+    this.#inferred = true;
   }
 
   /** Drops the resources that the peer has unsubscribed from. */
@@ -155,14 +157,14 @@ export class Parking {
     if (this.#parked !== undefined) this.#parked = restrict(this.#parked);
   }
 
-  #note(bad: readonly Resource[]): void {
-    for (const { name, version } of bad) {
-      this.#bad.delete(name);
-      this.#bad.set(name, version);
+  #recordRejected(rejected: readonly Resource[]): void {
+    for (const { name, version } of rejected) {
+      this.#rejectedResources.delete(name);
+      this.#rejectedResources.set(name, version);
     }
-    for (const oldest of this.#bad.keys()) {
-      if (this.#bad.size <= BAD_REMEMBERED) break;
-      this.#bad.delete(oldest);
+    for (const oldest of this.#rejectedResources.keys()) {
+      if (this.#rejectedResources.size <= MAX_REJECTED_RESOURCES) break;
+      this.#rejectedResources.delete(oldest);
     }
   }
 
@@ -170,25 +172,25 @@ export class Parking {
    * Reverts individually rejected resources to their last accepted version, unless that would put a
    * placeholder into a full push.
    */
-  #withoutBad(proposal: Proposal, whole: boolean): Proposal {
+  #withoutRejected(proposal: Proposal, whole: boolean): Proposal {
     const { collection } = proposal;
-    const retried = proposal.retried ?? this.#doubtful;
-    const doubtful = retried === undefined ? {} : { retried };
-    const names = [...this.#bad].filter(([name, version]) =>
+    const retried = proposal.retried ?? this.#partlyApplied;
+    const retry = retried === undefined ? {} : { retried };
+    const names = [...this.#rejectedResources].filter(([name, version]) =>
       collection.get(name)?.version === version && this.#accepted?.get(name)?.version !== version
     ).map(([name]) => name);
-    if (names.length === 0) return { ...proposal, ...doubtful };
+    if (names.length === 0) return { ...proposal, ...retry };
     const without = revertKnown(collection, names, this.#accepted, whole);
-    return without === undefined ? proposal : { ...proposal, collection: without, ...doubtful };
+    return without === undefined ? proposal : { ...proposal, collection: without, ...retry };
   }
 
-  #nearest(target: Collection, whole: boolean): Proposal {
+  #closestProposal(target: Collection, whole: boolean): Proposal {
     // With nothing accepted there is no version to revert to, so try the whole target.
     if (this.#parked === undefined || this.#accepted === undefined) {
       return { target, collection: target };
     }
     const retried = this.#parked.diff(this.#accepted);
-    if (!touches(retried, target)) {
+    if (!parkedChanged(retried, target)) {
       const collection = holdBack(retried, target, this.#accepted, whole);
       if (collection !== undefined) return { target, collection };
     }
@@ -198,7 +200,7 @@ export class Parking {
 }
 
 /** Whether any parked resource has changed in `target` since it was rejected. */
-function touches(parked: Diff, target: Collection): boolean {
+function parkedChanged(parked: Diff, target: Collection): boolean {
   if (target === parked.to) return false;
   return parked.changed.some(({ name, version }) => target.get(name)?.version !== version) ||
     parked.removed.some((name) => target.get(name) !== undefined);
@@ -230,7 +232,7 @@ function revertKnown(
 ): Collection | undefined {
   const unknown = (name: string) => {
     const resource = accepted?.get(name);
-    return resource !== undefined && isUnknown(resource);
+    return resource !== undefined && isPlaceholder(resource);
   };
   return whole && names.some(unknown) ? undefined : collection.revert(names, accepted);
 }

@@ -31,7 +31,7 @@ export interface ServedType {
   /**
    * The empty collection of this type. All streams use one object so that they share cached diffs.
    */
-  readonly nothing: Collection;
+  readonly empty: Collection;
   /** Whether wildcard subscriptions (`*` or no names) are allowed. False for EDS and RDS. */
   readonly wildcard: boolean;
   /**
@@ -123,10 +123,10 @@ export function collectionResolver({ unknownCollection }: CollectionResolverOpti
 
 function servedKinds(): ReadonlyMap<Kind, ServedType> {
   return new Map(KINDS.map((kind): [Kind, ServedType] => {
-    const nothing = Collection.empty(MCP_RESOURCE_TYPE_URL);
+    const empty = Collection.empty(MCP_RESOURCE_TYPE_URL);
     return [kind, {
-      collection: (snapshot) => snapshot.collections.get(kind.kind) ?? nothing,
-      nothing,
+      collection: (snapshot) => snapshot.collections.get(kind.kind) ?? empty,
+      empty,
       wildcard: true,
       complete: true,
       priority: 0,
@@ -135,8 +135,8 @@ function servedKinds(): ReadonlyMap<Kind, ServedType> {
 }
 
 function emptyType(): ServedType {
-  const nothing = Collection.empty(MCP_RESOURCE_TYPE_URL);
-  return { collection: () => nothing, nothing, wildcard: true, complete: true, priority: 0 };
+  const empty = Collection.empty(MCP_RESOURCE_TYPE_URL);
+  return { collection: () => empty, empty, wildcard: true, complete: true, priority: 0 };
 }
 
 function unsupportedTypeUrl(typeUrl: string): string {

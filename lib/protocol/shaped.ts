@@ -12,19 +12,19 @@ import type { ServedType } from "./resolve.ts";
  * Adds the type's fallback for each missing name, then applies the type's variant for this opening
  * (counted from 1). Returns `selected` itself if the type defines neither.
  */
-export function shaped(
+export function adaptSelection(
   selected: Collection,
   { fallback, variant, earlier = 0 }: ServedType,
   names: ReadonlySet<string>,
   opening: number,
 ): Collection {
-  const whole = fallback === undefined ? selected : completed(selected, fallback, names);
-  const time = earlier + opening;
-  if (variant === undefined || time < 2) return whole;
-  return whole.patch(Array.from(whole, (resource) => variant(resource, time)), []);
+  const whole = fallback === undefined ? selected : withFallbacks(selected, fallback, names);
+  const totalOpenings = earlier + opening;
+  if (variant === undefined || totalOpenings < 2) return whole;
+  return whole.patch(Array.from(whole, (resource) => variant(resource, totalOpenings)), []);
 }
 
-function completed(
+function withFallbacks(
   selected: Collection,
   fallback: (name: string) => Resource,
   names: ReadonlySet<string>,

@@ -16,8 +16,8 @@ export class ShortSet<T extends object> {
   }
 
   /** Returns the item at a zero-based index. */
-  at(place: number): T | undefined {
-    return this.#items[place];
+  at(index: number): T | undefined {
+    return this.#items[index];
   }
 
   has(item: T): boolean {
@@ -30,9 +30,9 @@ export class ShortSet<T extends object> {
   }
 
   delete(item: T): void {
-    let place = this.#items.indexOf(item);
-    if (place < 0) return;
-    for (this.#size--; place < this.#size; place++) this.#items[place] = this.#items[place + 1];
-    this.#items[place] = undefined;
+    let index = this.#items.indexOf(item);
+    if (index < 0) return;
+    for (this.#size--; index < this.#size; index++) this.#items[index] = this.#items[index + 1];
+    this.#items[index] = undefined;
   }
 }

@@ -104,7 +104,7 @@ export interface TransitionStatus {
 }
 
 /** Summarizes a peer's ACKs and NACKs for the latest target. */
-export interface Answers {
+export interface ReplySummary {
   /** Whether everything was sent and answered. */
   readonly complete: boolean;
   /** Present while the peer lacks a resource because it rejected it. */
@@ -130,7 +130,7 @@ export interface StreamMachine<Request> {
   /** Returns the status of each subscription, sorted by type. */
   status(): readonly SubscriptionStatus[];
   /** Summarizes the peer's ACKs and NACKs for the latest target. */
-  answers(): Answers;
+  replySummary(): ReplySummary;
   /**
    * Resends the named resources of `type`. Called when resources of the same names changed on
    * another stream of the same client.

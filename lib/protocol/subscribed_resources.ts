@@ -11,7 +11,7 @@ import type { NameFilter } from "./held.ts";
 export const WILDCARD = "*";
 
 /** The effect of a request on the subscribed set. */
-export interface InterestChange {
+export interface SubscriptionChange {
   /** Whether the set gained resources. */
   readonly grown: boolean;
   /** Whether the set lost resources. */
@@ -23,7 +23,7 @@ const selections = new WeakMap<readonly string[], WeakMap<Collection, Collection
 
 /** A peer's subscribed names, with the cached selection from the latest collection. */
 export class SubscribedResources implements NameFilter {
-  readonly #nothing: Collection;
+  readonly #empty: Collection;
   readonly #wildcardAllowed: boolean;
   readonly #names = new Set<string>();
   #wildcard = false;
@@ -34,13 +34,13 @@ export class SubscribedResources implements NameFilter {
   #listed: readonly string[] | undefined;
   #from: Collection | undefined;
   #selected: Collection | undefined;
-  #unselected = new Set<string>();
+  #dirty = new Set<string>();
   /** Names unsubscribed since the last call to {@link clearUnsubscribed}. */
-  readonly #givenUp = new Set<string>();
-  #gaveUpAll = false;
+  readonly #unsubscribed = new Set<string>();
+  #droppedWildcard = false;
 
-  constructor(options: { readonly nothing: Collection; readonly wildcardAllowed: boolean }) {
-    this.#nothing = options.nothing;
+  constructor(options: { readonly empty: Collection; readonly wildcardAllowed: boolean }) {
+    this.#empty = options.empty;
     this.#wildcardAllowed = options.wildcardAllowed;
   }
 
@@ -60,7 +60,7 @@ export class SubscribedResources implements NameFilter {
   }
 
   /** Whether the peer subscribes to nothing. */
-  get nothing(): boolean {
+  get empty(): boolean {
     return !this.#wildcard && this.#names.size === 0;
   }
 
@@ -77,7 +77,7 @@ export class SubscribedResources implements NameFilter {
   }
 
   /** Replaces the set with the names of a state-of-the-world request. */
-  replace(list: readonly string[]): InterestChange {
+  replace(list: readonly string[]): SubscriptionChange {
     if (sameList(list, this.#listed)) return { grown: false, shrunk: false };
     if (list.length > 0) this.#explicit = true;
     const wildcard = list.length === 0 ? !this.#explicit : list.includes(WILDCARD);
@@ -96,7 +96,7 @@ export class SubscribedResources implements NameFilter {
   }
 
   /** Records that the set consists of exactly this list, so that its selection can be shared. */
-  listedAs(list: readonly string[]): void {
+  shareList(list: readonly string[]): void {
     this.#listed = list;
   }
 
@@ -108,8 +108,8 @@ export class SubscribedResources implements NameFilter {
     if (this.#names.has(name)) return false;
     this.#names.add(name);
     this.#characters += name.length;
-    this.#unselected.add(name);
-    this.#givenUp.delete(name);
+    this.#dirty.add(name);
+    this.#unsubscribed.delete(name);
     return true;
   }
 
@@ -119,8 +119,8 @@ export class SubscribedResources implements NameFilter {
     if (name === WILDCARD && this.#wildcard) return this.#setWildcard(false);
     if (!this.#names.delete(name)) return false;
     this.#characters -= name.length;
-    this.#unselected.add(name);
-    if (!this.#wildcard) this.#givenUp.add(name);
+    this.#dirty.add(name);
+    if (!this.#wildcard) this.#unsubscribed.add(name);
     return true;
   }
 
@@ -130,12 +130,12 @@ export class SubscribedResources implements NameFilter {
    */
   select(all: Collection): Collection {
     if (this.#wildcard) return all;
-    if (this.#from === all && this.#unselected.size === 0) return this.#selected!;
+    if (this.#from === all && this.#dirty.size === 0) return this.#selected!;
     const shared = this.#listed && (selections.get(this.#listed) ?? new WeakMap());
     const selected: Collection = shared?.get(all) ??
-      (this.#isSurelyWhole(all) ? all : this.#patch(all));
+      (this.#coversAll(all) ? all : this.#patch(all));
     if (shared !== undefined) selections.set(this.#listed!, shared.set(all, selected));
-    this.#unselected = new Set();
+    this.#dirty = new Set();
     this.#from = all;
     return this.#selected = selected;
   }
@@ -144,19 +144,19 @@ export class SubscribedResources implements NameFilter {
    * Whether the names are known to cover `all`, checked more cheaply than by selecting. This is
    * common because Envoy subscribes to the endpoints of every cluster.
    */
-  #isSurelyWhole(all: Collection): boolean {
+  #coversAll(all: Collection): boolean {
     const from = this.#from;
     if (this.#names.size < all.size) return false;
     if (from === undefined) {
       for (const { name } of all) if (!this.#names.has(name)) return false;
       return true;
     }
-    return this.#selected === from && this.#unselected.size === 0 &&
+    return this.#selected === from && this.#dirty.size === 0 &&
       all.diff(from).changed.every(({ name }) => this.#names.has(name));
   }
 
   #patch(all: Collection): Collection {
-    const stale = this.#unselected;
+    const stale = this.#dirty;
     if (this.#from !== undefined && this.#from !== all) {
       const { changed, removed } = all.diff(this.#from);
       for (const { name } of changed) if (this.#names.has(name)) stale.add(name);
@@ -169,7 +169,7 @@ export class SubscribedResources implements NameFilter {
       if (resource === undefined) removed.push(name);
       else changed.push(resource);
     }
-    const selected = (this.#selected ?? this.#nothing).patch(changed, removed);
+    const selected = (this.#selected ?? this.#empty).patch(changed, removed);
     return selected.size === all.size ? all : selected;
   }
 
@@ -179,16 +179,16 @@ export class SubscribedResources implements NameFilter {
    */
   restrict(collection: Collection): Collection {
     if (this.#wildcard) return collection;
-    if (!this.#gaveUpAll) return collection.patch([], this.#givenUp);
+    if (!this.#droppedWildcard) return collection.patch([], this.#unsubscribed);
     const out: string[] = [];
     for (const { name } of collection) if (!this.#names.has(name)) out.push(name);
     return collection.patch([], out);
   }
 
   /** Forgets the unsubscribed names. Call after applying {@link restrict} to every collection. */
-  restricted(): void {
-    this.#givenUp.clear();
-    this.#gaveUpAll = false;
+  clearUnsubscribed(): void {
+    this.#unsubscribed.clear();
+    this.#droppedWildcard = false;
   }
 
   /** Sets the wildcard flag. If it changed, resets the cached selection and returns true. */
@@ -196,10 +196,10 @@ export class SubscribedResources implements NameFilter {
     if (wildcard && !this.#wildcardAllowed) return false;
     if (wildcard === this.#wildcard) return false;
     this.#wildcard = wildcard;
-    this.#gaveUpAll = !wildcard;
+    this.#droppedWildcard = !wildcard;
     this.#from = undefined;
     this.#selected = undefined;
-    this.#unselected = new Set(this.#names);
+    this.#dirty = new Set(this.#names);
     return true;
   }
 }

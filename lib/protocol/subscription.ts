@@ -7,26 +7,26 @@
  */
 import type { Status } from "../wire/messages.ts";
 import type { Collection } from "../snapshot/collection.ts";
-import { doubted, heldCollection, isInDoubt } from "./held.ts";
+import { collectionFromVersions, invalidateVersions, isUnconfirmed } from "./held.ts";
 import { SubscribedResources } from "./subscribed_resources.ts";
-import { named } from "./named.ts";
+import { resourcesNamedIn } from "./named.ts";
 import { Parking, type Proposal } from "./parking.ts";
 import { Renewals } from "./renewals.ts";
 import type { ServedType } from "./resolve.ts";
-import { shaped } from "./shaped.ts";
+import { adaptSelection } from "./shaped.ts";
 import type { Content, Event, Push, SubscriptionStatus } from "./stream.ts";
 
 /** Maximum number of names in a `nack` event. */
-const NAMES_SHOWN = 20;
+const MAX_NACK_NAMES = 20;
 
 /** A peer's NACK message is truncated to this many characters. */
-const MESSAGE_KEPT = 2000;
+const MAX_MESSAGE_LENGTH = 2000;
 
 /**
  * The collection size from which a sparse type omits unchanged resources. Smaller collections fit
  * in a frame or two anyway.
  */
-export const SPARSE_FROM = 64;
+export const SPARSE_MIN_SIZE = 64;
 
 /** Peer behaviour that depends on the protocol. */
 export interface PeerTraits {
@@ -38,7 +38,7 @@ export interface PeerTraits {
 }
 
 /** A push that awaits its ACK or NACK. */
-interface Pending {
+interface PendingPush {
   readonly nonce: string;
   /** The proposal, minus the names that the peer has since unsubscribed from. */
   readonly proposal: Proposal;
@@ -52,46 +52,46 @@ export class Subscription {
   /** The type URL or collection, exactly as the peer requested it. */
   readonly type: string;
   readonly served: ServedType;
-  readonly interest: SubscribedResources;
+  readonly subscribed: SubscribedResources;
   /** Whether pushes contain only changes. Set by the latest request. */
   incremental = false;
   readonly #traits: PeerTraits;
   readonly #parking = new Parking();
   /** Names to send even if they are unchanged. */
-  readonly #again = new Set<string>();
+  readonly #resend = new Set<string>();
   /** Names to send, or to report as removed, even if they are unchanged. */
   readonly #confirm = new Set<string>();
   /**
    * Names unsubscribed while a push of them was in flight. If the peer resubscribes, it may or may
    * not have them.
    */
-  readonly #givenUp = new Set<string>();
+  readonly #unsubscribedInFlight = new Set<string>();
   readonly #renewals = new Renewals();
   #all: Collection | undefined;
-  #told: Readonly<Record<string, string>> | undefined;
-  #cameBack = false;
+  #initialVersions: Readonly<Record<string, string>> | undefined;
+  #resumed = false;
   /** Whether the peer's state is unknown, so that the next push must be full. */
-  #fresh = false;
+  #stateUnknown = false;
   /** Whether a response is due even if nothing changed. */
-  #due = false;
+  #responseDue = false;
   /** Whether the peer may have dropped an accepted resource since the last complete push. */
-  #unsure = false;
+  #mayLackResources = false;
   /** The number of times the peer has opened this type. */
   #openings = 0;
-  #pending: Pending | undefined;
+  #pending: PendingPush | undefined;
   #lastNonce: string | undefined;
   #sentVersion: string | undefined;
   #ackedVersion: string | undefined;
   #lastNack: string | undefined;
   #acks = 0;
   #nacks = 0;
-  #changesRefused = 0;
+  #nacksSinceFirstAck = 0;
 
   constructor(type: string, served: ServedType, traits: PeerTraits) {
     this.type = type;
     this.served = served;
-    this.interest = new SubscribedResources({
-      nothing: served.nothing,
+    this.subscribed = new SubscribedResources({
+      empty: served.empty,
       wildcardAllowed: served.wildcard,
     });
     this.#traits = traits;
@@ -113,15 +113,15 @@ export class Subscription {
   }
 
   /** Whether the peer reported resources from an earlier stream. */
-  get cameBack(): boolean {
-    return this.#cameBack;
+  get resumed(): boolean {
+    return this.#resumed;
   }
 
   /**
    * The versions that the peer reported from an earlier stream. Cleared once a push has used them.
    */
-  get told(): Readonly<Record<string, string>> | undefined {
-    return this.#told;
+  get initialVersions(): Readonly<Record<string, string>> | undefined {
+    return this.#initialVersions;
   }
 
   /**
@@ -129,76 +129,78 @@ export class Subscription {
    * ACKed it and any required resend, and no pending push may remove it.
    */
   has(name: string): boolean {
-    if (!this.interest.has(name) || this.#renewals.has(name)) return false;
+    if (!this.subscribed.has(name) || this.#renewals.has(name)) return false;
     const held = this.accepted?.get(name);
-    if (held === undefined || isInDoubt(held)) return false;
+    if (held === undefined || isUnconfirmed(held)) return false;
     return this.#pending === undefined || this.#pending.sent.get(name) !== undefined;
   }
 
   /** Whether the peer is known to have every resource in `all`. */
-  isWhole(all: Collection): boolean {
-    if (this.#pending !== undefined || this.#fresh || this.#renewals.any) return false;
+  hasAll(all: Collection): boolean {
+    if (this.#pending !== undefined || this.#stateUnknown || this.#renewals.any) return false;
     return this.accepted?.version === all.version;
   }
 
   /** Whether the peer has accepted exactly the resources in `all` that it subscribes to. */
-  isAt(all: Collection): boolean {
-    if (this.interest.nothing) return true;
-    if (this.#pending !== undefined || this.#fresh || this.#told !== undefined) return false;
+  isInSync(all: Collection): boolean {
+    if (this.subscribed.empty) return true;
+    if (this.#pending !== undefined || this.#stateUnknown || this.#initialVersions !== undefined) {
+      return false;
+    }
     return this.accepted?.version === this.#select(all).version;
   }
 
   /** Whether the peer has answered every push but is out of date because of a NACK. */
-  get refuses(): boolean {
-    return this.#nacks > 0 && this.#pending === undefined && !this.isAt(this.#all!);
+  get isRejecting(): boolean {
+    return this.#nacks > 0 && this.#pending === undefined && !this.isInSync(this.#all!);
   }
 
   /** The number of NACKs since the first ACK. */
-  get changesRefused(): number {
-    return this.#changesRefused;
+  get nacksSinceFirstAck(): number {
+    return this.#nacksSinceFirstAck;
   }
 
   /** The number of names passed to {@link confirm} and not yet sent. */
-  get confirming(): number {
+  get pendingConfirmations(): number {
     return this.#confirm.size;
   }
 
   /** Restarts the subscription with the peer's state unknown, so that the next push is full. */
   reopen(): void {
     this.#pending = undefined;
-    this.#told = undefined;
-    this.#fresh = true;
+    this.#initialVersions = undefined;
+    this.#stateUnknown = true;
     this.#openings++;
   }
 
   /** Records that the peer has no resources, so that the first push is a diff from empty. */
   startEmpty(): void {
-    this.#parking.told(this.served.nothing);
+    this.#parking.setAccepted(this.served.empty);
   }
 
   /**
    * Records that a stale request was ignored. In it, the peer may have dropped a name that it has
    * since resubscribed to.
    */
-  missed(): void {
-    this.#unsure = true;
+  markStale(): void {
+    this.#mayLackResources = true;
   }
 
   /** Forces a response, even an empty one. */
-  demand(): void {
-    this.#due = true;
+  forceResponse(): void {
+    this.#responseDue = true;
   }
 
   /** Records the peer's `initial_resource_versions`. An empty map is ignored. */
-  tell(versions: Readonly<Record<string, string>>): void {
+  setInitialVersions(versions: Readonly<Record<string, string>>): void {
     if (Object.keys(versions).length === 0) return;
-    this.#told = versions;
-    this.#cameBack = true;
+    this.#initialVersions = versions;
+    this.#resumed = true;
   }
 
   /** Sends the resource, if it exists, even if the peer already has it. */
-  sendAgain(name: string): void {
-    this.#again.add(name);
+  resend(name: string): void {
+    this.#resend.add(name);
   }
 
   /** Sends the resource or reports it as removed, even if the peer is up to date. */
@@ -211,34 +213,36 @@ export class Subscription {
     for (const name of names) {
       // Skip missing resources: they would produce an empty response, which Envoy does not ACK once
       // it has no subscribed names.
-      if (!this.interest.has(name) || this.#all?.get(name) === undefined) continue;
+      if (!this.subscribed.has(name) || this.#all?.get(name) === undefined) continue;
       this.#renewals.add(name);
-      if (this.incremental) this.sendAgain(name);
-      else this.demand();
+      if (this.incremental) this.resend(name);
+      else this.forceResponse();
     }
   }
 
   /** Forgets unsubscribed resources, so that they are sent again if the peer resubscribes. */
   restrict(): void {
-    const restrict = (collection: Collection) => this.interest.restrict(collection);
+    const restrict = (collection: Collection) => this.subscribed.restrict(collection);
     this.#parking.restrict(restrict);
-    this.#renewals.restrict(this.interest);
-    if (this.#told !== undefined) {
-      const told = Object.entries(this.#told).filter(([name]) => this.interest.has(name));
-      this.#told = Object.fromEntries(told);
+    this.#renewals.restrict(this.subscribed);
+    if (this.#initialVersions !== undefined) {
+      const initialVersions = Object.entries(this.#initialVersions).filter(([name]) =>
+        this.subscribed.has(name)
+      );
+      this.#initialVersions = Object.fromEntries(initialVersions);
     }
-    for (const names of [this.#again, this.#confirm]) {
-      for (const name of names) if (!this.interest.has(name)) names.delete(name);
+    for (const names of [this.#resend, this.#confirm]) {
+      for (const name of names) if (!this.subscribed.has(name)) names.delete(name);
     }
     if (this.#pending !== undefined) {
       const { target, collection } = this.#pending.proposal;
       const rest = restrict(target);
       const offered = collection === target ? rest : restrict(collection);
-      for (const name of offered.diff(collection).removed) this.#givenUp.add(name);
+      for (const name of offered.diff(collection).removed) this.#unsubscribedInFlight.add(name);
       const proposal = { target: rest, collection: offered };
       this.#pending = { ...this.#pending, proposal };
     }
-    this.interest.restricted();
+    this.subscribed.clearUnsubscribed();
   }
 
   /**
@@ -256,12 +260,14 @@ export class Subscription {
   settle(error: Status | undefined): Event {
     const pending = this.#pending!;
     this.#pending = undefined;
-    for (const name of this.#givenUp) if (!this.interest.has(name)) this.#givenUp.delete(name);
-    if (error !== undefined) return this.#refused(error, pending);
+    for (const name of this.#unsubscribedInFlight) {
+      if (!this.subscribed.has(name)) this.#unsubscribedInFlight.delete(name);
+    }
+    if (error !== undefined) return this.#handleNack(error, pending);
     const { nonce, proposal, sent: { version } } = pending;
     this.#parking.accept(proposal);
     this.#renewals.accepted(nonce);
-    this.#fresh = false;
+    this.#stateUnknown = false;
     this.#acks++;
     this.#ackedVersion = version;
     return { kind: "ack", type: this.type, nonce, version, collection: proposal.collection };
@@ -270,24 +276,26 @@ export class Subscription {
   /** Returns the next push with this nonce, if one is due, and marks it as sent. */
   push(nonce: string): Push | undefined {
     if (this.#pending !== undefined || this.#all === undefined) return undefined;
-    if (this.interest.nothing) {
-      this.#due = false;
+    if (this.subscribed.empty) {
+      this.#responseDue = false;
       return undefined;
     }
     const target = this.#select(this.#all);
-    this.#believe(target);
+    this.#applyInitialVersions(target);
     // A diff requires a base that the peer is known to have.
-    const base = this.incremental && !this.#fresh ? this.#parking.accepted : undefined;
+    const base = this.incremental && !this.#stateUnknown ? this.#parking.accepted : undefined;
     const proposal = this.#parking.propose(target, base === undefined);
     if (proposal === undefined) return undefined;
     const content = base === undefined ? this.#full(proposal) : this.#delta(proposal, base);
     // Clearing a set allocates, even if the set is empty.
-    if (this.#hasDoubts) [this.#again, this.#confirm, this.#givenUp].forEach((one) => one.clear());
+    if (this.#hasResends) {
+      [this.#resend, this.#confirm, this.#unsubscribedInFlight].forEach((one) => one.clear());
+    }
     if (content === undefined) return undefined;
-    this.#due = this.#unsure = false;
+    this.#responseDue = this.#mayLackResources = false;
     const { collection: sent, collection: { version } } = proposal;
     this.#renewals.sent(nonce, sent);
-    const accepted = this.#parking.accepted ?? this.served.nothing;
+    const accepted = this.#parking.accepted ?? this.served.empty;
     this.#pending = { nonce, proposal, sent, accepted };
     this.#lastNonce = nonce;
     this.#sentVersion = version;
@@ -297,7 +305,7 @@ export class Subscription {
   status(): SubscriptionStatus {
     return {
       type: this.type,
-      ...(this.interest.wildcard ? {} : { names: this.interest.names.size }),
+      ...(this.subscribed.wildcard ? {} : { names: this.subscribed.names.size }),
       ...(this.#sentVersion === undefined ? {} : { sentVersion: this.#sentVersion }),
       ...(this.#ackedVersion === undefined ? {} : { ackedVersion: this.#ackedVersion }),
       pending: this.#pending !== undefined,
@@ -310,40 +318,41 @@ export class Subscription {
 
   /** Returns the subscribed resources of `all`, adapted to the client. */
   #select(all: Collection): Collection {
-    const { interest, served } = this;
-    return shaped(interest.select(all), served, interest.names, this.#openings);
+    const { subscribed, served } = this;
+    return adaptSelection(subscribed.select(all), served, subscribed.names, this.#openings);
   }
 
-  #refused(error: Status, { nonce, proposal, sent, accepted }: Pending): Event {
+  #handleNack(error: Status, { nonce, proposal, sent, accepted }: PendingPush): Event {
     const { type } = this;
-    const message = error.message.slice(0, MESSAGE_KEPT);
+    const message = error.message.slice(0, MAX_MESSAGE_LENGTH);
     const diff = sent.diff(accepted);
-    const names = diff.changed.slice(0, NAMES_SHOWN).map((resource) => resource.name);
-    const bad = named(error.message, diff);
-    this.#parking.refuse(proposal, diff, bad);
+    const names = diff.changed.slice(0, MAX_NACK_NAMES).map((resource) => resource.name);
+    const rejected = resourcesNamedIn(error.message, diff);
+    this.#parking.reject(proposal, diff, rejected);
     // An xDS client applies the resources that its NACK does not name. For wildcard types the push
     // covered everything, so the client's state can be inferred.
-    const tookRest = this.#traits.partial && this.served.xds !== undefined && this.served.wildcard;
-    if (tookRest && !this.#parking.isKnown && bad.length > 0) {
-      this.#parking.believe(proposal.collection, bad);
-      this.#fresh = false;
+    const appliedRest = this.#traits.partial && this.served.xds !== undefined &&
+      this.served.wildcard;
+    if (appliedRest && !this.#parking.isKnown && rejected.length > 0) {
+      this.#parking.assumePartialAccept(proposal.collection, rejected);
+      this.#stateUnknown = false;
     }
-    this.#unsure = true;
+    this.#mayLackResources = true;
     this.#nacks++;
-    if (this.#acks > 0) this.#changesRefused++;
+    if (this.#acks > 0) this.#nacksSinceFirstAck++;
     this.#lastNack = message;
     return { kind: "nack", type, nonce, version: sent.version, code: error.code, message, names };
   }
 
   /** Takes the reported initial versions, if any, as the peer's accepted state. */
-  #believe(target: Collection): void {
-    if (this.#told === undefined) return;
-    const held = heldCollection(this.#told, target, this.interest);
-    this.#told = undefined;
-    this.#parking.told(held);
+  #applyInitialVersions(target: Collection): void {
+    if (this.#initialVersions === undefined) return;
+    const held = collectionFromVersions(this.#initialVersions, target, this.subscribed);
+    this.#initialVersions = undefined;
+    this.#parking.setAccepted(held);
     if (held === target) this.#ackedVersion = held.version;
-    if (this.incremental && this.#fresh) this.#due = true;
-    this.#fresh = false;
+    if (this.incremental && this.#stateUnknown) this.#responseDue = true;
+    this.#stateUnknown = false;
   }
 
   #full(proposal: Proposal): Content | undefined {
@@ -351,12 +360,15 @@ export class Subscription {
     const content: Content = { kind: "full", collection };
     const uncertain = retried !== undefined && this.#traits.partial;
     const { accepted } = this.#parking;
-    if (this.#fresh || this.#due || uncertain || accepted === undefined) return content;
+    if (this.#stateUnknown || this.#responseDue || uncertain || accepted === undefined) {
+      return content;
+    }
     if (collection.version === accepted.version) return undefined;
     if (this.served.complete) return content;
     const only = collection.diff(accepted);
-    const isSparse = this.served.sparse && collection.size >= SPARSE_FROM && !this.#unsure &&
-      !this.#renewals.any && this.#givenUp.size === 0;
+    const isSparse = this.served.sparse && collection.size >= SPARSE_MIN_SIZE &&
+      !this.#mayLackResources &&
+      !this.#renewals.any && this.#unsubscribedInFlight.size === 0;
     if (only.changed.length > 0) return isSparse ? { ...content, only } : content;
     // Only removals remain. This type cannot express them, and the peer might not ACK the push.
     this.#parking.accept(proposal);
@@ -364,28 +376,34 @@ export class Subscription {
   }
 
   #delta({ collection, retried }: Proposal, accepted: Collection): Content | undefined {
-    const base = this.#doubt(accepted, collection, retried);
-    if (base === accepted && base.version === collection.version && !this.#due) return undefined;
+    const base = this.#invalidateResends(accepted, collection, retried);
+    if (base === accepted && base.version === collection.version && !this.#responseDue) {
+      return undefined;
+    }
     const diff = collection.diff(base);
     const empty = diff.changed.length === 0 && diff.removed.length === 0;
-    return empty && !this.#due ? undefined : { kind: "delta", diff };
+    return empty && !this.#responseDue ? undefined : { kind: "delta", diff };
   }
 
-  get #hasDoubts(): boolean {
-    return this.#again.size + this.#confirm.size + this.#givenUp.size > 0;
+  get #hasResends(): boolean {
+    return this.#resend.size + this.#confirm.size + this.#unsubscribedInFlight.size > 0;
   }
 
   /**
    * Returns `accepted` with the versions of all resources to resend cleared, so that the diff
    * includes them.
    */
-  #doubt(accepted: Collection, collection: Collection, retried: Proposal["retried"]): Collection {
-    if (!this.#hasDoubts && retried === undefined) return accepted;
-    const names = [...this.#confirm, ...this.#givenUp];
-    for (const name of this.#again) if (accepted.get(name) !== undefined) names.push(name);
+  #invalidateResends(
+    accepted: Collection,
+    collection: Collection,
+    retried: Proposal["retried"],
+  ): Collection {
+    if (!this.#hasResends && retried === undefined) return accepted;
+    const names = [...this.#confirm, ...this.#unsubscribedInFlight];
+    for (const name of this.#resend) if (accepted.get(name) !== undefined) names.push(name);
     if (retried !== undefined && this.#traits.partial) {
       names.push(...retried.changed.map((r) => r.name), ...retried.removed);
     }
-    return doubted(accepted, names, collection);
+    return invalidateVersions(accepted, names, collection);
   }
 }

@@ -9,7 +9,13 @@ import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
 import { quote } from "./quote.ts";
 import type { Resolver } from "./resolve.ts";
 import { ShortSet } from "./short_set.ts";
-import type { Answers, Push, Received, SubscriptionStatus, TransitionStatus } from "./stream.ts";
+import type {
+  Push,
+  Received,
+  ReplySummary,
+  SubscriptionStatus,
+  TransitionStatus,
+} from "./stream.ts";
 import { type PeerTraits, Subscription } from "./subscription.ts";
 import { Transition } from "./transition.ts";
 
@@ -31,7 +37,7 @@ export interface MachineOptions {
 export type Failure = Extract<Received, { ok: false }>;
 
 /** The result of {@link Subscriptions.getOrCreate}. */
-export type Found =
+export type SubscriptionResult =
   | { readonly ok: true; readonly subscription: Subscription; readonly created: boolean }
   | Failure;
 
@@ -57,7 +63,7 @@ export class Subscriptions {
   }
 
   /** Returns the subscription to a type, creating it if needed. */
-  obtain(type: string): Found {
+  getOrCreate(type: string): SubscriptionResult {
     const known = this.#byType.get(type);
     if (known !== undefined) return { ok: true, subscription: known, created: false };
     if (this.#byType.size >= this.limits.types) {
@@ -80,7 +86,7 @@ export class Subscriptions {
     this.#byType.set(type, subscription);
     const { xds, alone = false } = resolution.type;
     if (xds !== undefined && !alone) this.#xds.set(xds, subscription);
-    if (this.#snapshot !== undefined) this.#aim(subscription, this.#snapshot);
+    if (this.#snapshot !== undefined) this.#updateTarget(subscription, this.#snapshot);
     return { ok: true, subscription, created: true };
   }
 
@@ -115,8 +121,9 @@ export class Subscriptions {
   /** Queues a subscription that a request has changed, since it may have something to send. */
   wake(subscription: Subscription): void {
     this.#waiting.add(subscription);
-    const isNews = subscription.served.xds === "Cluster" && subscription.told !== undefined;
-    if (isNews && this.#transition === undefined && this.#snapshot !== undefined) {
+    const hasInitialVersions = subscription.served.xds === "Cluster" &&
+      subscription.initialVersions !== undefined;
+    if (hasInitialVersions && this.#transition === undefined && this.#snapshot !== undefined) {
       this.#begin(undefined, this.#snapshot);
     }
     this.#advance();
@@ -131,7 +138,7 @@ export class Subscriptions {
     this.#snapshot = snapshot;
     if (this.#transition !== undefined) this.#transition.retarget(snapshot);
     else this.#begin(before, snapshot);
-    for (const subscription of this.#byType.values()) this.#aim(subscription, snapshot);
+    for (const subscription of this.#byType.values()) this.#updateTarget(subscription, snapshot);
     this.#advance();
   }
 
@@ -140,7 +147,9 @@ export class Subscriptions {
     if (this.#transition === undefined || transition !== this.#transitions) return;
     this.#transition.expire();
     this.#transition = undefined;
-    for (const subscription of this.#xds.values()) this.#aim(subscription, this.#snapshot!);
+    for (const subscription of this.#xds.values()) {
+      this.#updateTarget(subscription, this.#snapshot!);
+    }
   }
 
   /**
@@ -175,22 +184,22 @@ export class Subscriptions {
   }
 
   /** Summarizes the peer's ACKs and NACKs for the latest target. */
-  answers(): Answers {
+  replySummary(): ReplySummary {
     const all = [...this.#byType.values()];
     // Envoy does not answer a push once it has no subscribed names.
     const complete = this.#snapshot !== undefined && this.#transition === undefined &&
-      all.every((one) => one.interest.nothing || this.#isQuiet(one));
-    const refusing = all.filter((one) => one.refuses).map((one) => one.status());
-    if (refusing.length === 0) return { complete };
-    const count = all.reduce((sum, one) => sum + one.changesRefused, 0);
-    const total = refusing.some(({ acks }) => acks === 0);
-    return { complete, refusal: { count, total, message: refusing[0]!.lastNack! } };
+      all.every((one) => one.subscribed.empty || this.#isIdle(one));
+    const rejecting = all.filter((one) => one.isRejecting).map((one) => one.status());
+    if (rejecting.length === 0) return { complete };
+    const count = all.reduce((sum, one) => sum + one.nacksSinceFirstAck, 0);
+    const total = rejecting.some(({ acks }) => acks === 0);
+    return { complete, refusal: { count, total, message: rejecting[0]!.lastNack! } };
   }
 
   /** Returns the subscribed names of a type, or undefined for a wildcard or no subscription. */
   names(type: string): ReadonlySet<string> | undefined {
-    const interest = this.#byType.get(type)?.interest;
-    return interest === undefined || interest.wildcard ? undefined : interest.names;
+    const subscribed = this.#byType.get(type)?.subscribed;
+    return subscribed === undefined || subscribed.wildcard ? undefined : subscribed.names;
   }
 
   /** Resends those of the named resources that the peer subscribes to. */
@@ -201,7 +210,7 @@ export class Subscriptions {
     this.wake(subscription);
   }
 
-  readonly #isQuiet = (one: Subscription) =>
+  readonly #isIdle = (one: Subscription) =>
     one.pendingNonce === undefined && !this.#waiting.has(one);
 
   /**
@@ -210,8 +219,8 @@ export class Subscriptions {
    */
   #begin(before: Snapshot | undefined, after: Snapshot): void {
     if (this.#xds.size === 0) return;
-    this.#transition = Transition.ofReturning(this.#xds, this.#isQuiet, before, after) ??
-      (before && Transition.between(this.#xds, this.#isQuiet, before, after));
+    this.#transition = Transition.forReconnect(this.#xds, this.#isIdle, before, after) ??
+      (before && Transition.between(this.#xds, this.#isIdle, before, after));
     if (this.#transition !== undefined) this.#transitions++;
   }
 
@@ -223,10 +232,12 @@ export class Subscriptions {
     transition.advance();
     this.#transitions += transition.legs - legs;
     if (transition.over) this.#transition = undefined;
-    for (const subscription of this.#xds.values()) this.#aim(subscription, this.#snapshot!);
+    for (const subscription of this.#xds.values()) {
+      this.#updateTarget(subscription, this.#snapshot!);
+    }
   }
 
-  #aim(subscription: Subscription, snapshot: Snapshot): void {
+  #updateTarget(subscription: Subscription, snapshot: Snapshot): void {
     const { xds } = subscription.served;
     const all = this.#transition === undefined || xds === undefined
       ? subscription.served.collection(snapshot)
@@ -242,10 +253,10 @@ export class Subscriptions {
   /** Returns the queued subscription to serve next, skipping types that the transition blocks. */
   #first(): Subscription | undefined {
     let first: Subscription | undefined;
-    for (let place = 0; place < this.#waiting.size; place++) {
-      const subscription = this.#waiting.at(place)!;
+    for (let index = 0; index < this.#waiting.size; index++) {
+      const subscription = this.#waiting.at(index)!;
       const { xds } = subscription.served;
-      if (xds !== undefined && this.#transition?.holds(xds)) continue;
+      if (xds !== undefined && this.#transition?.blocks(xds)) continue;
       if (first === undefined || subscription.served.priority < first.served.priority) {
         first = subscription;
       }
@@ -258,7 +269,7 @@ export class Subscriptions {
     if (served.renews === undefined || !this.#byType.has(served.renews)) return;
     const { changed } = content.kind === "delta"
       ? content.diff
-      : content.collection.diff(accepted ?? served.nothing);
+      : content.collection.diff(accepted ?? served.empty);
     this.renew(served.renews, changed.map((resource) => resource.name));
   }
 }
@@ -266,7 +277,7 @@ export class Subscriptions {
 /**
  * Returns the error for a request that uses resource locators. `field` is the field to use instead.
  */
-export function dynamicParameters(field: string): Failure {
+export function dynamicParametersError(field: string): Failure {
   const message = `resource locators with dynamic parameters are not supported; use ${field}`;
   return { ok: false, code: "UNIMPLEMENTED", message };
 }

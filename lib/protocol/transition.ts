@@ -14,15 +14,22 @@
 import type { XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import { heldCollection } from "./held.ts";
-import { isHeldBack, type Missing, missingClusters, NOTHING_MISSING } from "./missing.ts";
-import { hasRoutes, isAt, isRouted, isSettled, routing, touches } from "./standing.ts";
+import { collectionFromVersions } from "./held.ts";
+import { isStalled, type MissingClusters, missingClusters, NOTHING_MISSING } from "./missing.ts";
+import {
+  affectsClusters,
+  hasRoutes,
+  isInSync,
+  isRouted,
+  isSettled,
+  routingSubscriptions,
+} from "./standing.ts";
 import type { TransitionPhase } from "./stream.ts";
 import type { Subscription } from "./subscription.ts";
 import { nameChange, unionOf } from "./union.ts";
 import {
   has,
-  type IsQuiet,
+  type IsIdle,
   partsOf,
   sameParts,
   sameXds,
@@ -31,32 +38,32 @@ import {
 } from "./xds_parts.ts";
 
 /** The resources that must exist before a route can refer to them. */
-type Ground = Pick<XdsParts, "Cluster" | "ClusterLoadAssignment">;
+type ClusterParts = Pick<XdsParts, "Cluster" | "ClusterLoadAssignment">;
 
 /** The client's state at the start of a transition. */
-interface Origin {
+interface StartState {
   readonly parts: XdsParts;
-  readonly missing: Missing;
+  readonly missing: MissingClusters;
   /**
    * Whether the state comes from an earlier stream, so that its routes and listeners are unknown.
    */
-  readonly returning: boolean;
+  readonly reconnected: boolean;
 }
 
 /** Moves one stream from one set of clusters to another. */
 export class Transition {
   readonly #subscriptions: XdsSubscriptions;
-  readonly #isQuiet: IsQuiet;
+  readonly #isIdle: IsIdle;
   /** The starting point of this leg. The client has its clusters, except those in `#missing`. */
   #base: XdsParts;
-  #missing: Missing;
+  #missing: MissingClusters;
   /** The route names that the client subscribed to at the start of this leg. */
-  #asked: ReadonlySet<string>;
+  #subscribedRoutes: ReadonlySet<string>;
   /**
    * LDS and RDS subscriptions that had already rejected a push. The leg does not wait for their
    * ACKs.
    */
-  #refusing: readonly Subscription[];
+  #rejecting: readonly Subscription[];
   /** The state from which routes and listeners are currently served. */
   #routed: XdsParts;
   /** The goal of this leg. `#newest` is either the same or the goal of the next leg. */
@@ -65,25 +72,25 @@ export class Transition {
   /**
    * The clusters and endpoints that the client's routes may still refer to, apart from `#newest`.
    */
-  #kept: Ground;
+  #kept: ClusterParts;
   #over = false;
   #legs = 1;
   /** Whether the client has reconnected and has not yet received routes on this stream. */
-  #returning: boolean;
+  #reconnected: boolean;
 
   private constructor(
     subscriptions: XdsSubscriptions,
-    isQuiet: IsQuiet,
-    { parts, missing, returning }: Origin,
+    isIdle: IsIdle,
+    { parts, missing, reconnected }: StartState,
     after: XdsParts,
   ) {
     this.#subscriptions = subscriptions;
-    this.#isQuiet = isQuiet;
+    this.#isIdle = isIdle;
     this.#missing = missing;
-    this.#returning = returning;
-    this.#asked = this.#askedRoutes();
+    this.#reconnected = reconnected;
+    this.#subscribedRoutes = this.#currentRouteNames();
     this.#base = this.#routed = parts;
-    this.#refusing = returning ? [] : this.#refusals();
+    this.#rejecting = reconnected ? [] : this.#rejectingSubscriptions();
     this.#goal = this.#newest = after;
     this.#kept = parts;
   }
@@ -93,23 +100,23 @@ export class Transition {
    */
   static between(
     subscriptions: XdsSubscriptions,
-    isQuiet: IsQuiet,
+    isIdle: IsIdle,
     before: Snapshot,
     after: Snapshot,
   ): Transition | undefined {
     if (subscriptions.size < 2 || sameXds(before, after)) return undefined;
     const [old, target] = [partsOf(before), partsOf(after)];
     if (old === undefined || target === undefined) return undefined;
-    if (!touches(subscriptions, old, target) || !hasRoutes(subscriptions)) return undefined;
+    if (!affectsClusters(subscriptions, old, target) || !hasRoutes(subscriptions)) return undefined;
     // A client that subscribes to clusters by name may use one until it unsubscribes, whatever its
     // routes are.
-    const names = subscriptions.get("Cluster")?.interest.wildcard === false;
-    if (!names && isRouted(subscriptions, target)) return undefined;
-    const missing = missingClusters(subscriptions, isQuiet, old);
+    const subscribesByName = subscriptions.get("Cluster")?.subscribed.wildcard === false;
+    if (!subscribesByName && isRouted(subscriptions, target)) return undefined;
+    const missing = missingClusters(subscriptions, isIdle, old);
     return new Transition(
       subscriptions,
-      isQuiet,
-      { parts: old, missing, returning: false },
+      isIdle,
+      { parts: old, missing, reconnected: false },
       target,
     );
   }
@@ -120,37 +127,37 @@ export class Transition {
    * otherwise unknown until it receives routes on this stream. `before` is this stream's previous
    * snapshot, if any.
    */
-  static ofReturning(
+  static forReconnect(
     subscriptions: XdsSubscriptions,
-    isQuiet: IsQuiet,
+    isIdle: IsIdle,
     before: Snapshot | undefined,
     after: Snapshot,
   ): Transition | undefined {
     const clusters = subscriptions.get("Cluster");
     const target = partsOf(after);
-    if (target === undefined || !clusters?.cameBack || !clusters.interest.wildcard) {
+    if (target === undefined || !clusters?.resumed || !clusters.subscribed.wildcard) {
       return undefined;
     }
     const old = before && partsOf(before);
     if (old !== undefined && isSettled(subscriptions, old)) return undefined;
-    const { told } = clusters;
-    const Cluster = told === undefined
+    const { initialVersions } = clusters;
+    const Cluster = initialVersions === undefined
       ? old?.Cluster
-      : heldCollection(told, target.Cluster, clusters.interest);
+      : collectionFromVersions(initialVersions, target.Cluster, clusters.subscribed);
     if (Cluster === undefined) return undefined;
     const { added, removed } = nameChange(Cluster, target.Cluster);
     if (added.length + removed.length === 0) return undefined;
-    const nothing = (type: XdsTypeName) => Collection.empty(target[type].anyType);
+    const empty = (type: XdsTypeName) => Collection.empty(target[type].anyType);
     const parts = {
       Cluster,
       ClusterLoadAssignment: target.ClusterLoadAssignment,
-      Listener: nothing("Listener"),
-      RouteConfiguration: nothing("RouteConfiguration"),
+      Listener: empty("Listener"),
+      RouteConfiguration: empty("RouteConfiguration"),
     };
     // The client may lack endpoints for the clusters that it reported.
-    const unheard = Array.from(Cluster, ({ name }) => name);
-    const origin: Origin = { parts, missing: { unheard, refused: [] }, returning: true };
-    return new Transition(subscriptions, isQuiet, origin, target);
+    const unacked = Array.from(Cluster, ({ name }) => name);
+    const origin: StartState = { parts, missing: { unacked, rejected: [] }, reconnected: true };
+    return new Transition(subscriptions, isIdle, origin, target);
   }
 
   /** Whether the transition has ended, so that every type is served from the latest snapshot. */
@@ -168,13 +175,13 @@ export class Transition {
 
   get phase(): TransitionPhase {
     if (this.#routed !== this.#goal) return "clusters";
-    const asks = routing(this.#subscriptions).length > 0;
-    return !asks || this.#isRouted() ? "removal" : "routes";
+    const hasRouting = routingSubscriptions(this.#subscriptions).length > 0;
+    return !hasRouting || this.#isRouted() ? "removal" : "routes";
   }
 
   /** Whether pushes of this type are currently blocked. */
-  holds(type: XdsTypeName): boolean {
-    return this.#returning && this.#routed === this.#base &&
+  blocks(type: XdsTypeName): boolean {
+    return this.#reconnected && this.#routed === this.#base &&
       (type === "Listener" || type === "RouteConfiguration");
   }
 
@@ -189,7 +196,7 @@ export class Transition {
         return unionOf(this.#kept[type], this.#newest[type]);
       case "Listener":
       case "RouteConfiguration":
-        return this.holds(type) ? undefined : this.#routed[type];
+        return this.blocks(type) ? undefined : this.#routed[type];
     }
   }
 
@@ -206,7 +213,7 @@ export class Transition {
 
   /** Advances as far as the client's ACKs allow. */
   advance(): void {
-    do this.#route(); while (this.#settle());
+    do this.#route(); while (this.#finishLeg());
   }
 
   /** Ends the transition after a timeout, moving every type to the latest snapshot. */
@@ -225,14 +232,14 @@ export class Transition {
   }
 
   /** Ends the leg if its goal is reached. Returns true if another leg starts. */
-  #settle(): boolean {
+  #finishLeg(): boolean {
     if (this.#over || this.#routed !== this.#goal) return false;
     if (!this.#isRouted() || !this.#isReleased()) return false;
     this.#base = this.#goal;
-    this.#returning = false;
+    this.#reconnected = false;
     this.#missing = NOTHING_MISSING;
-    this.#asked = this.#askedRoutes();
-    this.#refusing = this.#refusals();
+    this.#subscribedRoutes = this.#currentRouteNames();
+    this.#rejecting = this.#rejectingSubscriptions();
     if (this.#goal === this.#newest) {
       this.#over = true;
       return false;
@@ -256,21 +263,21 @@ export class Transition {
     const clusters = this.#subscriptions.get("Cluster");
     // A client that subscribes by name learns cluster names from routes and requests them before
     // use.
-    if (!clusters?.interest.wildcard) return true;
+    if (!clusters?.subscribed.wildcard) return true;
     const { added } = nameChange(this.#base.Cluster, parts.Cluster);
     if (!added.every((name) => this.#hasCluster(name) && this.#hasEndpoints(name))) return false;
     const fresh = nameChange(this.#base.ClusterLoadAssignment, parts.ClusterLoadAssignment).added;
     if (!fresh.every((name) => !has(parts.Cluster, name) || this.#hasEndpoints(name))) return false;
-    const { unheard, refused } = this.#missing;
+    const { unacked, rejected } = this.#missing;
     const isNeeded = (name: string) => has(parts.Cluster, name);
-    return unheard.every((name) =>
+    return unacked.every((name) =>
       !isNeeded(name) || (this.#hasCluster(name) && this.#hasEndpoints(name))
-    ) && refused.every((name) => !isNeeded(name) || this.#isSettled(name));
+    ) && rejected.every((name) => !isNeeded(name) || this.#isSettled(name));
   }
 
   /** Whether a previously rejected cluster has since been accepted or is not being retried. */
   #isSettled(name: string): boolean {
-    return isHeldBack(this.#subscriptions, this.#isQuiet, name, this.#hasCluster(name)) ||
+    return isStalled(this.#subscriptions, this.#isIdle, name, this.#hasCluster(name)) ||
       (this.#hasCluster(name) && this.#hasEndpoints(name));
   }
 
@@ -283,20 +290,20 @@ export class Transition {
 
   /** Whether the client has the endpoints of a cluster, or the cluster does not use EDS. */
   #hasEndpoints(name: string): boolean {
-    const isAssigned = has(this.#newest.Cluster, name)
+    const usesEds = has(this.#newest.Cluster, name)
       ? has(this.#newest.ClusterLoadAssignment, name)
       : has(this.#kept.ClusterLoadAssignment, name);
-    return !isAssigned || (this.#subscriptions.get("ClusterLoadAssignment")?.has(name) ?? false);
+    return !usesEds || (this.#subscriptions.get("ClusterLoadAssignment")?.has(name) ?? false);
   }
 
   /** Whether a client that has the new routes and listeners has stopped using the old clusters. */
   #isReleased(): boolean {
-    const asked = this.#subscriptions.get("Cluster");
+    const clusters = this.#subscriptions.get("Cluster");
     // A client without CDS, such as Dubbo, stays subscribed to endpoints that no route refers to.
-    if (asked === undefined) return true;
-    if (asked.interest.wildcard) return this.#hasNewRoutes();
+    if (clusters === undefined) return true;
+    if (clusters.subscribed.wildcard) return this.#hasNewRoutes();
     const { removed } = nameChange(this.#kept.Cluster, this.#goal.Cluster);
-    return !removed.some((name) => asked.interest.has(name));
+    return !removed.some((name) => clusters.subscribed.has(name));
   }
 
   /**
@@ -305,14 +312,14 @@ export class Transition {
    * routes.
    */
   #hasNewRoutes(): boolean {
-    if (this.#subscriptions.get("Listener")?.interest.wildcard !== true) return true;
+    if (this.#subscriptions.get("Listener")?.subscribed.wildcard !== true) return true;
     const routes = this.#subscriptions.get("RouteConfiguration");
     const { RouteConfiguration } = this.#goal;
     const { added } = nameChange(this.#base.RouteConfiguration, RouteConfiguration);
-    const isThere = (name: string) => routes?.has(name) ?? false;
-    if (!added.every(isThere)) return false;
-    for (const name of this.#asked) {
-      if (has(RouteConfiguration, name) && !isThere(name)) return false;
+    const hasRoute = (name: string) => routes?.has(name) ?? false;
+    if (!added.every(hasRoute)) return false;
+    for (const name of this.#subscribedRoutes) {
+      if (has(RouteConfiguration, name) && !hasRoute(name)) return false;
     }
     return true;
   }
@@ -321,19 +328,19 @@ export class Transition {
    * Whether the client has accepted the goal's routes and listeners, ignoring earlier rejections.
    */
   #isRouted(): boolean {
-    const all = routing(this.#subscriptions);
-    if (this.#returning && all.length === 0) return false; // not requested yet
+    const all = routingSubscriptions(this.#subscriptions);
+    if (this.#reconnected && all.length === 0) return false; // not requested yet
     return all.every((one) =>
-      isAt(one, this.#goal) || (this.#refusing.includes(one) && this.#isQuiet(one))
+      isInSync(one, this.#goal) || (this.#rejecting.includes(one) && this.#isIdle(one))
     );
   }
 
-  #refusals(): Subscription[] {
-    return routing(this.#subscriptions)
-      .filter((one) => this.#isQuiet(one) && !isAt(one, this.#base));
+  #rejectingSubscriptions(): Subscription[] {
+    return routingSubscriptions(this.#subscriptions)
+      .filter((one) => this.#isIdle(one) && !isInSync(one, this.#base));
   }
 
-  #askedRoutes(): ReadonlySet<string> {
-    return new Set(this.#subscriptions.get("RouteConfiguration")?.interest.names);
+  #currentRouteNames(): ReadonlySet<string> {
+    return new Set(this.#subscriptions.get("RouteConfiguration")?.subscribed.names);
   }
 }

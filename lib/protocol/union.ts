@@ -16,7 +16,7 @@ export interface NameChange {
  * Returns the resources of both collections, preferring `newer` for shared names. Returns `newer`
  * itself if it removes nothing.
  */
-export const unionOf: (older: Collection, newer: Collection) => Collection = perPair(
+export const unionOf: (older: Collection, newer: Collection) => Collection = memoizePair(
   (older, newer) => {
     const { changed, removed } = newer.diff(older);
     return removed.length === 0 ? newer : older.patch(changed, []);
@@ -24,7 +24,7 @@ export const unionOf: (older: Collection, newer: Collection) => Collection = per
 );
 
 /** Returns the names that `newer` adds and removes. */
-export const nameChange: (older: Collection, newer: Collection) => NameChange = perPair(
+export const nameChange: (older: Collection, newer: Collection) => NameChange = memoizePair(
   (older, newer) => {
     const { changed, removed } = newer.diff(older);
     const added = changed.filter(({ name }) => older.get(name) === undefined);
@@ -33,15 +33,15 @@ export const nameChange: (older: Collection, newer: Collection) => NameChange = 
 );
 
 /** Memoizes a function of two collections for as long as both are reachable. */
-function perPair<Made>(
-  make: (older: Collection, newer: Collection) => Made,
+function memoizePair<Made>(
+  compute: (older: Collection, newer: Collection) => Made,
 ): (older: Collection, newer: Collection) => Made {
-  const made = new WeakMap<Collection, WeakMap<Collection, Made>>();
+  const cache = new WeakMap<Collection, WeakMap<Collection, Made>>();
   return (older, newer) => {
-    let byOlder = made.get(newer);
-    if (byOlder === undefined) made.set(newer, byOlder = new WeakMap());
-    let one = byOlder.get(older);
-    if (one === undefined) byOlder.set(older, one = make(older, newer));
-    return one;
+    let byOlder = cache.get(newer);
+    if (byOlder === undefined) cache.set(newer, byOlder = new WeakMap());
+    let result = byOlder.get(older);
+    if (result === undefined) byOlder.set(older, result = compute(older, newer));
+    return result;
   };
 }

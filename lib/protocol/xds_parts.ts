@@ -13,7 +13,7 @@ import type { Subscription } from "./subscription.ts";
 export type XdsSubscriptions = ReadonlyMap<XdsTypeName, Subscription>;
 
 /** Tests whether a subscription has nothing queued and no push awaiting an ACK. */
-export type IsQuiet = (subscription: Subscription) => boolean;
+export type IsIdle = (subscription: Subscription) => boolean;
 
 /** The CDS, EDS, LDS and RDS collections of a snapshot. */
 export type XdsParts = Readonly<Record<XdsTypeName, Collection>>;

@@ -9,7 +9,7 @@ import type { Collection } from "../snapshot/collection.ts";
 import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 
 /** Minimum resource count for the limit to apply. Small configurations change in large steps. */
-export const GUARD_FROM = 20;
+export const GUARD_MIN_RESOURCES = 20;
 
 /** Kinds that are also checked alone, so that many traffic rules cannot hide the loss of services. */
 const BACKEND_KINDS = ["ServiceEntry", "WorkloadEntry"];
@@ -70,7 +70,7 @@ export class Guard {
       const failed = [step, ...totals].find(({ pass }) => !pass);
       this.#holding = failed !== undefined || this.#strict;
       if (this.#holding) return failed ?? { ...step, pass: false };
-      this.#remember(accepted, now);
+      this.#recordLoss(accepted, now);
     }
     this.#holding = this.#strict = false;
     return step;
@@ -82,7 +82,7 @@ export class Guard {
     this.#holding = this.#strict = false;
   }
 
-  #remember(collections: Collections, now: number): void {
+  #recordLoss(collections: Collections, now: number): void {
     const last = this.#baselines.at(-1);
     const isShared = last !== undefined && now - last.firstLoss < SHARED_BASELINE.age &&
       sizeOf(collections) <= SHARED_BASELINE.growth * sizeOf(last.collections);
@@ -112,7 +112,7 @@ function compare(before: Collections, after: Collections, limit: number): Verdic
 }
 
 function isExcessive({ removed, of, limit }: Omit<Verdict, "pass">): boolean {
-  return limit < 1 && of >= GUARD_FROM && removed > 0 && removed >= limit * of;
+  return limit < 1 && of >= GUARD_MIN_RESOURCES && removed > 0 && removed >= limit * of;
 }
 
 function sizeOf(collections: Collections): number {

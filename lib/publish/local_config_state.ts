@@ -6,20 +6,20 @@
  */
 import { type Cause, mergeCauses } from "../model/cause.ts";
 import type { Settings } from "../model/settings.ts";
-import { applyingChanges } from "../snapshot/apply.ts";
+import { applyChangesInSteps } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, type Verdict } from "./guard.ts";
 import type { HeldCandidate, Load, TakeOptions } from "./publishing.ts";
 
 /** A change that is in effect but not yet published. */
-export interface Due {
+export interface PendingChange {
   /** In milliseconds since the epoch. */
   readonly changedAt: number;
   readonly causes: readonly Cause[];
 }
 
 /** A loaded snapshot with the time and causes of the change. */
-interface Candidate extends Due {
+interface Candidate extends PendingChange {
   readonly snapshot: Snapshot;
 }
 
@@ -30,20 +30,23 @@ interface Held extends HeldCandidate {
 
 /** The result of checking a candidate or applying a confirmed one. */
 export interface Step {
-  readonly due: Due;
+  readonly due: PendingChange;
   /** The snapshot now in effect. Absent if the candidate is held. */
   readonly adopted?: Snapshot;
   readonly confirmed: boolean;
 }
 
 /** Called when a snapshot is held or released. Must not throw. */
-export interface OwnPartHooks {
+export interface LocalConfigHooks {
   held(id: string, verdict: Verdict): void;
   released(id: string, why: "confirmed" | "replaced"): void;
 }
 
 /** Merges two changes that are published together. */
-export function mergeDue(a: Due | undefined, { changedAt, causes }: Due): Due {
+export function mergePending(
+  a: PendingChange | undefined,
+  { changedAt, causes }: PendingChange,
+): PendingChange {
   return {
     changedAt: Math.min(changedAt, a?.changedAt ?? changedAt),
     causes: mergeCauses(a?.causes ?? [], causes),
@@ -53,7 +56,7 @@ export function mergeDue(a: Due | undefined, { changedAt, causes }: Due): Due {
 /** The state of the local configuration. Its snapshots contain no resources from other sources. */
 export class LocalConfigState {
   readonly #now: () => number;
-  readonly #hooks: OwnPartHooks;
+  readonly #hooks: LocalConfigHooks;
   /** The cumulative result of all loads, whether or not it is in effect. */
   #loaded: Snapshot | undefined;
   #inEffect: Snapshot | undefined;
@@ -68,7 +71,7 @@ export class LocalConfigState {
   #strict = false;
 
   /** `now` returns milliseconds since the epoch. */
-  constructor(now: () => number, hooks: OwnPartHooks) {
+  constructor(now: () => number, hooks: LocalConfigHooks) {
     this.#now = now;
     this.#hooks = hooks;
   }
@@ -107,17 +110,17 @@ export class LocalConfigState {
    * may run at a time. Throws RangeError or TypeError if the changes are inconsistent, leaving the
    * state unchanged.
    */
-  *taking(
+  *takeInSlices(
     { settings, changes, vanished }: Load,
     { changedAt, full = false, causes = [] }: TakeOptions,
   ): Generator<void, void> {
     const first = this.#loaded === undefined;
     const base = this.#loaded ?? this.#inEffect ?? emptySnapshot(settings!);
-    const snapshot = yield* applyingChanges(base, changes, settings!, { full: full || first });
+    const snapshot = yield* applyChangesInSteps(base, changes, settings!, { full: full || first });
     this.#loaded = snapshot;
     if (vanished) this.holdAnyLoss();
     const why: readonly Cause[] = first ? [{ kind: "start" }, ...causes] : causes;
-    this.#candidate = { snapshot, ...mergeDue(this.#candidate, { changedAt, causes: why }) };
+    this.#candidate = { snapshot, ...mergePending(this.#candidate, { changedAt, causes: why }) };
   }
 
   /** Confirms the held snapshot. Returns false if no snapshot with this ID is held. */
@@ -142,7 +145,7 @@ export class LocalConfigState {
     if (confirmed === undefined) this.#candidate = undefined;
     const { snapshot, changedAt, causes } = next;
     const step = { due: { changedAt, causes }, confirmed: confirmed !== undefined };
-    if (confirmed === undefined && !this.#judge(next)) return step;
+    if (confirmed === undefined && !this.#checkGuard(next)) return step;
     this.adopt(snapshot);
     return { ...step, adopted: snapshot };
   }
@@ -150,7 +153,7 @@ export class LocalConfigState {
   /**
    * Returns whether the guard accepts a candidate. If not, holds it and applies only its settings.
    */
-  #judge({ snapshot, causes }: Candidate): boolean {
+  #checkGuard({ snapshot, causes }: Candidate): boolean {
     const options = { limit: snapshot.settings.push.guard, now: this.#now(), strict: this.#strict };
     this.#strict = false;
     if (snapshot.id === this.#held?.id) return false;

@@ -7,18 +7,18 @@
  */
 import { errorMessage } from "../base/error_message.ts";
 import type { Cause } from "../model/cause.ts";
-import { runThrough } from "../base/run_through.ts";
+import { runToCompletion } from "../base/run_through.ts";
 import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
-import { makeSnapshot, ownCollections, type Snapshot } from "../snapshot/snapshot.ts";
+import { localCollections, makeSnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import type { SnapshotStore, StoredSnapshot } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
-import { type Due, LocalConfigState, mergeDue } from "./local_config_state.ts";
+import { LocalConfigState, mergePending, type PendingChange } from "./local_config_state.ts";
 import {
   type Collections,
+  LOCAL_PART,
+  localOnlyMerger,
   type Merger,
-  type Offered,
-  OWN_PART,
-  ownOnly,
+  type OfferResult,
   SourceStates,
 } from "./source_states.ts";
 import type {
@@ -30,10 +30,10 @@ import type {
   PublisherStatus,
   TakeOptions,
 } from "./publishing.ts";
-import { describePublishing, SAVE_BUDGET } from "./publisher_status.ts";
+import { describePublishing, SAVE_TIMEOUT } from "./publisher_status.ts";
 import { type SaveOutcome, Saver } from "../store/saver.ts";
 
-export { SAVE_BUDGET } from "./publisher_status.ts";
+export { SAVE_TIMEOUT as SAVE_BUDGET } from "./publisher_status.ts";
 export type {
   Alert,
   Confirmation,
@@ -52,7 +52,7 @@ export interface PublisherOptions {
    * Creates the merger for local and remote resources. `stored` is the restored snapshot, if any.
    * The default supports local resources only.
    */
-  readonly unite?: (stored: Snapshot | undefined) => Merger;
+  readonly createMerger?: (stored: Snapshot | undefined) => Merger;
   /** Called for each event. Must not throw. */
   readonly onEvent?: (event: PublisherEvent) => void;
 }
@@ -64,33 +64,35 @@ export class Publisher implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #onEvent: (event: PublisherEvent) => void;
   readonly #saver: Saver;
-  readonly #parts: SourceStates;
-  readonly #unite: (stored: Snapshot | undefined) => Merger;
-  #uniter: Merger | undefined;
-  readonly #own: LocalConfigState;
+  readonly #sources: SourceStates;
+  readonly #createMerger: (stored: Snapshot | undefined) => Merger;
+  #merger: Merger | undefined;
+  readonly #local: LocalConfigState;
   /** The changes since the last publication. */
-  #due: Due | undefined;
-  readonly #created: number;
+  #pending: PendingChange | undefined;
+  readonly #createdAt: number;
   #publishedAt = 0;
   #restoreFailed: Alert | undefined;
   #pauses = 0;
   readonly #flushWaiters: (() => void)[] = [];
-  #pumping = false;
-  #pump = Promise.resolve();
+  #running = false;
+  #loop = Promise.resolve();
   #closed = false;
 
-  constructor({ cache, store, clock, unite = ownOnly, onEvent = () => {} }: PublisherOptions) {
+  constructor(
+    { cache, store, clock, createMerger = localOnlyMerger, onEvent = () => {} }: PublisherOptions,
+  ) {
     this.#cache = cache;
     this.#store = store;
     this.#clock = clock;
-    this.#created = clock.now();
+    this.#createdAt = clock.now();
     this.#onEvent = onEvent;
-    this.#unite = unite;
-    this.#own = new LocalConfigState(() => clock.now(), {
+    this.#createMerger = createMerger;
+    this.#local = new LocalConfigState(() => clock.now(), {
       held: (id, verdict) => onEvent({ kind: "held", id, verdict }),
       released: (id, why) => onEvent({ kind: "released", id, why }),
     });
-    this.#parts = new SourceStates({
+    this.#sources = new SourceStates({
       held: ({ id, part, verdict }) => onEvent({ kind: "held", id, part: part!, verdict }),
       released: ({ id, part }, why) => onEvent({ kind: "released", id, part: part!, why }),
     });
@@ -115,13 +117,13 @@ export class Publisher implements AsyncDisposable {
       const stored = await this.#store.load();
       if (stored === undefined) return undefined;
       const { snapshot, savedAt } = stored;
-      this.#saver.note(snapshot.id, savedAt);
+      this.#saver.markSaved(snapshot.id, savedAt);
       this.#onEvent({ kind: "restored", stored });
-      this.#uniter = this.#unite(snapshot);
-      const own = makeSnapshot({ ...snapshot, collections: ownCollections(snapshot) });
-      this.#own.adopt(own);
-      if (held) this.#own.holdAnyLoss();
-      this.#uniter.set(OWN_PART, own.collections);
+      this.#merger = this.#createMerger(snapshot);
+      const local = makeSnapshot({ ...snapshot, collections: localCollections(snapshot) });
+      this.#local.adopt(local);
+      if (held) this.#local.holdAnyLoss();
+      this.#merger.set(LOCAL_PART, local.collections);
       const causes: readonly Cause[] = [{ kind: "start" }];
       this.#publish({ snapshot, changedAt: this.#clock.now(), causes }, "saved");
       return stored;
@@ -139,16 +141,16 @@ export class Publisher implements AsyncDisposable {
    * full load.
    */
   take(load: Load, options: TakeOptions): void {
-    runThrough(this.taking(load, options));
+    runToCompletion(this.takeInSlices(load, options));
   }
 
   /**
    * Runs {@link take} in slices. Any call except another load may run between slices. Nothing
    * changes before the last slice.
    */
-  *taking(load: Load, options: TakeOptions): Generator<void, void> {
+  *takeInSlices(load: Load, options: TakeOptions): Generator<void, void> {
     if (!load.usable || load.settings === undefined || this.#closed) return;
-    yield* this.#own.taking(load, options);
+    yield* this.#local.takeInSlices(load, options);
     this.#start();
   }
 
@@ -161,12 +163,16 @@ export class Publisher implements AsyncDisposable {
     part: string,
     collections: Collections | undefined,
     options: OfferOptions,
-  ): Offered {
+  ): OfferResult {
     const { changedAt, trusted = false, causes = [{ kind: "source", name: part }] } = options;
     if (this.#closed) return "same";
-    const limit = trusted ? 1 : this.#own.settings?.push.guard ?? 1;
+    const limit = trusted ? 1 : this.#local.settings?.push.guard ?? 1;
     const strict = options.held ?? false;
-    const offered = this.#parts.offer(part, collections, { limit, strict, now: this.#clock.now() });
+    const offered = this.#sources.offer(part, collections, {
+      limit,
+      strict,
+      now: this.#clock.now(),
+    });
     if (offered === "accepted") {
       this.#change(part, collections, { causes, changedAt });
     }
@@ -175,11 +181,11 @@ export class Publisher implements AsyncDisposable {
 
   /** Confirms the held change with this ID. */
   confirm(id: string): Confirmation {
-    if (this.#own.confirm(id)) {
+    if (this.#local.confirm(id)) {
       this.#start();
       return { ok: true };
     }
-    const part = this.#parts.confirm(id);
+    const part = this.#sources.confirm(id);
     if (part !== undefined) {
       const { name, collections } = part;
       const causes: readonly Cause[] = [{ kind: "source", name }, { kind: "confirmed", id }];
@@ -187,8 +193,8 @@ export class Publisher implements AsyncDisposable {
       this.#change(name, collections, { causes, changedAt: this.#clock.now() });
       return { ok: true };
     }
-    const { held } = this.#own;
-    const waiting = [...(held === undefined ? [] : [held]), ...this.#parts.held];
+    const { held } = this.#local;
+    const waiting = [...(held === undefined ? [] : [held]), ...this.#sources.held];
     const message = waiting.length === 0
       ? "no snapshot is waiting for confirmation"
       : `snapshot ${id} is not held; waiting for confirmation: ` +
@@ -197,9 +203,9 @@ export class Publisher implements AsyncDisposable {
   }
 
   /** Schedules a publication after the merge settings have changed. */
-  reunited(): void {
+  mergeSettingsChanged(): void {
     const changedAt = this.#clock.now();
-    this.#due = mergeDue(this.#due, { changedAt, causes: [{ kind: "settings" }] });
+    this.#pending = mergePending(this.#pending, { changedAt, causes: [{ kind: "settings" }] });
     this.#start();
   }
 
@@ -209,11 +215,11 @@ export class Publisher implements AsyncDisposable {
    */
   pause(): Disposable {
     this.#pauses++;
-    let over = false;
+    let disposed = false;
     return {
       [Symbol.dispose]: () => {
-        if (over) return;
-        over = true;
+        if (disposed) return;
+        disposed = true;
         this.#pauses--;
         this.#start();
       },
@@ -222,7 +228,7 @@ export class Publisher implements AsyncDisposable {
 
   /** Resolves once every change so far is published, held or superseded. */
   async idle(): Promise<void> {
-    while (this.#pumping) await this.#pump;
+    while (this.#running) await this.#loop;
   }
 
   /** Resolves once everything accepted so far is published. Unlike {@link idle}, it waits out pauses. */
@@ -237,27 +243,27 @@ export class Publisher implements AsyncDisposable {
     return describePublishing({
       current: this.#cache.current,
       publishedAt: this.#publishedAt,
-      held: this.#own.held,
-      heldParts: this.#parts.held,
+      held: this.#local.held,
+      heldParts: this.#sources.held,
       save: this.#saver.status,
       store: this.#store,
-      created: this.#created,
+      created: this.#createdAt,
       restoreFailed: this.#restoreFailed,
       now: this.#clock.now(),
     });
   }
 
   #start(): void {
-    if (this.#closed || this.#pumping || this.#pauses > 0) return;
-    this.#pumping = true;
-    this.#pump = this.#run();
+    if (this.#closed || this.#running || this.#pauses > 0) return;
+    this.#running = true;
+    this.#loop = this.#run();
   }
 
   async #run(): Promise<void> {
     try {
       for (let next = this.#next(); next !== undefined; next = this.#next()) {
         const waiters = this.#flushWaiters.length;
-        const save = await this.#saver.save(next.snapshot, SAVE_BUDGET);
+        const save = await this.#saver.save(next.snapshot, SAVE_TIMEOUT);
         if (this.#closed) return;
         this.#publish(next, save);
         for (const resolve of this.#flushWaiters.splice(0, waiters)) resolve();
@@ -265,7 +271,7 @@ export class Publisher implements AsyncDisposable {
       if (this.#pauses > 0) return;
       for (const resolve of this.#flushWaiters.splice(0)) resolve();
     } finally {
-      this.#pumping = false;
+      this.#running = false;
     }
   }
 
@@ -273,11 +279,11 @@ export class Publisher implements AsyncDisposable {
   #next(): Publication | undefined {
     // Loop, because an event handler may synchronously confirm a held change or apply another load.
     while (this.#pauses === 0) {
-      const step = this.#own.step();
+      const step = this.#local.step();
       if (step === undefined) return this.#compose();
       const { due, adopted, confirmed } = step;
-      if (adopted !== undefined) this.#union.set(OWN_PART, adopted.collections);
-      this.#due = mergeDue(this.#due, due);
+      if (adopted !== undefined) this.#merged.set(LOCAL_PART, adopted.collections);
+      this.#pending = mergePending(this.#pending, due);
       // Publish a confirmed snapshot exactly as it was held, before any later load.
       if (confirmed) return this.#compose();
     }
@@ -286,26 +292,26 @@ export class Publisher implements AsyncDisposable {
 
   /** Builds a publication from the current state. Returns undefined if nothing has changed. */
   #compose(): Publication | undefined {
-    const due = this.#due;
-    this.#due = undefined;
-    const { inEffect, settings } = this.#own;
+    const due = this.#pending;
+    this.#pending = undefined;
+    const { inEffect, settings } = this.#local;
     if (due === undefined || inEffect === undefined || settings === undefined) return undefined;
     const { services, manifests } = inEffect;
-    const { collections, origins } = this.#union;
+    const { collections, origins } = this.#merged;
     const parts = { collections, services, ...(manifests && { manifests }), settings };
     const snapshot = makeSnapshot(origins === undefined ? parts : { ...parts, origins });
     if (snapshot.id === this.#cache.current?.snapshot.id) return undefined;
     return { snapshot, ...due };
   }
 
-  get #union(): Merger {
-    return this.#uniter ??= this.#unite(undefined);
+  get #merged(): Merger {
+    return this.#merger ??= this.#createMerger(undefined);
   }
 
   /** Applies an accepted update from a source. */
-  #change(part: string, collections: Collections | undefined, due: Due): void {
-    this.#union.set(part, collections);
-    this.#due = mergeDue(this.#due, due);
+  #change(part: string, collections: Collections | undefined, due: PendingChange): void {
+    this.#merged.set(part, collections);
+    this.#pending = mergePending(this.#pending, due);
     this.#start();
   }
 

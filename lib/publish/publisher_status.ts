@@ -10,10 +10,10 @@ import type { Alert, HeldCandidate, PublisherStatus } from "./publishing.ts";
 import type { SaverStatus } from "../store/saver.ts";
 
 /** Maximum milliseconds that a publication waits for its save. */
-export const SAVE_BUDGET = 250;
+export const SAVE_TIMEOUT = 250;
 
 /** The inputs to the status. Times are in milliseconds since the epoch. */
-export interface PublishingFacts {
+export interface PublisherStatusInput {
   readonly current: Publication | undefined;
   readonly publishedAt: number;
   readonly held: HeldCandidate | undefined;
@@ -26,8 +26,8 @@ export interface PublishingFacts {
   readonly now: number;
 }
 
-export function describePublishing(facts: PublishingFacts): PublisherStatus {
-  const { current, publishedAt, held, heldParts, save, store } = facts;
+export function describePublishing(input: PublisherStatusInput): PublisherStatus {
+  const { current, publishedAt, held, heldParts, save, store } = input;
   return {
     ...(current && {
       published: {
@@ -38,8 +38,8 @@ export function describePublishing(facts: PublishingFacts): PublisherStatus {
         saved: store.durable && save.saved?.id === current.snapshot.id,
       },
     }),
-    ...(held && { held: plain(held) }),
-    heldParts: heldParts.map(plain),
+    ...(held && { held: withoutResources(held) }),
+    heldParts: heldParts.map(withoutResources),
     save,
     store: {
       place: store.place,
@@ -47,23 +47,23 @@ export function describePublishing(facts: PublishingFacts): PublisherStatus {
       writable: store.durable && store.trouble === undefined,
       findings: store.findings(),
     },
-    alerts: alertsOf(facts),
+    alerts: alertsOf(input),
   };
 }
 
-function alertsOf(facts: PublishingFacts): Alert[] {
-  const { held, heldParts, save: { failing, running }, store, now } = facts;
+function alertsOf(input: PublisherStatusInput): Alert[] {
+  const { held, heldParts, save: { failing, running }, store, now } = input;
   const alerts: Alert[] = [];
   if (!store.durable) {
     const message = "snapshots are kept in memory only and will be lost on restart; " +
       "use --store with a writable directory";
-    alerts.push({ kind: "notDurable", since: facts.created, message });
+    alerts.push({ kind: "notDurable", since: input.created, message });
   }
   if (store.trouble !== undefined) {
     const { since, message, hint } = store.trouble;
     alerts.push({ kind: "storeUnwritable", since, message: `${message}; ${hint}` });
   }
-  if (facts.restoreFailed !== undefined) alerts.push(facts.restoreFailed);
+  if (input.restoreFailed !== undefined) alerts.push(input.restoreFailed);
   for (const { part, since, message } of held === undefined ? heldParts : [held, ...heldParts]) {
     alerts.push({ kind: "held", ...(part !== undefined && { subject: part }), since, message });
   }
@@ -72,7 +72,7 @@ function alertsOf(facts: PublishingFacts): Alert[] {
       "serve the last saved snapshot)";
     alerts.push({ kind: "saveFailed", since: failing.since, message });
   }
-  if (running !== undefined && now - running.since >= SAVE_BUDGET) {
+  if (running !== undefined && now - running.since >= SAVE_TIMEOUT) {
     const message = `saving snapshot ${running.id} is slow; peers may already have it`;
     alerts.push({ kind: "saveSlow", since: running.since, message });
   }
@@ -80,6 +80,6 @@ function alertsOf(facts: PublishingFacts): Alert[] {
 }
 
 /** Copies a held candidate without its resources. */
-function plain({ id, part, verdict, since, message }: HeldCandidate): HeldCandidate {
+function withoutResources({ id, part, verdict, since, message }: HeldCandidate): HeldCandidate {
   return { id, ...(part === undefined ? {} : { part }), verdict, since, message };
 }

@@ -13,7 +13,7 @@ import type { HeldCandidate } from "./publishing.ts";
 export type Collections = ReadonlyMap<string, Collection>;
 
 /** The part name that stands for the local configuration. */
-export const OWN_PART = "";
+export const LOCAL_PART = "";
 
 /** Merges the collections of several parts. A part is a source or the local configuration. */
 export interface Merger {
@@ -26,17 +26,17 @@ export interface Merger {
 }
 
 /** The accepted resources of one source, and its held update if there is one. */
-interface Part {
+interface SourceState {
   readonly accepted: Collections;
   readonly guard: Guard;
   readonly held?: HeldCandidate & { readonly collections: Collections };
 }
 
 /** The result of an offer. `same` means that nothing changed. */
-export type Offered = "accepted" | "held" | "same";
+export type OfferResult = "accepted" | "held" | "same";
 
 /** Called when an update is held or released. Must not throw. */
-export interface PartHooks {
+export interface SourceHooks {
   held(candidate: HeldCandidate): void;
   released(candidate: HeldCandidate, why: "confirmed" | "replaced"): void;
 }
@@ -44,16 +44,16 @@ export interface PartHooks {
 const NONE: Collections = new Map();
 
 export class SourceStates {
-  readonly #hooks: PartHooks;
-  readonly #parts = new Map<string, Part>();
+  readonly #hooks: SourceHooks;
+  readonly #states = new Map<string, SourceState>();
 
-  constructor(hooks: PartHooks) {
+  constructor(hooks: SourceHooks) {
     this.#hooks = hooks;
   }
 
   /** The updates that are held for confirmation, in source order. */
   get held(): readonly HeldCandidate[] {
-    return [...this.#parts.values()].flatMap(({ held }) => held === undefined ? [] : [held]);
+    return [...this.#states.values()].flatMap(({ held }) => held === undefined ? [] : [held]);
   }
 
   /** Accepts an update from a source unless its guard holds it. */
@@ -61,8 +61,8 @@ export class SourceStates {
     name: string,
     collections: Collections | undefined,
     options: GuardOptions,
-  ): Offered {
-    const part = this.#parts.get(name);
+  ): OfferResult {
+    const part = this.#states.get(name);
     const before = part?.accepted ?? NONE;
     const after = collections ?? NONE;
     const id = collectionsId(name, after);
@@ -70,16 +70,16 @@ export class SourceStates {
     this.#release(name, "replaced");
     const guard = part?.guard ?? new Guard();
     const verdict = guard.check(before, after, options);
-    const isKnown = (part !== undefined) === (collections !== undefined);
-    if (isKnown && collectionsId(name, before) === id) return "same";
+    const isPresenceUnchanged = (part !== undefined) === (collections !== undefined);
+    if (isPresenceUnchanged && collectionsId(name, before) === id) return "same";
     if (verdict.pass) {
       this.#accept(name, collections, guard);
       return "accepted";
     }
-    const what = collections ? `source ${name}` : `${name} is no longer configured, which`;
-    const message = `${what} ${describeHold(id, verdict)}`;
+    const subject = collections ? `source ${name}` : `${name} is no longer configured, which`;
+    const message = `${subject} ${describeHold(id, verdict)}`;
     const held = { id, part: name, verdict, since: options.now, message, collections: after };
-    this.#parts.set(name, { accepted: before, guard, held });
+    this.#states.set(name, { accepted: before, guard, held });
     this.#hooks.held(held);
     return "held";
   }
@@ -88,7 +88,7 @@ export class SourceStates {
   confirm(
     id: string,
   ): { readonly name: string; readonly collections: Collections | undefined } | undefined {
-    for (const [name, { held }] of this.#parts) {
+    for (const [name, { held }] of this.#states) {
       if (held?.id !== id) continue;
       const collections = held.collections === NONE ? undefined : held.collections;
       this.#release(name, "confirmed");
@@ -99,30 +99,30 @@ export class SourceStates {
   }
 
   #accept(name: string, collections: Collections | undefined, guard: Guard): void {
-    if (collections === undefined) this.#parts.delete(name);
-    else this.#parts.set(name, { accepted: collections, guard });
+    if (collections === undefined) this.#states.delete(name);
+    else this.#states.set(name, { accepted: collections, guard });
   }
 
   #release(name: string, why: "confirmed" | "replaced"): void {
-    const part = this.#parts.get(name);
+    const part = this.#states.get(name);
     if (part?.held === undefined) return;
-    this.#parts.set(name, { accepted: part.accepted, guard: part.guard });
+    this.#states.set(name, { accepted: part.accepted, guard: part.guard });
     this.#hooks.released(part.held, why);
   }
 }
 
 /** Returns a merger that supports only the local configuration. */
-export function ownOnly(): Merger {
-  let own: Collections = NONE;
+export function localOnlyMerger(): Merger {
+  let local: Collections = NONE;
   return {
     set(part, collections) {
-      if (part !== OWN_PART) {
+      if (part !== LOCAL_PART) {
         throw new TypeError(`cannot merge source ${part}: no merger is configured`);
       }
-      own = collections ?? NONE;
+      local = collections ?? NONE;
     },
     get collections() {
-      return own;
+      return local;
     },
   };
 }

@@ -16,7 +16,7 @@ export interface Nack {
    */
   readonly total: boolean;
   /** Whether the peer is served without the parked changes, so that they cannot be the cause. */
-  readonly spared?: boolean;
+  readonly withoutParked?: boolean;
   /** The peer's error message, or the difference that read-back found. */
   readonly message: string;
 }

@@ -53,7 +53,7 @@ export class Plan {
     this.#newest = newest;
     this.#pin = stored.pin;
     this.#waves = stored.waves.map((state) => new Wave(state, this.#policy(false), now));
-    this.take(newest, now);
+    this.update(newest, now);
   }
 
   /** The waves in order. Wave 1 always exists. */
@@ -77,7 +77,7 @@ export class Plan {
   }
 
   /** Applies a published snapshot, whose settings define the waves. */
-  take(newest: Snapshot, now: number): void {
+  update(newest: Snapshot, now: number): void {
     this.#newest = newest;
     const known = new Map(this.#waves.map((wave) => [wave.number, wave]));
     // A renumbered wave must not receive changes that had not reached it under its old number.
@@ -87,67 +87,72 @@ export class Plan {
       return known.get(wave) ??
         new Wave({ wave, members: 0, passed, acked: passed }, this.#policy(false), now);
     });
-    this.#feed(now);
+    this.#propagate(now);
   }
 
   /** Handles a NACK immediately, because the peer may disconnect before the next poll. */
-  hear(member: Member, now: number): void {
-    this.#waves.find(({ number }) => number === member.wave)?.hear(member, now);
+  handleNack(member: Member, now: number): void {
+    this.#waves.find(({ number }) => number === member.wave)?.handleNack(member, now);
   }
 
   /** Evaluates all members and advances the changes that are ready. */
-  look(members: readonly Member[], now: number): void {
+  evaluate(members: readonly Member[], now: number): void {
     const byWave = Map.groupBy(members, ({ wave }) => wave);
-    for (const wave of this.#waves) wave.look(byWave.get(wave.number) ?? [], now);
-    this.#feed(now);
+    for (const wave of this.#waves) wave.evaluate(byWave.get(wave.number) ?? [], now);
+    this.#propagate(now);
   }
 
   /** Serves `snapshot` to every wave immediately, until {@link unpin} is called. */
   pin(snapshot: Snapshot, now: number): Outcome {
     this.#pin = { snapshot, since: now };
     for (const wave of this.#waves) wave.settle(now, snapshot);
-    return yes(
+    return success(
       `${snapshot.id} is pinned for every peer until you run \`pinnace snapshots unpin\``,
     );
   }
 
   /** Removes the pin and rolls out the newest snapshot wave by wave. */
   unpin(now: number): Outcome {
-    if (this.#pin === undefined) return no("no snapshot is pinned");
+    if (this.#pin === undefined) return failure("no snapshot is pinned");
     const { id } = this.#pin.snapshot;
     this.#pin = undefined;
-    this.#feed(now);
-    return yes(`unpinned ${id}; rolling out ${this.#newest.id}`);
+    this.#propagate(now);
+    return success(`unpinned ${id}; rolling out ${this.#newest.id}`);
   }
 
   /** Passes a wave's pending change to the next wave immediately. */
   promote({ wave: number, id = "", force = false }: Promotion, now: number): Outcome {
-    if (this.#pin !== undefined) return no(`${this.#pin.snapshot.id} is pinned; unpin it first`);
-    const offer = (wave: Wave) => (force ? wave.state.stop?.input : undefined) ?? wave.candidate;
-    const busy = this.#waves.filter(({ phase }) => phase !== "settled");
-    const meant = busy.filter((wave) =>
-      (number ?? wave.number) === wave.number &&
-      [offer(wave), wave.target].some((one) => one.id.startsWith(id))
-    );
-    const wave = meant.find(({ trial }) => force || trial !== undefined) ?? meant[0];
-    if (wave === undefined) {
-      const there = busy.map((one) => `${offer(one).id} in wave ${one.number}`).join(", ");
-      return no(there === "" ? "nothing to promote" : `no matching change; pending: ${there}`);
+    if (this.#pin !== undefined) {
+      return failure(`${this.#pin.snapshot.id} is pinned; unpin it first`);
     }
-    const objection = force ? undefined : objectionOf(wave);
-    if (objection !== undefined) return no(`${objection}; use --force to promote it anyway`);
+    const promotable = (wave: Wave) =>
+      (force ? wave.state.stop?.input : undefined) ?? wave.candidate;
+    const busy = this.#waves.filter(({ phase }) => phase !== "settled");
+    const matching = busy.filter((wave) =>
+      (number ?? wave.number) === wave.number &&
+      [promotable(wave), wave.target].some((one) => one.id.startsWith(id))
+    );
+    const wave = matching.find(({ trial }) => force || trial !== undefined) ?? matching[0];
+    if (wave === undefined) {
+      const pending = busy.map((one) => `${promotable(one).id} in wave ${one.number}`).join(", ");
+      return failure(
+        pending === "" ? "nothing to promote" : `no matching change; pending: ${pending}`,
+      );
+    }
+    const blocker = force ? undefined : promotionBlocker(wave);
+    if (blocker !== undefined) return failure(`${blocker}; use --force to promote it anyway`);
     if (force) wave.settle(now);
     else wave.promote(now);
-    this.#feed(now);
+    this.#propagate(now);
     const next = this.#waves[this.#waves.indexOf(wave) + 1];
-    const onward = next === undefined ? ", the last wave" : ` and advances to wave ${next.number}`;
-    return yes(`${wave.passed.id} has passed wave ${wave.number}${onward}`);
+    const suffix = next === undefined ? ", the last wave" : ` and advances to wave ${next.number}`;
+    return success(`${wave.passed.id} has passed wave ${wave.number}${suffix}`);
   }
 
-  #feed(now: number): void {
+  #propagate(now: number): void {
     let input = this.#pin?.snapshot ?? this.#newest;
     for (const wave of this.#waves) {
-      if (this.isStaged) wave.take(input, this.#policy(wave === this.#waves.at(-1)), now);
+      if (this.isStaged) wave.update(input, this.#policy(wave === this.#waves.at(-1)), now);
       else wave.settle(now, input);
       input = wave.passed;
     }
@@ -162,7 +167,7 @@ export class Plan {
   }
 }
 
-function objectionOf({ number, phase, stop, isAcked, awaited }: Wave): string | undefined {
+function promotionBlocker({ number, phase, stop, isAcked, awaited }: Wave): string | undefined {
   if (phase === "stopped") {
     return `${stop!.peer} in wave ${number} rejected the change: ${stop!.message}`;
   }
@@ -178,5 +183,5 @@ function waveNumbers({ peers, sinks }: Settings): number[] {
   return [...new Set([1, ...named])].sort((a, b) => a - b);
 }
 
-const yes = (message: string): Outcome => ({ ok: true, message });
-const no = (message: string): Outcome => ({ ok: false, message });
+const success = (message: string): Outcome => ({ ok: true, message });
+const failure = (message: string): Outcome => ({ ok: false, message });

@@ -7,10 +7,10 @@
  */
 import type { Collection } from "../snapshot/collection.ts";
 import type { Member, Nack } from "./member.ts";
-import { some } from "./rollout_status.ts";
+import { summarizeNames } from "./rollout_status.ts";
 
 /** An object read back from the peer. */
-export interface HeldObject {
+export interface PeerObject {
   readonly kind: string;
   /** `namespace/name`. */
   readonly name: string;
@@ -25,29 +25,29 @@ export interface Acked {
 
 /** Tracks the verification of one peer across successive reads. */
 export class ReadBack {
-  readonly #within: number;
+  readonly #gracePeriod: number;
   /**
    * Versions from Pinnace that the peer was seen to have, by label. Its other objects come from
    * other sources.
    */
-  #ours = new Map<string, string>();
+  #confirmedVersions = new Map<string, string>();
   /** When each difference was first seen. */
-  #seen = new Map<string, number>();
+  #firstSeenAt = new Map<string, number>();
   /** The differences in the last conclusive result. */
-  #told = new Set<string>();
+  #reported = new Set<string>();
   #count = 0;
   #answered = 0;
-  #refusal: Nack | undefined;
-  #isOpen = true;
+  #nack: Nack | undefined;
+  #isPending = true;
 
   /** `within` is the grace period, in milliseconds, before a difference counts as a NACK. */
   constructor(within: number) {
-    this.#within = within;
+    this.#gracePeriod = within;
   }
 
   /** Returns whether verification of `step` is still pending. */
-  isOpen(step: number): boolean {
-    return this.#isOpen || this.#answered !== step;
+  isPending(step: number): boolean {
+    return this.#isPending || this.#answered !== step;
   }
 
   /**
@@ -55,54 +55,56 @@ export class ReadBack {
    */
   of(member: Member): Member {
     const answered = Math.min(member.answered, this.#answered);
-    return { ...member, answered, refusal: member.refusal ?? this.#refusal };
+    return { ...member, answered, refusal: member.refusal ?? this.#nack };
   }
 
   /**
    * Processes one read and returns a NACK if it confirms a new difference. `now` is in milliseconds
    * on a monotonic clock.
    */
-  take(
+  record(
     { step, collections }: Acked,
-    held: readonly HeldObject[],
+    objects: readonly PeerObject[],
     now: number,
   ): Nack | undefined {
-    const differences = this.#compare(collections, held);
-    this.#seen = new Map(differences.keys().map((key) => [key, this.#seen.get(key) ?? now]));
-    this.#isOpen = this.#seen.values().some((since) => now - since < this.#within);
-    if (this.#isOpen) return undefined;
+    const differences = this.#compare(collections, objects);
+    this.#firstSeenAt = new Map(
+      differences.keys().map((key) => [key, this.#firstSeenAt.get(key) ?? now]),
+    );
+    this.#isPending = this.#firstSeenAt.values().some((since) => now - since < this.#gracePeriod);
+    if (this.#isPending) return undefined;
     const keys = new Set(differences.keys());
-    const isNews = !keys.isSubsetOf(this.#told);
-    if (this.#answered > 0 && isNews) this.#count++;
-    this.#told = keys;
+    const isNew = !keys.isSubsetOf(this.#reported);
+    if (this.#answered > 0 && isNew) this.#count++;
+    this.#reported = keys;
     this.#answered = step;
-    const message = `it ACKed, but ${some([...differences.values()])}`;
-    this.#refusal = keys.size === 0
-      ? undefined
-      : { step, count: this.#count, total: false, message };
-    return isNews ? this.#refusal : undefined;
+    const message = `it ACKed, but ${summarizeNames([...differences.values()])}`;
+    this.#nack = keys.size === 0 ? undefined : { step, count: this.#count, total: false, message };
+    return isNew ? this.#nack : undefined;
   }
 
   /** Returns a description of each difference, keyed by the label and version that were sent. */
-  #compare(collections: Acked["collections"], held: readonly HeldObject[]): Map<string, string> {
+  #compare(collections: Acked["collections"], objects: readonly PeerObject[]): Map<string, string> {
     // The peer can have the same name from several sources.
-    const byLabel = Map.groupBy(held, ({ kind, name }) => `${kind} ${name}`);
-    const holds = (label: string, version: string) =>
+    const byLabel = Map.groupBy(objects, ({ kind, name }) => `${kind} ${name}`);
+    const hasVersion = (label: string, version: string) =>
       byLabel.get(label)?.some((one) => one.version === version) ?? false;
-    const ours = new Map(this.#ours.entries().filter(([label, version]) => holds(label, version)));
-    const left = new Set(ours.keys());
+    const confirmed = new Map(
+      this.#confirmedVersions.entries().filter(([label, version]) => hasVersion(label, version)),
+    );
+    const leftover = new Set(confirmed.keys());
     const differences = new Map<string, string>();
     for (const [kind, collection] of collections) {
       for (const { name, version } of collection) {
         const label = `${kind} ${name}`;
-        left.delete(label);
-        const how = byLabel.has(label) ? "has a different version of" : "lacks";
-        if (holds(label, version)) ours.set(label, version);
-        else differences.set(`${label} ${version}`, `${how} ${label}`);
+        leftover.delete(label);
+        const problem = byLabel.has(label) ? "has a different version of" : "lacks";
+        if (hasVersion(label, version)) confirmed.set(label, version);
+        else differences.set(`${label} ${version}`, `${problem} ${label}`);
       }
     }
-    for (const label of left) differences.set(label, `still has ${label}`);
-    this.#ours = ours;
+    for (const label of leftover) differences.set(label, `still has ${label}`);
+    this.#confirmedVersions = confirmed;
     return differences;
   }
 }

@@ -12,18 +12,18 @@ import { type SnapshotStore } from "../store/store.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Member } from "./member.ts";
 import { Plan, type Promotion, type RolloutState } from "./plan.ts";
-import { SAVE_BUDGET } from "../publish/publisher_status.ts";
+import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
 import type { Alert, Outcome } from "../publish/publishing.ts";
-import { RolloutReport, type RolloutStatus } from "./rollout_status.ts";
+import { RolloutReporter, type RolloutStatus } from "./rollout_status.ts";
 import type { RolloutStore } from "./rollout_store.ts";
 import { Saver } from "../store/saver.ts";
 import { NO_STATE, recordOf, type StateRecord } from "./state_file.ts";
 
 /** Member polling intervals in milliseconds, during a trial and otherwise. */
-const LOOK = { busy: 100, idle: 1000 };
+const POLL_INTERVAL = { busy: 100, idle: 1000 };
 
 /** Milliseconds that an operator action waits for its state to be saved. */
-const ACTION_BUDGET = 5000;
+const ACTION_SAVE_TIMEOUT = 5000;
 
 export interface RolloutOptions {
   readonly cache: SnapshotCache;
@@ -36,7 +36,7 @@ export interface RolloutOptions {
 }
 
 /** The snapshots to serve to one wave. */
-interface Aim {
+interface WaveTarget {
   readonly number: number;
   readonly target: Snapshot;
   readonly candidate: Snapshot;
@@ -47,7 +47,7 @@ interface Aim {
 export class Rollout implements AsyncDisposable {
   readonly #options: RolloutOptions;
   readonly #saver: Saver<StateRecord>;
-  readonly #report = new RolloutReport();
+  readonly #report = new RolloutReporter();
   readonly #subscription: Disposable;
   readonly #subscribers = new Set<() => void>();
   readonly #loop: Promise<void>;
@@ -58,19 +58,19 @@ export class Rollout implements AsyncDisposable {
   /** Counts snapshots served during a bypass. They supersede targets that are still being saved. */
   #bypasses = 0;
   #stored: RolloutState = NO_STATE;
-  #lost: Alert | undefined;
+  #restoreAlert: Alert | undefined;
   #plan: Plan | undefined;
   /** ID of the last record passed to the saver. */
-  #recorded = recordOf(NO_STATE).id;
+  #lastRecordId = recordOf(NO_STATE).id;
   #saving: Promise<void> | undefined;
-  #served: readonly (Aim & { readonly publication: Publication })[] = [];
+  #served: readonly (WaveTarget & { readonly publication: Publication })[] = [];
   /** The publication whose settings were applied to `#served`. */
   #newest: Publication | undefined;
 
   constructor(options: RolloutOptions) {
     this.#options = options;
     this.#saver = new Saver(options.store, options.clock);
-    this.#subscription = options.cache.subscribe(({ snapshot }) => this.#take(snapshot));
+    this.#subscription = options.cache.subscribe(({ snapshot }) => this.#onPublished(snapshot));
     this.#loop = this.#run();
   }
 
@@ -82,13 +82,13 @@ export class Rollout implements AsyncDisposable {
     const { store, history, clock } = this.#options;
     try {
       this.#stored = await store.load(async (id) => (await history.read(id))?.snapshot);
-      this.#recorded = recordOf(this.#stored).id;
+      this.#lastRecordId = recordOf(this.#stored).id;
     } catch (error) {
       const message =
         `cannot resume the rollout (${errorMessage(error)}): every wave was given the ` +
         "newest snapshot and nothing is pinned; to roll back, run `pinnace snapshots pin ID`";
-      this.#lost = { kind: "rolloutLost", since: clock.now(), message };
-      this.#recorded = ""; // force a save, or the next start could restore the stale state
+      this.#restoreAlert = { kind: "rolloutLost", since: clock.now(), message };
+      this.#lastRecordId = ""; // force a save, or the next start could restore the stale state
     }
   }
 
@@ -116,14 +116,14 @@ export class Rollout implements AsyncDisposable {
   bypass(bypassed: boolean): void {
     this.#bypassed = bypassed;
     if (this.#plan !== undefined && !this.#closed) {
-      this.#take(this.#options.cache.current!.snapshot);
+      this.#onPublished(this.#options.cache.current!.snapshot);
     }
   }
 
   /** Handles a NACK that a member has just sent. */
   refused(member: Member): void {
     if (this.#closed || this.#plan?.isStaged !== true) return;
-    this.#plan.hear(member, this.#now);
+    this.#plan.handleNack(member, this.#now);
     // Commit outside the handler of the request that carried the NACK.
     queueMicrotask(() => this.#commit());
   }
@@ -156,18 +156,18 @@ export class Rollout implements AsyncDisposable {
   async pin(prefix: string): Promise<Outcome> {
     const found = await this.find(prefix);
     if (typeof found === "string") return { ok: false, message: found };
-    return await this.#act((plan) => plan.pin(found, this.#now));
+    return await this.#runAction((plan) => plan.pin(found, this.#now));
   }
 
   /** Removes the pin and resumes rolling out published snapshots. */
   unpin(): Promise<Outcome> {
-    return this.#act((plan) => plan.unpin(this.#now));
+    return this.#runAction((plan) => plan.unpin(this.#now));
   }
 
   /** Passes a wave's pending change to the next wave immediately. */
   promote(promotion: Promotion): Promise<Outcome> {
-    this.#look();
-    return this.#act((plan) => plan.promote(promotion, this.#now));
+    this.#poll();
+    return this.#runAction((plan) => plan.promote(promotion, this.#now));
   }
 
   /**
@@ -180,7 +180,7 @@ export class Rollout implements AsyncDisposable {
       newest: this.#options.cache.current!.snapshot,
       members,
       save: this.#saver.status,
-      lost: this.#lost,
+      lost: this.#restoreAlert,
       now: this.#now,
     });
   }
@@ -202,34 +202,36 @@ export class Rollout implements AsyncDisposable {
     return this.#options.clock.now();
   }
 
-  #take(snapshot: Snapshot): void {
+  #onPublished(snapshot: Snapshot): void {
     if (this.#plan === undefined) {
       this.#plan = new Plan(snapshot, this.#stored, this.#now);
       this.#stored = NO_STATE;
     }
     this.#plan.bypassed = this.#bypassed;
-    this.#plan.take(snapshot, this.#now);
+    this.#plan.update(snapshot, this.#now);
     this.#commit();
     if (this.#bypassed) {
       this.#bypasses++;
-      return this.#serve(aimsOf(this.#plan));
+      return this.#serve(waveTargetsOf(this.#plan));
     }
     // Apply changes to the set of waves and to permissions without waiting for the save.
     const served = new Map(this.#served.map((one) => [one.number, one]));
-    this.#serve(aimsOf(this.#plan).map((aim) => served.get(aim.number) ?? aim));
+    this.#serve(
+      waveTargetsOf(this.#plan).map((waveTarget) => served.get(waveTarget.number) ?? waveTarget),
+    );
   }
 
-  async #act(action: (plan: Plan) => Outcome): Promise<Outcome> {
+  async #runAction(action: (plan: Plan) => Outcome): Promise<Outcome> {
     if (this.#plan === undefined || this.#closed) {
       return { ok: false, message: "Pinnace is starting or stopping; try again" };
     }
     const outcome = action(this.#plan);
     if (!outcome.ok) return outcome;
-    this.#lost = undefined;
+    this.#restoreAlert = undefined;
     this.#commit();
     await this.#saving;
     await this.#saving; // the first save may have been for the previous state
-    if (await this.#saver.settled(ACTION_BUDGET)) return outcome;
+    if (await this.#saver.settled(ACTION_SAVE_TIMEOUT)) return outcome;
     const why = this.#saver.status.failing?.message ?? "the disk is slow";
     return {
       ok: true,
@@ -241,8 +243,11 @@ export class Rollout implements AsyncDisposable {
     while (!this.#closed) {
       this.#wake = new AbortController();
       this.#isIdle = !this.#isBusy;
-      await this.#options.clock.sleep(this.#isIdle ? LOOK.idle : LOOK.busy, this.#wake.signal);
-      this.#look();
+      await this.#options.clock.sleep(
+        this.#isIdle ? POLL_INTERVAL.idle : POLL_INTERVAL.busy,
+        this.#wake.signal,
+      );
+      this.#poll();
     }
   }
 
@@ -250,9 +255,9 @@ export class Rollout implements AsyncDisposable {
     return this.#plan?.waves.some(({ trial }) => trial !== undefined) ?? false;
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#closed || this.#plan?.isStaged !== true) return;
-    this.#plan.look(this.#options.members(), this.#now);
+    this.#plan.evaluate(this.#options.members(), this.#now);
     this.#commit();
   }
 
@@ -263,58 +268,60 @@ export class Rollout implements AsyncDisposable {
   #commit(): void {
     if (this.#isIdle && this.#isBusy) this.#wake.abort();
     if (this.#saving !== undefined) return;
-    const aims = aimsOf(this.#plan!);
+    const waveTargets = waveTargetsOf(this.#plan!);
     const record = recordOf(this.#plan!.state);
-    if (record.id === this.#recorded) return this.#serve(aims);
-    this.#recorded = record.id;
+    if (record.id === this.#lastRecordId) return this.#serve(waveTargets);
+    this.#lastRecordId = record.id;
     const bypasses = this.#bypasses;
-    this.#saving = this.#saver.save(record, SAVE_BUDGET).then(() => {
+    this.#saving = this.#saver.save(record, SAVE_TIMEOUT).then(() => {
       this.#saving = undefined;
-      if (bypasses === this.#bypasses) this.#serve(aims);
+      if (bypasses === this.#bypasses) this.#serve(waveTargets);
       this.#commit();
     });
   }
 
-  #serve(aims: readonly Aim[]): void {
+  #serve(waveTargets: readonly WaveTarget[]): void {
     const { cache, clock, onServed } = this.#options;
     const newest = cache.current!;
     const before = this.#served;
-    this.#served = aims.map((aim) => {
-      const { number, target, candidate, step } = aim;
-      const had = before.find((one) => one.number === number);
-      const isSame = had?.target === target && had.candidate === candidate && had.step === step;
-      if (isSame && this.#newest === newest) return had;
-      const isNews = had?.step !== step;
-      if (isNews && this.#plan!.isStaged) onServed?.(number, target.id);
+    this.#served = waveTargets.map((waveTarget) => {
+      const { number, target, candidate, step } = waveTarget;
+      const previous = before.find((one) => one.number === number);
+      const isSame = previous?.target === target && previous.candidate === candidate &&
+        previous.step === step;
+      if (isSame && this.#newest === newest) return previous;
+      const isNewStep = previous?.step !== step;
+      if (isNewStep && this.#plan!.isStaged) onServed?.(number, target.id);
       // Push latency excludes time spent in earlier waves or under a pin.
       const isFresh = number === 1 && this.#newest !== newest;
       const changedAt = isFresh
         ? newest.changedAt
-        : isNews
+        : isNewStep
         ? clock.now()
-        : had.publication.changedAt;
+        : previous.publication.changedAt;
       const of = (content: Snapshot) => ({
-        snapshot: under(newest.snapshot, content),
+        snapshot: withCurrentSettings(newest.snapshot, content),
         changedAt,
         step,
       });
-      const sound = candidate.id === target.id ? {} : { sound: of(candidate) };
-      return { ...aim, publication: { ...of(target), ...sound } };
+      const unparked = candidate.id === target.id ? {} : { unparked: of(candidate) };
+      return { ...waveTarget, publication: { ...of(target), ...unparked } };
     });
     this.#newest = newest;
-    const isSame = before.length === aims.length && before.every((a, i) => a === this.#served[i]);
+    const isSame = before.length === waveTargets.length &&
+      before.every((a, i) => a === this.#served[i]);
     if (!isSame) { for (const changed of [...this.#subscribers]) changed(); }
   }
 }
 
-function aimsOf({ waves }: Plan): Aim[] {
+function waveTargetsOf({ waves }: Plan): WaveTarget[] {
   return waves.map(({ number, target, candidate, step }) => ({ number, target, candidate, step }));
 }
 
 /**
  * Returns `content` with the newest peer rules and permissions, which waves and pins never delay.
  */
-function under(newest: Snapshot, content: Snapshot): Snapshot {
+function withCurrentSettings(newest: Snapshot, content: Snapshot): Snapshot {
   if (content.id === newest.id) return newest;
   return { ...content, settings: { ...newest.settings, ...viewSettings(content.settings) } };
 }

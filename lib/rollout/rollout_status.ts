@@ -9,13 +9,13 @@ import type { Member } from "./member.ts";
 import type { Pin, Plan } from "./plan.ts";
 import type { Alert } from "../publish/publishing.ts";
 import type { SaverStatus } from "../store/saver.ts";
-import type { Phase, Stop, Wave } from "./wave.ts";
+import type { Phase, StopReason, Wave } from "./wave.ts";
 
 /** Milliseconds that a wave can wait for responses before it raises an alert. */
 export const STALLED_AFTER = 60_000;
 
 /** Maximum peer or resource names in a list. */
-const SHOWN = 20;
+const MAX_LISTED = 20;
 
 export interface WaveStatus {
   readonly wave: number;
@@ -30,7 +30,7 @@ export interface WaveStatus {
   /** Remaining hold time. Set only in the `holding` phase. */
   readonly holdLeftMs?: number;
   /** The rejected change that later waves do not receive. `resources` lists the first few names. */
-  readonly parked?: Stop & {
+  readonly parked?: StopReason & {
     readonly count: number;
     readonly resources: readonly string[];
     readonly rolledBack: boolean;
@@ -44,7 +44,7 @@ export interface RolloutStatus {
 }
 
 /** The inputs to the status other than the plan. */
-export interface RolloutFacts {
+export interface RolloutStatusInput {
   readonly newest: Snapshot;
   readonly members: readonly Member[];
   readonly save: SaverStatus;
@@ -54,42 +54,46 @@ export interface RolloutFacts {
 }
 
 /** Builds the status and tracks when each alert condition began. */
-export class RolloutReport {
-  #seen = new Map<string, number>();
+export class RolloutReporter {
+  #firstSeenAt = new Map<string, number>();
 
-  of(plan: Plan, facts: RolloutFacts): RolloutStatus {
-    const { now } = facts;
-    const before = this.#seen;
-    this.#seen = new Map();
-    const since = (what: string) => {
-      this.#seen.set(what, before.get(what) ?? now);
-      return this.#seen.get(what)!;
+  of(plan: Plan, input: RolloutStatusInput): RolloutStatus {
+    const { now } = input;
+    const before = this.#firstSeenAt;
+    this.#firstSeenAt = new Map();
+    const since = (key: string) => {
+      this.#firstSeenAt.set(key, before.get(key) ?? now);
+      return this.#firstSeenAt.get(key)!;
     };
-    const byWave = Map.groupBy(facts.members, ({ wave }) => wave);
-    const waves = plan.waves.map((one) => describe(one, byWave.get(one.number) ?? [], facts));
+    const byWave = Map.groupBy(input.members, ({ wave }) => wave);
+    const waves = plan.waves.map((one) => describeWave(one, byWave.get(one.number) ?? [], input));
     const pin = plan.pinned && { ...plan.pinned, snapshot: plan.pinned.snapshot.id };
     const alerts = [
-      ...generalAlerts(pin, facts),
+      ...generalAlerts(pin, input),
       ...waves.flatMap((one) => [...waveAlerts(one, byWave.get(one.wave) ?? [], { since, now })]),
     ];
     return { ...(pin && { pin }), waves, alerts };
   }
 }
 
-function describe(wave: Wave, members: readonly Member[], facts: RolloutFacts): WaveStatus {
+function describeWave(
+  wave: Wave,
+  members: readonly Member[],
+  input: RolloutStatusInput,
+): WaveStatus {
   const { phase, stop, trial } = wave;
-  const { waves: { hold } = DEFAULT_WAVES, rollback } = facts.newest.settings.push;
+  const { waves: { hold } = DEFAULT_WAVES, rollback } = input.newest.settings.push;
   const labels = stop === undefined ? [] : wave.parked.labels();
-  const resources = labels.slice(0, SHOWN);
+  const resources = labels.slice(0, MAX_LISTED);
   return {
     wave: wave.number,
     phase,
     snapshot: wave.target.id,
     passed: wave.passed.id,
     streams: members.length,
-    waitingFor: wave.awaited.slice(0, SHOWN).map(({ name }) => name),
+    waitingFor: wave.awaited.slice(0, MAX_LISTED).map(({ name }) => name),
     ...(phase === "holding" &&
-      { holdLeftMs: Math.max(0, Math.round(trial!.answeredAt! + hold - facts.now)) }),
+      { holdLeftMs: Math.max(0, Math.round(trial!.answeredAt! + hold - input.now)) }),
     ...(stop &&
       { parked: { ...stop, count: labels.length, resources, rolledBack: rollback === "auto" } }),
   };
@@ -97,7 +101,7 @@ function describe(wave: Wave, members: readonly Member[], facts: RolloutFacts): 
 
 function* generalAlerts(
   pin: Pin<string> | undefined,
-  { lost, save: { failing } }: RolloutFacts,
+  { lost, save: { failing } }: RolloutStatusInput,
 ): Iterable<Alert> {
   if (lost !== undefined) yield lost;
   if (failing !== undefined) {
@@ -114,19 +118,21 @@ function* generalAlerts(
 function* waveAlerts(
   { wave, phase, parked, waitingFor, passed }: WaveStatus,
   members: readonly Member[],
-  { since, now }: { readonly since: (what: string) => number; readonly now: number },
+  { since, now }: { readonly since: (key: string) => number; readonly now: number },
 ): Iterable<Alert> {
   const subject = `wave ${wave}`;
   const promote = `pinnace snapshots promote --wave ${wave}`;
-  const refusing = members.filter(({ refusal }) => refusal !== undefined);
+  const rejecting = members.filter(({ refusal }) => refusal !== undefined);
   if (parked !== undefined) {
     const message = `${parked.peer} in ${subject} rejected a change: ${parked.message}; ` +
-      `${parked.rolledBack ? "rolled back" : "parked"}: ${some(parked.resources, parked.count)}; ` +
+      `${parked.rolledBack ? "rolled back" : "parked"}: ${
+        summarizeNames(parked.resources, parked.count)
+      }; ` +
       `fix or revert the change, or run: ${promote} --force`;
     yield { kind: "waveStopped", subject, since: parked.since, message };
-  } else if (refusing.length > 0) {
-    const message = `rejected by ${some(refusing.map(({ name }) => name))}: ` +
-      refusing[0]!.refusal!.message;
+  } else if (rejecting.length > 0) {
+    const message = `rejected by ${summarizeNames(rejecting.map(({ name }) => name))}: ` +
+      rejecting[0]!.refusal!.message;
     yield { kind: "refused", subject, since: since(`refused ${wave}`), message };
   }
   if (phase === "manual") {
@@ -134,14 +140,15 @@ function* waveAlerts(
     yield { kind: "waveWaiting", subject, since: since(`manual ${wave}`), message };
   }
   if (phase !== "pushing") return;
-  const begun = since(`pushing ${wave} ${passed}`);
-  if (now - begun < STALLED_AFTER) return;
-  const message = `${subject} is waiting for ${some(waitingFor)}; to promote anyway, run: ` +
+  const startedAt = since(`pushing ${wave} ${passed}`);
+  if (now - startedAt < STALLED_AFTER) return;
+  const message =
+    `${subject} is waiting for ${summarizeNames(waitingFor)}; to promote anyway, run: ` +
     `${promote} --force`;
-  yield { kind: "waveStalled", subject, since: begun, message };
+  yield { kind: "waveStalled", subject, since: startedAt, message };
 }
 
 /** Formats the first three names, followed by "and N more" if `count` is larger. */
-export function some(names: readonly string[], count = names.length): string {
+export function summarizeNames(names: readonly string[], count = names.length): string {
   return names.slice(0, 3).join(", ") + (count > 3 ? ` and ${count - 3} more` : "");
 }

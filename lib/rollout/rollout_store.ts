@@ -43,15 +43,15 @@ export class RolloutStore implements WatchedStore {
   /** The record that should be on disk. */
   #last: StateRecord | undefined;
   /** Names of the files that this process has verified or written. */
-  #sound = new Set<string>();
+  #verified = new Set<string>();
 
   /** `place` is the store directory. */
   constructor(place: string, options: RolloutStoreOptions) {
     this.#options = options;
     this.#folder = new StoreFolder(join(place, "rollout"), {
       ...options,
-      what: "a rollout file",
-      isAside: (name) => name.endsWith(".damaged"),
+      description: "a rollout file",
+      isSetAside: (name) => name.endsWith(".damaged"),
     });
   }
 
@@ -59,19 +59,20 @@ export class RolloutStore implements WatchedStore {
    * Loads the last saved state. Calls `fallback` for a snapshot whose copy is missing or
    * unreadable. Throws {@link StoreError} if a state exists but cannot be loaded completely.
    */
-  async load(spare: (id: string) => Promise<Snapshot | undefined>): Promise<RolloutState> {
+  async load(fallback: (id: string) => Promise<Snapshot | undefined>): Promise<RolloutState> {
     if (!(await this.#names()).includes(STATE)) return NO_STATE;
-    const named = await this.#read(STATE, decodeState);
-    if (named === undefined) throw new StoreError(`cannot read ${this.#folder.at(STATE)}`);
+    const byId = await this.#read(STATE, decodeState);
+    if (byId === undefined) throw new StoreError(`cannot read ${this.#folder.pathOf(STATE)}`);
     const ids = new Set<string>();
-    mapState(named, (id) => ids.add(id));
+    mapState(byId, (id) => ids.add(id));
     const snapshots = new Map<string, Snapshot>();
     for (const id of ids) {
-      const snapshot = (await this.#read(fileOf(id), decodeSnapshot))?.snapshot ?? await spare(id);
+      const snapshot = (await this.#read(fileOf(id), decodeSnapshot))?.snapshot ??
+        await fallback(id);
       if (snapshot === undefined) throw new StoreError(`cannot read snapshot ${id}`);
       snapshots.set(id, snapshot);
     }
-    const state = mapState(named, (id) => snapshots.get(id)!);
+    const state = mapState(byId, (id) => snapshots.get(id)!);
     this.#last = recordOf(state);
     return state;
   }
@@ -79,7 +80,7 @@ export class RolloutStore implements WatchedStore {
   /** Resolves once the state is durable. Rejects with {@link StoreError}. */
   save(record: StateRecord, { signal }: SaveOptions): Promise<SaveReport> {
     this.#last = record;
-    return this.#folder.inTurn(async () => {
+    return this.#folder.runExclusive(async () => {
       try {
         return { written: true, bytes: await this.#save(record, signal) };
       } catch (cause) {
@@ -90,7 +91,7 @@ export class RolloutStore implements WatchedStore {
 
   check(): Promise<boolean> {
     const last = this.#last; // read now: a later save is queued behind this check
-    return this.#folder.inTurn(async () =>
+    return this.#folder.runExclusive(async () =>
       last === undefined || filesOf(last).isSubsetOf(new Set(await this.#names()))
     );
   }
@@ -107,22 +108,22 @@ export class RolloutStore implements WatchedStore {
   async #save(record: StateRecord, signal: AbortSignal): Promise<number> {
     const { files, now, mayWrite } = this.#options;
     await mayWrite?.();
-    const there = await this.#names();
-    if (!there.includes(STATE)) await makeFolders(this.#folder.path, files);
-    for (const name of there) if (name.endsWith(".tmp")) await this.#folder.removeQuietly(name);
+    const existing = await this.#names();
+    if (!existing.includes(STATE)) await makeFolders(this.#folder.path, files);
+    for (const name of existing) if (name.endsWith(".tmp")) await this.#folder.removeQuietly(name);
     let bytes = 0;
-    const put = async (name: string, pieces: Iterable<Uint8Array>) => {
-      bytes += await this.#folder.write(name, pieces, { signal, mayWrite });
-      this.#sound.add(name);
+    const put = async (name: string, chunks: Iterable<Uint8Array>) => {
+      bytes += await this.#folder.write(name, chunks, { signal, mayWrite });
+      this.#verified.add(name);
     };
     for (const [id, snapshot] of record.snapshots) {
-      if (this.#sound.has(fileOf(id)) && there.includes(fileOf(id))) continue;
+      if (this.#verified.has(fileOf(id)) && existing.includes(fileOf(id))) continue;
       await put(fileOf(id), encodeSnapshot(snapshot, { sequence: 0, savedAt: now() }));
     }
     await put(STATE, encodeState(record));
-    this.#sound = filesOf(record);
-    for (const name of there) {
-      if (name.endsWith(".snapshot") && !this.#sound.has(name)) {
+    this.#verified = filesOf(record);
+    for (const name of existing) {
+      if (name.endsWith(".snapshot") && !this.#verified.has(name)) {
         await this.#folder.removeQuietly(name);
       }
     }
@@ -132,7 +133,7 @@ export class RolloutStore implements WatchedStore {
   #read<T>(name: string, decode: (bytes: Uint8Array) => T): Promise<T | undefined> {
     return this.#folder.readOrSetAside(name, async () => {
       const read = decode(await this.#folder.read(name));
-      this.#sound.add(name);
+      this.#verified.add(name);
       return read;
     });
   }

@@ -41,11 +41,11 @@ export function mapState<A, B>({ pin, waves }: RolloutState<A>, to: (a: A) => B)
 /** Serializes a state and collects the snapshots that it references. */
 export function recordOf(state: RolloutState): StateRecord {
   const snapshots = new Map<string, Snapshot>();
-  const named = mapState(state, (snapshot) => {
+  const byId = mapState(state, (snapshot) => {
     snapshots.set(snapshot.id, snapshot);
     return snapshot.id;
   });
-  return { id: JSON.stringify(named), snapshots };
+  return { id: JSON.stringify(byId), snapshots };
 }
 
 /** Encodes a record as the chunks of a state file. */

@@ -12,12 +12,12 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
  * After this many hold periods of continuous edits, the trial runs to completion. Otherwise one
  * frequently edited resource could starve later waves.
  */
-const RESTLESS_HOLDS = 3;
+const MAX_RESTART_HOLDS = 3;
 
 /** Minimum hold period for that calculation, in milliseconds. */
-const LEAST_HOLD = 1000;
+const MIN_HOLD = 1000;
 
-export interface Tried {
+export interface TrialInput {
   readonly snapshot: Snapshot;
   /** The last snapshot that the wave passed. */
   readonly base: Snapshot;
@@ -32,31 +32,33 @@ export class Trial {
   /** When the last member responded. The hold starts at this time. */
   answeredAt: number | undefined;
   readonly #base: Snapshot;
-  readonly #begunAt: number;
+  readonly #startedAt: number;
   /** When the current run of back-to-back restarts began. */
-  readonly #restlessSince: number;
+  readonly #restartingSince: number;
   /** The newest snapshot known to contain this trial's changes unmodified. */
-  #standsIn: Snapshot;
+  #intactIn: Snapshot;
 
-  constructor({ snapshot, base, step }: Tried, now: number, restlessSince = now) {
-    this.snapshot = this.#standsIn = snapshot;
+  constructor({ snapshot, base, step }: TrialInput, now: number, restartingSince = now) {
+    this.snapshot = this.#intactIn = snapshot;
     this.step = step;
     this.#base = base;
-    this.#begunAt = now;
-    this.#restlessSince = restlessSince;
+    this.#startedAt = now;
+    this.#restartingSince = restartingSince;
   }
 
   /** Returns the trial to run once the wave has `next`: either this one or a new one for `next`. */
-  after(next: Tried, hold: number, now: number): Trial {
+  after(next: TrialInput, hold: number, now: number): Trial {
     const { snapshot } = next;
-    if (snapshot === this.#standsIn) return this;
-    if (new Difference(this.#base, this.snapshot).standsIn(snapshot)) {
-      this.#standsIn = snapshot;
+    if (snapshot === this.#intactIn) return this;
+    if (new Difference(this.#base, this.snapshot).isIntactIn(snapshot)) {
+      this.#intactIn = snapshot;
       return this;
     }
-    const span = Math.max(hold, LEAST_HOLD);
-    const isRecent = now - this.#begunAt < 2 * span + LEAST_HOLD;
-    if (isRecent && this.#begunAt - this.#restlessSince >= RESTLESS_HOLDS * span) return this;
-    return new Trial(next, now, isRecent ? this.#restlessSince : now);
+    const span = Math.max(hold, MIN_HOLD);
+    const isRecent = now - this.#startedAt < 2 * span + MIN_HOLD;
+    if (isRecent && this.#startedAt - this.#restartingSince >= MAX_RESTART_HOLDS * span) {
+      return this;
+    }
+    return new Trial(next, now, isRecent ? this.#restartingSince : now);
   }
 }

@@ -17,10 +17,10 @@ import { Trial } from "./trial.ts";
  * Milliseconds to wait for members to reconnect after a restart. Matches istiod's maximum reconnect
  * backoff.
  */
-export const RETURN_WITHIN = 60_000;
+export const RECONNECT_TIMEOUT = 60_000;
 
 /** A NACK can be this many steps late and still park its change immediately. */
-const STEPS_KEPT = 16;
+const MAX_NACK_LAG = 16;
 
 export interface WavePolicy extends WaveSettings {
   /** Whether a change that one member rejects is rolled back for the whole wave. */
@@ -28,7 +28,7 @@ export interface WavePolicy extends WaveSettings {
 }
 
 /** The rejection that caused changes to be parked. */
-export interface Stop {
+export interface StopReason {
   readonly peer: string;
   readonly message: string;
   /** In milliseconds since the epoch. */
@@ -42,7 +42,7 @@ export interface WaveState<S = Snapshot> {
   readonly members: number;
   readonly passed: S;
   readonly acked: S;
-  readonly stop?: (Stop & { readonly input: S; readonly candidate: S }) | undefined;
+  readonly stop?: (StopReason & { readonly input: S; readonly candidate: S }) | undefined;
 }
 
 /** The phases of a wave, described in docs/rollout.md. */
@@ -51,11 +51,11 @@ export const PHASES = ["settled", "returning", "pushing", "holding", "manual", "
 export type Phase = typeof PHASES[number];
 
 /** A NACK that the wave has already handled. */
-interface Known extends Nack {
+interface HandledNack extends Nack {
   /** Whether the rejected content may be among the parked changes. */
   readonly parked: boolean;
   /** Whether the NACK is for content that the wave had already passed, so no change caused it. */
-  readonly hopeless: boolean;
+  readonly preexisting: boolean;
 }
 
 export class Wave {
@@ -65,17 +65,17 @@ export class Wave {
   #candidate: Snapshot;
   #acked: Snapshot;
   #passed: Snapshot;
-  #stop: Stop | undefined;
+  #stop: StopReason | undefined;
   #target: Snapshot;
   #step = 1;
   #trial: Trial | undefined;
   /** Keyed by {@link Member.key}. */
-  readonly #known = new Map<number, Known>();
+  readonly #handledNacks = new Map<number, HandledNack>();
   /** Candidates of recent steps that a member may still respond to, by step. */
   readonly #unanswered = new Map<number, Snapshot>();
   #members: number;
   /** Deadline for members to reconnect after a restart. */
-  #returnBy: number | undefined;
+  #reconnectDeadline: number | undefined;
   #awaited: readonly Member[] = [];
 
   constructor({ wave, members, passed, acked, stop }: WaveState, policy: WavePolicy, now: number) {
@@ -88,8 +88,8 @@ export class Wave {
     this.#stop = stop && { peer: stop.peer, message: stop.message, since: stop.since };
     this.#target = this.#input;
     this.#members = members;
-    this.#returnBy = members > 0 ? now + RETURN_WITHIN : undefined;
-    this.#aim(now);
+    this.#reconnectDeadline = members > 0 ? now + RECONNECT_TIMEOUT : undefined;
+    this.#updateTarget(now);
   }
 
   /** The snapshot served to the members. */
@@ -113,7 +113,7 @@ export class Wave {
   }
 
   /** Set while changes are parked. */
-  get stop(): Stop | undefined {
+  get stop(): StopReason | undefined {
     return this.#stop;
   }
 
@@ -140,7 +140,7 @@ export class Wave {
   /** The current phase. A trial of other changes can run while some are parked. */
   get phase(): Phase {
     if (this.#trial === undefined) return this.#stop === undefined ? "settled" : "stopped";
-    if (this.#returnBy !== undefined) return "returning";
+    if (this.#reconnectDeadline !== undefined) return "returning";
     if (this.#policy.advance === "manual") return this.isAcked ? "manual" : "pushing";
     return this.#trial.answeredAt === undefined || this.#awaited.length > 0 ? "pushing" : "holding";
   }
@@ -156,65 +156,67 @@ export class Wave {
    * Applies the snapshot that the previous wave passed. If any parked resource has changed, all
    * parked changes are retried.
    */
-  take(input: Snapshot, policy: WavePolicy, now: number): void {
+  update(input: Snapshot, policy: WavePolicy, now: number): void {
     this.#policy = policy;
     if (input !== this.#input) {
       const parked = this.#stop && this.parked;
-      const stands = parked !== undefined && parked.standsIn(input);
+      const isIntact = parked !== undefined && parked.isIntactIn(input);
       this.#input = input;
-      this.#candidate = stands ? parked.undoneIn(input) : input;
-      if (parked !== undefined && !stands) this.#retry();
+      this.#candidate = isIntact ? parked.revertIn(input) : input;
+      if (parked !== undefined && !isIntact) this.#retry();
     }
-    this.#aim(now);
+    this.#updateTarget(now);
   }
 
   /** Parks the changes that a member rejected, unless the NACK is already handled or outdated. */
-  hear({ key, name, refusal }: Member, now: number): void {
-    if (refusal === undefined || this.#knows(key, refusal)) return;
+  handleNack({ key, name, refusal }: Member, now: number): void {
+    if (refusal === undefined || this.#isHandled(key, refusal)) return;
     const { step, count, message } = refusal;
-    if (!this.#stands(step)) {
+    if (!this.#isStepIntact(step)) {
       // An ACK of the fix must not complete the trial of the rejected content.
       if (this.#trial !== undefined && this.#trial.step <= step) {
         this.#trial = undefined;
-        this.#aim(now);
+        this.#updateTarget(now);
       }
       return;
     }
     // A peer that joins while rejected content is served rejects it too; no other change is at
     // fault.
-    const isExplained = count === 0 && !refusal.spared && this.#target !== this.#candidate;
+    const isExplained = count === 0 && !refusal.withoutParked && this.#target !== this.#candidate;
     const bases = count === 0 ? [this.#passed] : [this.#acked, this.#passed];
     const base = bases.find((one) => !sameContent(one, this.#candidate));
     // Other members reject the same push shortly afterwards.
-    const isSame = this.#stop !== undefined && base !== this.#acked && count > 0;
-    if (base !== undefined && !isExplained && !isSame) {
+    const isDuplicate = this.#stop !== undefined && base !== this.#acked && count > 0;
+    if (base !== undefined && !isExplained && !isDuplicate) {
       this.#candidate = this.#acked = base;
       this.#stop = { peer: name, message, since: this.#stop?.since ?? now };
       if (sameContent(base, this.#input)) this.#stop = undefined;
       this.#trial = undefined;
-      if (refusal.spared) this.#step++; // this member's content changes even if the target does not
-      this.#aim(now);
+      if (refusal.withoutParked) this.#step++; // this member's content changes even if the target does not
+      this.#updateTarget(now);
     }
-    const hopeless = base === undefined && !isExplained;
-    this.#known.set(key, { ...refusal, hopeless, parked: this.#stop !== undefined });
+    const preexisting = base === undefined && !isExplained;
+    this.#handledNacks.set(key, { ...refusal, preexisting, parked: this.#stop !== undefined });
   }
 
   /** Evaluates the members and passes the trial if it is ready. */
-  look(members: readonly Member[], now: number): void {
-    for (const member of members) this.hear(member, now);
-    const refusing = new Set(members.filter(({ refusal }) => refusal).map(({ key }) => key));
-    for (const key of this.#known.keys()) if (!refusing.has(key)) this.#known.delete(key);
-    if (members.length < this.#members && now < (this.#returnBy ?? -Infinity)) return;
-    this.#returnBy = undefined;
+  evaluate(members: readonly Member[], now: number): void {
+    for (const member of members) this.handleNack(member, now);
+    const rejecting = new Set(members.filter(({ refusal }) => refusal).map(({ key }) => key));
+    for (const key of this.#handledNacks.keys()) {
+      if (!rejecting.has(key)) this.#handledNacks.delete(key);
+    }
+    if (members.length < this.#members && now < (this.#reconnectDeadline ?? -Infinity)) return;
+    this.#reconnectDeadline = undefined;
     this.#members = members.length;
-    if (this.#behind(members, this.#step).length === 0) {
+    if (this.#pendingMembers(members, this.#step).length === 0) {
       this.#acked = this.#candidate;
       this.#unanswered.clear();
     }
     const trial = this.#trial;
     const { advance, hold } = this.#policy;
     const step = advance === "auto" ? trial?.step : undefined;
-    this.#awaited = this.#behind(members, step ?? this.#step);
+    this.#awaited = this.#pendingMembers(members, step ?? this.#step);
     if (trial === undefined || this.#awaited.length > 0) return;
     trial.answeredAt ??= now;
     if (advance === "auto" && now - trial.answeredAt >= hold) {
@@ -234,7 +236,9 @@ export class Wave {
   settle(now: number, snapshot: Snapshot = this.#input): void {
     this.#input = this.#candidate = this.#acked = snapshot;
     this.#stop = undefined;
-    for (const [key, one] of this.#known) this.#known.set(key, { ...one, parked: false });
+    for (const [key, one] of this.#handledNacks) {
+      this.#handledNacks.set(key, { ...one, parked: false });
+    }
     this.#pass(snapshot, now);
   }
 
@@ -242,42 +246,44 @@ export class Wave {
     if (sameContent(this.#acked, this.#passed)) this.#acked = snapshot;
     this.#passed = snapshot;
     this.#trial = undefined;
-    this.#aim(now);
+    this.#updateTarget(now);
   }
 
   /** Unparks the changes. A member that still rejects them stops the wave again. */
   #retry(): void {
     this.#stop = undefined;
-    for (const [key, { parked }] of this.#known) if (parked) this.#known.delete(key);
+    for (const [key, { parked }] of this.#handledNacks) if (parked) this.#handledNacks.delete(key);
   }
 
-  #knows(key: number, { count, total, spared, step }: Nack): boolean {
-    const known = this.#known.get(key);
-    if (known?.count !== count) return false;
+  #isHandled(key: number, { count, total, withoutParked, step }: Nack): boolean {
+    const handled = this.#handledNacks.get(key);
+    if (handled?.count !== count) return false;
     // A peer that has accepted nothing never increments its count. Its NACK is new if it also
     // rejects the content without the parked changes.
-    const isWithout = total && known.parked && (spared || this.#target === this.#candidate);
-    return !isWithout || known.hopeless || (known.step === step && known.spared === spared);
+    const rejectsWithoutParked = total && handled.parked &&
+      (withoutParked || this.#target === this.#candidate);
+    return !rejectsWithoutParked || handled.preexisting ||
+      (handled.step === step && handled.withoutParked === withoutParked);
   }
 
   /** Returns whether the candidate still contains the changes of `step`. */
-  #stands(step: number): boolean {
+  #isStepIntact(step: number): boolean {
     if (step === this.#step) return true;
-    const then = this.#unanswered.get(step);
-    return then !== undefined && !sameContent(this.#acked, then) &&
-      new Difference(this.#acked, then).standsIn(this.#candidate);
+    const stepCandidate = this.#unanswered.get(step);
+    return stepCandidate !== undefined && !sameContent(this.#acked, stepCandidate) &&
+      new Difference(this.#acked, stepCandidate).isIntactIn(this.#candidate);
   }
 
   /** Returns the members whose response to `step` is still outstanding. */
-  #behind(members: readonly Member[], step: number): readonly Member[] {
+  #pendingMembers(members: readonly Member[], step: number): readonly Member[] {
     if (members.every(({ refusal }) => refusal?.total)) return members;
     return members.filter(({ key, answered, refusal }) =>
-      answered < step || (refusal !== undefined && !this.#knows(key, refusal))
+      answered < step || (refusal !== undefined && !this.#isHandled(key, refusal))
     );
   }
 
   /** Updates the target and the trial to match the input and the candidate. */
-  #aim(now: number): void {
+  #updateTarget(now: number): void {
     const candidate = this.#candidate;
     const target = this.#policy.rollback ? candidate : this.#input;
     if (!sameContent(target, this.#target)) this.#step++;
@@ -288,7 +294,7 @@ export class Wave {
       this.#unanswered.clear();
       return;
     }
-    this.#unanswered.set(this.#step, candidate).delete(this.#step - STEPS_KEPT);
+    this.#unanswered.set(this.#step, candidate).delete(this.#step - MAX_NACK_LAG);
     const next = { snapshot: candidate, base: this.#passed, step: this.#step };
     this.#trial = this.#trial?.after(next, this.#policy.hold, now) ??
       new Trial(next, now);

@@ -16,7 +16,7 @@ import { PushServer } from "../net/grpc/server.ts";
 import { addServices } from "./services/services.ts";
 import type { ServingState } from "../net/grpc/serving_state.ts";
 import type { Sessions } from "./session/sessions.ts";
-import { addSideServices } from "./services/side_services.ts";
+import { addAuxiliaryServices } from "./services/side_services.ts";
 import { addXdsServices } from "./services/xds_services.ts";
 import { emptyResource } from "../view/dubbo/empty.ts";
 import { variantOf } from "../view/dubbo/variant.ts";
@@ -24,7 +24,7 @@ import { ListenerAccess } from "./listener_access.ts";
 import {
   Listeners,
   type ListenersOptions,
-  type OpenPort,
+  type ListenerStatus,
   type Port,
 } from "../net/listen/listeners.ts";
 import { fixedPart } from "../net/listen/live_access.ts";
@@ -40,13 +40,13 @@ export interface DiscoveryListenersOptions extends Omit<ListenersOptions, "serve
 }
 
 /** Time to drain a server that is being replaced, in milliseconds. */
-const REPLACE = 500;
+const REPLACE_DRAIN_TIMEOUT = 500;
 
 /** Binds the `listen` ports. Created once, and opened when there is something to serve. */
 export class DiscoveryListeners {
   readonly #options: DiscoveryListenersOptions;
-  #unacked: Disposable | undefined;
-  #identity: string | undefined;
+  #unackedLimit: Disposable | undefined;
+  #serverKey: string | undefined;
   #server: PushServer | undefined;
   #listeners: Listeners | undefined;
   #access: ListenerAccess | undefined;
@@ -56,7 +56,7 @@ export class DiscoveryListeners {
   }
 
   /** The open ports, and those waiting for their TLS files. */
-  get ports(): readonly OpenPort[] {
+  get ports(): readonly ListenerStatus[] {
     return this.#listeners?.ports ?? [];
   }
 
@@ -72,21 +72,21 @@ export class DiscoveryListeners {
    */
   async open(settings: Settings): Promise<void> {
     const bounds = boundsOf(settings.limits);
-    const identity = JSON.stringify([
+    const serverKey = JSON.stringify([
       settings.instance,
       settings.limits.message,
       bounds,
       settings.listen.map((port) => fixedPart(port)),
     ]);
-    if (this.#identity !== identity) {
-      await this.drain(REPLACE);
-      this.#identity = identity;
+    if (this.#serverKey !== serverKey) {
+      await this.drain(REPLACE_DRAIN_TIMEOUT);
+      this.#serverKey = serverKey;
       this.#access = new ListenerAccess(this.#options);
-      this.#server = this.#serve(settings);
+      this.#server = this.#createServer(settings);
       this.#listeners = new Listeners({ ...this.#options, server: this.#server, bounds });
-      this.#unacked = this.#limitUnacked(bounds.unacked);
+      this.#unackedLimit = this.#limitUnacked(bounds.unacked);
     }
-    this.allow(settings.listen);
+    this.configureAccess(settings.listen);
     try {
       await this.#listeners!.configure(settings.listen.map(portOf));
     } catch (error) {
@@ -98,14 +98,14 @@ export class DiscoveryListeners {
   }
 
   /** Updates the access rules of the open ports. They also apply to open streams. */
-  allow(listen: readonly ListenSettings[]): void {
+  configureAccess(listen: readonly ListenSettings[]): void {
     this.#listeners?.allow(listen.map(portOf));
     this.#access?.configure(listen);
   }
 
   /** Stops accepting connections and ends all streams within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
-    this.#unacked?.[Symbol.dispose]();
+    this.#unackedLimit?.[Symbol.dispose]();
     await this.#listeners?.[Symbol.asyncDispose]();
     await this.#server?.drain(ms);
     await this.#access?.[Symbol.asyncDispose]();
@@ -117,9 +117,9 @@ export class DiscoveryListeners {
     return sessions.limitUnacked(limit, ({ address }) => hooks.limited?.("unacked", address));
   }
 
-  #serve(settings: Settings): PushServer {
+  #createServer(settings: Settings): PushServer {
     const server = new PushServer({
-      admit: this.#access!.warden.admit,
+      admit: this.#access!.authorizer.admit,
       now: () => performance.now(),
       maxReceive: settings.limits.message,
       bounds: settings.limits,
@@ -132,7 +132,7 @@ export class DiscoveryListeners {
     addServices(server, { limits, sessions, instance, typeUrls, collections });
     addXdsServices(server, { limits, sessions, instance, typeUrls });
     addCertificateService(server);
-    addSideServices(server, {
+    addAuxiliaryServices(server, {
       state,
       sender: sessions.sender,
       clients: { sessions: () => sessions.list(), watch },

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { observers } from "./session/session_info.ts";
+import { combineObservers } from "./session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";
@@ -16,7 +16,7 @@ import type { SessionObserver } from "./session/session.ts";
 import { Sessions } from "./session/sessions.ts";
 import type { Targets } from "./session/wave_assignments.ts";
 import { DiscoveryListeners } from "./discovery_listeners.ts";
-import type { ListenersOptions, OpenPort } from "../net/listen/listeners.ts";
+import type { ListenersOptions, ListenerStatus } from "../net/listen/listeners.ts";
 import { ViewManager } from "./view_manager.ts";
 
 export interface DiscoveryServerOptions extends Omit<ListenersOptions, "server"> {
@@ -33,36 +33,36 @@ export interface DiscoveryServerOptions extends Omit<ListenersOptions, "server">
 /** Serves published snapshots. Created once, and opened when there is something to serve. */
 export class DiscoveryServer implements AsyncDisposable {
   readonly sessions: Sessions;
-  readonly #viewing: ViewManager;
-  readonly #doors: DiscoveryListeners;
+  readonly #viewManager: ViewManager;
+  readonly #listeners: DiscoveryListeners;
 
   constructor(options: DiscoveryServerOptions) {
     const { log, targets, sender, observer } = options;
-    this.#viewing = new ViewManager({ log, onChange: () => this.sessions.refresh() });
+    this.#viewManager = new ViewManager({ log, onChange: () => this.sessions.refresh() });
     const watch = new ClientWatch(systemClock);
     this.sessions = new Sessions({
       targets,
       sender,
-      observer: observers(watch, observer),
+      observer: combineObservers(watch, observer),
       clock: monotonicClock,
-      views: this.#viewing.views,
+      views: this.#viewManager.views,
     });
-    this.#doors = new DiscoveryListeners({ ...options, sessions: this.sessions, watch });
+    this.#listeners = new DiscoveryListeners({ ...options, sessions: this.sessions, watch });
   }
 
   /** The open ports, and those waiting for their TLS files. */
-  get ports(): readonly OpenPort[] {
-    return this.#doors.ports;
+  get ports(): readonly ListenerStatus[] {
+    return this.#listeners.ports;
   }
 
   /** The number of inbound connections. */
   get connections(): number {
-    return this.#doors.connections;
+    return this.#listeners.connections;
   }
 
   /** Returns the findings from building client views. */
   findings(): readonly Finding[] {
-    return this.#viewing.findings();
+    return this.#viewManager.findings();
   }
 
   /**
@@ -70,17 +70,17 @@ export class DiscoveryServer implements AsyncDisposable {
    * change.
    */
   open(settings: Settings): Promise<void> {
-    return this.#doors.open(settings);
+    return this.#listeners.open(settings);
   }
 
   /** Updates the access rules of the open ports. They also apply to open streams. */
-  allow({ listen }: Settings): void {
-    this.#doors.allow(listen);
+  configureAccess({ listen }: Settings): void {
+    this.#listeners.configureAccess(listen);
   }
 
   /** Stops accepting connections and ends all streams within `ms` milliseconds. */
   async drain(ms: number): Promise<void> {
-    await Promise.all([this.#doors.drain(ms), this.#viewing[Symbol.asyncDispose]()]);
+    await Promise.all([this.#listeners.drain(ms), this.#viewManager[Symbol.asyncDispose]()]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

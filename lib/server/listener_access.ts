@@ -15,7 +15,7 @@ type Options = Pick<ListenersOptions, "folder" | "hooks" | "ports">;
 
 /** Authorizes each stream of a server against the rules of its port, until disposed. */
 export class ListenerAccess implements AsyncDisposable {
-  readonly warden: StreamAuthorizer;
+  readonly authorizer: StreamAuthorizer;
   readonly #options: Options;
   /** Keyed by listen address. Addresses change only at startup. */
   readonly #keyrings = new Map<string, Keyring>();
@@ -23,7 +23,7 @@ export class ListenerAccess implements AsyncDisposable {
 
   constructor(options: Options) {
     this.#options = options;
-    this.warden = new StreamAuthorizer({
+    this.authorizer = new StreamAuthorizer({
       clock: systemClock,
       decide: (stream) => this.#decide(stream),
       denied: ({ peer }, message) => options.hooks.refused?.("allow", peer.address, message),
@@ -35,12 +35,12 @@ export class ListenerAccess implements AsyncDisposable {
     if (JSON.stringify(listen) === JSON.stringify(this.#listen)) return;
     this.#listen = listen;
     for (const port of listen) void this.#keyringOf(port.address).configure(port);
-    this.warden.changed();
+    this.authorizer.changed();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.warden[Symbol.dispose]();
-    await Promise.all(this.#keyrings.values().map((one) => one[Symbol.asyncDispose]()));
+    this.authorizer[Symbol.dispose]();
+    await Promise.all(this.#keyrings.values().map((keyring) => keyring[Symbol.asyncDispose]()));
   }
 
   #keyringOf(address: string): Keyring {
@@ -48,7 +48,7 @@ export class ListenerAccess implements AsyncDisposable {
     const keyring = this.#keyrings.get(address) ?? new Keyring({
       folder,
       onProblem: (setting, message) => ports.keyProblem?.(address, setting.join("."), message),
-      onChange: () => this.warden.changed(),
+      onChange: () => this.authorizer.changed(),
     });
     this.#keyrings.set(address, keyring);
     return keyring;

@@ -7,15 +7,15 @@ import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
 import { monotonicClock } from "../base/clock.ts";
 import { DnsCache, type NameStatus } from "../net/dns/dns_cache.ts";
-import { systemLookUps } from "../net/dns/shared_lookups.ts";
+import { systemLookups } from "../net/dns/shared_lookups.ts";
 import { ClientViews, type ViewKind } from "../view/client_views.ts";
 import type { ViewFinding } from "../view/translator.ts";
 import { systemSlices } from "../base/slices.ts";
 import { FindingLog } from "../log/finding_log.ts";
-import { CLIENT_NAMES, VIEW_MAKERS } from "../view/view_makers.ts";
+import { CLIENT_NAMES, VIEW_BUILDERS } from "../view/view_makers.ts";
 
 /** Maximum findings listed per client kind. Any others are only counted. */
-const SHOWN = 100;
+const MAX_FINDINGS = 100;
 
 export interface ViewManagerOptions {
   readonly log: Log;
@@ -26,26 +26,26 @@ export interface ViewManagerOptions {
 /** Owns the client views and their DNS cache. Disposing it cancels all lookups. */
 export class ViewManager implements AsyncDisposable {
   readonly views: ClientViews;
-  readonly #book: DnsCache;
+  readonly #dnsCache: DnsCache;
   readonly #findings: FindingLog;
   /** The number of names that are not resolved because they exceed the DNS cache's limit. */
-  #leftOut = 0;
+  #skippedNames = 0;
 
   constructor({ log, onChange }: ViewManagerOptions) {
     this.#findings = new FindingLog(log, { category: "view" });
-    this.#book = new DnsCache({
-      resolve: (host) => systemLookUps.find(host),
+    this.#dnsCache = new DnsCache({
+      resolve: (host) => systemLookups.find(host),
       clock: monotonicClock,
       random: Math.random,
       onChange,
       onTried: onChange,
-      onFailure: () => this.#findings.say(this.findings()),
+      onFailure: () => this.#findings.logNow(this.findings()),
     });
     this.views = new ClientViews({
-      makers: VIEW_MAKERS,
-      addresses: this.#book,
-      onWanted: () => this.#want(),
-      onMade: () => this.#made(),
+      builders: VIEW_BUILDERS,
+      addresses: this.#dnsCache,
+      onWanted: () => this.#updateLookups(),
+      onMade: () => this.#onViewBuilt(),
       onReady: onChange,
       slices: systemSlices(),
     });
@@ -53,50 +53,56 @@ export class ViewManager implements AsyncDisposable {
 
   /** Returns the findings for the views in use. */
   findings(): readonly Finding[] {
-    const ofViews = [...this.views.findings()].flatMap(([kind, found]) => ofKind(kind, found));
-    return [...ofViews, ...ofNames(this.#book.failing(), this.#leftOut)];
+    const viewFindings = [...this.views.findings()].flatMap(([kind, found]) =>
+      findingsForKind(kind, found)
+    );
+    return [...viewFindings, ...dnsFindings(this.#dnsCache.failing(), this.#skippedNames)];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#findings[Symbol.dispose]();
-    await this.#book[Symbol.asyncDispose]();
+    await this.#dnsCache[Symbol.asyncDispose]();
   }
 
-  #want(): void {
-    this.#leftOut = this.#book.want(this.views.lookUps());
+  #updateLookups(): void {
+    this.#skippedNames = this.#dnsCache.setNames(this.views.lookUps());
   }
 
-  #made(): void {
-    this.#want();
-    this.#findings.say(this.findings());
+  #onViewBuilt(): void {
+    this.#updateLookups();
+    this.#findings.logNow(this.findings());
   }
 }
 
-function ofKind(kind: ViewKind, found: readonly ViewFinding[]): Finding[] {
+function findingsForKind(kind: ViewKind, found: readonly ViewFinding[]): Finding[] {
   // Views of different waves or rules usually produce the same findings.
-  const distinct = new Map(found.map((one) => [`${one.key} ${one.rule} ${one.message}`, one]));
+  const distinct = new Map(
+    found.map((finding) => [`${finding.key} ${finding.rule} ${finding.message}`, finding]),
+  );
   const all = [...distinct.values()].map(({ key, rule, message }): Finding => ({
     severity: "warning",
     rule,
     subject: key,
     message: `for ${CLIENT_NAMES[kind]}: ${message}`,
   }));
-  if (all.length <= SHOWN) return all;
+  if (all.length <= MAX_FINDINGS) return all;
   const rest = {
     severity: "warning",
     rule: "view/more",
-    message: `for ${CLIENT_NAMES[kind]}: ${all.length - SHOWN} more findings`,
+    message: `for ${CLIENT_NAMES[kind]}: ${all.length - MAX_FINDINGS} more findings`,
     hint: `run \`pinnace render --as ${kind}\` to see them all`,
   } as const;
-  return [...all.slice(0, SHOWN), rest];
+  return [...all.slice(0, MAX_FINDINGS), rest];
 }
 
 /** Returns the findings for names resolved on behalf of clients that cannot use DNS. */
-function ofNames(
+function dnsFindings(
   failing: readonly (readonly [host: string, status: NameStatus])[],
-  leftOut: number,
+  skippedNames: number,
 ): Finding[] {
-  const unfound = failing.slice(0, SHOWN).map(([host, { addresses, failure }]): Finding => ({
+  const unresolved = failing.slice(0, MAX_FINDINGS).map((
+    [host, { addresses, failure }],
+  ): Finding => ({
     severity: "warning",
     rule: "view/name-not-found",
     message: `cannot resolve endpoint host ${host}: ${failure}`,
@@ -104,11 +110,11 @@ function ofNames(
       ? "clients that cannot resolve names do not get this endpoint until it resolves"
       : "clients that cannot resolve names keep its last known addresses",
   }));
-  if (leftOut === 0) return unfound;
-  return [...unfound, {
+  if (skippedNames === 0) return unresolved;
+  return [...unresolved, {
     severity: "warning",
     rule: "view/too-many-names",
-    message: `too many endpoint hosts: ${leftOut} are not resolved`,
+    message: `too many endpoint hosts: ${skippedNames} are not resolved`,
     hint: "use IP addresses, or split the services across several Pinnace instances",
   }];
 }

@@ -6,7 +6,7 @@
  */
 import type { CollectionChange } from "../model/change.ts";
 import type { Resource } from "../model/resource.ts";
-import { runThrough } from "../base/run_through.ts";
+import { runToCompletion } from "../base/run_through.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
 import { makeSnapshot, NO_MANIFESTS, type Snapshot } from "./snapshot.ts";
@@ -23,22 +23,22 @@ export interface ApplyOptions {
 }
 
 /** Resources processed per step, about one millisecond of work. */
-const STEP = 250;
+const STEP_SIZE = 250;
 
 /**
  * Returns `base` with the changes and settings applied, or `base` itself if nothing changes. Throws
  * a RangeError or TypeError if the changes are inconsistent, which indicates a bug in their
  * producer.
  */
-export function applyChanges(...what: Parameters<typeof applyingChanges>): Snapshot {
-  return runThrough(applyingChanges(...what));
+export function applyChanges(...args: Parameters<typeof applyChangesInSteps>): Snapshot {
+  return runToCompletion(applyChangesInSteps(...args));
 }
 
 /**
  * Like {@link applyChanges}, but yields between steps. A small change takes one step. Sorted names
  * are fastest, because each step then touches few leaves.
  */
-export function* applyingChanges(
+export function* applyChangesInSteps(
   base: Snapshot,
   changes: readonly CollectionChange[],
   settings: Settings,
@@ -51,15 +51,15 @@ export function* applyingChanges(
   function* patch(kind: string, before: Collection): Generator<void, Collection> {
     const change = byKind.get(kind);
     byKind.delete(kind);
-    const removed = full ? others(before, change?.names) : change?.removed ?? [];
+    const removed = full ? namesNotIn(before, change?.names) : change?.removed ?? [];
     let collection = before;
-    for (let from = 0; from < removed.length; from += STEP) {
-      collection = collection.patch([], removed.slice(from, from + STEP));
-      if (from + STEP <= removed.length) yield;
+    for (let from = 0; from < removed.length; from += STEP_SIZE) {
+      collection = collection.patch([], removed.slice(from, from + STEP_SIZE));
+      if (from + STEP_SIZE <= removed.length) yield;
     }
     for (const resources of change === undefined ? [] : unpack(change)) {
       collection = collection.patch(resources, []);
-      if (resources.length === STEP) yield;
+      if (resources.length === STEP_SIZE) yield;
     }
     return collection;
   }
@@ -83,8 +83,8 @@ function* unpack(
     );
   }
   let at = 0;
-  for (let from = 0; from < names.length; from += STEP) {
-    yield names.slice(from, from + STEP).map((name, i) => (
+  for (let from = 0; from < names.length; from += STEP_SIZE) {
+    yield names.slice(from, from + STEP_SIZE).map((name, i) => (
       { name, version: versions[from + i]!, bytes: bytes.subarray(at, at += lengths[from + i]!) }
     ));
   }
@@ -96,7 +96,7 @@ function* unpack(
 }
 
 /** Returns the names in the collection that are not in `names`. */
-function others(collection: Collection, names: readonly string[] = []): string[] {
+function namesNotIn(collection: Collection, names: readonly string[] = []): string[] {
   if (collection.size === 0) return [];
   const named = new Set(names);
   return Array.from(collection, (resource) => resource.name).filter((name) => !named.has(name));

@@ -22,7 +22,7 @@ export interface Publication {
    */
   readonly step?: number;
   /** The same publication without the wave's parked changes. Set only if this one includes them. */
-  readonly sound?: Publication;
+  readonly unparked?: Publication;
 }
 
 /** Called synchronously with each publication, in subscription order. Must not throw. */

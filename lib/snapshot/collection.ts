@@ -13,7 +13,7 @@ import { encodeResources, type Format } from "../wire/compose.ts";
 import { contentHash } from "../wire/hash.ts";
 
 /** The average number of resources per leaf. Must be a power of two. */
-const LEAF = 128;
+const LEAF_SIZE = 128;
 
 /** A run of consecutive resources, with its hash and a lazily cached encoding for each format. */
 class Leaf {
@@ -120,20 +120,20 @@ export class Collection {
     if (this.#leaves.length === 0 && Array.isArray(changed) && isAscending(changed)) {
       // Fast path for sorted input, such as resources read from the store.
       if (changed.length === 0) return this;
-      const cutter = new Cutter();
-      cutter.add(changed);
-      return new Collection(this.anyType, cutter.end());
+      const builder = new LeafBuilder();
+      builder.add(changed);
+      return new Collection(this.anyType, builder.end());
     }
     const edits = new Map<string, Resource | undefined>();
     for (const name of removed) edits.set(name, undefined);
     for (const resource of changed) edits.set(resource.name, resource);
-    const real: Edit[] = [];
+    const effective: Edit[] = [];
     edits.forEach((resource, name) => {
-      if (this.get(name)?.version !== resource?.version) real.push([name, resource]);
+      if (this.get(name)?.version !== resource?.version) effective.push([name, resource]);
     });
-    if (real.length === 0) return this;
-    real.sort((a, b) => (a[0] < b[0] ? -1 : 1));
-    return new Collection(this.anyType, patchLeaves(this.#leaves, real));
+    if (effective.length === 0) return this;
+    effective.sort((a, b) => (a[0] < b[0] ? -1 : 1));
+    return new Collection(this.anyType, patchLeaves(this.#leaves, effective));
   }
 
   /**
@@ -244,7 +244,7 @@ class Cursor {
 type Edit = readonly [name: string, resource: Resource | undefined];
 
 /** Splits sorted resources into leaves. */
-class Cutter {
+class LeafBuilder {
   readonly #leaves: Leaf[] = [];
   /** The resources of the unfinished leaf. */
   #open: Resource[] = [];
@@ -272,16 +272,16 @@ class Cutter {
 
 /** Returns the leaves with the sorted edits applied. */
 function patchLeaves(leaves: readonly Leaf[], edits: readonly Edit[]): Leaf[] {
-  const cutter = new Cutter();
+  const builder = new LeafBuilder();
   let at = 0;
   leaves.forEach((leaf, index) => {
     const until = index === leaves.length - 1 ? edits.length : upTo(edits, at, leaf.name);
-    if (until === at) cutter.keep(leaf);
-    else cutter.add(merge(leaf.resources, edits.slice(at, until)));
+    if (until === at) builder.keep(leaf);
+    else builder.add(merge(leaf.resources, edits.slice(at, until)));
     at = until;
   });
-  if (leaves.length === 0) cutter.add(merge([], edits));
-  return cutter.end();
+  if (leaves.length === 0) builder.add(merge([], edits));
+  return builder.end();
 }
 
 function isAscending(resources: readonly Resource[]): boolean {
@@ -314,7 +314,7 @@ function endsLeaf(name: string): boolean {
   let hash = 0x811c9dc5;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
   hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
-  return ((hash ^ (hash >>> 13)) & (LEAF - 1)) === 0;
+  return ((hash ^ (hash >>> 13)) & (LEAF_SIZE - 1)) === 0;
 }
 
 /** Returns the index of the first item whose name is not less than `name`. */

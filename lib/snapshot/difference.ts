@@ -59,7 +59,7 @@ export class Difference {
   }
 
   /** Whether a later snapshot still contains all of these changes, unmodified. */
-  standsIn(later: Snapshot): boolean {
+  isIntactIn(later: Snapshot): boolean {
     if (this.#settings && !sameViewSettings(this.#to, later)) return false;
     return this.#names.entries().every(([part, names]) => {
       const [made, now] = [partOf(this.#to, part), partOf(later, part)];
@@ -68,7 +68,7 @@ export class Difference {
   }
 
   /** Returns a later snapshot with these changes reverted and its other changes kept. */
-  undoneIn(later: Snapshot): Snapshot {
+  revertIn(later: Snapshot): Snapshot {
     const from = this.#from;
     const undo = (part: string) =>
       partOf(later, part).revert(this.#names.get(part)!, partOf(from, part));

@@ -5,7 +5,7 @@
  */
 import { canonicalJson } from "../base/canonical_json.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
-import { OWN_KINDS, ownNames } from "../model/own_names.ts";
+import { GENERATED_KINDS, generatedNames } from "../model/own_names.ts";
 import type { ServiceRecord } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { contentHash } from "../wire/hash.ts";
@@ -92,28 +92,28 @@ export function collectionsId(name: string, collections: ReadonlyMap<string, Col
  * Returns the resources that come from the local configuration, by kind. Uses `origins` if present,
  * and otherwise keeps the resources that the snapshot's services and manifests account for.
  */
-export function ownCollections(
+export function localCollections(
   { collections, services, manifests, origins }: Snapshot,
 ): Map<string, Collection> {
-  const written = new Set(Array.from(manifests ?? [], ({ name }) => name));
+  const manifestNames = new Set(Array.from(manifests ?? [], ({ name }) => name));
   return new Map([...collections].map(([kind, collection]) => {
     if (origins !== undefined && !origins.get(kind)?.size) return [kind, collection];
     const named = origins === undefined && collection.size > 0
       ? namesOfServices(kind, services)
       : undefined;
-    const isForeign = (name: string) =>
+    const isRemote = (name: string) =>
       named === undefined
         ? origins?.get(kind)?.get(name) !== undefined
-        : !named.has(name) && !written.has(`${kind} ${name}`);
-    const foreign: string[] = [];
-    for (const { name } of collection) if (isForeign(name)) foreign.push(name);
-    return [kind, collection.patch([], foreign)];
+        : !named.has(name) && !manifestNames.has(`${kind} ${name}`);
+    const remote: string[] = [];
+    for (const { name } of collection) if (isRemote(name)) remote.push(name);
+    return [kind, collection.patch([], remote)];
   }));
 }
 
 /** Returns the names of the resources of one kind that the local services generate. */
 function namesOfServices(kind: string, services: Collection): ReadonlySet<string> {
-  const own = OWN_KINDS.find((one) => one === kind);
+  const own = GENERATED_KINDS.find((one) => one === kind);
   if (own === undefined) return new Set();
   if (own === "ServiceEntry") return new Set(Array.from(services, ({ name }) => name));
   const decoder = new TextDecoder();
@@ -121,7 +121,7 @@ function namesOfServices(kind: string, services: Collection): ReadonlySet<string
     Array.from(services).flatMap(({ bytes }) => {
       // The cast is safe because the store verifies what it reads.
       const { service } = JSON.parse(decoder.decode(bytes)) as ServiceRecord;
-      return ownNames(service)[own].map((name) => `${service.namespace}/${name}`);
+      return generatedNames(service)[own].map((name) => `${service.namespace}/${name}`);
     }),
   );
 }

@@ -80,7 +80,7 @@ export class ConfigRecordStore implements WatchedStore {
 
   /** `mayWrite` rejects unless this process holds the store's lock. */
   constructor(readonly place: string, files: FileSystem, mayWrite: () => Promise<void>) {
-    this.#folder = new StoreFolder(place, { files, what: CONFIG_RECORD });
+    this.#folder = new StoreFolder(place, { files, description: CONFIG_RECORD });
     this.#files = files;
     this.#mayWrite = mayWrite;
   }
@@ -92,10 +92,10 @@ export class ConfigRecordStore implements WatchedStore {
   save({ id }: { readonly id: string }, { signal }: SaveOptions): Promise<SaveReport> {
     this.#last = id;
     const mayWrite = this.#mayWrite;
-    return this.#folder.inTurn(async () => {
+    return this.#folder.runExclusive(async () => {
       await mayWrite();
       await this.#folder.removeQuietly(`${CONFIG_RECORD}.tmp`);
-      const pieces = encode(id, this.#folder.at(`${CONFIG_RECORD}.tmp`));
+      const pieces = encode(id, this.#folder.pathOf(`${CONFIG_RECORD}.tmp`));
       const bytes = await this.#folder.write(CONFIG_RECORD, pieces, { signal, mayWrite });
       return { written: true, bytes };
     });
@@ -103,7 +103,7 @@ export class ConfigRecordStore implements WatchedStore {
 
   check(): Promise<boolean> {
     const last = this.#last;
-    return this.#folder.inTurn(async () =>
+    return this.#folder.runExclusive(async () =>
       last === undefined || (await this.#files.list(this.place)).includes(CONFIG_RECORD)
     );
   }

@@ -11,7 +11,7 @@
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
 import { type FileSystem, makeFolders } from "./file_system.ts";
-import { lacksBases, type Lineage, nextFile } from "./lineage.ts";
+import { type Lineage, missingBasesMessage, planSave } from "./lineage.ts";
 import { probeFolder } from "./probe_folder.ts";
 import { nextRestorePoints, type RestorePoint, withinHistory } from "./restore_points.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -37,7 +37,7 @@ import { StoreFolder } from "./store_folder.ts";
 import type { WatchedStore } from "./store_watch.ts";
 
 /** Default number of snapshots to keep. */
-export const KEEP = 20;
+export const DEFAULT_KEEP = 20;
 
 export interface FileStoreOptions {
   readonly files: FileSystem;
@@ -87,8 +87,8 @@ export class FileStore implements SnapshotStore, WatchedStore {
     this.place = folder;
     this.#folder = new StoreFolder(join(folder, "snapshots"), {
       files: options.files,
-      what: "the snapshot",
-      isAside: (name) => SNAPSHOT_NAME.exec(name)?.[2] === ".damaged",
+      description: "the snapshot",
+      isSetAside: (name) => SNAPSHOT_NAME.exec(name)?.[2] === ".damaged",
       onFinding: options.onFinding,
     });
     this.#files = options.files;
@@ -108,7 +108,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
   async #open(): Promise<void> {
     try {
       await makeFolders(this.#folder.path, this.#files);
-      await this.#takeStock();
+      await this.#scan();
       // A killed process may not have synced its last rename. Sync it, so that a power loss cannot
       // undo a snapshot that is being served.
       await this.#files.syncFolder(this.#folder.path);
@@ -117,7 +117,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     }
   }
 
-  async #takeStock(): Promise<void> {
+  async #scan(): Promise<void> {
     const names = (await this.#files.list(this.#folder.path)).filter((name) =>
       SNAPSHOT_NAME.test(name)
     );
@@ -129,7 +129,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
       else this.#finished = Math.max(this.#finished, Number(sequence));
       if (suffix !== undefined) continue;
       const head = await this.#folder.readOrSetAside(name, async () => {
-        return decodeHead(await this.#files.read(this.#folder.at(name), MAX_HEAD));
+        return decodeHead(await this.#files.read(this.#folder.pathOf(name), MAX_HEAD));
       });
       if (head !== undefined) this.#entries.push({ ...head, sequence: Number(sequence), name });
     }
@@ -142,7 +142,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
       if (stored === undefined) continue;
       // If a patch has lost a base, leave `#newest` unset so that the snapshot is saved again in
       // full.
-      if (this.#hasItsBases(entry)) this.#newest = stored.snapshot.id;
+      if (this.#hasAllBases(entry)) this.#newest = stored.snapshot.id;
       this.#last ??= stored.snapshot;
       this.#previous = { ...entry, snapshot: stored.snapshot };
       return entry.sequence < this.#finished ? { ...stored, superseded: true } : stored;
@@ -151,7 +151,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
   }
 
   save(snapshot: Snapshot, { signal }: SaveOptions): Promise<SaveReport> {
-    return this.#folder.inTurn(async () => {
+    return this.#folder.runExclusive(async () => {
       this.#last = snapshot;
       return await this.#save(snapshot, signal);
     });
@@ -162,11 +162,11 @@ export class FileStore implements SnapshotStore, WatchedStore {
    * if the folder is not writable.
    */
   check(): Promise<boolean> {
-    return this.#folder.inTurn(async () => {
+    return this.#folder.runExclusive(async () => {
       await probeFolder(this.#folder.path, this.#files);
       const newest = this.#entries.at(-1);
       if (newest === undefined) return this.#last === undefined;
-      await this.#files.size(this.#folder.at(newest.name));
+      await this.#files.size(this.#folder.pathOf(newest.name));
       return await this.#checkBases(newest);
     });
   }
@@ -176,7 +176,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
    * Throws `StoreError`.
    */
   reopen({ signal }: SaveOptions): Promise<void> {
-    return this.#folder.inTurn(async () => {
+    return this.#folder.runExclusive(async () => {
       this.#newest = this.#lineage = undefined;
       await this.#open();
       // Read the newest file only if it appears to hold the last snapshot already.
@@ -190,26 +190,29 @@ export class FileStore implements SnapshotStore, WatchedStore {
     if (snapshot.id === this.#newest) return { written: false, bytes: 0 };
     const sequence = ++this.#sequence;
     const name = `${String(sequence).padStart(12, "0")}-${snapshot.id}.snapshot`;
-    const { patch, lineage } = nextFile(await this.#soundLineage(), snapshot, name);
+    const { patch, lineage } = planSave(await this.#intactLineage(), snapshot, name);
     const [savedAt, previous] = [this.#options.now(), this.#previous];
     const points = nextRestorePoints(previous?.restorePoints ?? [], previous, snapshot, savedAt);
-    const writing = { sequence, savedAt, patch, restorePoints: points };
+    const encodeOptions = { sequence, savedAt, patch, restorePoints: points };
     const { mayWrite } = this.#options;
     let bytes: number;
     try {
-      bytes = await this.#folder.put(name, encodeSnapshot(snapshot, writing), { signal, mayWrite });
+      bytes = await this.#folder.put(name, encodeSnapshot(snapshot, encodeOptions), {
+        signal,
+        mayWrite,
+      });
     } catch (cause) {
       if (signal.aborted) throw cause;
-      if (isFull(cause) && await this.#makeRoom()) return await this.#save(snapshot, signal);
+      if (isDiskFull(cause) && await this.#freeSpace()) return await this.#save(snapshot, signal);
       throw storeError(`cannot save snapshot ${snapshot.id} in ${this.place}`, cause);
     }
     this.#newest = undefined;
-    const entry = { ...headOf(snapshot, writing), name, bytes };
+    const entry = { ...headOf(snapshot, encodeOptions), name, bytes };
     await this.#flush(entry);
     this.#previous = { ...entry, snapshot };
     this.#lineage = lineage;
     this.#newest = snapshot.id;
-    await this.#prune(this.#options.keep ?? KEEP, points);
+    await this.#prune(this.#options.keep ?? DEFAULT_KEEP, points);
     return { written: true, bytes };
   }
 
@@ -280,7 +283,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
       const stored = await readBase(base);
       if (stored !== undefined) return decodeSnapshot(bytes, stored.snapshot);
     }
-    throw new Error(lacksBases(entry.bases));
+    throw new Error(missingBasesMessage(entry.bases));
   }
 
   async #readOrDrop(entry: Entry): Promise<StoredSnapshot | undefined> {
@@ -297,7 +300,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
     return this.#entries.filter((one) => !one.bases && bases.includes(one.name)).reverse();
   }
 
-  #hasItsBases(patch: Pick<Entry, "bases">): boolean {
+  #hasAllBases(patch: Pick<Entry, "bases">): boolean {
     return this.#basesOf(patch).length === (patch.bases?.length ?? 0);
   }
 
@@ -307,17 +310,17 @@ export class FileStore implements SnapshotStore, WatchedStore {
    */
   async #checkBases(patch: Pick<Entry, "bases">): Promise<boolean> {
     for (const base of this.#basesOf(patch)) {
-      const size = await this.#files.size(this.#folder.at(base.name));
+      const size = await this.#files.size(this.#folder.pathOf(base.name));
       if (size !== (base.bytes ?? size)) await this.#readOrDrop(base);
     }
-    return this.#hasItsBases(patch);
+    return this.#hasAllBases(patch);
   }
 
   /**
    * Returns the lineage if its bases are intact. A patch of deleted or truncated files could not be
    * read back.
    */
-  async #soundLineage(): Promise<Lineage | undefined> {
+  async #intactLineage(): Promise<Lineage | undefined> {
     const lineage = this.#lineage;
     return lineage && await this.#checkBases(lineage).catch(() => false) ? lineage : undefined;
   }
@@ -326,7 +329,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
    * Frees space for a save by dropping the history first, then the second base. Returns false if
    * nothing can be removed.
    */
-  async #makeRoom(): Promise<boolean> {
+  async #freeSpace(): Promise<boolean> {
     if (await this.#prune(1, [])) return true;
     if (this.#basesOf(this.#entries.at(-1) ?? {}).length < 2) return false;
     await this.load(); // the remaining base must be verified first
@@ -350,7 +353,7 @@ export class FileStore implements SnapshotStore, WatchedStore {
 }
 
 /** Returns whether the error reports a full disk or an exceeded quota. */
-function isFull(error: unknown): boolean {
+function isDiskFull(error: unknown): boolean {
   const { code } = error as { code?: unknown };
   return code === "ENOSPC" || code === "EDQUOT";
 }

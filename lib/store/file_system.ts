@@ -7,7 +7,7 @@
 import { dirname } from "node:path";
 
 /** A file that is open for appending. Disposing it closes the file. */
-export interface NewFile extends AsyncDisposable {
+export interface WritableFile extends AsyncDisposable {
   /** Appends all of `bytes`. */
   write(bytes: Uint8Array): Promise<void>;
   /** Flushes everything written so far to disk (fsync). */
@@ -19,9 +19,9 @@ export interface FileSystem {
   /** Creates a folder whose parent exists. Returns false if the folder already exists. */
   makeFolder(path: string): Promise<boolean>;
   /** Creates a file that only its owner can read, and opens it for writing. Fails if it exists. */
-  create(path: string): Promise<NewFile>;
+  create(path: string): Promise<WritableFile>;
   /** Opens an existing file for appending. */
-  append(path: string): Promise<NewFile>;
+  append(path: string): Promise<WritableFile>;
   /** Reads a whole file, or its first `limit` bytes. */
   read(path: string, limit?: number): Promise<Uint8Array>;
   /** Returns the size of a file in bytes. */
@@ -101,14 +101,14 @@ export const disk: FileSystem = {
  * it remain reachable after a crash. Throws the file system's error.
  */
 export async function makeFolders(folder: string, files: FileSystem): Promise<void> {
-  const made = await makeMissing(folder, files);
+  const created = await makeMissing(folder, files);
   for (let path = folder; dirname(path) !== path; path = dirname(path)) {
     try {
       // Sync existing folders too: the process that created them may have been killed before it
       // synced.
       await files.syncFolder(dirname(path));
     } catch (error) {
-      if (made.includes(path)) throw error;
+      if (created.includes(path)) throw error;
     }
   }
 }
@@ -119,12 +119,12 @@ async function makeMissing(folder: string, files: FileSystem): Promise<string[]>
     return await files.makeFolder(folder) ? [folder] : [];
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound) || dirname(folder) === folder) throw error;
-    const above = await makeMissing(dirname(folder), files);
-    return await files.makeFolder(folder) ? [...above, folder] : above;
+    const ancestors = await makeMissing(dirname(folder), files);
+    return await files.makeFolder(folder) ? [...ancestors, folder] : ancestors;
   }
 }
 
-class DiskFile implements NewFile {
+class DiskFile implements WritableFile {
   readonly #file: Deno.FsFile;
 
   constructor(file: Deno.FsFile) {

@@ -13,22 +13,22 @@ const BASES = 2;
 /**
  * Smallest snapshot that is patched, in bytes. Below this, the fsync takes longer than the write.
  */
-const LEAST_PATCHED = 256 * 1024;
+const MIN_PATCHED_BYTES = 256 * 1024;
 
 /**
  * Size limits of a patch, as a share of the full snapshot and in bytes. Every change rewrites the
  * whole patch.
  */
-const MOST = { share: 1 / 16, bytes: 1024 * 1024 };
+const MAX_PATCH = { share: 1 / 16, bytes: 1024 * 1024 };
 
 /**
  * Maximum number of files in a lineage. Bases are not read back, so they are not trusted
  * indefinitely.
  */
-const MOST_FILES = 100;
+const MAX_LINEAGE_FILES = 100;
 
 /** Index overhead per resource, in bytes, not counting its name. */
-const INDEXED = 26;
+const INDEX_OVERHEAD = 26;
 
 /** The last saved snapshot, and everything that has changed since the oldest base. */
 export interface Lineage extends Patch {
@@ -38,7 +38,7 @@ export interface Lineage extends Patch {
 }
 
 /** The plan for saving a snapshot. */
-export interface NextFile {
+export interface SavePlan {
   /** Absent if the snapshot is saved in full. */
   readonly patch?: Patch;
   /** The lineage after the save succeeds. */
@@ -49,8 +49,10 @@ export interface NextFile {
  * Plans how to save `snapshot` in the file `name`. `before` is undefined if there is nothing to
  * patch.
  */
-export function nextFile(before: Lineage | undefined, snapshot: Snapshot, name: string): NextFile {
-  const names = before && before.files < MOST_FILES ? touched(before, snapshot) : undefined;
+export function planSave(before: Lineage | undefined, snapshot: Snapshot, name: string): SavePlan {
+  const names = before && before.files < MAX_LINEAGE_FILES
+    ? changedNames(before, snapshot)
+    : undefined;
   if (names === undefined) {
     return { lineage: { last: snapshot, files: 1, bases: [name], names: new Map() } };
   }
@@ -60,27 +62,27 @@ export function nextFile(before: Lineage | undefined, snapshot: Snapshot, name: 
 }
 
 /** Returns the error message for a patch that has no usable base. */
-export function lacksBases(bases: readonly string[]): string {
+export function missingBasesMessage(bases: readonly string[]): string {
   return `the file is a patch and needs an intact ${bases.join(" or ")} in the same folder`;
 }
 
 /** Returns the names that a patch must include, or undefined if a patch is not worthwhile. */
-function touched({ last, names }: Lineage, snapshot: Snapshot): Patch["names"] | undefined {
-  const [had, has] = [storedParts(last), storedParts(snapshot)];
-  const whole = has.values().reduce((sum, { byteLength }) => sum + byteLength, 0);
-  if (whole < LEAST_PATCHED) return undefined;
-  let room = Math.min(whole * MOST.share, MOST.bytes);
+function changedNames({ last, names }: Lineage, snapshot: Snapshot): Patch["names"] | undefined {
+  const [oldParts, newParts] = [storedParts(last), storedParts(snapshot)];
+  const fullSize = newParts.values().reduce((sum, { byteLength }) => sum + byteLength, 0);
+  if (fullSize < MIN_PATCHED_BYTES) return undefined;
+  let budget = Math.min(fullSize * MAX_PATCH.share, MAX_PATCH.bytes);
   const all = new Map<string, Set<string>>();
-  for (const [part, collection] of has) {
-    const { changed, removed } = collection.diff(had.get(part)!);
-    const mine = new Set<string>();
+  for (const [part, collection] of newParts) {
+    const { changed, removed } = collection.diff(oldParts.get(part)!);
+    const partNames = new Set<string>();
     for (const name of [...names.get(part) ?? [], ...removed, ...changed.map((one) => one.name)]) {
-      if (mine.has(name)) continue;
-      mine.add(name);
-      room -= name.length + INDEXED + (collection.get(name)?.bytes.length ?? 0);
-      if (room < 0) return undefined;
+      if (partNames.has(name)) continue;
+      partNames.add(name);
+      budget -= name.length + INDEX_OVERHEAD + (collection.get(name)?.bytes.length ?? 0);
+      if (budget < 0) return undefined;
     }
-    if (mine.size > 0) all.set(part, mine);
+    if (partNames.size > 0) all.set(part, partNames);
   }
   return all;
 }

@@ -8,7 +8,7 @@ import { errorMessage } from "../base/error_message.ts";
 import type { Finding } from "../model/finding.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { FileSystem } from "./file_system.ts";
-import { FileStore, KEEP } from "./file_store.ts";
+import { DEFAULT_KEEP, FileStore } from "./file_store.ts";
 import { FallbackStore } from "./fallback_store.ts";
 import { MemoryStore } from "./memory_store.ts";
 import type {
@@ -19,7 +19,7 @@ import type {
   StoreEntry,
   StoreTrouble,
 } from "./store.ts";
-import { LateHold, StoreHold } from "./store_hold.ts";
+import { PendingOwnership, StoreOwnership } from "./store_hold.ts";
 import { type lockStore, StoreLockedError, type StoreOwner } from "./store_lock.ts";
 import type { WatchedStore } from "./store_watch.ts";
 
@@ -41,7 +41,7 @@ export interface OpenStoreOptions {
 export interface OpenedStore extends AsyncDisposable {
   readonly store: SnapshotStore & WatchedStore & { trouble: StoreTrouble | undefined };
   /** The store watch must call `keep` on this periodically. */
-  readonly hold: Pick<StoreHold, "keep" | "verify">;
+  readonly ownership: Pick<StoreOwnership, "keep" | "verify">;
   /** The previous owner, if it was killed or crashed without releasing the store. */
   readonly abandonedBy: StoreOwner | undefined;
 }
@@ -55,15 +55,17 @@ export interface OpenedStore extends AsyncDisposable {
 export async function openStore(folder: string, options: OpenStoreOptions): Promise<OpenedStore> {
   await using opened = new AsyncDisposableStack();
   try {
-    const hold = opened.use(await StoreHold.take(folder, options));
-    const mayWrite = () => hold.verify();
+    const ownership = opened.use(await StoreOwnership.acquire(folder, options));
+    const mayWrite = () => ownership.verify();
     const store = opened.use(await FileStore.open(folder, { ...options, mayWrite }));
-    if (hold.unenforced !== undefined) store.report(unlocked(folder, hold.unenforced));
+    if (ownership.unenforced !== undefined) {
+      store.report(unlockedFinding(folder, ownership.unenforced));
+    }
     const all = opened.move();
     return {
       store,
-      hold,
-      abandonedBy: hold.abandonedBy,
+      ownership,
+      abandonedBy: ownership.abandonedBy,
       [Symbol.asyncDispose]: () => all.disposeAsync(),
     };
   } catch (error) {
@@ -88,21 +90,21 @@ async function openInMemory(
   };
   options.onFinding?.(finding);
   const memory = new MemoryStore({
-    keep: options.keep ?? KEEP,
+    keep: options.keep ?? DEFAULT_KEEP,
     now: options.now,
     findings: [finding],
     ...(seed === undefined ? {} : { seed }),
   });
   await using opened = new AsyncDisposableStack();
-  const hold = opened.use(new LateHold(folder, options));
-  const mayWrite = () => hold.verify();
+  const ownership = opened.use(new PendingOwnership(folder, options));
+  const mayWrite = () => ownership.verify();
   const open = () => FileStore.open(folder, { ...options, mayWrite });
   const store = opened.use(new FallbackSnapshotStore(opened.use(memory), open));
   if (seed !== undefined) store.saveLater(seed.snapshot);
   const all = opened.move();
   return {
     store,
-    hold,
+    ownership,
     abandonedBy: undefined,
     [Symbol.asyncDispose]: () => all.disposeAsync(),
   };
@@ -153,11 +155,12 @@ async function readNewest(
   }
 }
 
-function unlocked(folder: string, why: string): Finding {
+function unlockedFinding(folder: string, reason: string): Finding {
   return {
     severity: "warning",
     rule: "store/unlocked",
-    message: `the file system cannot lock files (${why}): nothing prevents a second process from ` +
+    message:
+      `the file system cannot lock files (${reason}): nothing prevents a second process from ` +
       `using this store`,
     hint: "keep the store on a local disk",
     position: { file: folder },

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import type { FileSystem } from "./file_system.ts";
 
-export const PROBE = "probe.tmp";
+export const PROBE_FILE = "probe.tmp";
 
 /** One file system block, because a nearly full disk may still accept an empty file. */
 const BLOCK = new Uint8Array(4096);
@@ -16,19 +16,19 @@ const BLOCK = new Uint8Array(4096);
  * Throws the file system's error on failure: NotFound if the folder does not exist.
  */
 export async function probeFolder(folder: string, files: FileSystem): Promise<void> {
-  const path = join(folder, PROBE);
-  await removeIfThere(path, files); // a killed process may have left it behind
+  const path = join(folder, PROBE_FILE);
+  await removeIfExists(path, files); // a killed process may have left it behind
   try {
     await using file = await files.create(path);
     await file.write(BLOCK);
   } catch (error) {
-    await removeIfThere(path, files).catch(() => {}); // report the write error instead
+    await removeIfExists(path, files).catch(() => {}); // report the write error instead
     throw error;
   }
   await files.remove(path);
 }
 
-async function removeIfThere(path: string, files: FileSystem): Promise<void> {
+async function removeIfExists(path: string, files: FileSystem): Promise<void> {
   try {
     await files.remove(path);
   } catch (error) {

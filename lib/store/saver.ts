@@ -9,10 +9,10 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { SaveOptions, SaveReport } from "./store.ts";
 import type { Clock } from "../base/clock.ts";
 
-const RETRY: Backoff = { first: 1_000, most: 60_000 };
+const RETRY: Backoff = { initial: 1_000, max: 60_000 };
 
 /** Time allowed for the final save on disposal, in milliseconds. */
-const CLOSE_WITHIN = 2_000;
+const CLOSE_TIMEOUT = 2_000;
 
 /** The result of a save within its time budget. `slow` means that it is still running or queued. */
 export type SaveOutcome = "saved" | "failed" | "slow";
@@ -45,11 +45,11 @@ export interface SaverOptions<Report = SaveReport> {
 
 /** The destination that a {@link Saver} writes to. */
 export interface SaverStore<T, Report = SaveReport> {
-  save(what: T, options: SaveOptions): Promise<Report>;
+  save(value: T, options: SaveOptions): Promise<Report>;
 }
 
 interface Job<T> {
-  readonly snapshot: T;
+  readonly value: T;
   readonly settle: (outcome: SaveOutcome | Promise<SaveOutcome>) => void;
 }
 
@@ -59,11 +59,11 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
   readonly #store: SaverStore<T, Report>;
   readonly #clock: Clock;
   readonly #options: SaverOptions<Report>;
-  readonly #end = new AbortController();
+  readonly #shutdown = new AbortController();
   #wake = new AbortController();
   #closing = false;
   /** The newest unsaved value. Stays set while its save is running. */
-  #wanted: Job<T> | undefined;
+  #pending: Job<T> | undefined;
   #attempt: { readonly job: Job<T>; readonly outcome: Promise<SaveOutcome> } | undefined;
   #looping = false;
   #loop = Promise.resolve();
@@ -82,15 +82,15 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
   }
 
   /** Records a value that is already in the store. */
-  note(id: string, at: number): void {
+  markSaved(id: string, at: number): void {
     this.#status = { ...this.#status, saved: { id, at } };
   }
 
   /** Replaces any queued value. Resolves after the first attempt at this value or a later one. */
-  enqueue(snapshot: T): Promise<SaveOutcome> {
+  enqueue(value: T): Promise<SaveOutcome> {
     const { promise, resolve } = Promise.withResolvers<SaveOutcome>();
-    if (this.#wanted !== this.#attempt?.job) this.#wanted?.settle(promise);
-    this.#wanted = { snapshot, settle: resolve };
+    if (this.#pending !== this.#attempt?.job) this.#pending?.settle(promise);
+    this.#pending = { value, settle: resolve };
     this.#last = promise;
     this.#wake.abort();
     if (!this.#looping) this.#loop = this.#run();
@@ -98,9 +98,9 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
   }
 
   /** Like {@link enqueue}, but waits for at most `budget` milliseconds. */
-  async save(snapshot: T, budget: number): Promise<SaveOutcome> {
-    void this.enqueue(snapshot);
-    return await this.#within(budget);
+  async save(value: T, budget: number): Promise<SaveOutcome> {
+    void this.enqueue(value);
+    return await this.#awaitOutcome(budget);
   }
 
   /** Resolves when no attempt is running. A retry may still be scheduled. */
@@ -114,52 +114,55 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
    * milliseconds.
    */
   async settled(budget: number): Promise<boolean> {
-    return this.#wanted === undefined || await this.#within(budget) === "saved";
+    return this.#pending === undefined || await this.#awaitOutcome(budget) === "saved";
   }
 
-  async #within(budget: number): Promise<SaveOutcome> {
+  async #awaitOutcome(budget: number): Promise<SaveOutcome> {
     const done = new AbortController();
-    const late = this.#clock.sleep(budget, done.signal).then((): SaveOutcome => "slow");
-    const outcome = await Promise.race([this.#last, late]);
+    const timeout = this.#clock.sleep(budget, done.signal).then((): SaveOutcome => "slow");
+    const outcome = await Promise.race([this.#last, timeout]);
     done.abort();
     return outcome;
   }
 
   async #run(): Promise<void> {
     this.#looping = true;
-    while (this.#wanted !== undefined && !this.#end.signal.aborted) {
-      const job = this.#wanted;
+    while (this.#pending !== undefined && !this.#shutdown.signal.aborted) {
+      const job = this.#pending;
       this.#attempt = { job, outcome: this.#try(job) };
       const outcome = await this.#attempt.outcome;
       this.#attempt = undefined;
-      if (outcome === "saved" && this.#wanted === job) this.#wanted = undefined;
+      if (outcome === "saved" && this.#pending === job) this.#pending = undefined;
       job.settle(outcome);
-      if (outcome === "saved" || this.#wanted !== job) continue;
+      if (outcome === "saved" || this.#pending !== job) continue;
       if (this.#closing) break;
       await this.#pause();
-      if (this.#options.signal?.aborted && this.#wanted === job) break;
+      if (this.#options.signal?.aborted && this.#pending === job) break;
     }
     this.#looping = false;
   }
 
-  async #try({ snapshot }: Job<T>): Promise<SaveOutcome> {
+  async #try({ value }: Job<T>): Promise<SaveOutcome> {
     const since = this.#clock.now();
     const { failing, saved } = this.#status;
-    const before = { ...(saved && { saved }), ...(failing && { failing: noRetry(failing) }) };
-    this.#status = { ...before, running: { id: snapshot.id, since } };
+    const before = {
+      ...(saved && { saved }),
+      ...(failing && { failing: withoutRetryAt(failing) }),
+    };
+    this.#status = { ...before, running: { id: value.id, since } };
     try {
-      const report = await this.#store.save(snapshot, { signal: this.#end.signal });
+      const report = await this.#store.save(value, { signal: this.#shutdown.signal });
       const at = this.#clock.now();
-      this.#status = { saved: { id: snapshot.id, at } };
-      this.#options.saved?.(snapshot.id, { ...report, ms: at - since });
+      this.#status = { saved: { id: value.id, at } };
+      this.#options.saved?.(value.id, { ...report, ms: at - since });
       return "saved";
     } catch (error) {
-      if (!this.#end.signal.aborted) this.#fail(snapshot, error, before);
+      if (!this.#shutdown.signal.aborted) this.#fail(value, error, before);
       return "failed";
     }
   }
 
-  #fail(snapshot: T, error: unknown, before: SaverStatus): void {
+  #fail(value: T, error: unknown, before: SaverStatus): void {
     const failures = (before.failing?.failures ?? 0) + 1;
     const now = this.#clock.now();
     const failing = {
@@ -169,7 +172,7 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
       retryAt: now + backoffDelay(failures, 0, this.#options.retry ?? RETRY),
     };
     this.#status = { ...before, failing };
-    this.#options.saveFailed?.(snapshot.id, error, failing);
+    this.#options.saveFailed?.(value.id, error, failing);
   }
 
   /** Waits until the next retry. A newer value, an abort or disposal ends the wait early. */
@@ -180,7 +183,7 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
       0,
       this.#options.retry ?? RETRY,
     );
-    const { signal = this.#end.signal } = this.#options;
+    const { signal = this.#shutdown.signal } = this.#options;
     await this.#clock.sleep(delay, AbortSignal.any([this.#wake.signal, signal]));
   }
 
@@ -189,13 +192,13 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
     this.#closing = true;
     this.#wake.abort();
     const done = new AbortController();
-    await Promise.race([this.#loop, this.#clock.sleep(CLOSE_WITHIN, done.signal)]);
+    await Promise.race([this.#loop, this.#clock.sleep(CLOSE_TIMEOUT, done.signal)]);
     done.abort();
-    this.#end.abort(new DOMException("shutting down", "AbortError"));
+    this.#shutdown.abort(new DOMException("shutting down", "AbortError"));
   }
 }
 
-function noRetry(
+function withoutRetryAt(
   { since, failures, message }: NonNullable<SaverStatus["failing"]>,
 ): NonNullable<SaverStatus["failing"]> {
   return { since, failures, message };

@@ -20,7 +20,7 @@ export const CHECKSUM_LENGTH = 32;
 export const MAX_HEAD = 512;
 
 /** A section ends after this many resources or body bytes, whichever comes first. */
-const SECTION = { resources: 256, bytes: 256 * 1024 };
+const SECTION_LIMITS = { resources: 256, bytes: 256 * 1024 };
 
 /**
  * A stored file is unusable. `reason` is `newer` if a later release wrote it, and `damaged` in
@@ -80,20 +80,20 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 /** Splits resources into runs that each fill one section. */
-export function* runs(resources: Iterable<Resource>): Generator<Resource[], void, void> {
+export function* splitRuns(resources: Iterable<Resource>): Generator<Resource[], void, void> {
   let run: Resource[] = [];
   let bytes = 0;
   for (const resource of resources) {
     run.push(resource);
     bytes += resource.bytes.length;
-    if (run.length < SECTION.resources && bytes < SECTION.bytes) continue;
+    if (run.length < SECTION_LIMITS.resources && bytes < SECTION_LIMITS.bytes) continue;
     yield run;
     [run, bytes] = [[], 0];
   }
   if (run.length > 0) yield run;
 }
 
-export function indexOf(kind: string, run: readonly Resource[]): RunIndex {
+export function runIndexOf(kind: string, run: readonly Resource[]): RunIndex {
   return {
     kind,
     names: run.map((r) => r.name),
@@ -143,14 +143,14 @@ export function readSection(content: Uint8Array, at: number): Section {
  * resource retains one section and not the whole file. Throws {@link StoredFileError}.
  */
 export function readRun(index: RunIndex, body: Uint8Array): Resource[] {
-  const own = body.slice();
+  const copy = body.slice();
   let at = 0;
   const resources = index.names.map((name, i): Resource => {
     const [version, length] = [index.versions[i], index.lengths[i]];
     if (version === undefined || length === undefined) throw damaged("an index is incomplete");
-    return { name, version, bytes: own.subarray(at, at += length) };
+    return { name, version, bytes: copy.subarray(at, at += length) };
   });
-  if (at !== own.length) throw damaged("an index does not match its resources");
+  if (at !== copy.length) throw damaged("an index does not match its resources");
   return resources;
 }
 
@@ -197,7 +197,7 @@ export function parseIndex<T extends object>(json: string): T {
  * with a valid checksum can still be malformed if its writer had a bug. Throws
  * {@link StoredFileError}.
  */
-export function readTrusting<T>(read: () => T): T {
+export function readOrDamaged<T>(read: () => T): T {
   try {
     return read();
   } catch (cause) {

@@ -33,14 +33,14 @@ import {
   damaged,
   encodeSection,
   equalBytes,
-  indexOf,
   parseIndex,
   readFirstLine,
+  readOrDamaged,
   readRun,
   readSection,
-  readTrusting,
   type RunIndex,
-  runs,
+  runIndexOf,
+  splitRuns,
   StoredFileError,
   withChecksum,
 } from "./sections.ts";
@@ -92,7 +92,8 @@ export interface Patch {
   readonly names: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
-export interface Writing extends Pick<SnapshotHead, "sequence" | "savedAt" | "restorePoints"> {
+export interface EncodeOptions
+  extends Pick<SnapshotHead, "sequence" | "savedAt" | "restorePoints"> {
   /** Absent for a full file. */
   readonly patch?: Patch | undefined;
 }
@@ -127,12 +128,12 @@ export function storedParts(
     ...collections,
     [SERVICE, services],
     [MANIFEST, manifests],
-    ...KINDS.map(({ kind }) => [originOf(kind), origins?.get(kind) ?? NO_ORIGINS] as const),
+    ...KINDS.map(({ kind }) => [originSection(kind), origins?.get(kind) ?? NO_ORIGINS] as const),
   ]);
 }
 
-export function headOf(snapshot: Snapshot, writing: Writing): SnapshotHead {
-  const { sequence, savedAt, patch, restorePoints = [] } = writing;
+export function headOf(snapshot: Snapshot, options: EncodeOptions): SnapshotHead {
+  const { sequence, savedAt, patch, restorePoints = [] } = options;
   return {
     id: snapshot.id,
     sequence,
@@ -146,15 +147,18 @@ export function headOf(snapshot: Snapshot, writing: Writing): SnapshotHead {
 /** Encodes a snapshot file in chunks of bounded size. */
 export function encodeSnapshot(
   snapshot: Snapshot,
-  writing: Writing,
+  options: EncodeOptions,
 ): Generator<Uint8Array, void, void> {
-  return withChecksum(encodePieces(snapshot, writing));
+  return withChecksum(encodePieces(snapshot, options));
 }
 
-function* encodePieces(snapshot: Snapshot, writing: Writing): Generator<Uint8Array, void, void> {
-  const { patch } = writing;
+function* encodePieces(
+  snapshot: Snapshot,
+  options: EncodeOptions,
+): Generator<Uint8Array, void, void> {
+  const { patch } = options;
   const parts = storedParts(snapshot);
-  yield encoder.encode(`${NAME} ${FORMAT} ${JSON.stringify(headOf(snapshot, writing))}\n`);
+  yield encoder.encode(`${NAME} ${FORMAT} ${JSON.stringify(headOf(snapshot, options))}\n`);
   const removed = patch && Array.from(
     patch.names,
     ([part, names]) => [part, [...names].filter((name) => !parts.get(part)!.get(name))],
@@ -164,7 +168,7 @@ function* encodePieces(snapshot: Snapshot, writing: Writing): Generator<Uint8Arr
     const resources = patch === undefined
       ? collection
       : [...patch.names.get(part) ?? []].flatMap((name) => collection.get(name) ?? []);
-    for (const run of runs(resources)) yield encodeSection(indexOf(part, run), run);
+    for (const run of splitRuns(resources)) yield encodeSection(runIndexOf(part, run), run);
   }
 }
 
@@ -181,7 +185,7 @@ function summaryOf(snapshot: Snapshot): Summary {
 }
 
 /** Returns the section name for the origins of a kind. */
-function originOf(kind: string): string {
+function originSection(kind: string): string {
   return `origin:${kind}`;
 }
 
@@ -231,13 +235,13 @@ export function decodeSnapshot(bytes: Uint8Array, base?: Snapshot): StoredSnapsh
   if (!equalBytes(checksumOf(content), bytes.subarray(content.length))) {
     throw damaged("checksum mismatch: the file is truncated or modified");
   }
-  return readTrusting(() => {
+  return readOrDamaged(() => {
     const sections = readSections(content, end);
     const { summary } = sections;
     const snapshot = assemble(head, sections, base ?? emptySnapshot(summary.settings));
     const settings = upgradeSettings(summary.settings, format);
-    const isToday = settings === summary.settings;
-    return { ...head, snapshot: isToday ? snapshot : makeSnapshot({ ...snapshot, settings }) };
+    const isCurrent = settings === summary.settings;
+    return { ...head, snapshot: isCurrent ? snapshot : makeSnapshot({ ...snapshot, settings }) };
   });
 }
 
@@ -263,9 +267,12 @@ function readSections(content: Uint8Array, start: number): Sections {
 }
 
 function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Snapshot): Snapshot {
-  const [had, removed] = [storedParts(base), new Map(summary.removed)];
+  const [baseParts, removed] = [storedParts(base), new Map(summary.removed)];
   const fill = (part: string, expected: CollectionSummary) => {
-    const collection = had.get(part)!.patch(resources.get(part) ?? [], removed.get(part) ?? []);
+    const collection = baseParts.get(part)!.patch(
+      resources.get(part) ?? [],
+      removed.get(part) ?? [],
+    );
     if (collection.version !== expected.version || collection.size !== expected.size) {
       throw damaged(`the ${part} resources do not match the recorded version and size`);
     }
@@ -281,7 +288,7 @@ function assemble(head: SnapshotHead, { summary, resources }: Sections, base: Sn
   const services = fill(SERVICE, summary.services);
   const manifests = summary.manifests && fill(MANIFEST, summary.manifests);
   const origins = (summary.origins ?? [])
-    .map(([kind, expected]) => [kind, fill(originOf(kind), expected)] as const);
+    .map(([kind, expected]) => [kind, fill(originSection(kind), expected)] as const);
   const snapshot = makeSnapshot({
     collections,
     services,

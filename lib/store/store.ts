@@ -91,6 +91,6 @@ export class StoreError extends Error {
 }
 
 /** Returns a {@link StoreError} whose message describes the failure and its cause. */
-export function storeError(what: string, cause: unknown): StoreError {
-  return new StoreError(`${what}: ${errorMessage(cause)}`, { cause });
+export function storeError(message: string, cause: unknown): StoreError {
+  return new StoreError(`${message}: ${errorMessage(cause)}`, { cause });
 }

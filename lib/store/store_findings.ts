@@ -30,7 +30,7 @@ export class StoreFindings {
 
   /** Adds a warning about a file. */
   warn(rule: string, file: string, message: string, hint?: string): void {
-    const right = hint === undefined ? {} : { hint };
-    this.report({ severity: "warning", rule, message, ...right, position: { file } });
+    const optionalHint = hint === undefined ? {} : { hint };
+    this.report({ severity: "warning", rule, message, ...optionalHint, position: { file } });
   }
 }

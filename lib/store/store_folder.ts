@@ -16,19 +16,19 @@ import { StoreFindings } from "./store_findings.ts";
 const KEEP_DAMAGED = 5;
 
 /** Largest file that is read, in bytes. */
-const MAX_FILE = 1024 ** 3;
+const MAX_FILE_BYTES = 1024 ** 3;
 
 /** Minimum number of bytes per write call, because each call is a round trip to another thread. */
-const WRITE = 64 * 1024;
+const MIN_WRITE_BYTES = 64 * 1024;
 
 export interface StoreFolderOptions {
   readonly files: FileSystem;
   /** Names a file's content in messages, such as `the snapshot`. */
-  readonly what: string;
+  readonly description: string;
   /** Returns whether a name is that of a damaged file that was set aside. Default: always false. */
-  readonly isAside?: (name: string) => boolean;
+  readonly isSetAside?: (name: string) => boolean;
   /** Describes the consequence of setting a file aside. Appended to the finding's hint. */
-  readonly afterwards?: string;
+  readonly damagedHint?: string;
   /** Called with the name of each file that a newer release wrote. */
   readonly onNewer?: (name: string) => void;
   /** Called for each new finding. Must not throw. */
@@ -49,7 +49,7 @@ export class StoreFolder {
   readonly findings: StoreFindings;
   readonly #options: StoreFolderOptions;
   /** Resolves when all queued operations have finished. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
 
   constructor(path: string, options: StoreFolderOptions) {
     this.path = path;
@@ -58,15 +58,15 @@ export class StoreFolder {
   }
 
   /** Returns the path of a file in the folder. */
-  at(name: string): string {
+  pathOf(name: string): string {
     return join(this.path, name);
   }
 
   /** Runs `work` after all earlier calls have finished, so that a scan never overlaps a change. */
-  inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const mine = this.#turn.then(work);
-    this.#turn = mine.catch(() => {});
-    return mine;
+  runExclusive<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(work);
+    this.#queue = result.catch(() => {});
+    return result;
   }
 
   /**
@@ -93,8 +93,8 @@ export class StoreFolder {
     let bytes = 0;
     try {
       {
-        await using file = await files.create(this.at(temporary));
-        for (const piece of gathered(pieces)) {
+        await using file = await files.create(this.pathOf(temporary));
+        for (const piece of coalesce(pieces)) {
           signal?.throwIfAborted();
           bytes += piece.length;
           await file.write(piece);
@@ -103,7 +103,7 @@ export class StoreFolder {
       }
       signal?.throwIfAborted();
       await mayWrite?.();
-      await files.rename(this.at(temporary), this.at(name));
+      await files.rename(this.pathOf(temporary), this.pathOf(name));
       return bytes;
     } catch (error) {
       await this.removeQuietly(temporary);
@@ -113,7 +113,7 @@ export class StoreFolder {
 
   /** Adds a warning about a file. */
   warn(rule: string, name: string, message: string, hint?: string): void {
-    this.findings.warn(rule, this.at(name), message, hint);
+    this.findings.warn(rule, this.pathOf(name), message, hint);
   }
 
   /**
@@ -121,15 +121,15 @@ export class StoreFolder {
    * system's error.
    */
   async read(name: string): Promise<Uint8Array> {
-    const { files, what } = this.#options;
-    const size = await files.size(this.at(name));
-    if (size > MAX_FILE) {
+    const { files, description } = this.#options;
+    const size = await files.size(this.pathOf(name));
+    if (size > MAX_FILE_BYTES) {
       throw new StoredFileError(
         "damaged",
-        `the file has ${size} bytes, which exceeds the limit for ${what}`,
+        `the file has ${size} bytes, which exceeds the limit for ${description}`,
       );
     }
-    return await files.read(this.at(name));
+    return await files.read(this.pathOf(name));
   }
 
   /**
@@ -137,19 +137,19 @@ export class StoreFolder {
    * file is also set aside.
    */
   async readOrSetAside<T>(name: string, read: () => Promise<T>): Promise<T | undefined> {
-    const { what, onNewer } = this.#options;
+    const { description, onNewer } = this.#options;
     try {
       return await read();
     } catch (error) {
       if (!(error instanceof StoredFileError)) {
         // An I/O error may be transient, so the file stays in place.
-        this.warn("store/unreadable", name, `cannot read ${what}: ${errorMessage(error)}`);
+        this.warn("store/unreadable", name, `cannot read ${description}: ${errorMessage(error)}`);
       } else if (error.reason === "newer") {
         onNewer?.(name);
-        this.warn("store/newer", name, `ignoring ${what}: ${error.message}`);
+        this.warn("store/newer", name, `ignoring ${description}: ${error.message}`);
       } else {
         const hint = await this.#setAside(name);
-        this.warn("store/damaged", name, `${what} is damaged: ${error.message}`, hint);
+        this.warn("store/damaged", name, `${description} is damaged: ${error.message}`, hint);
       }
       return undefined;
     }
@@ -160,14 +160,14 @@ export class StoreFolder {
    * last. Returns a hint that describes the outcome.
    */
   async #setAside(name: string): Promise<string> {
-    const { files, isAside, afterwards } = this.#options;
+    const { files, isSetAside, damagedHint } = this.#options;
     const aside = `${name}.damaged`;
     try {
-      await files.rename(this.at(name), this.at(aside));
+      await files.rename(this.pathOf(name), this.pathOf(aside));
       const names = (await files.list(this.path)).toSorted();
-      const old = names.filter((one) => one !== aside && isAside?.(one));
+      const old = names.filter((one) => one !== aside && isSetAside?.(one));
       for (const one of old.slice(0, -(KEEP_DAMAGED - 1))) await this.removeQuietly(one);
-      return `kept as ${aside}${afterwards === undefined ? "" : `; ${afterwards}`}`;
+      return `kept as ${aside}${damagedHint === undefined ? "" : `; ${damagedHint}`}`;
     } catch (error) {
       return `cannot set the file aside: ${errorMessage(error)}`;
     }
@@ -179,7 +179,7 @@ export class StoreFolder {
    */
   async removeQuietly(name: string): Promise<void> {
     try {
-      await this.#options.files.remove(this.at(name));
+      await this.#options.files.remove(this.pathOf(name));
     } catch (error) {
       if (error instanceof Deno.errors.NotFound) return;
       this.warn("store/leftover", name, `cannot remove the file: ${errorMessage(error)}`);
@@ -188,12 +188,12 @@ export class StoreFolder {
 }
 
 /** Merges small chunks into larger ones. */
-function* gathered(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {
+function* coalesce(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, void> {
   let small: Uint8Array[] = [];
   let length = 0;
   for (const piece of pieces) {
     small.push(piece);
-    if ((length += piece.length) < WRITE) continue;
+    if ((length += piece.length) < MIN_WRITE_BYTES) continue;
     yield small.length === 1 ? piece : Buffer.concat(small);
     [small, length] = [[], 0];
   }

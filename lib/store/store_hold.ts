@@ -8,7 +8,7 @@ import { type FileSystem, makeFolders } from "./file_system.ts";
 import { StoreError } from "./store.ts";
 import type { lockStore, StoreLock, StoreOwner } from "./store_lock.ts";
 
-export interface StoreHoldOptions {
+export interface StoreOwnershipOptions {
   readonly files: FileSystem;
   /** Acquires the lock: `lockStore`, or a fake in tests. */
   readonly lock: typeof lockStore;
@@ -16,12 +16,12 @@ export interface StoreHoldOptions {
 }
 
 /** This process's ownership of a store. Disposing it releases the lock. */
-export class StoreHold implements AsyncDisposable {
+export class StoreOwnership implements AsyncDisposable {
   readonly #folder: string;
-  readonly #options: StoreHoldOptions;
+  readonly #options: StoreOwnershipOptions;
   #lock: StoreLock;
 
-  private constructor(folder: string, options: StoreHoldOptions, lock: StoreLock) {
+  private constructor(folder: string, options: StoreOwnershipOptions, lock: StoreLock) {
     this.#folder = folder;
     this.#options = options;
     this.#lock = lock;
@@ -30,9 +30,9 @@ export class StoreHold implements AsyncDisposable {
   /**
    * Locks the store in `folder`, creating the folder if needed. Throws the error of either step.
    */
-  static async take(folder: string, options: StoreHoldOptions): Promise<StoreHold> {
+  static async acquire(folder: string, options: StoreOwnershipOptions): Promise<StoreOwnership> {
     await makeFolders(folder, options.files);
-    return new StoreHold(folder, options, await options.lock(folder, options.owner));
+    return new StoreOwnership(folder, options, await options.lock(folder, options.owner));
   }
 
   /** The reason why the lock is not enforced, if the file system does not support locks. */
@@ -61,9 +61,9 @@ export class StoreHold implements AsyncDisposable {
    */
   async keep(): Promise<boolean> {
     if (await this.#lock.isInPlace()) return false;
-    const anew = await StoreHold.take(this.#folder, this.#options);
+    const reacquired = await StoreOwnership.acquire(this.#folder, this.#options);
     const before = this.#lock;
-    this.#lock = anew.#lock;
+    this.#lock = reacquired.#lock;
     try {
       await before[Symbol.asyncDispose]();
     } catch {
@@ -78,32 +78,32 @@ export class StoreHold implements AsyncDisposable {
 }
 
 /** Ownership of a store that is not locked yet. {@link keep} acquires the lock. */
-export class LateHold implements AsyncDisposable {
+export class PendingOwnership implements AsyncDisposable {
   readonly #folder: string;
-  readonly #options: StoreHoldOptions;
-  #hold: StoreHold | undefined;
+  readonly #options: StoreOwnershipOptions;
+  #ownership: StoreOwnership | undefined;
 
-  constructor(folder: string, options: StoreHoldOptions) {
+  constructor(folder: string, options: StoreOwnershipOptions) {
     this.#folder = folder;
     this.#options = options;
   }
 
   /** Like {@link StoreOwnership.verify}, but also rejects until the lock has been acquired. */
   async verify(): Promise<void> {
-    if (this.#hold === undefined) {
+    if (this.#ownership === undefined) {
       throw new StoreError(`the store ${this.#folder} is not yet locked by this process`);
     }
-    await this.#hold.verify();
+    await this.#ownership.verify();
   }
 
   /** Like {@link StoreOwnership.keep}, but returns false when it first acquires the lock. */
   async keep(): Promise<boolean> {
-    if (this.#hold !== undefined) return await this.#hold.keep();
-    this.#hold = await StoreHold.take(this.#folder, this.#options);
+    if (this.#ownership !== undefined) return await this.#ownership.keep();
+    this.#ownership = await StoreOwnership.acquire(this.#folder, this.#options);
     return false;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#hold?.[Symbol.asyncDispose]();
+    await this.#ownership?.[Symbol.asyncDispose]();
   }
 }

@@ -36,10 +36,12 @@ export class StoreLockedError extends StoreError {
 
   /** `owner` is undefined if the lock file does not name one yet. */
   constructor(readonly folder: string, readonly owner: StoreOwner | undefined) {
-    const who = owner === undefined
+    const holder = owner === undefined
       ? "another process"
       : `process ${owner.pid} on ${owner.host} (since ${owner.started})`;
-    super(`the store ${folder} is in use by ${who}; stop it, or choose another store with --store`);
+    super(
+      `the store ${folder} is in use by ${holder}; stop it, or choose another store with --store`,
+    );
   }
 }
 
@@ -53,12 +55,12 @@ export async function lockStore(folder: string, owner: StoreOwner): Promise<Stor
   const options = { read: true, write: true, create: true, mode: 0o600 };
   const file = await Deno.open(path, options);
   try {
-    const taken = await tryLock(file);
-    if (taken === false) throw new StoreLockedError(folder, await readOwner(file));
+    const acquired = await tryLock(file);
+    if (acquired === false) throw new StoreLockedError(folder, await readOwner(file));
     const abandonedBy = await readOwner(file);
     await writeOwner(file, owner);
     return {
-      unenforced: taken === true ? undefined : taken,
+      unenforced: acquired === true ? undefined : acquired,
       abandonedBy,
       isInPlace: () => isInPlace(file, path),
       // Keep the file. If it were removed, two processes could each lock a different file of that
@@ -87,10 +89,10 @@ async function tryLock(file: Deno.FsFile): Promise<boolean | string> {
 }
 
 async function isInPlace(file: Deno.FsFile, path: string): Promise<boolean> {
-  const ours = await file.stat();
+  const locked = await file.stat();
   try {
     const found = await Deno.stat(path);
-    return found.ino === ours.ino && found.dev === ours.dev;
+    return found.ino === locked.ino && found.dev === locked.dev;
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return false;
     throw error;
@@ -98,10 +100,10 @@ async function isInPlace(file: Deno.FsFile, path: string): Promise<boolean> {
 }
 
 /** Maximum number of bytes read from the lock file. */
-const MAX_OWNER = 1024;
+const MAX_OWNER_BYTES = 1024;
 
 async function readOwner(file: Deno.FsFile): Promise<StoreOwner | undefined> {
-  const bytes = new Uint8Array(MAX_OWNER);
+  const bytes = new Uint8Array(MAX_OWNER_BYTES);
   await file.seek(0, Deno.SeekMode.Start);
   const length = await file.read(bytes) ?? 0;
   try {

@@ -8,13 +8,13 @@
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { type StoreTrouble } from "./store.ts";
-import type { StoreHold } from "./store_hold.ts";
+import type { StoreOwnership } from "./store_hold.ts";
 
 /** Interval between checks, in milliseconds. */
-export const LOOK_EVERY = 5_000;
+export const CHECK_INTERVAL = 5_000;
 
 /** Time between attempts to reopen a store that keeps failing: 10 s to one minute. */
-const RETRY: Backoff = { first: 2 * LOOK_EVERY, most: 12 * LOOK_EVERY };
+const RETRY: Backoff = { initial: 2 * CHECK_INTERVAL, max: 12 * CHECK_INTERVAL };
 
 /** A part of the store that can be checked and repaired on its own. */
 export interface WatchedStore {
@@ -30,7 +30,7 @@ export interface WatchedStore {
 export interface StoreWatchOptions {
   /** The store's folder, for messages. */
   readonly place: string;
-  readonly hold: Pick<StoreHold, "keep">;
+  readonly ownership: Pick<StoreOwnership, "keep">;
   readonly parts: readonly WatchedStore[];
   /** Returns milliseconds since the epoch. */
   readonly now: () => number;
@@ -39,13 +39,13 @@ export interface StoreWatchOptions {
   /** Called when a problem starts or changes, and with undefined when it ends. Must not throw. */
   readonly onTrouble: (trouble: StoreTrouble | undefined) => void;
   /** Called after missing data has been saved again. Must not throw. */
-  readonly onRemade: (message: string) => void;
+  readonly onRestored: (message: string) => void;
 }
 
 /** Checks a store every 5 s until disposed. */
 export class StoreWatch implements AsyncDisposable {
   readonly #options: StoreWatchOptions;
-  readonly #end = new AbortController();
+  readonly #shutdown = new AbortController();
   readonly #loop: Promise<void>;
   #trouble: StoreTrouble | undefined;
   /** Consecutive failures to reopen. `#skip` counts the checks to skip before the next attempt. */
@@ -59,43 +59,43 @@ export class StoreWatch implements AsyncDisposable {
 
   /** Stops checking. Waits at most 1 s for a check that is blocked on the disk. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#end.abort(new DOMException("shutting down", "AbortError"));
-    const soon = new AbortController();
-    await Promise.race([this.#loop, this.#options.sleep(1_000, soon.signal)]);
-    soon.abort();
+    this.#shutdown.abort(new DOMException("shutting down", "AbortError"));
+    const timer = new AbortController();
+    await Promise.race([this.#loop, this.#options.sleep(1_000, timer.signal)]);
+    timer.abort();
   }
 
   async #run(): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#shutdown;
     for (;;) {
-      await this.#options.sleep(LOOK_EVERY, signal);
+      await this.#options.sleep(CHECK_INTERVAL, signal);
       if (signal.aborted) return;
-      const trouble = await this.#look();
-      if (!signal.aborted) this.#settle(trouble);
+      const trouble = await this.#check();
+      if (!signal.aborted) this.#updateTrouble(trouble);
     }
   }
 
   /**
    * Checks the store once and repairs what it can. Returns the error that prevents saving, if any.
    */
-  async #look(): Promise<unknown> {
-    const { hold, parts, place, onRemade } = this.#options;
+  async #check(): Promise<unknown> {
+    const { ownership, parts, place, onRestored } = this.#options;
     if (this.#skip > 0) {
       this.#skip--;
-      return STILL;
+      return SKIPPED;
     }
     try {
-      const anew = await hold.keep();
-      let gone = anew;
+      const reacquired = await ownership.keep();
+      let wasMissing = reacquired;
       for (const part of parts) {
-        const whole = await isWhole(part);
-        gone ||= !whole;
+        const intact = await isIntact(part);
+        wasMissing ||= !intact;
         // Saves may have failed while the store had a problem.
-        if (anew || !whole || this.#trouble !== undefined) await this.#reopen(part);
+        if (reacquired || !intact || this.#trouble !== undefined) await this.#reopen(part);
       }
       this.#failures = 0;
-      if (gone) {
-        onRemade(`the served state was missing from the store ${place} and has been saved again`);
+      if (wasMissing) {
+        onRestored(`the served state was missing from the store ${place} and has been saved again`);
       }
       return undefined;
     } catch (error) {
@@ -105,17 +105,17 @@ export class StoreWatch implements AsyncDisposable {
 
   async #reopen(part: WatchedStore): Promise<void> {
     try {
-      await part.reopen({ signal: this.#end.signal });
+      await part.reopen({ signal: this.#shutdown.signal });
     } catch (error) {
       // The disk may have room for the probe but not for a snapshot. Back off instead of writing
       // one every 5 s.
-      this.#skip = backoffDelay(++this.#failures, 0, RETRY) / LOOK_EVERY - 1;
+      this.#skip = backoffDelay(++this.#failures, 0, RETRY) / CHECK_INTERVAL - 1;
       throw error;
     }
   }
 
-  #settle(error: unknown): void {
-    if (error === STILL) return;
+  #updateTrouble(error: unknown): void {
+    if (error === SKIPPED) return;
     const { now, onTrouble, place } = this.#options;
     const before = this.#trouble;
     if (error === undefined) {
@@ -130,9 +130,9 @@ export class StoreWatch implements AsyncDisposable {
 }
 
 /** The result of a skipped check, which leaves the state unchanged. */
-const STILL = Symbol("still");
+const SKIPPED = Symbol("still");
 
-async function isWhole(part: WatchedStore): Promise<boolean> {
+async function isIntact(part: WatchedStore): Promise<boolean> {
   try {
     return await part.check();
   } catch (error) {

@@ -5,7 +5,7 @@
  * @module
  */
 import { dirname, join } from "node:path";
-import { lacksBases } from "./lineage.ts";
+import { missingBasesMessage } from "./lineage.ts";
 import {
   decodeHead,
   decodeSnapshot,
@@ -63,7 +63,7 @@ function readBase(folder: string, bases: readonly string[]): StoredSnapshot {
       cause = error;
     }
   }
-  throw new SnapshotFileError("damaged", lacksBases(bases), { cause });
+  throw new SnapshotFileError("damaged", missingBasesMessage(bases), { cause });
 }
 
 function namesIn(folder: string): string[] {

@@ -4,14 +4,14 @@
  *
  * @module
  */
-import type { FileSystem, NewFile } from "./file_system.ts";
+import type { FileSystem, WritableFile } from "./file_system.ts";
 
 /**
  * Default timeout per call, in milliseconds. Long enough to read the largest file from a slow disk.
  */
-export const ANSWER_WITHIN = 30_000;
+export const DEFAULT_TIMEOUT = 30_000;
 
-export interface TimedLayerOptions {
+export interface TimeoutFileSystemOptions {
   /** Resolves after `ms` milliseconds, or as soon as the signal is aborted. */
   readonly sleep: (ms: number, signal: AbortSignal) => Promise<void>;
   /** Timeout in milliseconds. Default: {@link DEFAULT_TIMEOUT}. */
@@ -24,56 +24,56 @@ export interface TimedLayerOptions {
  */
 export class TimeoutFileSystem implements FileSystem {
   readonly #files: FileSystem;
-  readonly #options: Required<TimedLayerOptions>;
+  readonly #options: Required<TimeoutFileSystemOptions>;
   /** Number of timed-out calls that are still pending. */
   #hanging = 0;
 
-  constructor(files: FileSystem, { sleep, within = ANSWER_WITHIN }: TimedLayerOptions) {
+  constructor(files: FileSystem, { sleep, within = DEFAULT_TIMEOUT }: TimeoutFileSystemOptions) {
     this.#files = files;
     this.#options = { sleep, within };
   }
 
   makeFolder(path: string): Promise<boolean> {
-    return this.inTime(path, () => this.#files.makeFolder(path));
+    return this.withTimeout(path, () => this.#files.makeFolder(path));
   }
 
-  create(path: string): Promise<NewFile> {
+  create(path: string): Promise<WritableFile> {
     return this.#open(path, () => this.#files.create(path));
   }
 
-  append(path: string): Promise<NewFile> {
+  append(path: string): Promise<WritableFile> {
     return this.#open(path, () => this.#files.append(path));
   }
 
   read(path: string, limit?: number): Promise<Uint8Array> {
-    return this.inTime(path, () => this.#files.read(path, limit));
+    return this.withTimeout(path, () => this.#files.read(path, limit));
   }
 
   size(path: string): Promise<number> {
-    return this.inTime(path, () => this.#files.size(path));
+    return this.withTimeout(path, () => this.#files.size(path));
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.inTime(to, () => this.#files.rename(from, to));
+    return this.withTimeout(to, () => this.#files.rename(from, to));
   }
 
   remove(path: string): Promise<void> {
-    return this.inTime(path, () => this.#files.remove(path));
+    return this.withTimeout(path, () => this.#files.remove(path));
   }
 
   list(folder: string): Promise<string[]> {
-    return this.inTime(folder, () => this.#files.list(folder));
+    return this.withTimeout(folder, () => this.#files.list(folder));
   }
 
   syncFolder(folder: string): Promise<void> {
-    return this.inTime(folder, () => this.#files.syncFolder(folder));
+    return this.withTimeout(folder, () => this.#files.syncFolder(folder));
   }
 
   /**
    * Returns the result of `call`. Rejects with its error, or with `Deno.errors.TimedOut`. A result
    * that arrives after the timeout is passed to `late` for cleanup.
    */
-  async inTime<T>(
+  async withTimeout<T>(
     path: string,
     call: () => Promise<T>,
     late: (value: T) => unknown = () => {},
@@ -82,25 +82,25 @@ export class TimeoutFileSystem implements FileSystem {
     if (this.#hanging > 0) throw new Deno.errors.TimedOut(`${path}: the disk is not responding`);
     const running = call();
     const done = new AbortController();
-    const answered = running.then((value) => ({ value }));
-    const tooLong = sleep(within, done.signal).then(() => undefined);
+    const result = running.then((value) => ({ value }));
+    const timedOut = sleep(within, done.signal).then(() => undefined);
     try {
-      const first = await Promise.race([answered, tooLong]);
+      const first = await Promise.race([result, timedOut]);
       if (first !== undefined) return first.value;
     } finally {
       done.abort();
     }
-    answered.catch(() => {});
+    result.catch(() => {});
     this.#hanging++;
     running.then(late).catch(() => {}).finally(() => this.#hanging--);
     throw new Deno.errors.TimedOut(`${path}: the disk did not respond within ${within / 1000} s`);
   }
 
-  async #open(path: string, open: () => Promise<NewFile>): Promise<NewFile> {
-    const file = await this.inTime(path, open, (late) => late[Symbol.asyncDispose]());
+  async #open(path: string, open: () => Promise<WritableFile>): Promise<WritableFile> {
+    const file = await this.withTimeout(path, open, (late) => late[Symbol.asyncDispose]());
     return {
-      write: (bytes) => this.inTime(path, () => file.write(bytes)),
-      sync: () => this.inTime(path, () => file.sync()),
+      write: (bytes) => this.withTimeout(path, () => file.write(bytes)),
+      sync: () => this.withTimeout(path, () => file.sync()),
       // Closing does not block, so it needs no timeout.
       [Symbol.asyncDispose]: () => file[Symbol.asyncDispose](),
     };

@@ -6,22 +6,22 @@
  */
 import type { Resource } from "../model/resource.ts";
 import { xdsType, type XdsTypeName } from "../model/xds_type.ts";
-import type { Outcome, ViewFinding } from "./translator.ts";
+import type { ResourceUpdate, ViewFinding } from "./translator.ts";
 
 /** The resources that share a name, by service key. Usually there is only one. */
 type Claimants = Map<string, Resource>;
 
 /** Tracks the resources that belong to a single service. */
-export class Claims {
+export class ResourceClaims {
   readonly #byType = new Map<XdsTypeName, Map<string, Claimants>>();
   readonly #touched = new Map<XdsTypeName, Set<string>>();
   /** Names claimed by more than one service. */
-  readonly #contested = new Map<XdsTypeName, Set<string>>();
+  readonly #conflicts = new Map<XdsTypeName, Set<string>>();
 
   /** Adds a service's resource. If the service adds the same name twice, the last one wins. */
   add(type: XdsTypeName, key: string, resource: Resource): void {
-    const names = within(this.#byType, type, () => new Map<string, Claimants>());
-    within(names, resource.name, () => new Map<string, Resource>()).set(key, resource);
+    const names = getOrCreate(this.#byType, type, () => new Map<string, Claimants>());
+    getOrCreate(names, resource.name, () => new Map<string, Resource>()).set(key, resource);
     this.#touch(type, resource.name);
   }
 
@@ -35,14 +35,14 @@ export class Claims {
   }
 
   /** Returns the winning resource, if any, for each name touched since the last call. */
-  settle(): ReadonlyMap<XdsTypeName, readonly Outcome[]> {
-    const outcomes = new Map<XdsTypeName, Outcome[]>();
+  flush(): ReadonlyMap<XdsTypeName, readonly ResourceUpdate[]> {
+    const outcomes = new Map<XdsTypeName, ResourceUpdate[]>();
     for (const [type, names] of this.#touched) {
       outcomes.set(type, Array.from(names, (name) => [name, this.#winner(type, name)?.[1]]));
-      const contested = within(this.#contested, type, () => new Set<string>());
+      const conflicts = getOrCreate(this.#conflicts, type, () => new Set<string>());
       for (const name of names) {
-        if ((this.#byType.get(type)?.get(name)?.size ?? 0) > 1) contested.add(name);
-        else contested.delete(name);
+        if ((this.#byType.get(type)?.get(name)?.size ?? 0) > 1) conflicts.add(name);
+        else conflicts.delete(name);
       }
     }
     this.#touched.clear();
@@ -52,11 +52,11 @@ export class Claims {
   /** Returns a finding for each resource that lost a name conflict. */
   findings(): ViewFinding[] {
     const findings: ViewFinding[] = [];
-    for (const [type, names] of this.#contested) {
+    for (const [type, names] of this.#conflicts) {
       for (const name of [...names].sort()) {
         const [winner] = this.#winner(type, name)!;
         for (const key of this.#byType.get(type)!.get(name)!.keys()) {
-          if (key !== winner) findings.push(lost(type, name, key, winner));
+          if (key !== winner) findings.push(nameTakenFinding(type, name, key, winner));
         }
       }
     }
@@ -72,11 +72,16 @@ export class Claims {
   }
 
   #touch(type: XdsTypeName, name: string): void {
-    within(this.#touched, type, () => new Set<string>()).add(name);
+    getOrCreate(this.#touched, type, () => new Set<string>()).add(name);
   }
 }
 
-function lost(type: XdsTypeName, name: string, key: string, winner: string): ViewFinding {
+function nameTakenFinding(
+  type: XdsTypeName,
+  name: string,
+  key: string,
+  winner: string,
+): ViewFinding {
   return {
     key,
     rule: "view/name-taken",
@@ -85,7 +90,7 @@ function lost(type: XdsTypeName, name: string, key: string, winner: string): Vie
   };
 }
 
-function within<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
+function getOrCreate<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
   let value = map.get(key);
   if (value === undefined) map.set(key, value = make());
   return value;

@@ -6,22 +6,24 @@
 import type { PeerFacts } from "./peer_rules.ts";
 
 /** The namespace and labels that a client reports. */
-export interface ClientPlace {
+export interface ClientWorkload {
   /** Absent if the client reports no namespace. */
   readonly namespace?: string;
   readonly labels: Readonly<Record<string, string>>;
 }
 
 /** Returns undefined if the peer reports neither a namespace nor labels. */
-export function placeOf({ id, metadata, labels = {} }: PeerFacts): ClientPlace | undefined {
-  const said = Object.hasOwn(metadata, "NAMESPACE") ? metadata["NAMESPACE"]! : namespaceIn(id);
-  if (said !== "") return { namespace: said, labels };
+export function workloadOf({ id, metadata, labels = {} }: PeerFacts): ClientWorkload | undefined {
+  const reported = Object.hasOwn(metadata, "NAMESPACE")
+    ? metadata["NAMESPACE"]!
+    : namespaceFromNodeId(id);
+  if (reported !== "") return { namespace: reported, labels };
   return Object.keys(labels).length === 0 ? undefined : { labels };
 }
 
 /** Whether the client has all the wanted labels. */
 export function hasLabels(
-  { labels }: ClientPlace,
+  { labels }: ClientWorkload,
   wanted: Readonly<Record<string, string>>,
 ): boolean {
   return Object.entries(wanted).every(([key, value]) =>
@@ -33,7 +35,7 @@ export function hasLabels(
  * Extracts the namespace from a node id such as
  * `sidecar~192.0.2.1~web-1.shop~shop.svc.cluster.local`. Returns "" for any other format.
  */
-function namespaceIn(id: string): string {
+function namespaceFromNodeId(id: string): string {
   const parts = id.split("~");
   const workload = parts.length === 4 ? parts[2]! : "";
   return workload.includes(".") ? workload.slice(workload.lastIndexOf(".") + 1) : "";

@@ -9,19 +9,19 @@ import type { Addresses } from "../model/service.ts";
 import type { ClientKind } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { contentHash } from "../wire/hash.ts";
-import { Catalogues } from "./catalogue.ts";
+import { CatalogueBuilder } from "./catalogue.ts";
 import { type ViewFinding } from "./translator.ts";
 import { keyOf, type Select } from "./select.ts";
 import type { SidecarScope } from "./rules/sidecars.ts";
-import type { Sliced, Slices } from "../base/slices.ts";
-import type { Maker, XdsView } from "./view_maker.ts";
+import type { SlicedTask, Slices } from "../base/slices.ts";
+import type { ViewBuilder, XdsView } from "./view_maker.ts";
 
 /** Client kinds that need a translated view. Istio clients get the snapshot unchanged. */
 export type ViewKind = Exclude<ClientKind, "istio">;
 
 export interface ClientViewsOptions {
   /** Creates a view builder for each client kind. */
-  readonly makers: Readonly<Record<ViewKind, () => Maker>>;
+  readonly builders: Readonly<Record<ViewKind, () => ViewBuilder>>;
   readonly addresses: Addresses;
   /** Called after building a view that differs from the previous one. */
   readonly onMade?: (kind: ViewKind, view: XdsView) => void;
@@ -59,11 +59,11 @@ export class ClientViews {
    * The same snapshot gives the same object unless a resolved address changed. Large views are
    * built in time slices, and the previous view is returned in the meantime.
    */
-  of(kind: ViewKind, select: Select, snapshot: Snapshot, reach?: SidecarScope): ClientView {
-    const key = limitOf(select, reach);
+  of(kind: ViewKind, select: Select, snapshot: Snapshot, scope?: SidecarScope): ClientView {
+    const key = cacheKey(select, scope);
     let views = this.#bySelect.get(key);
     if (views === undefined) {
-      views = new SelectClientViews(this.#options, reach);
+      views = new SelectClientViews(this.#options, scope);
       this.#bySelect.set(key, views);
     }
     return views.of(kind, snapshot);
@@ -73,7 +73,7 @@ export class ClientViews {
    * Creates a cache for a separate sequence of snapshots, such as a later wave's. Its DNS lookups
    * and findings are included in those of this cache.
    */
-  another(): ClientViews {
+  fork(): ClientViews {
     this.#others.push(new ClientViews(this.#options));
     return this.#others.at(-1)!;
   }
@@ -81,8 +81,8 @@ export class ClientViews {
   /** Drops all views except those that peers still use. */
   retain(used: Iterable<readonly [ViewKind, Select, SidecarScope?]>): void {
     const kinds = new Map<string, Set<ViewKind>>();
-    for (const [kind, select, reach] of used) {
-      const key = limitOf(select, reach);
+    for (const [kind, select, scope] of used) {
+      const key = cacheKey(select, scope);
       kinds.set(key, (kinds.get(key) ?? new Set()).add(kind));
     }
     for (const [key, views] of this.#bySelect) {
@@ -125,29 +125,29 @@ export class ClientViews {
 }
 
 /** Returns a cache key that is equal for clients that see the same services. */
-function limitOf(select: Select, reach: SidecarScope | undefined): string {
-  return reach === undefined ? keyOf(select) : `${keyOf(select)} ${reach.key}`;
+function cacheKey(select: Select, scope: SidecarScope | undefined): string {
+  return scope === undefined ? keyOf(select) : `${keyOf(select)} ${scope.key}`;
 }
 
 /** The state of one client kind's view. */
-interface Made {
-  readonly maker: Maker;
+interface ViewState {
+  readonly builder: ViewBuilder;
   /** The snapshot that the newest view was built from. */
   of?: Snapshot;
   xds?: XdsView;
   view?: Snapshot;
   /** The build in progress. */
-  work?: Sliced;
+  work?: SlicedTask;
   working?: Snapshot;
   /** Set while the view waits for DNS lookups. */
-  putOff?: PutOff;
+  deferred?: DeferredView;
 }
 
 /**
  * A view that is withheld until its DNS names have been looked up. Sending it earlier would remove
  * endpoints that clients already have.
  */
-interface PutOff {
+interface DeferredView {
   readonly lookUps: ReadonlySet<string>;
   /** One of the names whose lookup is pending. */
   readonly name: string;
@@ -156,110 +156,114 @@ interface PutOff {
 /** The views for one selection and scope. */
 class SelectClientViews {
   readonly #options: ClientViewsOptions;
-  readonly #catalogues: Catalogues;
-  readonly #made = new Map<ViewKind, Made>();
+  readonly #catalogues: CatalogueBuilder;
+  readonly #states = new Map<ViewKind, ViewState>();
 
-  constructor(options: ClientViewsOptions, reach: SidecarScope | undefined) {
+  constructor(options: ClientViewsOptions, scope: SidecarScope | undefined) {
     this.#options = options;
-    this.#catalogues = new Catalogues(reach);
+    this.#catalogues = new CatalogueBuilder(scope);
   }
 
   get size(): number {
-    return this.#made.size;
+    return this.#states.size;
   }
 
   of(kind: ViewKind, snapshot: Snapshot): ClientView {
-    let made = this.#made.get(kind);
-    if (made === undefined) {
-      made = { maker: this.#options.makers[kind]() };
-      this.#made.set(kind, made);
+    let state = this.#states.get(kind);
+    if (state === undefined) {
+      state = { builder: this.#options.builders[kind]() };
+      this.#states.set(kind, state);
     }
-    if (made.working !== snapshot || this.#isTried(made)) {
+    if (state.working !== snapshot || this.#isLookupDone(state)) {
       // All kinds share one catalogue builder, so cancel builds of outdated snapshots.
-      for (const other of this.#made.values()) if (other.working !== snapshot) giveUp(other);
-      this.#begin(kind, made, snapshot);
+      for (const other of this.#states.values()) if (other.working !== snapshot) cancelBuild(other);
+      this.#begin(kind, state, snapshot);
     }
-    const current = made.working === undefined;
-    return made.view === undefined ? { current: false } : { view: made.view, current };
+    const current = state.working === undefined;
+    return state.view === undefined ? { current: false } : { view: state.view, current };
   }
 
   retain(kinds: ReadonlySet<ViewKind>): void {
-    for (const [kind, made] of this.#made) {
+    for (const [kind, state] of this.#states) {
       if (kinds.has(kind)) continue;
-      giveUp(made);
-      this.#made.delete(kind);
+      cancelBuild(state);
+      this.#states.delete(kind);
     }
   }
 
   /** Yields the DNS names that each view needs, including deferred views. */
   *lookUps(): Iterable<ReadonlySet<string>> {
-    for (const { xds, putOff } of this.#made.values()) {
+    for (const { xds, deferred } of this.#states.values()) {
       if (xds !== undefined) yield xds.lookUps;
-      if (putOff !== undefined) yield putOff.lookUps;
+      if (deferred !== undefined) yield deferred.lookUps;
     }
   }
 
   *byKind(): Iterable<readonly [ViewKind, XdsView]> {
-    for (const [kind, { xds }] of this.#made) if (xds !== undefined) yield [kind, xds];
+    for (const [kind, { xds }] of this.#states) if (xds !== undefined) yield [kind, xds];
   }
 
   /** Starts building the view. A small view completes synchronously. */
-  #begin(kind: ViewKind, made: Made, snapshot: Snapshot): void {
+  #begin(kind: ViewKind, state: ViewState, snapshot: Snapshot): void {
     const { slices, addresses, onReady } = this.#options;
-    made.working = snapshot;
-    let atOnce = true;
+    state.working = snapshot;
+    let synchronous = true;
     const done = (xds: XdsView) => {
-      delete made.work;
-      if (this.#putOff(made, xds)) return;
-      delete made.working;
-      this.#take(kind, made, snapshot, xds);
-      if (!atOnce) onReady();
+      delete state.work;
+      if (this.#deferIfPending(state, xds)) return;
+      delete state.working;
+      this.#store(kind, state, snapshot, xds);
+      if (!synchronous) onReady();
     };
-    const work = slices.run(this.#making(made.maker, snapshot, addresses), done);
-    atOnce = false;
-    if (!work.over) made.work = work;
+    const work = slices.run(this.#buildSteps(state.builder, snapshot, addresses), done);
+    synchronous = false;
+    if (!work.over) state.work = work;
   }
 
   /** Requests lookups for new DNS names. Returns true if the view must wait for a first lookup. */
-  #putOff(made: Made, xds: XdsView): boolean {
+  #deferIfPending(state: ViewState, xds: XdsView): boolean {
     const { addresses, onWanted } = this.#options;
-    const wanted = [made.xds, made.putOff].some((had) =>
+    const wanted = [state.xds, state.deferred].some((had) =>
       had !== undefined && xds.lookUps.isSubsetOf(had.lookUps)
     );
     if (!wanted) {
-      made.putOff = { lookUps: xds.lookUps, name: "" };
+      state.deferred = { lookUps: xds.lookUps, name: "" };
       onWanted?.();
     }
     const name = xds.lookUps.values().find((name) => addresses.pending?.(name));
-    if (name === undefined) delete made.putOff;
-    else made.putOff = { lookUps: xds.lookUps, name };
+    if (name === undefined) delete state.deferred;
+    else state.deferred = { lookUps: xds.lookUps, name };
     return name !== undefined;
   }
 
   /** Whether the lookup that a deferred view waits for has finished. */
-  #isTried({ putOff, work }: Made): boolean {
-    return putOff !== undefined && work === undefined &&
-      this.#options.addresses.pending?.(putOff.name) !== true;
+  #isLookupDone({ deferred, work }: ViewState): boolean {
+    return deferred !== undefined && work === undefined &&
+      this.#options.addresses.pending?.(deferred.name) !== true;
   }
 
-  *#making(maker: Maker, snapshot: Snapshot, addresses: Addresses): Generator<void, XdsView> {
-    return yield* maker.making(yield* this.#catalogues.making(snapshot), addresses);
+  *#buildSteps(
+    builder: ViewBuilder,
+    snapshot: Snapshot,
+    addresses: Addresses,
+  ): Generator<void, XdsView> {
+    return yield* builder.buildSteps(yield* this.#catalogues.buildSteps(snapshot), addresses);
   }
 
-  #take(kind: ViewKind, made: Made, snapshot: Snapshot, xds: XdsView): void {
-    const fresh = made.xds !== xds;
-    if (!fresh && made.of === snapshot) return;
-    made.of = snapshot;
-    made.xds = xds;
-    made.view = viewOf(snapshot, xds);
+  #store(kind: ViewKind, state: ViewState, snapshot: Snapshot, xds: XdsView): void {
+    const fresh = state.xds !== xds;
+    if (!fresh && state.of === snapshot) return;
+    state.of = snapshot;
+    state.xds = xds;
+    state.view = viewOf(snapshot, xds);
     if (fresh) this.#options.onMade?.(kind, xds);
   }
 }
 
-function giveUp(made: Made): void {
-  made.work?.stop();
-  delete made.work;
-  delete made.working;
+function cancelBuild(state: ViewState): void {
+  state.work?.stop();
+  delete state.work;
+  delete state.working;
 }
 
 function viewOf(snapshot: Snapshot, { collections }: XdsView): Snapshot {

@@ -6,12 +6,19 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { XdsTypeName } from "../model/xds_type.ts";
-import { attempt, failed } from "./attempt.ts";
-import type { Assembled, Outcome, OwnedPart, Part, Translator, ViewFinding } from "./translator.ts";
+import { attempt, failureFinding } from "./attempt.ts";
+import type {
+  Assembled,
+  OwnedPart,
+  Part,
+  ResourceUpdate,
+  Translator,
+  ViewFinding,
+} from "./translator.ts";
 import type { ViewContext } from "./served_service.ts";
 
 /** One shared resource. */
-export interface Group<Data> {
+export interface ResourceGroup<Data> {
   readonly type: XdsTypeName;
   readonly name: string;
   /** The parts that each service contributes, by service key. */
@@ -20,20 +27,20 @@ export interface Group<Data> {
 }
 
 /** The shared resources of a view. */
-export class Groups<Data> {
-  readonly #recipe: Translator<Data>;
-  readonly #byId = new Map<string, Group<Data>>();
-  readonly #touched = new Set<Group<Data>>();
+export class ResourceGroups<Data> {
+  readonly #translator: Translator<Data>;
+  readonly #byId = new Map<string, ResourceGroup<Data>>();
+  readonly #touched = new Set<ResourceGroup<Data>>();
 
-  constructor(recipe: Translator<Data>) {
-    this.#recipe = recipe;
+  constructor(translator: Translator<Data>) {
+    this.#translator = translator;
   }
 
   /** Replaces a service's parts. Does nothing if they are equal. */
-  replace(key: string, had: readonly Part<Data>[], has: readonly Part<Data>[]): void {
-    if (isDeepStrictEqual(had, has)) return;
-    for (const part of had) this.#remove(key, part);
-    for (const part of has) this.#add(key, part);
+  replace(key: string, before: readonly Part<Data>[], after: readonly Part<Data>[]): void {
+    if (isDeepStrictEqual(before, after)) return;
+    for (const part of before) this.#remove(key, part);
+    for (const part of after) this.#add(key, part);
   }
 
   /** Marks every resource for reassembly. */
@@ -42,8 +49,8 @@ export class Groups<Data> {
   }
 
   /** Reassembles the resources touched since the last call and returns the results. */
-  settle(context: ViewContext): ReadonlyMap<XdsTypeName, readonly Outcome[]> {
-    const outcomes = new Map<XdsTypeName, Outcome[]>();
+  flush(context: ViewContext): ReadonlyMap<XdsTypeName, readonly ResourceUpdate[]> {
+    const outcomes = new Map<XdsTypeName, ResourceUpdate[]>();
     for (const group of this.#touched) {
       const outcome = this.#assemble(group, context);
       const of = outcomes.get(group.type);
@@ -55,7 +62,7 @@ export class Groups<Data> {
   }
 
   /** Returns all groups, including those that produced no resource. */
-  values(): Iterable<Group<Data>> {
+  values(): Iterable<ResourceGroup<Data>> {
     return this.#byId.values();
   }
 
@@ -79,32 +86,32 @@ export class Groups<Data> {
     this.#touched.add(group);
   }
 
-  #assemble(group: Group<Data>, context: ViewContext): Outcome {
+  #assemble(group: ResourceGroup<Data>, context: ViewContext): ResourceUpdate {
     const { type, name } = group;
     if (group.parts.size === 0) {
       this.#byId.delete(idOf(type, name));
       return [name, undefined];
     }
-    const { resource, findings } = this.#assembled(group, inOrder(group), context);
+    const { resource, findings } = this.#assembleValid(group, sortedParts(group), context);
     group.findings = findings;
     return [name, resource];
   }
 
   /** Assembles the parts. If that throws, retries without the parts that fail on their own. */
-  #assembled(
-    { type, name }: Group<Data>,
+  #assembleValid(
+    { type, name }: ResourceGroup<Data>,
     parts: readonly OwnedPart<Data>[],
     context: ViewContext,
   ): Assembled {
     const assemble = (some: readonly OwnedPart<Data>[]) =>
-      this.#recipe.assemble(type, name, some, context);
-    const told: ViewFinding[] = [];
+      this.#translator.assemble(type, name, some, context);
+    const failures: ViewFinding[] = [];
     return attempt(() => assemble(parts), () => {
-      const good = withoutBad(parts, assemble, told);
+      const good = validParts(parts, assemble, failures);
       const rest = good.length === 0
         ? { findings: [] }
-        : attempt(() => assemble(good), (why) => ({ findings: [failed(name, why)] }));
-      return { ...rest, findings: [...rest.findings, ...told] };
+        : attempt(() => assemble(good), (reason) => ({ findings: [failureFinding(name, reason)] }));
+      return { ...rest, findings: [...rest.findings, ...failures] };
     });
   }
 }
@@ -113,28 +120,28 @@ export class Groups<Data> {
  * Returns the parts that can be assembled. Bisects, to find a few bad parts among thousands
  * quickly.
  */
-function withoutBad<Data>(
+function validParts<Data>(
   parts: readonly OwnedPart<Data>[],
   assemble: (parts: readonly OwnedPart<Data>[]) => unknown,
-  told: ViewFinding[],
+  failures: ViewFinding[],
 ): readonly OwnedPart<Data>[] {
   return attempt(() => {
     assemble(parts);
     return parts;
-  }, (why) => {
+  }, (reason) => {
     const [only, second] = parts;
     if (only === undefined) return [];
     if (second === undefined) {
-      told.push(failed(only.key, why));
+      failures.push(failureFinding(only.key, reason));
       return [];
     }
     const middle = Math.ceil(parts.length / 2);
     const halves = [parts.slice(0, middle), parts.slice(middle)];
-    return halves.flatMap((half) => withoutBad(half, assemble, told));
+    return halves.flatMap((half) => validParts(half, assemble, failures));
   });
 }
 
-function inOrder<Data>({ parts }: Group<Data>): OwnedPart<Data>[] {
+function sortedParts<Data>({ parts }: ResourceGroup<Data>): OwnedPart<Data>[] {
   return [...parts.keys()].sort().flatMap((key) => parts.get(key)!.map((data) => ({ key, data })));
 }
 

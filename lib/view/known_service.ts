@@ -16,16 +16,16 @@ const decoder = new TextDecoder();
  * local service record, and is undefined for a remote service. `manifest` is the entry as the user
  * wrote it, which keeps details that the encoded entry loses.
  */
-export function knownService(
+export function readService(
   entry: Resource,
   record: Resource | undefined,
-  written: Resource | undefined,
+  manifest: Resource | undefined,
 ): Service | undefined {
   const decoded = decodeEntry(entry);
   if (decoded === undefined) return undefined;
   if (record === undefined) {
     const service = serviceOfEntry(entry.name, decoded);
-    return service && withoutZeroWeighted(service, written);
+    return service && withoutZeroWeighted(service, manifest);
   }
   // Records come from the store or the loader, which have already validated them.
   const service = inLowerCase(
@@ -45,13 +45,13 @@ export function knownService(
  */
 function inLowerCase(service: Service): Service {
   const { hosts, aliases, endpoints, workloadSelector } = service;
-  const small = hosts.map((host) => host.toLowerCase());
-  if (small.every((host, i) => host === hosts[i])) return service;
-  const alike = endpoints.length > 0 || workloadSelector !== undefined;
-  const written = hosts.filter((host, i) => host !== small[i] && (i === 0 || alike));
+  const lowered = hosts.map((host) => host.toLowerCase());
+  if (lowered.every((host, i) => host === hosts[i])) return service;
+  const sharesEndpoints = endpoints.length > 0 || workloadSelector !== undefined;
+  const manifest = hosts.filter((host, i) => host !== lowered[i] && (i === 0 || sharesEndpoints));
   return {
     ...service,
-    hosts: [...new Set(small)],
-    aliases: [...new Set([...aliases, ...written])],
+    hosts: [...new Set(lowered)],
+    aliases: [...new Set([...aliases, ...manifest])],
   };
 }

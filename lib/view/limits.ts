@@ -16,13 +16,13 @@ import {
   virtualServiceCodec,
 } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
-import { type ClientPlace, hasLabels } from "./client_place.ts";
+import { type ClientWorkload, hasLabels } from "./client_place.ts";
 import { namespaceOf, wildcardsOf } from "./rules/host_rule_index.ts";
 
-type Labels = ClientPlace["labels"];
+type Labels = ClientWorkload["labels"];
 
 /** The clients that an object applies to. */
-interface Limit {
+interface ClientRestriction {
   /** Namespaces that the object is exported to, or `*` for all. */
   readonly audience: "*" | readonly string[];
   /** The `sourceNamespace` values in its matches. */
@@ -35,31 +35,31 @@ interface Limit {
   readonly hosts?: readonly string[];
 }
 
-type Read = (resource: Resource, domain: string) => Limit;
+type RestrictionParser = (resource: Resource, domain: string) => ClientRestriction;
 
-const KINDS: Readonly<Record<string, Read>> = {
-  ServiceEntry: entryLimit,
-  VirtualService: routesLimit,
-  DestinationRule: destinationLimit,
+const KINDS: Readonly<Record<string, RestrictionParser>> = {
+  ServiceEntry: serviceEntryRestriction,
+  VirtualService: virtualServiceRestriction,
+  DestinationRule: destinationRuleRestriction,
 };
 
 /**
  * Indexes which clients each object applies to. Objects are parsed lazily, because most clients
  * report no namespace or labels.
  */
-export class Limits {
-  readonly #objects = new Map<string, Map<string, Limit>>();
+export class ClientRestrictions {
+  readonly #objects = new Map<string, Map<string, ClientRestriction>>();
   #domain = "";
   #collections: ReadonlyMap<string, Collection> = new Map();
-  #read: ReadonlyMap<string, Collection> = new Map();
+  #parsed: ReadonlyMap<string, Collection> = new Map();
   /** Maps each namespace to the representative of all namespaces that see the same objects. */
-  #places: ReadonlyMap<string, string> = new Map();
+  #representatives: ReadonlyMap<string, string> = new Map();
   #labels: readonly Labels[] = [];
 
   /** Sets the current objects. `domain` is the cluster's service domain. */
-  take(collections: ReadonlyMap<string, Collection>, domain: string): void {
+  update(collections: ReadonlyMap<string, Collection>, domain: string): void {
     this.#collections = collections;
-    if (domain !== this.#domain) this.#read = new Map();
+    if (domain !== this.#domain) this.#parsed = new Map();
     this.#domain = domain;
   }
 
@@ -67,23 +67,23 @@ export class Limits {
    * Reduces a client's namespace and labels to those that affect its view. Clients with the same
    * view get equal results. Returns undefined if neither has any effect.
    */
-  placeOf({ namespace, labels }: ClientPlace): ClientPlace | undefined {
+  normalize({ namespace, labels }: ClientWorkload): ClientWorkload | undefined {
     this.#update();
-    const asked = this.#labels.filter((wanted) => hasLabels({ labels }, wanted));
-    const told = Object.assign({}, ...asked) as Labels;
+    const matched = this.#labels.filter((wanted) => hasLabels({ labels }, wanted));
+    const relevantLabels = Object.assign({}, ...matched) as Labels;
     // Once any object is restricted, the namespaces that no object names form a class of their own.
-    const place = namespace === undefined || this.#places.size === 0
+    const place = namespace === undefined || this.#representatives.size === 0
       ? undefined
-      : this.#places.get(namespace) ?? NAMELESS;
-    if (place === undefined && asked.length === 0) return undefined;
-    return { ...(place === undefined ? {} : { namespace: place }), labels: told };
+      : this.#representatives.get(namespace) ?? OTHER_NAMESPACES;
+    if (place === undefined && matched.length === 0) return undefined;
+    return { ...(place === undefined ? {} : { namespace: place }), labels: relevantLabels };
   }
 
   #update(): void {
     let touched = false;
     for (const [kind, read] of Object.entries(KINDS)) {
       const now = this.#collections.get(kind);
-      const before = this.#read.get(kind);
+      const before = this.#parsed.get(kind);
       if (now === undefined || now === before) continue;
       const objects = before === undefined ? new Map() : this.#objects.get(kind)!;
       this.#objects.set(kind, objects);
@@ -94,11 +94,11 @@ export class Limits {
       for (const resource of changed) objects.set(resource.name, read(resource, this.#domain));
       touched = true;
     }
-    this.#read = this.#collections;
-    if (touched) this.#settle();
+    this.#parsed = this.#collections;
+    if (touched) this.#reindex();
   }
 
-  #settle(): void {
+  #reindex(): void {
     const seen = new Map<string, string[]>();
     const add = (namespace: string, what: string) => {
       const list = seen.get(namespace);
@@ -106,7 +106,7 @@ export class Limits {
       else list.push(what);
     };
     const labels = new Map<string, Labels>();
-    const homes = this.#homes();
+    const namespaces = this.#hostNamespaces();
     for (const [kind, objects] of this.#objects) {
       for (const [name, limit] of objects) {
         const own = namespaceOf(name);
@@ -114,40 +114,40 @@ export class Limits {
           add(namespace, `${kind} ${name}${namespace === own ? " own" : ""}`);
         }
         for (const namespace of limit.sources) add(namespace, `clients of ${namespace}`);
-        for (const one of limit.labels) labels.set(textOf(one), one);
-        if (limit.host !== undefined && homes.elsewhere(limit.host, own)) {
+        for (const one of limit.labels) labels.set(labelsKey(one), one);
+        if (limit.host !== undefined && namespaces.mayBeOutside(limit.host, own)) {
           add(own, `${kind} ${name} own`);
         }
       }
     }
-    this.#places = standIns(seen);
+    this.#representatives = representatives(seen);
     this.#labels = [...labels].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one);
   }
 
-  #homes(): Homes {
-    const homes = new Homes();
+  #hostNamespaces(): HostNamespaces {
+    const namespaces = new HostNamespaces();
     for (const [name, { hosts }] of this.#objects.get("ServiceEntry") ?? []) {
-      for (const host of hosts ?? []) homes.add(host, namespaceOf(name));
+      for (const host of hosts ?? []) namespaces.add(host, namespaceOf(name));
     }
-    return homes;
+    return namespaces;
   }
 }
 
 /** Represents namespaces that no object names. They see only objects exported to all. */
-const NAMELESS = "";
+const OTHER_NAMESPACES = "";
 
 /** Maps each host to the namespaces that declare it. */
-class Homes {
+class HostNamespaces {
   readonly #byHost = new Map<string, Set<string>>();
 
   add(host: string, namespace: string): void {
-    const homes = this.#byHost.get(host);
-    if (homes === undefined) this.#byHost.set(host, new Set([namespace]));
-    else homes.add(namespace);
+    const namespaces = this.#byHost.get(host);
+    if (namespaces === undefined) this.#byHost.set(host, new Set([namespace]));
+    else namespaces.add(namespace);
   }
 
   /** Whether the host, or a host that it overlaps, may belong to a different namespace. */
-  elsewhere(host: string, own: string): boolean {
+  mayBeOutside(host: string, own: string): boolean {
     if (host.includes("*")) return true;
     return [host, ...wildcardsOf(host)].some((one) =>
       this.#byHost.get(one)?.values().some((home) => home !== own)
@@ -156,7 +156,9 @@ class Homes {
 }
 
 /** Maps each namespace to the first namespace, by name, that sees the same objects. */
-function standIns(seen: ReadonlyMap<string, readonly string[]>): ReadonlyMap<string, string> {
+function representatives(
+  seen: ReadonlyMap<string, readonly string[]>,
+): ReadonlyMap<string, string> {
   const first = new Map<string, string>();
   const texts = [...seen].map(([namespace, list]) =>
     [namespace, [...new Set(list)].sort().join("\n")] as const
@@ -169,41 +171,41 @@ function standIns(seen: ReadonlyMap<string, readonly string[]>): ReadonlyMap<str
 }
 
 /** Returns a canonical key for a label set. */
-function textOf(labels: Labels): string {
+function labelsKey(labels: Labels): string {
   return JSON.stringify(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-const NO_LIMIT: Limit = { audience: "*", sources: [], labels: [] };
+const UNRESTRICTED: ClientRestriction = { audience: "*", sources: [], labels: [] };
 
-function entryLimit({ name, bytes }: Resource): Limit {
-  return reading(() => {
+function serviceEntryRestriction({ name, bytes }: Resource): ClientRestriction {
+  return orUnrestricted(() => {
     const { hosts, exportTo } = readEntryHead(bytes);
     return {
-      ...NO_LIMIT,
+      ...UNRESTRICTED,
       audience: audienceOf({ namespace: namespaceOf(name), exportTo }),
       hosts: hosts.map((host) => host.toLowerCase()),
     };
   });
 }
 
-function routesLimit({ name, bytes }: Resource): Limit {
-  return reading(() => {
+function virtualServiceRestriction({ name, bytes }: Resource): ClientRestriction {
+  return orUnrestricted(() => {
     const { exportTo, http, tcp, tls } = bodyOf(virtualServiceCodec, bytes);
     const matches = [...http, ...tcp, ...tls].flatMap(({ match }) => [...match]);
     return {
       audience: audienceOf({ namespace: namespaceOf(name), exportTo }),
       sources: matches.map(({ sourceNamespace }) => sourceNamespace).filter((one) => one !== ""),
-      labels: matches.map(({ sourceLabels }) => sourceLabels).filter(saysAny),
+      labels: matches.map(({ sourceLabels }) => sourceLabels).filter(isNonEmpty),
     };
   });
 }
 
-function destinationLimit({ name, bytes }: Resource, domain: string): Limit {
-  return reading(() => {
+function destinationRuleRestriction({ name, bytes }: Resource, domain: string): ClientRestriction {
+  return orUnrestricted(() => {
     const { host, exportTo, workloadSelector } = bodyOf(destinationRuleCodec, bytes);
     const namespace = namespaceOf(name);
     const labels = workloadSelector?.matchLabels ?? {};
-    const selective = saysAny(labels);
+    const selective = isNonEmpty(labels);
     return {
       audience: audienceOf({ namespace, exportTo: selective ? ["."] : exportTo }),
       sources: [],
@@ -213,7 +215,7 @@ function destinationLimit({ name, bytes }: Resource, domain: string): Limit {
   });
 }
 
-function saysAny(labels: Labels): boolean {
+function isNonEmpty(labels: Labels): boolean {
   return Object.keys(labels).length > 0;
 }
 
@@ -223,11 +225,11 @@ function bodyOf<T>(codec: MessageCodec<T>, bytes: Uint8Array): T {
 }
 
 /** Treats an object that cannot be decoded as unrestricted. */
-function reading(read: () => Limit): Limit {
+function orUnrestricted(read: () => ClientRestriction): ClientRestriction {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    return NO_LIMIT;
+    return UNRESTRICTED;
   }
 }

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Rights } from "../model/access.ts";
-import { fitsIdentity } from "../model/identity_pattern.ts";
+import type { AccessScope } from "../model/access.ts";
+import { matchesIdentityPattern } from "../model/identity_pattern.ts";
 import { matchesPattern } from "../base/pattern.ts";
 import type { ClientKind, PeerMatch, PeerRule } from "../model/settings.ts";
 import { xdsTypeByUrl } from "../model/xds_type.ts";
@@ -27,7 +27,7 @@ export interface PeerFacts {
   /** URI and DNS names from the peer's certificate, and `token:NAME` or `jwt:SUBJECT`. */
   readonly identities: readonly string[];
   /** Upper bound on what the peer may read, whichever rule matches. Absent means unrestricted. */
-  readonly rights?: Rights;
+  readonly rights?: AccessScope;
   /** The `listen` address that the peer connected to, as configured. */
   readonly listener?: string;
   /** The sink's name, for an outbound connection. */
@@ -49,7 +49,7 @@ export function clientKind(rule: PeerRule | undefined, peer: PeerFacts): ClientK
   const { protocol, id, metadata, userAgent = "", firstType } = peer;
   // Only istiod requests Istio objects (`GENERATOR=api`). Its node otherwise looks like a
   // sidecar's.
-  if (protocol === "mcp" || textOf(metadata, "GENERATOR") === "api") return "istio";
+  if (protocol === "mcp" || ownValue(metadata, "GENERATOR") === "api") return "istio";
   if (userAgent.startsWith("gRPC")) return "grpc";
   if (userAgent === "envoy") return "envoy";
   if (firstType === undefined || xdsTypeByUrl(firstType) === undefined) return "istio";
@@ -57,33 +57,33 @@ export function clientKind(rule: PeerRule | undefined, peer: PeerFacts): ClientK
 }
 
 function matches(match: PeerMatch, peer: PeerFacts): boolean {
-  return matchesText(match.id, peer.id) &&
-    matchesTexts(match.annotations, peer.annotations) &&
-    matchesTexts(match.metadata, peer.metadata) &&
+  return matchesValue(match.id, peer.id) &&
+    matchesValues(match.annotations, peer.annotations) &&
+    matchesValues(match.metadata, peer.metadata) &&
     matchesIdentity(match.identity, peer.identities) &&
-    matchesText(match.listener, peer.listener) &&
-    matchesText(match.sink, peer.sink);
+    matchesValue(match.listener, peer.listener) &&
+    matchesValue(match.sink, peer.sink);
 }
 
 /** Whether the value matches the pattern. A missing value matches no pattern. */
-function matchesText(pattern: string | undefined, text: string | undefined): boolean {
+function matchesValue(pattern: string | undefined, text: string | undefined): boolean {
   if (pattern === undefined) return true;
   return text !== undefined && matchesPattern(pattern, text);
 }
 
 function matchesIdentity(pattern: string | undefined, names: readonly string[]): boolean {
-  return pattern === undefined || names.some((name) => fitsIdentity(pattern, name));
+  return pattern === undefined || names.some((name) => matchesIdentityPattern(pattern, name));
 }
 
-function matchesTexts(
+function matchesValues(
   patterns: Readonly<Record<string, string>> | undefined,
-  texts: Readonly<Record<string, string>>,
+  values: Readonly<Record<string, string>>,
 ): boolean {
   return Object.entries(patterns ?? {}).every(([key, pattern]) =>
-    matchesText(pattern, textOf(texts, key))
+    matchesValue(pattern, ownValue(values, key))
   );
 }
 
-function textOf(texts: Readonly<Record<string, string>>, key: string): string | undefined {
-  return Object.hasOwn(texts, key) ? texts[key] : undefined;
+function ownValue(values: Readonly<Record<string, string>>, key: string): string | undefined {
+  return Object.hasOwn(values, key) ? values[key] : undefined;
 }

@@ -25,8 +25,10 @@ export function revisionOf(
   { metadata }: PeerFacts,
 ): string | undefined {
   if (rule?.revision !== undefined) return rule.revision;
-  const told = Object.hasOwn(metadata, "ISTIO_REVISION") ? metadata["ISTIO_REVISION"] : undefined;
-  return told ?? (kind === "istio" ? undefined : NO_REVISION);
+  const reported = Object.hasOwn(metadata, "ISTIO_REVISION")
+    ? metadata["ISTIO_REVISION"]
+    : undefined;
+  return reported ?? (kind === "istio" ? undefined : NO_REVISION);
 }
 
 /** Tracks the revisions named by objects in the newest snapshot. */
@@ -45,7 +47,7 @@ export class Revisions {
    * Applies a snapshot, in time proportional to the change. Returns whether the set of revisions in
    * use changed.
    */
-  take({ collections }: Snapshot): boolean {
+  update({ collections }: Snapshot): boolean {
     let touched = false;
     for (const [kind, collection] of collections) {
       const before = this.#collections.get(kind);
@@ -69,7 +71,7 @@ export class Revisions {
     let touched = false;
     for (const name of removed) touched = named.delete(name) || touched;
     for (const resource of changed) {
-      const revision = revisionNamed(resource);
+      const revision = revisionLabel(resource);
       if (named.get(resource.name) === revision) continue;
       touched = true;
       if (revision === undefined) named.delete(resource.name);
@@ -80,15 +82,15 @@ export class Revisions {
 }
 
 /** Returns an object's revision label, if any. */
-function revisionNamed({ bytes }: Resource): string | undefined {
+function revisionLabel({ bytes }: Resource): string | undefined {
   // Few objects have the label, so avoid decoding the rest.
-  if (!mentions(bytes, REVISION_LABEL)) return undefined;
+  if (!containsProtoString(bytes, REVISION_LABEL)) return undefined;
   const labels = mcpResourceCodec.decode(bytes).metadata?.labels ?? {};
   return Object.hasOwn(labels, REVISION_LABEL) ? labels[REVISION_LABEL] : undefined;
 }
 
 /** Whether the bytes contain a short ASCII string with its protobuf length prefix. */
-function mentions(bytes: Uint8Array, text: string): boolean {
+function containsProtoString(bytes: Uint8Array, text: string): boolean {
   for (let at = bytes.indexOf(text.length); at >= 0; at = bytes.indexOf(text.length, at + 1)) {
     let same = 0;
     while (same < text.length && bytes[at + 1 + same] === text.charCodeAt(same)) same++;

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type Rights, rightsKey } from "../model/access.ts";
+import { type AccessScope, scopeKey } from "../model/access.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import { matchesAny } from "../base/pattern.ts";
 import { type Resource, REVISION_LABEL } from "../model/resource.ts";
@@ -23,17 +23,17 @@ export interface Select {
   /** Excludes objects labelled with any other revision. Absent selects all revisions. */
   readonly revision?: string;
   /** Upper bound on the selection. Absent means unrestricted. */
-  readonly rights?: Rights;
+  readonly rights?: AccessScope;
 }
 
 /** Interns selections, so that peers with the same selection and rights share one object. */
-export class LimitedSelects {
-  readonly #known = new WeakMap<Select, WeakMap<Rights, Select>>();
+export class RestrictedSelects {
+  readonly #known = new WeakMap<Select, WeakMap<AccessScope, Select>>();
 
   /** Returns the selection restricted to the rights. */
-  of(select: Select, rights: Rights | undefined): Select {
+  of(select: Select, rights: AccessScope | undefined): Select {
     if (rights === undefined) return select;
-    const byRights = this.#known.get(select) ?? new WeakMap<Rights, Select>();
+    const byRights = this.#known.get(select) ?? new WeakMap<AccessScope, Select>();
     const limited = byRights.get(rights) ?? { ...select, rights };
     this.#known.set(select, byRights.set(rights, limited));
     return limited;
@@ -41,18 +41,18 @@ export class LimitedSelects {
 }
 
 /** Views cached per selection: the newest, and older ones that some peers may still be on. */
-const KEPT = 4;
+const MAX_CACHED_VIEWS = 4;
 
 type LabelsOf = (resource: Resource) => StringMap;
 
 /** Whether a resource belongs in the view. */
-type Inside = (resource: Resource) => boolean;
+type ResourceFilter = (resource: Resource) => boolean;
 
 /** Builds filtered snapshots and caches the newest few for each selection. */
-export class Views {
+export class SnapshotViews {
   readonly #bySelect = new Map<string, SelectViews>();
   readonly #needed = new Map<object, Set<string>>();
-  readonly #labels = new Labels();
+  readonly #labels = new LabelCache();
 
   /**
    * Returns the snapshot filtered by the selection, with an id derived from the filtered content.
@@ -88,16 +88,16 @@ export class Views {
 
 /** The views for one selection. */
 class SelectViews {
-  readonly #insideResources: Inside;
-  readonly #insideServices: Inside;
+  readonly #resourceFilter: ResourceFilter;
+  readonly #serviceFilter: ResourceFilter;
   readonly #kinds: readonly string[] | undefined;
   /** Keyed by source snapshot, with the most recently used last. */
   readonly #views = new Map<Snapshot, Snapshot>();
 
-  constructor(select: Select, labels: Labels) {
+  constructor(select: Select, labels: LabelCache) {
     this.#kinds = select.rights?.kinds;
-    this.#insideResources = insideOf(select, (resource) => labels.ofResource(resource));
-    this.#insideServices = insideOf(select, (resource) => labels.ofService(resource));
+    this.#resourceFilter = filterOf(select, (resource) => labels.ofResource(resource));
+    this.#serviceFilter = filterOf(select, (resource) => labels.ofService(resource));
   }
 
   get size(): number {
@@ -109,14 +109,14 @@ class SelectViews {
     this.#views.delete(snapshot);
     this.#views.set(snapshot, view);
     for (const oldest of this.#views.keys()) {
-      if (this.#views.size <= KEPT) break;
+      if (this.#views.size <= MAX_CACHED_VIEWS) break;
       this.#views.delete(oldest);
     }
     return view;
   }
 
-  #ofKind(kind: string, inside: Inside): Inside {
-    return this.#kinds?.includes(kind) === false ? () => false : inside;
+  #ofKind(kind: string, filter: ResourceFilter): ResourceFilter {
+    return this.#kinds?.includes(kind) === false ? () => false : filter;
   }
 
   #make(snapshot: Snapshot): Snapshot {
@@ -124,11 +124,14 @@ class SelectViews {
     const collections = new Map<string, Collection>();
     for (const [kind, all] of snapshot.collections) {
       const before = baseOf(from?.collections.get(kind), view?.collections.get(kind));
-      collections.set(kind, limit(all, this.#ofKind(kind, this.#insideResources), before));
+      collections.set(
+        kind,
+        filterCollection(all, this.#ofKind(kind, this.#resourceFilter), before),
+      );
     }
-    const services = limit(
+    const services = filterCollection(
       snapshot.services,
-      this.#ofKind("ServiceEntry", this.#insideServices),
+      this.#ofKind("ServiceEntry", this.#serviceFilter),
       baseOf(from?.services, view?.services),
     );
     const { settings, manifests, origins } = snapshot;
@@ -151,12 +154,15 @@ function withId(parts: SnapshotParts): Snapshot {
 }
 
 /** A collection and its selected subset. */
-interface Base {
+interface FilteredCollection {
   readonly all: Collection;
   readonly selected: Collection;
 }
 
-function baseOf(all: Collection | undefined, selected: Collection | undefined): Base | undefined {
+function baseOf(
+  all: Collection | undefined,
+  selected: Collection | undefined,
+): FilteredCollection | undefined {
   return all === undefined || selected === undefined ? undefined : { all, selected };
 }
 
@@ -164,22 +170,30 @@ function baseOf(all: Collection | undefined, selected: Collection | undefined): 
  * Filters a collection, in time proportional to its difference from `before`. Returns `all` itself
  * if everything is selected.
  */
-function limit(all: Collection, inside: Inside, before: Base | undefined): Collection {
+function filterCollection(
+  all: Collection,
+  filter: ResourceFilter,
+  before: FilteredCollection | undefined,
+): Collection {
   if (before?.all === all) return before.selected;
   const selected = before === undefined
-    ? all.patch([], namesOf(all, (resource) => !inside(resource)))
-    : patchView(all, inside, before);
+    ? all.patch([], namesOf(all, (resource) => !filter(resource)))
+    : patchView(all, filter, before);
   // A subset of the same size is the whole collection.
   return selected.size === all.size ? all : selected;
 }
 
-function patchView(all: Collection, inside: Inside, before: Base): Collection {
+function patchView(
+  all: Collection,
+  filter: ResourceFilter,
+  before: FilteredCollection,
+): Collection {
   const { changed, removed } = all.diff(before.all);
-  const out = changed.filter((resource) => !inside(resource)).map((resource) => resource.name);
-  return before.selected.patch(changed.filter(inside), [...removed, ...out]);
+  const out = changed.filter((resource) => !filter(resource)).map((resource) => resource.name);
+  return before.selected.patch(changed.filter(filter), [...removed, ...out]);
 }
 
-function namesOf(collection: Collection, wanted: Inside): string[] {
+function namesOf(collection: Collection, wanted: ResourceFilter): string[] {
   const names: string[] = [];
   for (const resource of collection) if (wanted(resource)) names.push(resource.name);
   return names;
@@ -207,11 +221,14 @@ export function keyOf({ namespaces, labels, revision, rights }: Select): string 
     [...new Set(namespaces)].sort(),
     labels,
     revision ?? null,
-    rightsKey(rights),
+    scopeKey(rights),
   ]);
 }
 
-function insideOf({ namespaces, labels, revision, rights }: Select, labelsOf: LabelsOf): Inside {
+function filterOf(
+  { namespaces, labels, revision, rights }: Select,
+  labelsOf: LabelsOf,
+): ResourceFilter {
   const wanted = Object.entries(labels);
   const here = namespaceTest(namespaces);
   const allowed = namespaceTest(rights?.namespaces ?? []);
@@ -228,29 +245,29 @@ function namespaceTest(patterns: readonly string[]): (name: string) => boolean {
   if (patterns.length === 0) return () => true;
   // Names are sorted, so the namespace is usually the same as the previous one.
   let last = "";
-  let fits = matchesAny(patterns, last);
+  let matches = matchesAny(patterns, last);
   return (name) => {
     const namespace = name.slice(0, Math.max(0, name.indexOf("/")));
-    if (namespace === last) return fits;
+    if (namespace === last) return matches;
     last = namespace;
-    return fits = matchesAny(patterns, namespace);
+    return matches = matchesAny(patterns, namespace);
   };
 }
 
 /** Decodes and caches the labels of resources. */
-class Labels {
+class LabelCache {
   readonly #known = new WeakMap<Resource, StringMap>();
 
   ofResource(resource: Resource): StringMap {
-    return this.#once(resource, () => mcpResourceCodec.decode(resource.bytes).metadata?.labels);
+    return this.#cached(resource, () => mcpResourceCodec.decode(resource.bytes).metadata?.labels);
   }
 
   ofService(resource: Resource): StringMap {
     const read = () => (JSON.parse(decoder.decode(resource.bytes)) as ServiceRecord).service.labels;
-    return this.#once(resource, read);
+    return this.#cached(resource, read);
   }
 
-  #once(resource: Resource, read: () => StringMap | undefined): StringMap {
+  #cached(resource: Resource, read: () => StringMap | undefined): StringMap {
     let labels = this.#known.get(resource);
     if (labels === undefined) {
       labels = read() ?? NO_LABELS;

@@ -6,7 +6,7 @@
 import type { Service } from "../model/service.ts";
 import type { EnvoySettings } from "../model/settings.ts";
 import type { Headers } from "../wire/messages.ts";
-import type { RouteAsks } from "./rules/route_asks.ts";
+import type { RouteFeatures } from "./rules/route_asks.ts";
 import type { Target } from "./rules/route_target.ts";
 import type { HostPolicies } from "./rules/traffic_policies.ts";
 
@@ -38,7 +38,7 @@ export interface Traffic {
   /** `namespace/name` of the VirtualService that defines the routes, if any. */
   readonly virtualService?: string;
   /** The hosts that the routes apply to, possibly wildcards. Absent if there are no routes. */
-  readonly ruled?: readonly string[];
+  readonly ruleKey?: readonly string[];
   /** Traffic policies by host. */
   readonly policies?: ReadonlyMap<string, HostPolicies>;
   /** Descriptions of the rule features that no xDS client gets. */
@@ -49,11 +49,11 @@ export interface Traffic {
    * Other services that the routes lead to, by destination host. Hosts without a service are
    * omitted.
    */
-  readonly elsewhere?: ReadonlyMap<string, Elsewhere>;
+  readonly elsewhere?: ReadonlyMap<string, ExternalDestination>;
 }
 
 /** Another service that a route leads to. */
-export interface Elsewhere {
+export interface ExternalDestination {
   /**
    * `hosts` excludes those owned by an earlier service in the catalogue. `endpoints` excludes those
    * matched by the workload selector.
@@ -93,25 +93,25 @@ export interface HttpRoute {
   /** Milliseconds. Absent means no timeout. */
   readonly timeout?: number;
   /** Further request handling, such as retries and rewrites. */
-  readonly asks?: RouteAsks;
+  readonly features?: RouteFeatures;
 }
 
 /** Conditions on a request. All of them must hold. */
 export interface HttpMatch {
-  readonly path?: TextMatch;
-  readonly method?: TextMatch;
+  readonly path?: ValueMatch;
+  readonly method?: ValueMatch;
   /** Set if the path is matched case-insensitively. */
   readonly anyCase?: true;
-  readonly headers: Readonly<Record<string, TextMatch>>;
+  readonly headers: Readonly<Record<string, ValueMatch>>;
   /** Headers that must not match. */
-  readonly without?: Readonly<Record<string, TextMatch>>;
-  readonly queryParams?: Readonly<Record<string, TextMatch>>;
+  readonly without?: Readonly<Record<string, ValueMatch>>;
+  readonly queryParams?: Readonly<Record<string, ValueMatch>>;
   /** The port that was called. Absent matches any port. */
   readonly port?: number;
 }
 
 /** A condition on a string. `present` matches any value. */
-export type TextMatch =
+export type ValueMatch =
   | { readonly kind: "exact" | "prefix" | "regex"; readonly value: string }
   | { readonly kind: "present" };
 

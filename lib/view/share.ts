@@ -9,7 +9,7 @@ import type { Resource } from "../model/resource.ts";
 import { XDS_TYPES, type XdsType } from "../model/xds_type.ts";
 import type { ViewFinding } from "./translator.ts";
 import type { Catalogue, ServedService } from "./served_service.ts";
-import type { Maker } from "./view_maker.ts";
+import type { ViewBuilder } from "./view_maker.ts";
 
 /** A resource that a service contributes to. */
 export interface SharedResource {
@@ -35,14 +35,17 @@ export interface Share {
 export function shareOf(
   { key }: Pick<ServedService, "key">,
   catalogue: Catalogue,
-  { makers, addresses }: { readonly makers: () => Maker; readonly addresses: Addresses },
+  { createBuilder, addresses }: {
+    readonly createBuilder: () => ViewBuilder;
+    readonly addresses: Addresses;
+  },
 ): Share {
-  const maker = makers();
-  const whole = maker.make(catalogue, addresses);
+  const builder = createBuilder();
+  const whole = builder.build(catalogue, addresses);
   const others = new Map([...catalogue.services].filter(([other]) => other !== key));
-  const without = maker.make({ ...catalogue, services: others }, addresses);
+  const without = builder.build({ ...catalogue, services: others }, addresses);
   const services = new Map([[key, catalogue.services.get(key)!]]);
-  const alone = makers().make({ ...catalogue, services }, addresses);
+  const alone = createBuilder().build({ ...catalogue, services }, addresses);
   const resources = XDS_TYPES.flatMap((type) => {
     const [has, rest, own] = [whole, without, alone].map(({ collections }) =>
       collections.get(type.name)!

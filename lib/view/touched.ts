@@ -7,7 +7,7 @@ import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
 /** Returns the names that differ between two collections. Either collection may be missing. */
-export function touchedIn(now: Collection | undefined, then: Collection | undefined): string[] {
+export function changedNames(now: Collection | undefined, then: Collection | undefined): string[] {
   if (now === then) return [];
   if (now === undefined || then === undefined) {
     return Array.from(now ?? then ?? [], ({ name }) => name);
@@ -17,12 +17,12 @@ export function touchedIn(now: Collection | undefined, then: Collection | undefi
 }
 
 /** Returns the `namespace/name` of each object of this kind whose manifest changed. */
-export function writtenIn(
+export function changedManifests(
   kind: string,
   { manifests }: Snapshot,
   before: Snapshot | undefined,
 ): string[] {
   const prefix = `${kind} `;
-  return touchedIn(manifests, before?.manifests).filter((name) => name.startsWith(prefix))
+  return changedNames(manifests, before?.manifests).filter((name) => name.startsWith(prefix))
     .map((name) => name.slice(prefix.length));
 }

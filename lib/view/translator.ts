@@ -55,7 +55,7 @@ export interface Assembled {
 }
 
 /** A resource name and its new content, or undefined if the resource was removed. */
-export type Outcome = readonly [name: string, resource: Resource | undefined];
+export type ResourceUpdate = readonly [name: string, resource: Resource | undefined];
 
 /** Generates xDS resources for one kind of client. */
 export interface Translator<Data> {

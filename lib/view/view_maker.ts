@@ -7,13 +7,13 @@
  */
 import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";
-import { runThrough } from "../base/run_through.ts";
+import { runToCompletion } from "../base/run_through.ts";
 import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
-import { attempt, failed } from "./attempt.ts";
-import { Claims } from "./claims.ts";
+import { attempt, failureFinding } from "./attempt.ts";
+import { ResourceClaims } from "./claims.ts";
 import type { Contribution, Translator, ViewFinding } from "./translator.ts";
-import { Groups } from "./groups.ts";
+import { ResourceGroups } from "./groups.ts";
 import type { Catalogue, ServedService, ViewContext } from "./served_service.ts";
 
 /**
@@ -31,27 +31,27 @@ export interface XdsView {
 }
 
 /** Builds successive views incrementally. */
-export interface Maker {
+export interface ViewBuilder {
   /**
    * Builds the view of a catalogue. Returns the previous object if nothing changed. Yields every
    * few services, so that a large view does not block the event loop. If a build is abandoned, the
    * next one continues from its progress, even for a different catalogue.
    */
-  making(catalogue: Catalogue, addresses: Addresses): Generator<void, XdsView>;
+  buildSteps(catalogue: Catalogue, addresses: Addresses): Generator<void, XdsView>;
   /** Builds the view without yielding. */
-  make(catalogue: Catalogue, addresses: Addresses): XdsView;
+  build(catalogue: Catalogue, addresses: Addresses): XdsView;
 }
 
 /** Number of services processed between yields. */
-const STRIDE = 20;
+const YIELD_INTERVAL = 20;
 
 /** Creates a view builder that uses the translator. */
-export function makerOf<Data>(recipe: Translator<Data>): Maker {
-  return new ViewMaker(recipe);
+export function createViewBuilder<Data>(translator: Translator<Data>): ViewBuilder {
+  return new IncrementalViewBuilder(translator);
 }
 
 /** A service's contribution and the inputs it was built from. */
-interface Contributed<Data> {
+interface CachedContribution<Data> {
   readonly served: ServedService;
   readonly contribution: Contribution<Data>;
   /** The addresses of the contribution's `lookUps`, in the same order. */
@@ -59,38 +59,38 @@ interface Contributed<Data> {
 }
 
 /** The fields of a contribution that produce resources. */
-type Given<Data> = Pick<Contribution<Data>, "resources" | "parts">;
+type ResourceInputs<Data> = Pick<Contribution<Data>, "resources" | "parts">;
 
 /** The key for resources and parts that do not depend on any service. */
-const STANDING = "";
+const STATIC_KEY = "";
 
-class ViewMaker<Data> implements Maker {
-  readonly #recipe: Translator<Data>;
-  readonly #contributed = new Map<string, Contributed<Data>>();
-  readonly #claims = new Claims();
-  readonly #groups: Groups<Data>;
+class IncrementalViewBuilder<Data> implements ViewBuilder {
+  readonly #translator: Translator<Data>;
+  readonly #contributed = new Map<string, CachedContribution<Data>>();
+  readonly #claims = new ResourceClaims();
+  readonly #groups: ResourceGroups<Data>;
   /** Keys of services that need DNS lookups. */
-  readonly #looking = new Set<string>();
+  readonly #withLookUps = new Set<string>();
   /** Keys of services that have findings. */
-  readonly #remarkable = new Set<string>();
-  #standing: Given<Data> | undefined;
+  readonly #withFindings = new Set<string>();
+  #static: ResourceInputs<Data> | undefined;
   #context: ViewContext | undefined;
   /** Whether the cached view may be out of date. */
   #changed = false;
   #view: XdsView = emptyView();
 
-  constructor(recipe: Translator<Data>) {
-    this.#recipe = recipe;
-    this.#groups = new Groups(recipe);
+  constructor(translator: Translator<Data>) {
+    this.#translator = translator;
+    this.#groups = new ResourceGroups(translator);
   }
 
-  make(catalogue: Catalogue, addresses: Addresses): XdsView {
-    return runThrough(this.making(catalogue, addresses));
+  build(catalogue: Catalogue, addresses: Addresses): XdsView {
+    return runToCompletion(this.buildSteps(catalogue, addresses));
   }
 
-  *making(catalogue: Catalogue, addresses: Addresses): Generator<void, XdsView> {
+  *buildSteps(catalogue: Catalogue, addresses: Addresses): Generator<void, XdsView> {
     const { services, context } = catalogue;
-    if (this.#context !== context) this.#begin(context);
+    if (this.#context !== context) this.#resetContext(context);
     for (const key of this.#contributed.keys()) {
       if (!services.has(key)) this.#replace(key, undefined);
     }
@@ -98,7 +98,7 @@ class ViewMaker<Data> implements Maker {
     for (const served of services.values()) {
       if (this.#isCurrent(served, addresses)) continue;
       this.#replace(served.key, this.#contribute(served, addresses, context));
-      if (++made % STRIDE === 0) yield;
+      if (++made % YIELD_INTERVAL === 0) yield;
     }
     if (this.#changed) this.#view = this.#patched(context);
     this.#changed = false;
@@ -108,38 +108,44 @@ class ViewMaker<Data> implements Maker {
   #isCurrent(served: ServedService, addresses: Addresses): boolean {
     const had = this.#contributed.get(served.key);
     return had?.served === served &&
-      had.contribution.lookUps.every((name, i) => sameTexts(addresses.get(name), had.addresses[i]));
+      had.contribution.lookUps.every((name, i) =>
+        sameStrings(addresses.get(name), had.addresses[i])
+      );
   }
 
   #contribute(
     served: ServedService,
     addresses: Addresses,
     context: ViewContext,
-  ): Contributed<Data> {
+  ): CachedContribution<Data> {
     const contribution = attempt(
-      () => this.#recipe.contribute(served, context, addresses),
+      () => this.#translator.contribute(served, context, addresses),
       (message) => ({
         resources: {},
         parts: [],
         lookUps: [],
-        findings: [failed(served.key, message)],
+        findings: [failureFinding(served.key, message)],
       }),
     );
     const known = contribution.lookUps.map((name) => addresses.get(name));
     return { served, contribution, addresses: known };
   }
 
-  #replace(key: string, next: Contributed<Data> | undefined): void {
+  #replace(key: string, next: CachedContribution<Data> | undefined): void {
     this.#changed = true;
     const has = next?.contribution;
     this.#exchange(key, this.#contributed.get(key)?.contribution, has);
     if (next === undefined) this.#contributed.delete(key);
     else this.#contributed.set(key, next);
-    note(this.#looking, key, has !== undefined && has.lookUps.length > 0);
-    note(this.#remarkable, key, has !== undefined && has.findings.length > 0);
+    setMembership(this.#withLookUps, key, has !== undefined && has.lookUps.length > 0);
+    setMembership(this.#withFindings, key, has !== undefined && has.findings.length > 0);
   }
 
-  #exchange(key: string, had: Given<Data> | undefined, has: Given<Data> | undefined): void {
+  #exchange(
+    key: string,
+    had: ResourceInputs<Data> | undefined,
+    has: ResourceInputs<Data> | undefined,
+  ): void {
     for (const [type, resources] of resourcesOf(had)) {
       for (const { name } of resources) this.#claims.remove(type, key, name);
     }
@@ -150,19 +156,19 @@ class ViewMaker<Data> implements Maker {
   }
 
   /** Switches to a new context and discards all contributions built with the old one. */
-  #begin(context: ViewContext): void {
+  #resetContext(context: ViewContext): void {
     for (const key of [...this.#contributed.keys()]) this.#replace(key, undefined);
-    const standing = this.#recipe.standing?.(context);
+    const staticInputs = this.#translator.standing?.(context);
     this.#groups.touchAll(); // shared resources also depend on the context
-    this.#exchange(STANDING, this.#standing, standing);
-    this.#standing = standing;
+    this.#exchange(STATIC_KEY, this.#static, staticInputs);
+    this.#static = staticInputs;
     this.#context = context;
     this.#changed = true;
   }
 
   #patched(context: ViewContext): XdsView {
-    const own = this.#claims.settle();
-    const shared = this.#groups.settle(context);
+    const own = this.#claims.flush();
+    const shared = this.#groups.flush(context);
     const collections = new Map(XDS_TYPES.map(({ name: type }) => {
       const outcomes = [...own.get(type) ?? [], ...shared.get(type) ?? []];
       const changed = outcomes.flatMap(([, resource]) => resource === undefined ? [] : [resource]);
@@ -174,14 +180,14 @@ class ViewMaker<Data> implements Maker {
 
   #lookUps(): ReadonlySet<string> {
     const names = new Set<string>();
-    for (const key of this.#looking) {
+    for (const key of this.#withLookUps) {
       for (const name of this.#contributed.get(key)!.contribution.lookUps) names.add(name);
     }
     return names;
   }
 
   #findings(): readonly ViewFinding[] {
-    const findings = [...this.#remarkable].sort().flatMap((key) =>
+    const findings = [...this.#withFindings].sort().flatMap((key) =>
       this.#contributed.get(key)!.contribution.findings
     );
     findings.push(...this.#claims.findings());
@@ -193,10 +199,10 @@ class ViewMaker<Data> implements Maker {
 }
 
 function resourcesOf<Data>(
-  given: Given<Data> | undefined,
+  inputs: ResourceInputs<Data> | undefined,
 ): (readonly [XdsTypeName, readonly Resource[]])[] {
-  if (given === undefined) return [];
-  const { resources } = given;
+  if (inputs === undefined) return [];
+  const { resources } = inputs;
   return XDS_TYPES.flatMap(({ name }) => {
     const of = resources[name];
     return of === undefined ? [] : [[name, of] as const];
@@ -204,12 +210,12 @@ function resourcesOf<Data>(
 }
 
 /** Adds the key to the set or removes it. */
-function note(keys: Set<string>, key: string, has: boolean): void {
+function setMembership(keys: Set<string>, key: string, has: boolean): void {
   if (has) keys.add(key);
   else keys.delete(key);
 }
 
-function sameTexts(a: readonly string[] | undefined, b: readonly string[] | undefined): boolean {
+function sameStrings(a: readonly string[] | undefined, b: readonly string[] | undefined): boolean {
   if (a === b) return true;
   return a !== undefined && b !== undefined && a.length === b.length &&
     a.every((text, i) => text === b[i]);

@@ -4,10 +4,10 @@
  * @module
  */
 import type { ViewKind } from "./client_views.ts";
-import { dubboRecipe } from "./dubbo/recipe.ts";
-import { envoyRecipe } from "./envoy/envoy_recipe.ts";
-import { grpcRecipe } from "./grpc/recipe.ts";
-import { type Maker, makerOf } from "./view_maker.ts";
+import { dubboTranslator } from "./dubbo/recipe.ts";
+import { envoyTranslator } from "./envoy/envoy_recipe.ts";
+import { grpcTranslator } from "./grpc/recipe.ts";
+import { createViewBuilder, type ViewBuilder } from "./view_maker.ts";
 
 /** Plural display names for use in messages. */
 export const CLIENT_NAMES: Readonly<Record<ViewKind, string>> = {
@@ -17,8 +17,8 @@ export const CLIENT_NAMES: Readonly<Record<ViewKind, string>> = {
 };
 
 /** Creates a view builder for each kind of client. */
-export const VIEW_MAKERS: Readonly<Record<ViewKind, () => Maker>> = {
-  envoy: () => makerOf(envoyRecipe),
-  grpc: () => makerOf(grpcRecipe),
-  dubbo: () => makerOf(dubboRecipe),
+export const VIEW_BUILDERS: Readonly<Record<ViewKind, () => ViewBuilder>> = {
+  envoy: () => createViewBuilder(envoyTranslator),
+  grpc: () => createViewBuilder(grpcTranslator),
+  dubbo: () => createViewBuilder(dubboTranslator),
 };

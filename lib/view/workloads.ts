@@ -9,8 +9,8 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec, workloadEntryCodec } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
 import { toEndpoint } from "./service_of_entry.ts";
-import { touchedIn, writtenIn } from "./touched.ts";
-import { isZeroWeighted, writtenOf } from "./zero_weighted.ts";
+import { changedManifests, changedNames } from "./touched.ts";
+import { isZeroWeighted, localManifest } from "./zero_weighted.ts";
 
 const KIND = "WorkloadEntry";
 
@@ -18,17 +18,17 @@ const KIND = "WorkloadEntry";
 export class Workloads {
   /** By namespace, then by name. */
   readonly #byNamespace = new Map<string, Map<string, Endpoint>>();
-  #taken: Snapshot | undefined;
+  #snapshot: Snapshot | undefined;
 
   /** Applies a snapshot. Returns the namespaces in which a WorkloadEntry changed. */
-  take(snapshot: Snapshot): ReadonlySet<string> {
+  update(snapshot: Snapshot): ReadonlySet<string> {
     const touched = new Set<string>();
-    for (const name of touchedNames(snapshot, this.#taken)) {
+    for (const name of touchedNames(snapshot, this.#snapshot)) {
       const resource = snapshot.collections.get(KIND)?.get(name);
-      const isUsed = resource !== undefined && !isZeroWeighted(writtenOf(KIND, name, snapshot));
+      const isUsed = resource !== undefined && !isZeroWeighted(localManifest(KIND, name, snapshot));
       this.#set(name, isUsed ? endpointOf(resource) : undefined, touched);
     }
-    this.#taken = snapshot;
+    this.#snapshot = snapshot;
     return touched;
   }
 
@@ -60,8 +60,8 @@ export class Workloads {
 
 /** Returns the names of entries whose resource or manifest changed. */
 function touchedNames(snapshot: Snapshot, before: Snapshot | undefined): ReadonlySet<string> {
-  const entries = touchedIn(snapshot.collections.get(KIND), before?.collections.get(KIND));
-  return new Set([...entries, ...writtenIn(KIND, snapshot, before)]);
+  const entries = changedNames(snapshot.collections.get(KIND), before?.collections.get(KIND));
+  return new Set([...entries, ...changedManifests(KIND, snapshot, before)]);
 }
 
 /** Returns undefined if the bytes are not a WorkloadEntry. */

@@ -9,11 +9,11 @@ import type { ManifestRecord } from "../model/manifest.ts";
 import { isMapping } from "../base/is_mapping.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Endpoint, Service } from "../model/service.ts";
-import { saysWeightZero } from "../model/weight_zero.ts";
+import { hasZeroWeight } from "../model/weight_zero.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 
 /** Returns the manifest of a local object, or undefined if the object is remote or has none. */
-export function writtenOf(
+export function localManifest(
   kind: string,
   name: string,
   { manifests, origins }: Pick<Snapshot, "manifests" | "origins">,
@@ -23,16 +23,16 @@ export function writtenOf(
 }
 
 /** Whether a WorkloadEntry's manifest sets weight 0. */
-export function isZeroWeighted(written: Resource | undefined): boolean {
-  return saysWeightZero(specOf(written));
+export function isZeroWeighted(manifest: Resource | undefined): boolean {
+  return hasZeroWeight(specOf(manifest));
 }
 
 /**
  * Removes the endpoints that the manifest gives weight 0. Uses STATIC resolution if none remain.
  */
-export function withoutZeroWeighted(service: Service, written: Resource | undefined): Service {
-  const listed = specOf(written)?.["endpoints"];
-  const zero = new Set(Array.isArray(listed) ? listed.filter(saysWeightZero).map(keyOf) : []);
+export function withoutZeroWeighted(service: Service, manifest: Resource | undefined): Service {
+  const listed = specOf(manifest)?.["endpoints"];
+  const zero = new Set(Array.isArray(listed) ? listed.filter(hasZeroWeight).map(keyOf) : []);
   if (zero.size === 0) return service;
   const endpoints = service.endpoints.filter((endpoint) =>
     endpoint.weight !== undefined || !zero.has(keyOf(endpoint))
@@ -49,9 +49,9 @@ function keyOf({ address = "", ports = {} }: Partial<Endpoint>): string {
   return JSON.stringify([address, numbers.sort()]);
 }
 
-function specOf(written: Resource | undefined): Readonly<Record<string, unknown>> | undefined {
-  if (written === undefined) return undefined;
-  const { bytes } = written;
+function specOf(manifest: Resource | undefined): Readonly<Record<string, unknown>> | undefined {
+  if (manifest === undefined) return undefined;
+  const { bytes } = manifest;
   // Few manifests have a zero weight, so avoid parsing the rest.
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (!["0", '"0', '"-', '"+'].some((weight) => text.includes(`"weight":${weight}`))) {

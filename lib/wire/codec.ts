@@ -71,12 +71,12 @@ export function decode<T>(typeName: string, bytes: Uint8Array, options: DecodeOp
 
 /** Limits the number of length-delimited fields by counting calls to `size()`. */
 class BoundedReader extends protobuf.Reader {
-  #left: number;
+  #remaining: number;
 
   constructor(bytes: Uint8Array, private readonly limit: number) {
     // protobufjs validates a Buffer less strictly than a plain Uint8Array.
     super(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-    this.#left = limit;
+    this.#remaining = limit;
   }
 
   /**
@@ -87,8 +87,8 @@ class BoundedReader extends protobuf.Reader {
     const from = this.pos;
     const tag = super.tag();
     for (let at = from + 4; at < this.pos; at++) {
-      const beyond = at === from + 4 ? 0x70 : 0x7f;
-      if ((this.buf[at]! & beyond) !== 0) throw new RangeError("tag is longer than 32 bits");
+      const excessBits = at === from + 4 ? 0x70 : 0x7f;
+      if ((this.buf[at]! & excessBits) !== 0) throw new RangeError("tag is longer than 32 bits");
     }
     return tag;
   }
@@ -104,7 +104,7 @@ class BoundedReader extends protobuf.Reader {
   }
 
   override size(): number {
-    if (this.#left-- === 0) throw new RangeError(`message has more than ${this.limit} fields`);
+    if (this.#remaining-- === 0) throw new RangeError(`message has more than ${this.limit} fields`);
     return super.size();
   }
 }

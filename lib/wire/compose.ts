@@ -58,7 +58,7 @@ export function encodeResources(
   const sizes = resources.map((one) => {
     if (format === "sotw") return anySize(one);
     if (format !== "delta") return one.bytes.length;
-    return sizeOfText(one.version) + sizeOfField(anySize(one)) + sizeOfText(one.name);
+    return sizeOfString(one.version) + sizeOfField(anySize(one)) + sizeOfString(one.name);
   });
   const out = new Writer(new Uint8Array(sizes.reduce((sum, size) => sum + sizeOfField(size), 0)));
   resources.forEach((one, at) => {
@@ -133,9 +133,9 @@ const INCREMENTAL = Uint8Array.of(6 << 3, 1);
  * written.
  */
 function begin({ type, version, nonce, removed = [], controlPlane = "" }: Envelope): Writer {
-  let size = sizeOfText(type) + sizeOfText(version) + sizeOfText(nonce) + INCREMENTAL.length +
-    sizeOfField(sizeOfText(controlPlane));
-  for (const name of removed) size += sizeOfText(name);
+  let size = sizeOfString(type) + sizeOfString(version) + sizeOfString(nonce) + INCREMENTAL.length +
+    sizeOfField(sizeOfString(controlPlane));
+  for (const name of removed) size += sizeOfString(name);
   // Use the Buffer pool: a dedicated allocation would cost more than the rest of a small push.
   const { buffer, byteOffset } = Buffer.allocUnsafe(size);
   return new Writer(new Uint8Array(buffer, byteOffset, size)).text(1, version);
@@ -146,7 +146,7 @@ function message(head: Uint8Array, resources: readonly Uint8Array[], tail: Uint8
   return { pieces, length: pieces.reduce((sum, piece) => sum + piece.length, 0) };
 }
 
-function sizeOfText(text: string): number {
+function sizeOfString(text: string): number {
   return sizeOfField(utf8Length(text));
 }
 
@@ -216,6 +216,6 @@ class Writer {
   controlPlane(field: number, name: string | undefined): this {
     return name === undefined
       ? this
-      : this.tag(field, name === "" ? 0 : sizeOfText(name)).text(1, name);
+      : this.tag(field, name === "" ? 0 : sizeOfString(name)).text(1, name);
   }
 }

@@ -15,11 +15,11 @@ interface Definition {
 }
 
 /** Created on first use and never changed. */
-let whole: protobuf.Namespace | undefined;
+let fullRoot: protobuf.Namespace | undefined;
 let definitions: Definition | undefined;
 
 /** The types built so far. */
-const used = new protobuf.Root();
+const lazyRoot = new protobuf.Root();
 const built = new Set<Definition>();
 
 /**
@@ -27,19 +27,19 @@ const built = new Set<Definition>();
  * those that {@link messageType} returns.
  */
 export function descriptorRoot(): protobuf.Namespace {
-  return whole ??= protobuf.Root.fromJSON(JSON.parse(descriptorJson)).resolveAll();
+  return fullRoot ??= protobuf.Root.fromJSON(JSON.parse(descriptorJson)).resolveAll();
 }
 
 /** Returns the resolved message type with this full name (no leading dot), if it exists. */
 export function messageType(typeName: string): protobuf.Type | undefined {
   const path = typeName.split(".");
-  if (definitionsTo(path)?.at(-1)?.fields === undefined) return undefined;
-  if (build(path)) used.resolveAll();
-  return used.lookupType(`.${typeName}`);
+  if (definitionsAlong(path)?.at(-1)?.fields === undefined) return undefined;
+  if (build(path)) lazyRoot.resolveAll();
+  return lazyRoot.lookupType(`.${typeName}`);
 }
 
 /** Returns the definition for each segment of a full name, or undefined if the name is unknown. */
-function definitionsTo(path: readonly string[]): Definition[] | undefined {
+function definitionsAlong(path: readonly string[]): Definition[] | undefined {
   const found: Definition[] = [definitions ??= JSON.parse(descriptorJson)];
   for (const name of path) {
     const { nested = {} } = found.at(-1)!;
@@ -51,26 +51,29 @@ function definitionsTo(path: readonly string[]): Definition[] | undefined {
 
 /** Builds the outermost message or enum in a full name. Returns false if it was already built. */
 function build(path: readonly string[]): boolean {
-  const all = definitionsTo(path)!;
+  const all = definitionsAlong(path)!;
   const at = all.findIndex(({ fields, values }) => (fields ?? values) !== undefined);
   const outermost = all[at]!;
   if (built.has(outermost)) return false;
   built.add(outermost);
-  used.define(path.slice(0, at), { [path[at]!]: outermost });
-  buildReferred(path.slice(0, at + 1), outermost);
+  lazyRoot.define(path.slice(0, at), { [path[at]!]: outermost });
+  buildDependencies(path.slice(0, at + 1), outermost);
   return true;
 }
 
-function buildReferred(scope: readonly string[], { fields = {}, nested = {} }: Definition): void {
+function buildDependencies(
+  scope: readonly string[],
+  { fields = {}, nested = {} }: Definition,
+): void {
   for (const { type } of Object.values(fields)) {
     if (!(type in protobuf.types.basic)) build(fullName(scope, type));
   }
-  for (const [name, inner] of Object.entries(nested)) buildReferred([...scope, name], inner);
+  for (const [name, inner] of Object.entries(nested)) buildDependencies([...scope, name], inner);
 }
 
 /** Resolves a type name from the innermost scope outwards, following protobuf's scoping rules. */
 function fullName(scope: readonly string[], name: string): string[] {
   if (name.startsWith(".")) return name.slice(1).split(".");
   const path = [...scope, ...name.split(".")];
-  return scope.length === 0 || definitionsTo(path) ? path : fullName(scope.slice(0, -1), name);
+  return scope.length === 0 || definitionsAlong(path) ? path : fullName(scope.slice(0, -1), name);
 }

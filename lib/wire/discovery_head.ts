@@ -35,7 +35,7 @@ export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"):
   const fields = FIELDS[variant];
   const head = { type: "", nonce: "", version: "", controlPlane: "" };
   try {
-    eachText(bytes, (field, reader) => {
+    forEachDelimited(bytes, (field, reader) => {
       if (field === fields.version) head.version = reader.string();
       else if (field === fields.type) head.type = reader.string();
       else if (field === fields.nonce) head.nonce = reader.string();
@@ -51,7 +51,7 @@ export function readDiscoveryHead(bytes: Uint8Array, variant: "sotw" | "delta"):
 
 function identifier(bytes: Uint8Array): string {
   let text = "";
-  eachText(bytes, (field, reader) => {
+  forEachDelimited(bytes, (field, reader) => {
     if (field === IDENTIFIER) text = reader.string();
     else reader.skipType(DELIMITED);
   });
@@ -59,7 +59,10 @@ function identifier(bytes: Uint8Array): string {
 }
 
 /** Calls `read` for each length-delimited field. `read` must consume or skip the field. */
-function eachText(bytes: Uint8Array, read: (field: number, reader: protobuf.Reader) => void): void {
+function forEachDelimited(
+  bytes: Uint8Array,
+  read: (field: number, reader: protobuf.Reader) => void,
+): void {
   // protobufjs validates a Buffer less strictly than a plain Uint8Array.
   const reader = new protobuf.Reader(
     new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength),

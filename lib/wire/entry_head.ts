@@ -43,7 +43,7 @@ export function readEntryHead(bytes: Uint8Array): EntryHead {
   const hosts: string[] = [];
   const exportTo: string[] = [];
   try {
-    each(specOf(bytes), (field, reader) => {
+    forEachDelimited(specOf(bytes), (field, reader) => {
       if (field === HOSTS) hosts.push(reader.string());
       else if (field === EXPORT_TO) exportTo.push(reader.string());
       else return false;
@@ -68,9 +68,9 @@ export interface EndpointSource {
 export function readEndpointSource(bytes: Uint8Array): EndpointSource {
   try {
     const spec = specOf(bytes);
-    const selector = within(spec, WORKLOAD_SELECTOR).at(-1);
+    const selector = fieldValues(spec, WORKLOAD_SELECTOR).at(-1);
     return {
-      inline: within(spec, ENDPOINTS).length > 0,
+      inline: fieldValues(spec, ENDPOINTS).length > 0,
       ...(selector && { selector: new Map(mapEntries(selector, SELECTOR_LABELS)) }),
     };
   } catch {
@@ -81,7 +81,7 @@ export function readEndpointSource(bytes: Uint8Array): EndpointSource {
 /** Reads the labels of a WorkloadEntry. As in Istio, metadata labels override spec labels. */
 export function readWorkloadLabels(bytes: Uint8Array): Labels {
   try {
-    const metadata = within(bytes, METADATA).at(-1) ?? NOTHING;
+    const metadata = fieldValues(bytes, METADATA).at(-1) ?? EMPTY;
     return new Map([
       ...mapEntries(specOf(bytes), WORKLOAD_LABELS),
       ...mapEntries(metadata, METADATA_LABELS),
@@ -95,20 +95,21 @@ const decoder = new TextDecoder();
 
 /** Returns the entries of a `map<string, string>` field. */
 function mapEntries(bytes: Uint8Array, number: number): [string, string][] {
-  const text = (entry: Uint8Array, field: number) => decoder.decode(within(entry, field).at(-1));
-  return within(bytes, number).map((entry) => [text(entry, 1), text(entry, 2)]);
+  const text = (entry: Uint8Array, field: number) =>
+    decoder.decode(fieldValues(entry, field).at(-1));
+  return fieldValues(bytes, number).map((entry) => [text(entry, 1), text(entry, 2)]);
 }
 
-const NOTHING = new Uint8Array();
+const EMPTY = new Uint8Array();
 
 function specOf(resource: Uint8Array): Uint8Array {
-  return within(within(resource, BODY).at(-1) ?? NOTHING, VALUE).at(-1) ?? NOTHING;
+  return fieldValues(fieldValues(resource, BODY).at(-1) ?? EMPTY, VALUE).at(-1) ?? EMPTY;
 }
 
 /** Returns the bytes of each occurrence of a field. */
-function within(bytes: Uint8Array, number: number): Uint8Array[] {
+function fieldValues(bytes: Uint8Array, number: number): Uint8Array[] {
   const found: Uint8Array[] = [];
-  each(bytes, (field, reader) => {
+  forEachDelimited(bytes, (field, reader) => {
     if (field !== number) return false;
     found.push(reader.bytes());
     return true;
@@ -117,9 +118,9 @@ function within(bytes: Uint8Array, number: number): Uint8Array[] {
 }
 
 /** Calls `visit` for each length-delimited field, and skips the field if it returns false. */
-function each(
+function forEachDelimited(
   bytes: Uint8Array,
-  take: (field: number, reader: protobuf.Reader) => boolean,
+  visit: (field: number, reader: protobuf.Reader) => boolean,
 ): void {
   // protobufjs validates a Buffer less strictly than a plain Uint8Array.
   const reader = new protobuf.Reader(
@@ -127,6 +128,6 @@ function each(
   );
   while (reader.pos < reader.len) {
     const tag = reader.uint32();
-    if ((tag & 7) !== DELIMITED || !take(tag >>> 3, reader)) reader.skipType(tag & 7);
+    if ((tag & 7) !== DELIMITED || !visit(tag >>> 3, reader)) reader.skipType(tag & 7);
   }
 }

@@ -8,7 +8,7 @@ import protobuf from "protobufjs/light.js";
 import { envoyMessageType, nearestEnvoyMessage } from "./envoy_types.ts";
 import type { IstioJson } from "./istio_json.ts";
 import { MessageReaders } from "./istio_json/messages.ts";
-import { type JsonPath, Place } from "./istio_json/problems.ts";
+import { type JsonPath, ParseContext } from "./istio_json/problems.ts";
 import type { Struct, Value } from "./messages/common.ts";
 import { structJson } from "./proto_json.ts";
 
@@ -17,8 +17,8 @@ const readers = new MessageReaders({
   // These messages are only validated and never sent, so they need not be encoded.
   pack: () => new Uint8Array(0),
   hint: (typeName) => {
-    const meant = nearestEnvoyMessage(typeName);
-    return meant === undefined ? undefined : `did you mean type.googleapis.com/${meant}?`;
+    const suggestion = nearestEnvoyMessage(typeName);
+    return suggestion === undefined ? undefined : `did you mean type.googleapis.com/${suggestion}?`;
   },
 });
 
@@ -27,14 +27,14 @@ const readers = new MessageReaders({
  * warns about `unknown-field` problems. Throws `WireError` if the type is unknown.
  */
 export function readEnvoyJson(typeName: string, struct: Struct): IstioJson {
-  const place = new Place("doubles");
-  const path = withoutKind(struct);
+  const context = new ParseContext("doubles");
+  const path = findKindlessInStruct(struct);
   if (path !== undefined) {
     const message = "a Struct value has no kind, so it cannot be converted to JSON";
     return { problems: [{ kind: "value", path, message, hint: "set its kind" }] };
   }
-  const message = readers.of(typeName)(structJson(struct.fields as Fields), place);
-  const { problems, refused } = place;
+  const message = readers.of(typeName)(structJson(struct.fields as Fields), context);
+  const { problems, rejected: refused } = context;
   return refused ? { problems } : { message: message as object, problems };
 }
 
@@ -43,25 +43,25 @@ type Fields = Readonly<Record<string, unknown>>;
 /**
  * Returns the path of the first Value with no kind set, which is possible in protobuf but not JSON.
  */
-function withoutKind({ fields }: Struct): JsonPath | undefined {
+function findKindlessInStruct({ fields }: Struct): JsonPath | undefined {
   for (const key of Object.keys(fields)) {
-    const path = kindless(fields[key]!);
+    const path = findKindlessInValue(fields[key]!);
     if (path !== undefined) return [key, ...path];
   }
   return undefined;
 }
 
-function kindless(value: Value): JsonPath | undefined {
-  if (value.structValue !== undefined) return withoutKind(value.structValue);
+function findKindlessInValue(value: Value): JsonPath | undefined {
+  if (value.structValue !== undefined) return findKindlessInStruct(value.structValue);
   for (const [index, item] of value.listValue?.values.entries() ?? []) {
-    const path = kindless(item);
+    const path = findKindlessInValue(item);
     if (path !== undefined) return [index, ...path];
   }
   return Object.values(value).some((kind) => kind !== undefined) ? undefined : [];
 }
 
 /** An extension that has a name but no configuration. */
-export interface Unconfigured {
+export interface UnconfiguredExtension {
   /** Relative to the root of the message. */
   readonly path: JsonPath;
   readonly name: string;
@@ -72,20 +72,27 @@ export interface Unconfigured {
  * including the message itself. Like Istio, it does not search lists, maps or the contents of an
  * Any.
  */
-export function* unconfigured(typeName: string, message: object): Iterable<Unconfigured> {
-  yield* within(envoyMessageType(typeName)!, message as Fields, []);
+export function* unconfiguredExtensions(
+  typeName: string,
+  message: object,
+): Iterable<UnconfiguredExtension> {
+  yield* findUnconfigured(envoyMessageType(typeName)!, message as Fields, []);
 }
 
-function* within(type: protobuf.Type, message: Fields, path: JsonPath): Iterable<Unconfigured> {
-  const isThere = (name: string) => Object.hasOwn(message, name) && message[name] !== undefined;
+function* findUnconfigured(
+  type: protobuf.Type,
+  message: Fields,
+  path: JsonPath,
+): Iterable<UnconfiguredExtension> {
+  const isSet = (name: string) => Object.hasOwn(message, name) && message[name] !== undefined;
   const isExtension = Object.hasOwn(type.fields, "typedConfig");
-  if (isExtension && !isThere("typedConfig") && !isThere("configDiscovery")) {
+  if (isExtension && !isSet("typedConfig") && !isSet("configDiscovery")) {
     yield { path, name: String(message["name"] ?? "") };
   }
   for (const field of type.fieldsArray) {
-    if (!isThere(field.name) || field.repeated || field.map) continue;
+    if (!isSet(field.name) || field.repeated || field.map) continue;
     const { resolvedType } = field.resolve();
     if (!(resolvedType instanceof protobuf.Type)) continue;
-    yield* within(resolvedType, message[field.name] as Fields, [...path, field.name]);
+    yield* findUnconfigured(resolvedType, message[field.name] as Fields, [...path, field.name]);
   }
 }

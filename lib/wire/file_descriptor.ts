@@ -30,7 +30,9 @@ export function encodeFile(file: ProtoFile, dependencies: readonly string[]): Ui
 }
 
 /** Returns the types that a definition uses for its fields, requests and responses. */
-export function namedBy(definition: protobuf.ReflectionObject): protobuf.ReflectionObject[] {
+export function referencedTypes(
+  definition: protobuf.ReflectionObject,
+): protobuf.ReflectionObject[] {
   if (definition instanceof protobuf.Service) {
     return definition.methodsArray.flatMap((method) => {
       const { resolvedRequestType, resolvedResponseType } = method.resolve() as protobuf.Method;
@@ -41,7 +43,7 @@ export function namedBy(definition: protobuf.ReflectionObject): protobuf.Reflect
   const types = definition.fieldsArray.map((field) => field.resolve().resolvedType);
   return [
     ...types.filter((type) => type !== null),
-    ...definition.nestedArray.flatMap(namedBy),
+    ...definition.nestedArray.flatMap(referencedTypes),
   ];
 }
 
@@ -83,16 +85,16 @@ function messageOf(type: protobuf.Type): Fields {
   const oneofs = type.oneofsArray.toSorted((a, b) =>
     Number(isSynthetic(a)) - Number(isSynthetic(b))
   );
-  const within = type.nestedArray;
+  const nested = type.nestedArray;
   const maps = fields.filter((field) => field instanceof protobuf.MapField);
   return {
     name: type.name,
     field: fields.map((field) => fieldOf(field, oneofs)),
     nestedType: [
-      ...within.filter((one) => one instanceof protobuf.Type).map(messageOf),
+      ...nested.filter((one) => one instanceof protobuf.Type).map(messageOf),
       ...maps.map(entryOf),
     ],
-    enumType: within.filter((one) => one instanceof protobuf.Enum).map(enumOf),
+    enumType: nested.filter((one) => one instanceof protobuf.Enum).map(enumOf),
     oneofDecl: oneofs.map(({ name }) => ({ name: snakeCase(name) })),
     ...reservedOf(type),
   };

@@ -17,9 +17,9 @@ export const VERSION_LENGTH = 16;
  */
 export function contentHash(parts: readonly (string | Uint8Array)[]): string {
   // Concatenate first, because each native call costs more than hashing a name.
-  let most = 0;
-  for (const part of parts) most += 4 + (typeof part === "string" ? 3 : 1) * part.length;
-  const bytes = most <= scratch.length ? scratch : Buffer.allocUnsafe(most);
+  let maxLength = 0;
+  for (const part of parts) maxLength += 4 + (typeof part === "string" ? 3 : 1) * part.length;
+  const bytes = maxLength <= scratch.length ? scratch : Buffer.allocUnsafe(maxLength);
   let at = 0;
   for (const part of parts) {
     let { length } = part;

@@ -11,7 +11,7 @@
 import { encode } from "./codec.ts";
 import { messageType } from "./descriptor_root.ts";
 import { MessageReaders } from "./istio_json/messages.ts";
-import { type JsonProblem, Place } from "./istio_json/problems.ts";
+import { type JsonProblem, ParseContext } from "./istio_json/problems.ts";
 
 export { type JsonPath, type JsonProblem, MAX_PROBLEMS } from "./istio_json/problems.ts";
 
@@ -29,8 +29,8 @@ const readers = new MessageReaders({ messageType, pack: encode, hint: () => unde
  * unknown.
  */
 export function readIstioJson(typeName: string, value: unknown): IstioJson {
-  const place = new Place();
-  const message = readers.of(typeName)(value, place);
-  const { problems, refused } = place;
+  const context = new ParseContext();
+  const message = readers.of(typeName)(value, context);
+  const { problems, rejected: refused } = context;
   return refused ? { problems } : { message: message as object, problems };
 }

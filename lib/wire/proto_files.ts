@@ -7,7 +7,7 @@
 import protobuf from "protobufjs/light.js";
 import { filesJson } from "../../proto/descriptor.ts";
 import { descriptorRoot, messageType } from "./descriptor_root.ts";
-import { encodeFile, entryName, namedBy, protoName } from "./file_descriptor.ts";
+import { encodeFile, entryName, protoName, referencedTypes } from "./file_descriptor.ts";
 
 export interface DescribedFile {
   /** The import path. */
@@ -45,7 +45,7 @@ export class ProtoFiles {
       if (dot < 0) return undefined;
       name = name.slice(0, dot);
     }
-    if (name !== symbol && !isWithin(root.lookup(name)!, symbol.slice(name.length + 1))) {
+    if (name !== symbol && !containsSymbol(root.lookup(name)!, symbol.slice(name.length + 1))) {
       return undefined;
     }
     return this.file(fileOf.get(name)!);
@@ -84,26 +84,31 @@ function describe({ root, packages, fileOf }: Index, path: string): DescribedFil
   if (file === undefined) return undefined;
   const scope = root.lookup(file.package) as protobuf.Namespace;
   const definitions = file.names.map((name) => scope.get(name)!);
-  const named = definitions.flatMap(namedBy).map((one) => fileOf.get(topOf(one, fileOf))!);
-  const dependencies = [...new Set(named)].filter((other) => other !== path).sort();
+  const referenced = definitions.flatMap(referencedTypes).map((one) =>
+    fileOf.get(topLevelName(one, fileOf))!
+  );
+  const dependencies = [...new Set(referenced)].filter((other) => other !== path).sort();
   const bytes = encodeFile({ path, package: file.package, definitions }, dependencies);
   return { path, bytes, dependencies };
 }
 
 /** Returns the full name of the top-level definition that contains this one. */
-function topOf(definition: protobuf.ReflectionObject, fileOf: ReadonlyMap<string, string>): string {
+function topLevelName(
+  definition: protobuf.ReflectionObject,
+  fileOf: ReadonlyMap<string, string>,
+): string {
   let one = definition;
   while (!fileOf.has(one.fullName.slice(1))) one = one.parent!;
   return one.fullName.slice(1);
 }
 
 /** Whether a definition contains the dotted path, using names as written in the .proto file. */
-function isWithin(definition: protobuf.ReflectionObject, path: string): boolean {
+function containsSymbol(definition: protobuf.ReflectionObject, path: string): boolean {
   const [first, ...rest] = path.split(".") as [string, ...string[]];
   if (rest.length === 0) return namesIn(definition).includes(first);
   if (!(definition instanceof protobuf.Type)) return false;
   const inner = definition.nestedArray.find(({ name }) => name === first);
-  if (inner !== undefined) return isWithin(inner, rest.join("."));
+  if (inner !== undefined) return containsSymbol(inner, rest.join("."));
   return entriesOf(definition).includes(first) && ["key", "value"].includes(rest.join("."));
 }
 

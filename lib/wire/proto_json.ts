@@ -22,7 +22,7 @@ export type Json =
 export type JsonObject = { readonly [key: string]: Json };
 
 /** Maximum nesting of Anys to decode. Deeper ones are rendered like unknown types. */
-const DEEPEST = 16;
+const MAX_ANY_DEPTH = 16;
 
 const TYPE_PREFIX = "type.googleapis.com/";
 
@@ -34,7 +34,7 @@ const TYPE_PREFIX = "type.googleapis.com/";
  * `error`. The size of unknown fields is reported as `unknownBytes`.
  */
 export function anyJson(any: Any, options: DecodeOptions = {}): JsonObject {
-  return within(any, { options, left: DEEPEST });
+  return renderAny(any, { options, left: MAX_ANY_DEPTH });
 }
 
 /**
@@ -48,7 +48,7 @@ export function messageJson(
 ): { readonly json: JsonObject; readonly unknownBytes: number } {
   const type = messageType(typeName);
   if (type === undefined) throw new WireError(`unknown message type ${typeName}`);
-  const { json, unknownBytes } = read(type, bytes, { options, left: DEEPEST });
+  const { json, unknownBytes } = read(type, bytes, { options, left: MAX_ANY_DEPTH });
   return { json: json as JsonObject, unknownBytes };
 }
 
@@ -58,12 +58,12 @@ interface Depth {
   readonly left: number;
 }
 
-function within({ typeUrl, value }: Any, { options, left }: Depth): JsonObject {
-  const unread = { "@type": typeUrl, bytes: value.length };
+function renderAny({ typeUrl, value }: Any, { options, left }: Depth): JsonObject {
+  const opaque = { "@type": typeUrl, bytes: value.length };
   const type = left > 0 && typeUrl.startsWith(TYPE_PREFIX)
     ? messageType(typeUrl.slice(TYPE_PREFIX.length))
     : undefined;
-  if (type === undefined) return unread;
+  if (type === undefined) return opaque;
   try {
     const { json, unknownBytes } = read(type, value, { options, left: left - 1 });
     return {
@@ -72,7 +72,7 @@ function within({ typeUrl, value }: Any, { options, left }: Depth): JsonObject {
       ...(unknownBytes > 0 ? { unknownBytes } : {}),
     };
   } catch (error) {
-    return { ...unread, error: errorMessage(error) };
+    return { ...opaque, error: errorMessage(error) };
   }
 }
 
@@ -92,9 +92,9 @@ type Writer = (value: Fields, depth: Depth) => Json;
 
 /** Well-known types that have a special JSON representation. */
 const WELL_KNOWN: ReadonlyMap<string, Writer> = new Map<string, Writer>([
-  ["google.protobuf.Any", (value, depth) => within(value as unknown as Any, depth)],
-  ["google.protobuf.Duration", (value) => durationText(value as unknown as Duration)],
-  ["google.protobuf.Timestamp", (value) => timeText(value as unknown as Duration)],
+  ["google.protobuf.Any", (value, depth) => renderAny(value as unknown as Any, depth)],
+  ["google.protobuf.Duration", (value) => formatDuration(value as unknown as Duration)],
+  ["google.protobuf.Timestamp", (value) => formatTimestamp(value as unknown as Duration)],
   ["google.protobuf.Struct", (value) => structJson(value["fields"] as Fields)],
   ["google.protobuf.Value", (value) => valueJson(value as Value)],
   ["google.protobuf.ListValue", (value) => listJson(value as { values: Value[] })],
@@ -171,7 +171,7 @@ function listJson({ values }: { readonly values: readonly Value[] }): Json {
 }
 
 /** Formats a duration, for example `1.5s`. */
-function durationText({ seconds, nanos }: Duration): string {
+function formatDuration({ seconds, nanos }: Duration): string {
   const sign = nanos < 0 || seconds < 0 ? "-" : "";
   const whole = String(seconds).replace("-", "");
   return `${sign}${whole}${fraction(Math.abs(nanos))}s`;
@@ -181,9 +181,9 @@ function durationText({ seconds, nanos }: Duration): string {
  * Formats a timestamp, for example `2020-01-01T00:00:00Z`. An out-of-range time is formatted as a
  * duration in seconds.
  */
-export function timeText({ seconds, nanos }: Duration): string {
+export function formatTimestamp({ seconds, nanos }: Duration): string {
   const date = new Date(Number(seconds) * 1000);
-  if (Number.isNaN(date.getTime())) return durationText({ seconds, nanos });
+  if (Number.isNaN(date.getTime())) return formatDuration({ seconds, nanos });
   return date.toISOString().replace(".000Z", `${fraction(nanos)}Z`);
 }
 

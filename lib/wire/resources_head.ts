@@ -31,10 +31,10 @@ const DELIMITED = 2;
  * A push may have one top-level field per this many bytes, so that megabytes of empty two-byte
  * resources are rejected cheaply. The smallest named resource is larger than this.
  */
-const BYTES_A_FIELD = 8;
+const MIN_BYTES_PER_FIELD = 8;
 
 /** Fields allowed regardless of the size of the push. */
-const LEAST_FIELDS = 10_000;
+const MIN_FIELD_LIMIT = 10_000;
 
 /**
  * Reads the envelope fields. Throws {@link WireError} if the bytes are not valid protobuf or have
@@ -47,7 +47,7 @@ export function readResourcesHead(bytes: Uint8Array): ResourcesHead {
     const reader = new protobuf.Reader(
       new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength),
     );
-    let left = Math.max(LEAST_FIELDS, Math.ceil(bytes.length / BYTES_A_FIELD));
+    let left = Math.max(MIN_FIELD_LIMIT, Math.ceil(bytes.length / MIN_BYTES_PER_FIELD));
     while (reader.pos < reader.len) {
       if (left-- === 0) throw new RangeError("message has too many fields for its size");
       const tag = reader.uint32();

@@ -18,7 +18,7 @@ export interface Converter {
 }
 
 /** The protobufjs representation of a 64-bit integer (a Long). */
-interface Words {
+interface LongBits {
   readonly low: number;
   readonly high: number;
 }
@@ -80,14 +80,14 @@ function int64(low: bigint, high: bigint, signed: boolean): Converter {
         const big = BigInt(value as bigint | number);
         if (big >= low && big <= high) {
           const [l, h] = [BigInt.asIntN(32, big), BigInt.asIntN(32, big >> 32n)];
-          return { low: Number(l), high: Number(h) } satisfies Words;
+          return { low: Number(l), high: Number(h) } satisfies LongBits;
         }
       }
       throw mismatch(`an integer from ${low} to ${high} (as a bigint beyond 2^53)`, value);
     },
     fromWire: (value) => {
       if (typeof value === "number") return value;
-      const { low: l, high: h } = value as Words;
+      const { low: l, high: h } = value as LongBits;
       const number = (signed ? h | 0 : h >>> 0) * 2 ** 32 + (l >>> 0);
       if (Number.isSafeInteger(number)) return number;
       const big = (BigInt(h >>> 0) << 32n) | BigInt(l >>> 0);

@@ -69,7 +69,7 @@ export class Shape implements Converter {
         if (other !== undefined) throw new WireError(`only one of ${other} and ${name} may be set`);
         oneofs.set(field.oneof, name);
       }
-      out[name] = at(name, afterDot, field.converter.toWire, item);
+      out[name] = convertAt(name, afterDot, field.converter.toWire, item);
     }
     return out;
   };
@@ -134,7 +134,7 @@ function listConverter(item: Converter): Converter {
   return {
     toWire: (value) => {
       if (!Array.isArray(value)) throw mismatch("a list", value);
-      return value.map((v, index) => at(index, inBrackets, toWire, v));
+      return value.map((v, index) => convertAt(index, inBrackets, toWire, v));
     },
     fromWire: (value) => {
       const items = value as unknown[];
@@ -147,7 +147,7 @@ function listConverter(item: Converter): Converter {
 /** Throws if a string is not a valid key for the map. */
 type KeyCheck = (key: string) => void;
 
-const TEXT_KEY: KeyCheck = (key) => {
+const STRING_KEY: KeyCheck = (key) => {
   if (!key.isWellFormed()) throw mismatch("keys of well-formed Unicode", key);
 };
 
@@ -158,7 +158,7 @@ const NUMBER_KEY: KeyCheck = (key) => {
 
 function keyCheck(field: protobuf.Field): KeyCheck {
   const keyType = field instanceof protobuf.MapField ? field.keyType : undefined;
-  if (keyType === "string") return TEXT_KEY;
+  if (keyType === "string") return STRING_KEY;
   if (keyType === "uint32") return NUMBER_KEY;
   throw new WireError(`${field.fullName}: unsupported map key type ${keyType}`);
 }
@@ -173,7 +173,7 @@ function mapConverter(item: Converter, checkKey: KeyCheck): Converter {
       const out = newMap();
       for (const key of Object.keys(value).sort()) {
         checkKey(key);
-        out[key] = at(key, inBrackets, toWire, (value as Fields)[key]);
+        out[key] = convertAt(key, inBrackets, toWire, (value as Fields)[key]);
       }
       return out;
     },
@@ -199,9 +199,9 @@ function newMap(): Fields {
  * Converts a nested value and prefixes any error with its path. The path is formatted only on
  * failure.
  */
-function at<K>(
+function convertAt<K>(
   key: K,
-  place: (key: K) => string,
+  formatKey: (key: K) => string,
   convert: (value: unknown) => unknown,
   value: unknown,
 ): unknown {
@@ -210,7 +210,7 @@ function at<K>(
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const rest = /^[\[.]/.test(error.message) ? "" : ": ";
-    throw new WireError(`${place(key)}${rest}${error.message}`);
+    throw new WireError(`${formatKey(key)}${rest}${error.message}`);
   }
 }
 

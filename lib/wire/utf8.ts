@@ -9,7 +9,7 @@ import { Buffer } from "node:buffer";
 const encoder = new TextEncoder();
 
 /** TextEncoder is faster for strings of at least this length. */
-const LONG = 128;
+const NATIVE_THRESHOLD = 128;
 
 /** Returns the UTF-8 length of a string in bytes. */
 export function utf8Length(text: string): number {
@@ -23,7 +23,9 @@ export function utf8Length(text: string): number {
 export function writeUtf8(text: string, to: Uint8Array, at: number): number {
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
-    if (code > 127 || text.length >= LONG) return encoder.encodeInto(text, to.subarray(at)).written;
+    if (code > 127 || text.length >= NATIVE_THRESHOLD) {
+      return encoder.encodeInto(text, to.subarray(at)).written;
+    }
     to[at + i] = code;
   }
   return text.length;

@@ -24,7 +24,7 @@ Deno.test("resource listing: every resource with its bytes, a head and an end", 
   const collections = new Map([...entries.collections, ["Gateway", gateways]]);
   const snapshot: Snapshot = { ...entries, collections, origins };
   const listings = new ResourceListings();
-  const lines = await read(listings.tell({ snapshot, instance: "edge" }));
+  const lines = await read(listings.open({ snapshot, instance: "edge" }));
   assertEquals(lines[0], { snapshot: snapshot.id, instance: "edge", resources: 3 });
   assertEquals(lines.at(-1), { end: true });
   const found = lines.slice(1, -1).map((line) => {
@@ -41,7 +41,7 @@ Deno.test("resource listing: every resource with its bytes, a head and an end", 
     ["ServiceEntry", "a/two", "edge-1"],
     ["Gateway", "a/one", undefined],
   ]);
-  const some = await read(listings.tell({ snapshot, instance: "edge", kind: "Gateway" }));
+  const some = await read(listings.open({ snapshot, instance: "edge", kind: "Gateway" }));
   assertEquals([some.length, some[0]], [
     3,
     { snapshot: snapshot.id, instance: "edge", resources: 1 },
@@ -53,7 +53,7 @@ Deno.test("resource listing: others have their turn between pieces, and pieces a
   let turns = 0;
   const timer = setInterval(() => turns++, 0);
   let [pieces, largest] = [0, 0];
-  for await (const piece of new ResourceListings().tell({ snapshot, instance: "edge" })!) {
+  for await (const piece of new ResourceListings().open({ snapshot, instance: "edge" })!) {
     pieces++;
     largest = Math.max(largest, piece.length);
   }
@@ -65,13 +65,13 @@ Deno.test("resource listing: others have their turn between pieces, and pieces a
 Deno.test("resource listing: only a few are told at a time; one that is read, left or late makes room", async () => {
   const listed = { snapshot: largeSnapshot(1000), instance: "edge" };
   const listings = new ResourceListings(200);
-  const open = Array.from({ length: 4 }, () => listings.tell(listed)!);
-  assertEquals(listings.tell(listed), undefined);
+  const open = Array.from({ length: 4 }, () => listings.open(listed)!);
+  assertEquals(listings.open(listed), undefined);
   await open[0]!.cancel();
-  const next = listings.tell(listed);
+  const next = listings.open(listed);
   assertEquals((await read(next)).length, 1002);
-  const another = listings.tell(listed);
-  assert(another !== undefined && listings.tell(listed) === undefined);
+  const another = listings.open(listed);
+  assert(another !== undefined && listings.open(listed) === undefined);
   await another.cancel();
   const late = open[1]!.getReader();
   await late.read();
@@ -83,7 +83,7 @@ Deno.test("resource listing: only a few are told at a time; one that is read, le
     Error,
     "too long",
   );
-  const again = Array.from({ length: 4 }, () => listings.tell(listed));
+  const again = Array.from({ length: 4 }, () => listings.open(listed));
   assert(again.every((one) => one !== undefined));
   for (const one of again) await one!.cancel();
 });

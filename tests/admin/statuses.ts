@@ -1,5 +1,5 @@
 /** Statuses to test with. */
-import type { Steering } from "../../lib/admin/rollout_routes.ts";
+import type { RolloutControl } from "../../lib/admin/rollout_routes.ts";
 import { buildStatus, type Status, type StatusSources } from "../../lib/admin/status.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { EventLog } from "../../lib/admin/events.ts";
@@ -139,7 +139,7 @@ export function status(): Status {
 const unasked = () => Promise.reject(new Error("this test has no rollout"));
 
 /** For an admin listener that is not asked to steer. */
-export const NO_STEERING: Steering = {
+export const NO_STEERING: RolloutControl = {
   find: unasked,
   pin: unasked,
   unpin: unasked,

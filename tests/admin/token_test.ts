@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { bears, loadToken, TOKEN_FILE, TokenKeeper } from "../../lib/admin/token.ts";
+import { hasBearerToken, loadToken, TOKEN_FILE, TokenKeeper } from "../../lib/admin/token.ts";
 
 async function textOf(folder: string): Promise<string> {
   const token = await loadToken(folder);
@@ -56,10 +56,10 @@ Deno.test("token: where it can be neither read nor made, there is none and it is
 
 Deno.test("token: only the whole token passes", () => {
   const token = "a".repeat(64);
-  assert(bears(`Bearer ${token}`, token));
-  assert(bears(`bearer  ${token}`, token));
+  assert(hasBearerToken(`Bearer ${token}`, token));
+  assert(hasBearerToken(`bearer  ${token}`, token));
   for (const header of [undefined, "", "Bearer", `Bearer ${token}a`, `Basic ${token}`, token]) {
-    assert(!bears(header, token), header);
+    assert(!hasBearerToken(header, token), header);
   }
 });
 

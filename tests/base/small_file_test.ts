@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { readSmallFile } from "../../lib/base/small_file.ts";
-import { systemAuthorities } from "../../lib/net/tls/system_roots.ts";
+import { readSystemCas } from "../../lib/net/tls/system_roots.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 
 Deno.test("small file: what it takes to read one goes by its size, not by the largest allowed", async () => {
@@ -64,7 +64,7 @@ Deno.test("system authorities: a file is read once, and again as soon as it is a
     return open(...args);
   };
   try {
-    const read = () => systemAuthorities(() => path);
+    const read = () => readSystemCas(() => path);
     await write("one", 1_700_000_000);
     assertEquals([await read(), await read(), opened], ["one", "one", 1]);
     await write("two", 1_700_000_001);

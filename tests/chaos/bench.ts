@@ -130,7 +130,7 @@ export class Bench implements AsyncDisposable {
     await pause(seconds * 1000);
     // A silent failure and the backoff after it can outlast a short round. Lateness is judged below.
     await until("each sink is dialled again", () => opened().every((of) => of.length > 1), {
-      deadline: DIAL_BACKOFF.most,
+      deadline: DIAL_BACKOFF.max,
     }).catch(() => {});
     this.#sinkPorts = [];
     const sessions = sinks.map((sink) =>

@@ -16,7 +16,7 @@ import { type OpenedStore, openStore } from "../../lib/store/open_store.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
 import type { StoreTrouble } from "../../lib/store/store.ts";
 import type { lockStore } from "../../lib/store/store_lock.ts";
-import { LOOK_EVERY, StoreWatch } from "../../lib/store/store_watch.ts";
+import { CHECK_INTERVAL, StoreWatch } from "../../lib/store/store_watch.ts";
 import { TimeoutFileSystem } from "../../lib/store/timeout_file_system.ts";
 import { stored } from "../ingest/sets.ts";
 import { FakeClock, settle } from "../base/fake_clock.ts";
@@ -117,7 +117,7 @@ export class DiskLife {
     const owner = { pid: 1, host: "edge-1", started: "" };
     const now = () => this.clock.now();
     this.#opened = await openStore(PLACE, { files, lock: freeLock, owner, now, keep: KEEP });
-    const { store, hold } = this.#opened;
+    const { store, ownership: hold } = this.#opened;
     const mayWrite = () => hold.verify();
     this.#sources = await openSourceStore(PLACE, { files, durable: store.durable, mayWrite });
     const publisher = new Publisher({
@@ -135,12 +135,12 @@ export class DiskLife {
     await this.#sources.load();
     this.#watch = new StoreWatch({
       place: PLACE,
-      hold,
+      ownership: hold,
       parts: [store, this.#sources],
       now,
       ...this.#sleeper(),
       onTrouble: (trouble) => this.trouble = store.trouble = trouble,
-      onRemade: () => {},
+      onRestored: () => {},
     });
     this.#isOpen = true;
     return publisher;
@@ -161,7 +161,7 @@ export class DiskLife {
       throw new Error(`revision ${revision} is not served ${SERVED_WITHIN} ms after it came`);
     }
     await this.#readBack(publisher);
-    await this.clock.advance(LOOK_EVERY);
+    await this.clock.advance(CHECK_INTERVAL);
   }
 
   /** Time passes: whatever can be saved is. */

@@ -1,6 +1,6 @@
 /** Istio manifests among the files of a configuration, with the real conversion. */
 import { assert, assertEquals } from "@std/assert";
-import { ownCollections } from "../../lib/snapshot/snapshot.ts";
+import { localCollections } from "../../lib/snapshot/snapshot.ts";
 import { Case, entry } from "./testdata/manifest_case.ts";
 
 const GATEWAY = `apiVersion: networking.istio.io/v1
@@ -188,7 +188,7 @@ spec:
 Deno.test("manifests: a snapshot knows its own objects without knowing of other sources", () => {
   using conf = new Case({ "istio/a.yaml": `${GATEWAY}---\n${entry("a", "a.example.com")}` });
   conf.load();
-  const own = ownCollections(conf.snapshot);
+  const own = localCollections(conf.snapshot);
   assertEquals([...own.values()].reduce((sum, { size }) => sum + size, 0), 2);
 });
 

@@ -1,6 +1,6 @@
 /** Values of manifests that JSON, or the wire, does not tell apart. */
 import { assert, assertEquals } from "@std/assert";
-import { Catalogues } from "../../lib/view/catalogue.ts";
+import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import { Case, entry } from "./testdata/manifest_case.ts";
 
 Deno.test("manifests: an edit that JSON could not show is read, and not taken for what was there", () => {
@@ -37,7 +37,7 @@ Deno.test("manifests: weight 0 is told, and Istio gets the object as it was writ
   ]);
   const sent = () => test.snapshot.collections.get("ServiceEntry")!.get("default/a")!.bytes;
   const clients = () =>
-    new Catalogues().of(test.snapshot).services.get("default/a")!.service.endpoints
+    new CatalogueBuilder().build(test.snapshot).services.get("default/a")!.service.endpoints
       .map(({ address }) => address);
   const before = sent();
   assertEquals(clients(), ["192.0.2.2"]);
@@ -68,9 +68,9 @@ ${workload(weight)}`;
     "pinnace/weight-zero 0.spec.endpoints",
     "pinnace/weight-zero 2.spec.weight",
   ]);
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const of = (name: string) =>
-    catalogues.of(test.snapshot).services.get(`default/${name}`)!.service;
+    catalogues.build(test.snapshot).services.get(`default/${name}`)!.service;
   assertEquals([of("a").endpoints, of("a").resolution, of("b").endpoints], [[], "STATIC", []]);
   test.load({ "istio/a.yaml": texts("") });
   assertEquals(of("b").endpoints.map(({ address }) => address), ["192.0.2.3"]);

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { RULES } from "../../lib/convert/registry.ts";
 import { docAnchor } from "../../lib/convert/rules/rule.ts";
-import { CONTEST_RULES } from "../../lib/publish/merge/conflict_findings.ts";
+import { CONFLICT_RULES } from "../../lib/publish/merge/conflict_findings.ts";
 import { RECEIVE_RULES } from "../../lib/ingest/validate/validate_push.ts";
 import { sources } from "../source_files.ts";
 
@@ -19,7 +19,7 @@ const named = sources("lib").filter(({ path }) => !path.startsWith("lib/protocol
   );
 
 /** Every rule: of conversion, and for what other sources give. Put together here, since conversion knows no sources. */
-const everyRule = [...RULES, ...RECEIVE_RULES, ...CONTEST_RULES];
+const everyRule = [...RULES, ...RECEIVE_RULES, ...CONFLICT_RULES];
 
 Deno.test("rules: docs/rules.md has a section on each rule, and on nothing else", () => {
   assert(RULES.length > 40, `${RULES.length}`);
@@ -35,7 +35,7 @@ Deno.test("rules: the registry knows every rule of conversion", () => {
 });
 
 Deno.test("rules: those for what other sources give are all listed", () => {
-  const listed = [...RECEIVE_RULES, ...CONTEST_RULES].map(({ id }) => id);
+  const listed = [...RECEIVE_RULES, ...CONFLICT_RULES].map(({ id }) => id);
   assertEquals(
     listed.toSorted(),
     [...new Set(named.filter((id) => id.startsWith("receive/")))].sort(),

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import ipaddr from "ipaddr.js";
-import { checkTogether, FINDINGS_PER_PORT } from "../../lib/convert/together.ts";
+import { checkAcrossServices, FINDINGS_PER_PORT } from "../../lib/convert/together.ts";
 import type { Service } from "../../lib/model/service.ts";
 import { service } from "./service.ts";
 import { fullTest, runs } from "../scale.ts";
@@ -12,11 +12,11 @@ function tcp(name: string, parts: Partial<Service> = {}, number = 5432): Service
 }
 
 function found(...services: Service[]): number[] {
-  return checkTogether(services).map(({ service }) => service);
+  return checkAcrossServices(services).map(({ service }) => service);
 }
 
 Deno.test("together: two TCP services on a port, neither with an address", () => {
-  const findings = checkTogether([tcp("a"), tcp("b"), tcp("c", {}, 3306)]);
+  const findings = checkAcrossServices([tcp("a"), tcp("b"), tcp("c", {}, 3306)]);
   assertEquals(findings.length, 1);
   const [{ service, finding }] = findings as [typeof findings[0] & object];
   assertEquals(service, 1);
@@ -60,7 +60,7 @@ Deno.test("together: a service does not meet itself", () => {
 });
 
 Deno.test("together: of very many clashes on a port some are shown and the rest is counted", () => {
-  const findings = checkTogether(Array.from({ length: 1_000 }, (_, i) => tcp(`s${i}`)));
+  const findings = checkAcrossServices(Array.from({ length: 1_000 }, (_, i) => tcp(`s${i}`)));
   assertEquals(findings.length, FINDINGS_PER_PORT);
   assert(findings.at(-1)!.finding.message.includes(`and ${999 - FINDINGS_PER_PORT} more`));
 });
@@ -86,7 +86,7 @@ Deno.test("together: whoever clashes is found, and nobody else", () => {
     fc.property(fc.array(any, { maxLength: FINDINGS_PER_PORT }), (parts) => {
       const services = parts.map((part, i) => tcp(`s${i}`, part));
       const expected = services.some((a, i) => services.some((b, j) => i < j && clash(a, b)));
-      const actual = checkTogether(services);
+      const actual = checkAcrossServices(services);
       assertEquals(actual.length > 0, expected);
       for (const { service: index, finding } of actual) {
         const other = services.find(({ namespace, name }) =>
@@ -136,8 +136,8 @@ fullTest("together: 100,000 services are looked at in a moment, alike or not", (
     addresses: [`10.${i & 255}.${(i >> 8) & 255}.0/${24 + i % 9}`],
   }));
   const start = cpuTime();
-  assertEquals(checkTogether(alike).length, FINDINGS_PER_PORT);
-  assert(checkTogether(nested).length > 0);
+  assertEquals(checkAcrossServices(alike).length, FINDINGS_PER_PORT);
+  assert(checkAcrossServices(nested).length > 0);
   const took = cpuTime() - start;
   assert(took < 5_000, `${took} ms`);
 });

@@ -2,8 +2,8 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { AdminListenError } from "../../lib/admin/http.ts";
 import { EventLog } from "../../lib/admin/events.ts";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
-import type { OpenPort } from "../../lib/net/listen/listeners.ts";
-import { AdminService, type OfficeSources } from "../../lib/daemon/admin_service.ts";
+import type { ListenerStatus } from "../../lib/net/listen/listeners.ts";
+import { AdminService, type AdminServiceSources } from "../../lib/daemon/admin_service.ts";
 import { logPorts } from "../../lib/daemon/telemetry/port_log.ts";
 import { systemClock } from "../../lib/base/clock.ts";
 import { Publisher } from "../../lib/publish/publisher.ts";
@@ -23,13 +23,13 @@ class Bench implements AsyncDisposable {
   readonly office: AdminService;
   readonly #publisher: Publisher;
   readonly #rollout = rolloutOn(this.cache);
-  listen: readonly OpenPort[] = [];
+  listen: readonly ListenerStatus[] = [];
 
   constructor(store: SnapshotStore = new MemoryStore({ keep: 3, now: Date.now })) {
     const { cache } = this;
     this.#publisher = new Publisher({ cache, store, clock: systemClock, onEvent: () => {} });
-    const sources: OfficeSources = {
-      door: () => ({ folder: "/", hooks: {}, ports: logPorts(logBench().log, "admin") }),
+    const sources: AdminServiceSources = {
+      listenerOptions: () => ({ folder: "/", hooks: {}, ports: logPorts(logBench().log, "admin") }),
       cache,
       store,
       publisher: () => this.#publisher,
@@ -99,7 +99,7 @@ Deno.test("office: ready once something is published and a port is open", async 
   bench.listen = [{ ...port, alive: false }];
   const dead = "127.0.0.1:15010 takes no connections; it is being opened anew\n";
   assertEquals(await bench.ready(), [503, dead]);
-  bench.listen = [port, { ...port, alive: false, waits: "cannot listen on x: no tls.crt" }];
+  bench.listen = [port, { ...port, alive: false, waitingReason: "cannot listen on x: no tls.crt" }];
   assertEquals(await bench.ready(), [503, "cannot listen on x: no tls.crt\n"]);
   const status = statusSchema.parse(await (await bench.ask("/api/v1/status")).json());
   const { address } = port;

@@ -1,7 +1,7 @@
 /** What the metadata of manifests decide: times, labels and revisions. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { explanationSchema } from "../../lib/cli/explain/schema.ts";
-import { Catalogues } from "../../lib/view/catalogue.ts";
+import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import { Case } from "../config/testdata/manifest_case.ts";
 import { folder, pinnace } from "../cli/command.ts";
 
@@ -38,7 +38,8 @@ Deno.test("manifests: labels of a WorkloadEntry's metadata go before those of it
     "istio/a.yaml": service() + workload({ name: "w", labels: { app: "s" } }, "192.0.2.1", "other"),
   });
   assertEquals(conf.load().findings, []);
-  const { endpoints } = new Catalogues().of(conf.snapshot).services.get("default/s")!.service;
+  const { endpoints } =
+    new CatalogueBuilder().build(conf.snapshot).services.get("default/s")!.service;
   assertEquals(endpoints.map(({ address }) => address), ["192.0.2.1"]);
 });
 

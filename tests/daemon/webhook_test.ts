@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { HttpCallError, postJson } from "../../lib/net/http/json_call.ts";
-import { ATTEMPTS, MOST_WAITING, Webhook } from "../../lib/daemon/webhook.ts";
+import { MAX_ATTEMPTS, MAX_QUEUED, Webhook } from "../../lib/daemon/webhook.ts";
 import { FakeClock } from "../base/fake_clock.ts";
 
 /** Sends notices 0, 1, … to a webhook that answers as `status` says, for an hour. */
@@ -27,9 +27,9 @@ Deno.test("webhook: a notice is tried until it is taken, and later ones wait for
 });
 
 Deno.test("webhook: attempts and the queue are bounded", async () => {
-  assertEquals((await deliver(1, () => 500)).tried.length, ATTEMPTS);
+  assertEquals((await deliver(1, () => 500)).tried.length, MAX_ATTEMPTS);
   assertEquals((await deliver(1, () => 400)).tried.length, 1);
-  const { tried, dropped } = await deliver(MOST_WAITING + 3, () => 200);
+  const { tried, dropped } = await deliver(MAX_QUEUED + 3, () => 200);
   assertEquals([tried.slice(0, 2), dropped], [[0, 3], 2]);
 });
 

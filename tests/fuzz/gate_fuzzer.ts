@@ -9,7 +9,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
-import { FrameScanner, type Scanned } from "../../lib/net/http2/frame_scanner.ts";
+import { FrameScanner, type ScanResult } from "../../lib/net/http2/frame_scanner.ts";
 import { Http2Filter } from "../../lib/net/http2/filter.ts";
 import { Chance } from "../interop/validation/chance.ts";
 import { concat, FrameType } from "../net/http2/frames.ts";
@@ -32,7 +32,7 @@ import type { CaseFuzzer } from "./fuzzer.ts";
 interface Result {
   readonly passed: Uint8Array;
   readonly dropped: number;
-  readonly end: Pick<Scanned, "drain" | "violation">;
+  readonly end: Pick<ScanResult, "drain" | "violation">;
 }
 
 /** A connection longer than this is not fed byte by byte (bytes), and of the others one in so many is. */

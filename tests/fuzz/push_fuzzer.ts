@@ -11,7 +11,7 @@ import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Finding } from "../../lib/model/finding.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import { validatePush } from "../../lib/ingest/validate/validate_push.ts";
-import type { JudgeOptions, ValidationResult } from "../../lib/ingest/received.ts";
+import type { ValidationOptions, ValidationResult } from "../../lib/ingest/received.ts";
 import { MAX_FINDINGS, MAX_MESSAGE } from "../../lib/ingest/validate/finding_collector.ts";
 import { specCodec } from "../../lib/wire/istio.ts";
 import {
@@ -31,7 +31,7 @@ import { objectOf } from "./mutated_objects.ts";
 
 /** Bytes that a source sends. */
 interface Pushed {
-  readonly protocol: JudgeOptions["protocol"];
+  readonly protocol: ValidationOptions["protocol"];
   readonly bytes: Uint8Array;
 }
 
@@ -112,7 +112,7 @@ function timeOf(chance: Chance) {
 }
 
 function encoded(
-  protocol: JudgeOptions["protocol"],
+  protocol: ValidationOptions["protocol"],
   { kind }: KindObject,
   resources: readonly Partially<McpResource>[],
   removed: readonly string[],

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { SourceSet, StoredSource } from "../../lib/ingest/received.ts";
 import { sourceFileName } from "../../lib/ingest/store/source_file_name.ts";
-import { applyPush, emptySet, heldVersions } from "../../lib/ingest/source_set.ts";
+import { applyPush, emptySet, initialVersions } from "../../lib/ingest/source_set.ts";
 import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
 import { disk } from "../../lib/store/file_system.ts";
 import { settle } from "../base/fake_clock.ts";
@@ -25,7 +25,7 @@ Deno.test("held sets: a source resumes from the held set, and a repair clears th
   await take(await sync(first, "edge", ...many(30)), "a/svc-0");
   await using second = await restarted(first);
   const edge = second.connect("edge");
-  assertEquals(edge.held(TYPE), { "a/svc-0": "a/svc-0@1" });
+  assertEquals(edge.initialVersions(TYPE), { "a/svc-0": "a/svc-0@1" });
   await take(edge, ...many(30));
   await using third = await restarted(second);
   assertEquals([third.names("edge").length, third.parts.held], [30, []]);
@@ -56,7 +56,7 @@ Deno.test("held sets: the file keeps both sets, and has format 3 only during a h
   await using _ = { [Symbol.asyncDispose]: () => Deno.remove(folder, { recursive: true }) };
   const setOf = (count: number) => applyPush(emptySet(), push(...many(count)));
   const content = (set?: SourceSet) =>
-    set && [set.collections.get("ServiceEntry")?.version, heldVersions(set, TYPE)];
+    set && [set.collections.get("ServiceEntry")?.version, initialVersions(set, TYPE)];
   const plain = (one: StoredSource) => ({ ...one, set: content(one.set), held: content(one.held) });
   const steps = [{}, { held: setOf(2) }, { held: setOf(1) }, { held: emptySet() }, {}, {
     leaving: true,

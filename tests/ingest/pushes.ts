@@ -106,5 +106,8 @@ export function converted(count: number, mark = "a"): Resource[] {
 
 /** Resources as judged: from a source that gives them our own versions. */
 export function received(count: number, mark = "a"): ReceivedResource[] {
-  return converted(count, mark).map((resource) => ({ resource, told: resource.version }));
+  return converted(count, mark).map((resource) => ({
+    resource,
+    upstreamVersion: resource.version,
+  }));
 }

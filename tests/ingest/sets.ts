@@ -13,7 +13,7 @@ export function stored(
     const bytes = new TextEncoder().encode(text);
     return {
       resource: { name, version: contentHash([bytes]), bytes },
-      told: `told ${text.slice(0, 40)}`,
+      upstreamVersion: `told ${text.slice(0, 40)}`,
     };
   });
   const head = { type: "", nonce: "", version: "", incremental: true };
@@ -50,7 +50,7 @@ export function contentOf(source: StoredSource): unknown {
       kind,
       Array.from(collection, (r) => [r.name, r.version, text.decode(r.bytes)]),
     ]),
-    told: [...set.told].map(([kind, told]) => [kind, [...told].sort()]),
+    told: [...set.upstreamVersions].map(([kind, told]) => [kind, [...told].sort()]),
   };
 }
 

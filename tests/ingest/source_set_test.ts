@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import fc from "fast-check";
 import type { ReceivedResource, SourceSet, ValidationResult } from "../../lib/ingest/received.ts";
-import { applyPush, emptySet, heldVersions } from "../../lib/ingest/source_set.ts";
+import { applyPush, emptySet, initialVersions } from "../../lib/ingest/source_set.ts";
 import { UpstreamVersions } from "../../lib/ingest/upstream_versions.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import { COLLECTION, received, TYPE_URL } from "./pushes.ts";
@@ -23,7 +23,7 @@ function push(
 
 function one(name: string, text: string, told = text): ReceivedResource {
   const bytes = new TextEncoder().encode(text);
-  return { resource: { name, version: contentHash([bytes]), bytes }, told };
+  return { resource: { name, version: contentHash([bytes]), bytes }, upstreamVersion: told };
 }
 
 function content(set: SourceSet): Record<string, string> {
@@ -46,12 +46,12 @@ Deno.test("source set: a full push replaces its kind, an incremental one changes
     push([one("a/d", "3")], { incremental: true, removed: ["a/b", "not/there"] }),
   );
   assertEquals(content(changed), { "a/c": "2", "a/d": "3" });
-  assertEquals(heldVersions(changed, COLLECTION), { "a/c": "2", "a/d": "3" });
-  assertEquals(heldVersions(changed, TYPE_URL), { "a/c": "2", "a/d": "3" });
-  assertEquals(heldVersions(changed, "unknown"), {});
+  assertEquals(initialVersions(changed, COLLECTION), { "a/c": "2", "a/d": "3" });
+  assertEquals(initialVersions(changed, TYPE_URL), { "a/c": "2", "a/d": "3" });
+  assertEquals(initialVersions(changed, "unknown"), {});
   const replaced = applyPush(changed, push([one("a/e", "4")]));
   assertEquals(content(replaced), { "a/e": "4" });
-  assertEquals(heldVersions(replaced, COLLECTION), { "a/e": "4" });
+  assertEquals(initialVersions(replaced, COLLECTION), { "a/e": "4" });
   const other = applyPush(replaced, push([one("a/e", "x")], { kindName: "Gateway" }));
   assertEquals([countOf(other), countOf(replaced)], [2, 1]);
   assertEquals(content(other), { "a/e": "4" });
@@ -64,7 +64,7 @@ Deno.test("source set: what changes nothing gives the same set, and what a sourc
   assertStrictEquals(applyPush(set, push([], { incremental: true, removed: ["x/y"] })), set);
   assertStrictEquals(applyPush(set, { ...push([one("a/c", "1")]), kindName: undefined }), set);
   const renamed = applyPush(set, push([one("a/b", "1", "8")]));
-  assertEquals(heldVersions(renamed, COLLECTION), { "a/b": "8" });
+  assertEquals(initialVersions(renamed, COLLECTION), { "a/b": "8" });
   assertStrictEquals(
     renamed.collections.get("ServiceEntry"),
     set.collections.get("ServiceEntry"),
@@ -75,7 +75,7 @@ Deno.test("source set: a push is not kept in memory by what did not change or by
   const buffer = new Uint8Array(1 << 20);
   const inBuffer = (i: number): ReceivedResource => {
     const bytes = buffer.subarray(i * 1024, i * 1024 + 1000);
-    return { resource: { name: `a/${i}`, version: `${i}`, bytes }, told: "" };
+    return { resource: { name: `a/${i}`, version: `${i}`, bytes }, upstreamVersion: "" };
   };
   const set = applyPush(emptySet(), push(Array.from({ length: 500 }, (_, i) => inBuffer(i))));
   for (const { bytes } of set.collections.get("ServiceEntry")!) {
@@ -105,8 +105,8 @@ Deno.test("source set: any pushes one after the other leave what plain maps do",
         for (const name of incremental ? gone : []) plain.delete(name), told.delete(name);
         for (const [name, text, version] of entries) plain.set(name, text), told.set(name, version);
         assertEquals(content(set), Object.fromEntries(plain));
-        assertEquals(heldVersions(set, COLLECTION), Object.fromEntries(told));
-        assertEquals(set.told.get("ServiceEntry")?.size ?? 0, told.size);
+        assertEquals(initialVersions(set, COLLECTION), Object.fromEntries(told));
+        assertEquals(set.upstreamVersions.get("ServiceEntry")?.size ?? 0, told.size);
         assertEquals(countOf(set), plain.size);
       }
     }),

@@ -6,7 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { ReceiveSettings, XdsSourceSettings } from "../../lib/model/settings.ts";
 import type { SourceStore, StoredSource, ValidationResult } from "../../lib/ingest/received.ts";
-import type { SourceConnection, SourceIntroduction } from "../../lib/ingest/registry.ts";
+import type { SourceConnection, SourceStreamInfo } from "../../lib/ingest/registry.ts";
 import type { SourceEvent } from "../../lib/ingest/source_events.ts";
 import { Sources } from "../../lib/ingest/sources.ts";
 import { type Collections, SourceStates } from "../../lib/publish/source_states.ts";
@@ -37,7 +37,10 @@ export function push(...names: string[]): Extract<ValidationResult, { kind: "acc
     kind: "accepted",
     head: { type: TYPE, nonce: "n", version: "v", incremental: false },
     kindName: "ServiceEntry",
-    resources: names.map((name) => ({ resource: resource(name, "x"), told: `${name}@1` })),
+    resources: names.map((name) => ({
+      resource: resource(name, "x"),
+      upstreamVersion: `${name}@1`,
+    })),
     removed: [],
     findings: [],
   };
@@ -103,7 +106,7 @@ export class Bench implements AsyncDisposable {
     this.sources.confirmed(name);
   }
 
-  connect(name: string, more: Partial<SourceIntroduction> = {}) {
+  connect(name: string, more: Partial<SourceStreamInfo> = {}) {
     const connected = this.sources.connect({ name, address: "127.0.0.1", end: () => {}, ...more });
     assert(typeof connected.refused !== "string", "it is let in");
     return connected as SourceConnection;

@@ -20,13 +20,16 @@ function push(
     kind: "accepted",
     head: { type, nonce: "n", version: "v", incremental: true },
     kindName: "ServiceEntry",
-    resources: names.map((name) => ({ resource: resource(name, "x".repeat(200)), told: "1" })),
+    resources: names.map((name) => ({
+      resource: resource(name, "x".repeat(200)),
+      upstreamVersion: "1",
+    })),
     removed,
     findings: [],
   };
 }
 
-function registry({ guard = 1, mostBytes }: { guard?: number; mostBytes?: number } = {}) {
+function registry({ guard = 1, maxSetBytes }: { guard?: number; maxSetBytes?: number } = {}) {
   const parts = new SourceStates({ held: () => {}, released: () => {} });
   const offered = new Map<string, number>();
   const sources = new Sources({
@@ -35,7 +38,7 @@ function registry({ guard = 1, mostBytes }: { guard?: number; mostBytes?: number
     onEvent: () => {},
     allowed: () => {},
     pause: () => ({ [Symbol.dispose]: () => {} }),
-    ...(mostBytes === undefined ? {} : { mostBytes }),
+    ...(maxSetBytes === undefined ? {} : { maxSetBytes }),
     offer: (name, collections, { trusted = false }) => {
       const limit = trusted ? 1 : guard;
       const verdict = parts.offer(name, collections, { limit, now: 0 });
@@ -82,7 +85,7 @@ Deno.test("sources: a bound on sources that are connected or gave something stay
 });
 
 Deno.test("sources: what a source adds up to is bounded; it is told, and may give less", async () => {
-  const { sources, offered } = registry({ mostBytes: 1000 });
+  const { sources, offered } = registry({ maxSetBytes: 1000 });
   await using _ = sources;
   const edge = connect(sources, "edge");
   assertEquals(await edge.take(push(["a/1", "a/2", "a/3"]), SIGNAL), { ok: true });

@@ -11,12 +11,12 @@ import { Bench, bench, many, PULL, push, RECEIVE, SIGNAL, take, TYPE } from "./s
 Deno.test("sources: what one gives is saved, then in effect; its versions are told at the next stream", async () => {
   await using b = bench();
   const edge = b.connect("edge");
-  assertEquals(edge.held(TYPE), {});
+  assertEquals(edge.initialVersions(TYPE), {});
   assertEquals(await take(edge, "a/x", "a/y"), { ok: true });
   assertEquals(b.names("edge"), ["a/x", "a/y"]);
   assertEquals([...b.disk.sources.keys()], ["edge"]);
   edge[Symbol.dispose]();
-  assertEquals(b.connect("edge").held(TYPE), { "a/x": "a/x@1", "a/y": "a/y@1" });
+  assertEquals(b.connect("edge").initialVersions(TYPE), { "a/x": "a/x@1", "a/y": "a/y@1" });
 });
 
 Deno.test("sources: what a source gave stays while it is away, marked stale, and over a restart", async () => {
@@ -31,7 +31,7 @@ Deno.test("sources: what a source gave stays while it is away, marked stale, and
   next.sources.configure({ receive: RECEIVE, pull: [] });
   assertEquals(next.names("edge"), ["a/x"]);
   assertEquals(next.sources.status().map(({ name, state }) => [name, state]), [["edge", "stale"]]);
-  assertEquals(next.connect("edge").held(TYPE), { "a/x": "a/x@1" });
+  assertEquals(next.connect("edge").initialVersions(TYPE), { "a/x": "a/x@1" });
 });
 
 Deno.test("sources: a second stream of one source takes the first one's place", async () => {
@@ -142,7 +142,7 @@ Deno.test("sources: rules say who may come, and which namespaces it may fill", a
   });
   assertEquals(b.names("edge"), ["b/x"]);
   assertEquals(edge.namespaces, ["b"]);
-  assertEquals(edge.held(TYPE), { "b/x": "b/x@1" });
+  assertEquals(edge.initialVersions(TYPE), { "b/x": "b/x@1" });
 });
 
 Deno.test("sources: a rule with capitals counts for a DNS name, when it comes and when rules change", async () => {
@@ -197,7 +197,7 @@ Deno.test("sources: what could not be saved is acknowledged only once it is, and
   b.disk.failing = new Error("disk full");
   assertEquals((await take(edge, "a/x")).ok, false);
   const again = b.connect("edge");
-  assertEquals(again.held(TYPE), { "a/x": "a/x@1" }, "it is in effect");
+  assertEquals(again.initialVersions(TYPE), { "a/x": "a/x@1" }, "it is in effect");
   assertEquals((await take(again, "a/x")).ok, false, "the disk is still full");
   b.disk.failing = undefined;
   assertEquals(await take(again, "a/x"), { ok: true });
@@ -287,7 +287,11 @@ Deno.test("sources: one whose set is lost has what was served of it, until it gi
   await settle();
   assertEquals([...b.disk.sources.keys()].sort(), ["edge", "other"], "and over another restart");
   const edge = b.connect("edge");
-  assertEquals(edge.held(TYPE), { "a/x": "", "a/y": "" }, "it is to give everything anew");
+  assertEquals(
+    edge.initialVersions(TYPE),
+    { "a/x": "", "a/y": "" },
+    "it is to give everything anew",
+  );
   await take(edge, "a/y");
   assertEquals(b.names("edge"), ["a/y"]);
 });

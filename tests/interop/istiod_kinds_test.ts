@@ -3,7 +3,7 @@
  * its own code reads in the very files. `SEED` says which objects are made; it is printed.
  */
 import { assert, assertEquals } from "@std/assert";
-import { writtenYaml } from "../../lib/cli/output/written_yaml.ts";
+import { dumpYaml } from "../../lib/cli/output/written_yaml.ts";
 import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { runRules } from "../../lib/convert/rules/rule.ts";
@@ -100,9 +100,9 @@ async function write(folder: string, manifests: ReadonlyMap<KindName, readonly M
   for (const [index, [kind, items]] of [...manifests].entries()) {
     const list = { apiVersion: "v1", kind: "List", items };
     const text = [
-      items.map((item) => writtenYaml(item)).join("---\n"),
+      items.map((item) => dumpYaml(item)).join("---\n"),
       JSON.stringify(list),
-      writtenYaml(list),
+      dumpYaml(list),
     ][index % 3]!;
     const name = `${kind.toLowerCase()}.${index % 3 === 1 ? "json" : "yaml"}`;
     await Deno.writeTextFile(`${folder}/istio/.${name}`, text);

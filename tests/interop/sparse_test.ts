@@ -1,6 +1,6 @@
 /** Of many endpoints a state-of-the-world client is sent what changed, and keeps the rest. */
 import { assert, assertEquals } from "@std/assert";
-import { SPARSE_FROM } from "../../lib/protocol/subscription.ts";
+import { SPARSE_MIN_SIZE } from "../../lib/protocol/subscription.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { Fleet } from "./lib/fleet.ts";
@@ -9,7 +9,7 @@ import type { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { ServedEnvoy, through } from "./lib/served_envoy.ts";
 
-const NAMES = Array.from({ length: SPARSE_FROM }, (_, i) => `v${i}`);
+const NAMES = Array.from({ length: SPARSE_MIN_SIZE }, (_, i) => `v${i}`);
 
 function assertSparse({ process }: Pinnace): void {
   const pushes = process.text.filter((line) => /"pushed".*ClusterLoadAssignment/.test(line));

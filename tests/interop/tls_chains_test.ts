@@ -10,7 +10,7 @@ import { existsSync } from "node:fs";
 import net from "node:net";
 import { secureClient } from "../../lib/net/tls/client_tls.ts";
 import { loadX509 } from "../../lib/net/tls/load_x509.ts";
-import { shakeHands } from "../../lib/net/tls/server_handshake.ts";
+import { secureServer } from "../../lib/net/tls/server_handshake.ts";
 import { connectTcp } from "../../lib/net/dial/tcp.ts";
 import type { TempFolder } from "../net/tls/certificates.ts";
 import { buildChain, materialOf } from "../net/tls/chain_builder.ts";
@@ -73,7 +73,7 @@ async function asClient(folder: TempFolder, version: string): Promise<string[]> 
   const policy = { certificate: "require", allow: [], now: Date.now } as const;
   await using server = net.createServer((raw) => {
     results.push(
-      shakeHands(raw.on("error", () => {}), material, policy).then(({ socket }) => {
+      secureServer(raw.on("error", () => {}), material, policy).then(({ socket }) => {
         socket.resume().end("hello");
         return ACCEPTED;
       }, String),

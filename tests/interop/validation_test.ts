@@ -8,7 +8,7 @@ import { assert, assertEquals } from "@std/assert";
 import { encodeResource } from "../../lib/convert/convert.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { serviceEntryCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
-import { OWN_KINDS } from "../../lib/model/own_names.ts";
+import { GENERATED_KINDS } from "../../lib/model/own_names.ts";
 import { byChance } from "./validation/chance.ts";
 import { askIstio, buildValidation, hasGo, type Verdict } from "./validation/program.ts";
 import { type Made, objectsByChance } from "./validation/services.ts";
@@ -115,7 +115,7 @@ async function takesAll(made: readonly Made[]): Promise<void> {
   );
   // deno-lint-ignore no-console -- figures of a run are for whoever reads its log
   console.log(`what services become: ${counts.join(", ")}`);
-  for (const kind of OWN_KINDS) {
+  for (const kind of GENERATED_KINDS) {
     assert(made.filter((one) => one.kind === kind).length > 500, kind);
   }
 }

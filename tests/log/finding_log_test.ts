@@ -11,40 +11,40 @@ const finding = (message: string, line?: number): Finding => ({
   path: ["services"],
 });
 
-function bench(patience: number) {
+function bench(timeout: number) {
   const lines: string[] = [];
   const log = new Log({
     level: "info",
     format: "text",
     sink: (line) => void lines.push(line.replace(/^\S+ /, "").replace(/ {2,}/g, " ").trimEnd()),
   });
-  return { lines, findings: new FindingLog(log, { patience }) };
+  return { lines, findings: new FindingLog(log, { timeout }) };
 }
 
 Deno.test("finding log: said once with line and column, not before they are there", () => {
   const { lines, findings } = bench(60_000);
   using _ = findings;
-  findings.take([finding("bad")]);
+  findings.report([finding("bad")]);
   assertEquals(lines, []);
-  findings.say([finding("bad", 3)]);
-  findings.take([finding("bad", 3)]);
+  findings.logNow([finding("bad", 3)]);
+  findings.report([finding("bad", 3)]);
   assertEquals(lines, ["ERROR config p.yaml:3:1: error: bad [config/x] rule=config/x"]);
-  findings.take([]);
+  findings.report([]);
   assertEquals(lines[1], "INFO config all findings are cleared");
 });
 
 Deno.test("finding log: findings whose lines never come are said all the same", async () => {
   const { lines, findings } = bench(5);
-  findings.take([finding("bad")]);
+  findings.report([finding("bad")]);
   await findings.settled();
   assertEquals(lines, ["ERROR config p.yaml: error: bad [config/x] rule=config/x"]);
 });
 
 Deno.test("finding log: those of a later load take the place of those that still wait", async () => {
   const { lines, findings } = bench(60_000);
-  findings.take([finding("first")]);
+  findings.report([finding("first")]);
   const settled = findings.settled();
-  findings.take([]);
+  findings.report([]);
   await settled;
   await findings.settled();
   assertEquals(lines, []);

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { type Access, type Bearer, decide, handshakePolicy } from "../../lib/model/access.ts";
-import { fitsSource } from "../../lib/model/identity_pattern.ts";
+import { matchesSourcePattern } from "../../lib/model/identity_pattern.ts";
 
 const tokens = { ci: "file" };
 
@@ -19,7 +19,7 @@ Deno.test("access: a name of one sort never passes for one of another", () => {
     "PERMISSION_DENIED",
   );
   assertEquals(outcome([{ token: "ci" }], ["ci", "token:ci"]), "PERMISSION_DENIED");
-  const fits = (pattern: string) => fitsSource(pattern, "jwt:a.example", "jwt");
+  const fits = (pattern: string) => matchesSourcePattern(pattern, "jwt:a.example", "jwt");
   assertEquals(["*.example", "jwt:*.example", "*"].map(fits), [false, true, true]);
 });
 

@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { fitsIdentity, fitsSource } from "../../lib/model/identity_pattern.ts";
+import { matchesIdentityPattern, matchesSourcePattern } from "../../lib/model/identity_pattern.ts";
 
 const URI = "spiffe://example.org/ns/a/sa/x.example";
 
 Deno.test("identity pattern: those of URIs fit URIs alone, and those of DNS names these alone", () => {
-  const fits = (pattern: string) => [URI, "x.example"].map((name) => fitsIdentity(pattern, name));
+  const fits = (pattern: string) =>
+    [URI, "x.example"].map((name) => matchesIdentityPattern(pattern, name));
   assertEquals(fits("*"), [true, true]);
   assertEquals(fits("spiffe://*"), [true, false]);
   assertEquals(fits("*/sa/x.example"), [true, false]);
@@ -13,19 +14,19 @@ Deno.test("identity pattern: those of URIs fit URIs alone, and those of DNS name
 });
 
 Deno.test("identity pattern: DNS names have no case, URIs do", () => {
-  assertEquals(fitsIdentity("Edge.Example", "edge.example"), true);
-  assertEquals(fitsIdentity("*.Example", "edge.example"), true);
-  assertEquals(fitsIdentity("Other.Example", "edge.example"), false);
-  assertEquals(fitsIdentity("spiffe://Example.org/*", URI), false);
-  assertEquals(fitsIdentity("spiffe://example.org/*", URI), true);
+  assertEquals(matchesIdentityPattern("Edge.Example", "edge.example"), true);
+  assertEquals(matchesIdentityPattern("*.Example", "edge.example"), true);
+  assertEquals(matchesIdentityPattern("Other.Example", "edge.example"), false);
+  assertEquals(matchesIdentityPattern("spiffe://Example.org/*", URI), false);
+  assertEquals(matchesIdentityPattern("spiffe://example.org/*", URI), true);
 });
 
 Deno.test("identity pattern: only what a certificate names is without case", () => {
   for (const namedBy of ["token", "instance", "address", undefined]) {
-    assertEquals(fitsSource("Edge-*", "edge-a", namedBy), false);
-    assertEquals(fitsSource("edge-*", "edge-a", namedBy), true);
-    assertEquals(fitsSource("2001:db8:*", "2001:db8::1", namedBy), true);
+    assertEquals(matchesSourcePattern("Edge-*", "edge-a", namedBy), false);
+    assertEquals(matchesSourcePattern("edge-*", "edge-a", namedBy), true);
+    assertEquals(matchesSourcePattern("2001:db8:*", "2001:db8::1", namedBy), true);
   }
-  assertEquals(fitsSource("Edge-*", "edge-a", "dns"), true);
-  assertEquals(fitsSource("spiffe://Example.org/*", URI, "uri"), false);
+  assertEquals(matchesSourcePattern("Edge-*", "edge-a", "dns"), true);
+  assertEquals(matchesSourcePattern("spiffe://Example.org/*", URI, "uri"), false);
 });

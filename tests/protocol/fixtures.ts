@@ -6,7 +6,7 @@ import type { Resource } from "../../lib/model/resource.ts";
 import type { ClientKind, Settings } from "../../lib/model/settings.ts";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import type { Resolver } from "../../lib/protocol/resolve.ts";
-import { type DubboAnswers, xdsResolvers } from "../../lib/protocol/xds/resolver.ts";
+import { type DubboWorkarounds, xdsResolvers } from "../../lib/protocol/xds/resolver.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
 
@@ -76,7 +76,7 @@ export const ENVOY_TYPES: ReadonlyMap<string, string> = new Map(
 );
 
 /** Answers for Dubbo that show what they are by their version: `empty`, or `1#2` for the second variant of version 1. */
-export const DUBBO_ANSWERS: DubboAnswers = {
+export const DUBBO_ANSWERS: DubboWorkarounds = {
   empty: (_type, name) => resourceOf(name, "empty"),
   variant: ({ name, version }, opening) => resourceOf(name, `${version}#${opening}`),
 };

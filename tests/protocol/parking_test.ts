@@ -3,8 +3,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { unknownResource } from "../../lib/protocol/held.ts";
-import { named } from "../../lib/protocol/named.ts";
+import { placeholderResource } from "../../lib/protocol/held.ts";
+import { resourcesNamedIn } from "../../lib/protocol/named.ts";
 import { Parking, type Proposal } from "../../lib/protocol/parking.ts";
 import type { Collection } from "../../lib/snapshot/collection.ts";
 import { collectionOf, type Contents } from "./fixtures.ts";
@@ -84,7 +84,7 @@ function plain(collection: Collection | undefined): Contents | undefined {
 }
 
 function refuse(parking: Parking, proposal: Proposal): void {
-  parking.refuse(proposal, proposal.collection.diff(parking.accepted ?? NOTHING));
+  parking.reject(proposal, proposal.collection.diff(parking.accepted ?? NOTHING));
 }
 
 for (const start of [undefined, {}]) {
@@ -94,7 +94,7 @@ for (const start of [undefined, {}]) {
       fc.property(fc.array(contents, { maxLength: 30, size: "max" }), poison, (targets, bad) => {
         const parking = new Parking();
         const definition = new Definition(start);
-        if (start !== undefined) parking.told(NOTHING);
+        if (start !== undefined) parking.setAccepted(NOTHING);
         const refused = new Set<string>();
         for (const target of targets) {
           // Each target is offered until nothing new comes: a refusal may give a second offer.
@@ -137,7 +137,7 @@ Deno.test("parking: of a refusal too large to remember everything is held back w
   const parking = new Parking();
   const many = (version: string) =>
     Object.fromEntries(Array.from({ length: 101 }, (_, i) => [`n${i}`, version]));
-  parking.told(collectionOf({ x: "1" }));
+  parking.setAccepted(collectionOf({ x: "1" }));
   refuse(parking, parking.propose(collectionOf({ ...many("1"), x: "1" }), true)!);
   parking.accept(parking.propose(collectionOf({ ...many("2"), x: "2" }), true)!);
   const again = parking.propose(collectionOf({ ...many("1"), x: "1" }), true);
@@ -162,7 +162,7 @@ Deno.test("parking: what is held back shares its leaves with the target", () => 
 Deno.test("parking: a form that only the peer knows is not held back in a full push", () => {
   const parking = new Parking();
   const target = collectionOf({ a: "2", b: "1" });
-  parking.told(target.patch([unknownResource("a", "1")], []));
+  parking.setAccepted(target.patch([placeholderResource("a", "1")], []));
   refuse(parking, parking.propose(target, false)!);
   const next = collectionOf({ a: "2", b: "2" });
   assertEquals(plain(parking.propose(next, false)?.collection), { a: "1", b: "2" });
@@ -173,23 +173,24 @@ Deno.test("parking: a form that only the peer knows is not held back in a full p
 
 Deno.test("parking: what is named is left out at once, ten times in a row at most", () => {
   const parking = new Parking();
-  parking.told(NOTHING);
+  parking.setAccepted(NOTHING);
   const names = Array.from({ length: 15 }, (_, i) => `n${i}`);
   const target = collectionOf(Object.fromEntries(names.map((name) => [name, "1"])));
   for (let i = 0; i < 10; i++) {
     const proposal = parking.propose(target, true)!;
     assertEquals(proposal.collection.size, 15 - i);
-    parking.refuse(proposal, proposal.collection.diff(NOTHING), [target.get(names[i]!)!]);
+    parking.reject(proposal, proposal.collection.diff(NOTHING), [target.get(names[i]!)!]);
   }
   const last = parking.propose(target, true)!;
-  parking.refuse(last, last.collection.diff(NOTHING), [target.get("n10")!]);
+  parking.reject(last, last.collection.diff(NOTHING), [target.get("n10")!]);
   assertEquals(parking.propose(target, true)?.collection.size, 0);
 });
 
 Deno.test("named: words of a message that are names of what changed", () => {
   const from = collectionOf({ same: "1", "o|80||a": "1" });
   const to = collectionOf({ same: "1", "o|80||a": "2", "o|80||a.b": "1", "x.": "1" });
-  const names = (message: string) => named(message, to.diff(from)).map(({ name }) => name);
+  const names = (message: string) =>
+    resourcesNamedIn(message, to.diff(from)).map(({ name }) => name);
   assertEquals(names("Error adding/updating listener(s) o|80||a: cannot bind"), ["o|80||a"]);
   assertEquals(names("[o|80||a.b] and 'o|80||a'; o|80||a"), ["o|80||a.b", "o|80||a"]);
   assertEquals(names("same, other and o|80||a.b.c"), []);

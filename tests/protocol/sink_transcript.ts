@@ -108,7 +108,7 @@ function runStep(machine: McpSinkMachine, step: Step): void {
     const { of, nonce, code, message } = refused;
     machine.settle(of, nonce, { code, message, details: [] });
   }
-  if (step.goOn) machine.goOn();
+  if (step.goOn) machine.stopWaiting();
   if (step.askAgain !== undefined) machine.askAgain(step.askAgain);
   if (step.unanswered !== undefined) assertEquals(machine.unanswered() ?? null, step.unanswered);
   for (const [collection, parts] of Object.entries(status ?? {})) {

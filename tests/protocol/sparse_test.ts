@@ -1,14 +1,14 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import type { ClientKind } from "../../lib/model/settings.ts";
 import { SotwMachine } from "../../lib/protocol/xds/sotw.ts";
-import { SPARSE_FROM } from "../../lib/protocol/subscription.ts";
+import { SPARSE_MIN_SIZE } from "../../lib/protocol/subscription.ts";
 import { sotwCodec } from "../../lib/server/session/codecs.ts";
 import { flatten } from "../../lib/wire/compose.ts";
 import { discoveryRequestCodec, discoveryResponseCodec } from "../../lib/wire/messages.ts";
 import { ENVOY_TYPES, snapshotOf, xdsResolverOf } from "./fixtures.ts";
 
 const EDS = ENVOY_TYPES.get("EDS")!;
-const NAMES = Array.from({ length: SPARSE_FROM }, (_, i) => `outbound|80||service-${i}`);
+const NAMES = Array.from({ length: SPARSE_MIN_SIZE }, (_, i) => `outbound|80||service-${i}`);
 const ALL = Object.fromEntries([...NAMES, "unasked"].map((name) => [name, "1"]));
 const FIRST = snapshotOf({ EDS: ALL });
 
@@ -38,7 +38,7 @@ function client(kind: ClientKind) {
 
 Deno.test("sparse: of many endpoints Envoys and gRPC programs get what changed, Dubbo all", () => {
   const kinds = ["envoy", "grpc", "dubbo"] as const;
-  assertEquals(kinds.map((kind) => client(kind).change()), [1, 1, SPARSE_FROM]);
+  assertEquals(kinds.map((kind) => client(kind).change()), [1, 1, SPARSE_MIN_SIZE]);
 });
 
 Deno.test("sparse: after a stale request, a NACK or a changed cluster, all are sent once", () => {
@@ -47,7 +47,7 @@ Deno.test("sparse: after a stale request, a NACK or a changed cluster, all are s
     const doubt of [() => say("old"), () => change(true), () => machine.renew(EDS, [NAMES[1]!])]
   ) {
     doubt();
-    assertEquals([change(), change()], [SPARSE_FROM, 1]);
+    assertEquals([change(), change()], [SPARSE_MIN_SIZE, 1]);
   }
 });
 

@@ -8,7 +8,7 @@ const NOTHING = collectionOf({});
 const NAMES = ["a", "b", "c", "d", "e"];
 
 function interest(wildcardAllowed = true): SubscribedResources {
-  return new SubscribedResources({ nothing: NOTHING, wildcardAllowed });
+  return new SubscribedResources({ empty: NOTHING, wildcardAllowed });
 }
 
 function plain(collection: Collection): Contents {
@@ -72,9 +72,9 @@ Deno.test("interest: the wildcard selects the collection itself", () => {
 Deno.test("interest: where the wildcard is not allowed neither star nor silence asks for anything", () => {
   const asked = interest(false);
   asked.addLegacyWildcard();
-  assert(asked.nothing);
+  assert(asked.empty);
   asked.replace([]);
-  assert(asked.nothing);
+  assert(asked.empty);
   asked.replace(["*"]);
   assertEquals(plain(asked.select(collectionOf({ a: "1" }))), {});
 });

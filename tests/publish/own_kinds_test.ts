@@ -41,7 +41,7 @@ function loadOf(entries: Entries) {
 /** A publisher that unites our own with other sources', from what is stored. */
 function publisherOf(stored?: StoredSnapshot) {
   const cache = new SnapshotCache();
-  const unite = (snapshot: Snapshot | undefined) => {
+  const createMerger = (snapshot: Snapshot | undefined) => {
     const union = new Union({
       merge: "refuse",
       ...(snapshot === undefined ? {} : { served: snapshot.collections }),
@@ -53,7 +53,7 @@ function publisherOf(stored?: StoredSnapshot) {
         return union.collections;
       },
       get origins() {
-        return origins.now();
+        return origins.current();
       },
     };
   };
@@ -62,7 +62,7 @@ function publisherOf(stored?: StoredSnapshot) {
     store: new ScriptedStore(stored),
     clock: new FakeClock(),
     onEvent: () => {},
-    unite,
+    createMerger,
   });
   return { publisher, cache };
 }

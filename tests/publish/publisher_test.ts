@@ -458,9 +458,9 @@ Deno.test("publisher: a large load is taken in steps, and nothing of it shows be
   await using b = bench(new ScriptedStore());
   const entries = entriesOf(names(0, 3000));
   let steps = 0;
-  for (const _ of b.publisher.taking(loadOf(entries), { changedAt: 1 })) {
+  for (const _ of b.publisher.takeInSlices(loadOf(entries), { changedAt: 1 })) {
     steps++;
-    b.publisher.reunited();
+    b.publisher.mergeSettingsChanged();
     await b.publisher.idle();
     assertEquals(b.published.length, 0);
   }

@@ -84,7 +84,7 @@ function bench(store = new ScriptedStore()) {
     cache,
     store,
     clock: new FakeClock(),
-    unite: () => new Overlay(),
+    createMerger: () => new Overlay(),
   });
   const served = () => cache.current?.snapshot.collections.get("ServiceEntry")?.size;
   return { cache, store, publisher, served };

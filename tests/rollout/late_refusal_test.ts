@@ -17,15 +17,15 @@ const refusing = (step: number): Member => ({
 
 /** Id of what the wave has passed after one hold. */
 function passedWith(wave: Wave, members: readonly Member[], now: number): string {
-  for (const at of [now, now + HOLD]) wave.look(members, at);
+  for (const at of [now, now + HOLD]) wave.evaluate(members, at);
   return wave.passed.id;
 }
 
 Deno.test("late NACK: it parks what is still there, though the peer then leaves", () => {
   const wave = newWave();
-  wave.take(snapshotOf({ a: "bad" }), POLICY, 0);
-  wave.take(snapshotOf({ a: "bad", b: "1" }), POLICY, 0);
-  wave.hear(refusing(wave.step - 1), 0);
+  wave.update(snapshotOf({ a: "bad" }), POLICY, 0);
+  wave.update(snapshotOf({ a: "bad", b: "1" }), POLICY, 0);
+  wave.handleNack(refusing(wave.step - 1), 0);
   assertEquals([passedWith(wave, [], 0), wave.phase], [FIRST.id, "stopped"]);
 });
 
@@ -34,12 +34,12 @@ Deno.test("late NACK: of a restless resource the refused version never passes, a
     const wave = newWave();
     let now = 0;
     for (let edit = 0; edit < edits; edit++, now += HOLD / 2) {
-      wave.take(snapshotOf({ a: `edit ${edit}` }), POLICY, now);
+      wave.update(snapshotOf({ a: `edit ${edit}` }), POLICY, now);
     }
     const good = snapshotOf({ a: "good" });
-    wave.take(snapshotOf({ a: "bad" }), POLICY, now);
-    wave.take(good, POLICY, now);
-    wave.hear(refusing(wave.step - 1), now);
+    wave.update(snapshotOf({ a: "bad" }), POLICY, now);
+    wave.update(good, POLICY, now);
+    wave.handleNack(refusing(wave.step - 1), now);
     assertEquals(passedWith(wave, [accepting(wave.step)], now), good.id, `${edits} edits`);
   }
 });

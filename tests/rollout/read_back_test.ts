@@ -12,7 +12,7 @@ function reader() {
       kind: "ServiceEntry",
       ...resource(...one),
     }));
-    readBack.take({ step, collections: snapshotOf(sent).collections }, objects, now);
+    readBack.record({ step, collections: snapshotOf(sent).collections }, objects, now);
     const { answered, refusal } = readBack.of({ key: 1, name: "istiod", wave: 1, answered: step });
     return refusal === undefined ? [answered] : [answered, refusal.count, refusal.message];
   };

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { RETURN_WITHIN } from "../../lib/rollout/wave.ts";
+import { RECONNECT_TIMEOUT } from "../../lib/rollout/wave.ts";
 import { Crash, type SimulatedDisk } from "../store/simulated_disk.ts";
 import { HOLD, Site } from "./site.ts";
 import { isSampled } from "../scale.ts";
@@ -68,7 +68,7 @@ Deno.test("resume: a wave waits for the peers that it had, but not for ever", as
   const restarted = site.restart();
   site.sinks.shift();
   await restarted;
-  await site.run(RETURN_WITHIN - HOLD);
+  await site.run(RECONNECT_TIMEOUT - HOLD);
   assertEquals([site.phases[0], site.served[1]], ["returning", "a=1"]);
   await site.run(5 * HOLD);
   assertEquals(site.served[2], "a=2");

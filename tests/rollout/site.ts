@@ -60,29 +60,29 @@ export class ModelSink {
 
   get member(): Member {
     const { name, wave } = this;
-    return { key: this.#key, name, wave, ...this.#membership.wordOn(wave) };
+    return { key: this.#key, name, wave, ...this.#membership.ackStateFor(wave) };
   }
 
   reconnect(): void {
     this.#key = ++keys;
     this.#machine = new McpSourceMachine({ prefix: "n", resolver: collectionsFor("empty") });
-    this.#membership = new Membership(() => this.#machine.answers());
+    this.#membership = new Membership(() => this.#machine.replySummary());
     this.#say("", false);
   }
 
   /** Takes and answers what there is for it. */
   follow(rollout: Rollout): void {
     const whole = rollout.of(this.wave)!;
-    const { snapshot, step } = this.#membership.spares(whole) ? whole.sound! : whole;
+    const { snapshot, step } = this.#membership.shouldOmitParked(whole) ? whole.unparked! : whole;
     this.#machine.retarget(snapshot);
-    this.#membership.aim({ wave: this.wave, step: step!, id: snapshot.id, view: snapshot });
+    this.#membership.setDesired({ wave: this.wave, step: step!, id: snapshot.id, view: snapshot });
     for (let push; !this.frozen && (push = this.#machine.next());) {
       const { content } = push;
       const text = textOf(content.kind === "full" ? content.collection : content.diff.to);
       const refuses = this.strict && text.includes("bad");
       this.#say(push.nonce, refuses);
       if (refuses) {
-        this.#membership.refused(step);
+        this.#membership.recordNack(step);
         rollout.refused(this.member);
       } else if (text !== this.had.at(-1)) this.had.push(text);
     }

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { adviceOf, faultsOf } from "../../scripts/audit.ts";
+import { findProblems, parseAuditOutput } from "../../scripts/audit.ts";
 import {
   type LockedPackage,
   lockedPackages,
@@ -18,33 +18,33 @@ function locked(license: unknown, integrity = HASH): LockedPackage {
 Deno.test("audit: every package is locked by SHA-512 and has a licence that we may pass on", async () => {
   const packages = await lockedPackages(await programRoots());
   assertEquals(packages.length > 40, true);
-  assertEquals(faultsOf(packages), []);
+  assertEquals(findProblems(packages), []);
 });
 
 Deno.test("audit: what has no hash, no licence or another one is named", () => {
   for (const fine of ["MIT", "(MIT OR GPL-3.0-only)", "Apache-2.0 AND BSD-3-Clause"]) {
-    assertEquals(faultsOf([locked(fine)]), [], fine);
+    assertEquals(findProblems([locked(fine)]), [], fine);
   }
   for (const bad of ["GPL-3.0-only", "MIT AND AGPL-3.0", undefined, { type: "MIT" }, ""]) {
-    assertEquals(faultsOf([locked(bad)]).length, 1, String(bad));
+    assertEquals(findProblems([locked(bad)]).length, 1, String(bad));
   }
   for (const integrity of ["", "sha1-abc", HASH.slice(0, -3)]) {
-    assertEquals(faultsOf([locked("MIT", integrity)]).length, 1, integrity);
+    assertEquals(findProblems([locked("MIT", integrity)]).length, 1, integrity);
   }
   const { manifest: _, ...uncached } = locked("MIT");
-  assertEquals(faultsOf([uncached]).length, 1);
+  assertEquals(findProblems([uncached]).length, 1);
 });
 
 Deno.test("audit: a list that cannot be asked is told from one that knows nothing, and from one that does", () => {
-  assertEquals(adviceOf(0, "No known vulnerabilities found\n", ""), { kind: "none" });
+  assertEquals(parseAuditOutput(0, "No known vulnerabilities found\n", ""), { kind: "none" });
   const found = "Found 2 vulnerabilities\nSeverity: 1 low, 1 high\n";
-  assertEquals(adviceOf(1, found, "").kind, "some");
+  assertEquals(parseAuditOutput(1, found, "").kind, "some");
   const refused = "\nerror: error sending request for url\n";
-  assertEquals(adviceOf(1, "", refused), {
+  assertEquals(parseAuditOutput(1, "", refused), {
     kind: "unasked",
     why: "error sending request for url",
   });
-  assertEquals(adviceOf(0, "", "").kind, "unasked");
+  assertEquals(parseAuditOutput(0, "", "").kind, "unasked");
 });
 
 Deno.test("audit: the lock file's keys are understood: peers, names alone, versions", () => {

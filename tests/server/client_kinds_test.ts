@@ -15,7 +15,7 @@ import { deltaCodec, mcpCodec, sotwCodec } from "../../lib/server/session/codecs
 import { Sender } from "../../lib/net/grpc/sender.ts";
 import type { Session } from "../../lib/server/session/session.ts";
 import { Sessions } from "../../lib/server/session/sessions.ts";
-import { TRANSITION_LIMIT } from "../../lib/server/session/transition_timer.ts";
+import { TRANSITION_TIMEOUT } from "../../lib/server/session/transition_timer.ts";
 import {
   deltaDiscoveryRequestCodec,
   discoveryRequestCodec,
@@ -51,7 +51,7 @@ class Bench implements Disposable {
     clock: this.clock,
     observer: {
       ...quietObserver,
-      overdue: (_session, phase) => void this.overdue.push(phase),
+      transitionOverdue: (_session, phase) => void this.overdue.push(phase),
       closed: (_session, reason) => void this.closed.push(reason),
     },
   });
@@ -246,14 +246,14 @@ Deno.test("transitions: routes wait for the new cluster, the old one for the rou
   assertEquals(client.session.transition, { phase: "routes", since });
   await client.ack(RDS, ["r"]);
   assertEquals([client.last(CDS), client.session.transition], [["b@1"], undefined]);
-  await bench.clock.pass(2 * TRANSITION_LIMIT);
+  await bench.clock.pass(2 * TRANSITION_TIMEOUT);
   assertEquals(bench.overdue, []);
 });
 
 Deno.test("transitions: one that is not answered ends in time, and is told", async () => {
   using bench = new Bench();
   const client = await inTransition(bench);
-  await bench.clock.pass(TRANSITION_LIMIT - 1);
+  await bench.clock.pass(TRANSITION_TIMEOUT - 1);
   assertEquals([client.last(RDS), bench.overdue], [["r@a"], []]);
   await bench.clock.pass(1);
   assertEquals([client.last(RDS), bench.overdue], [["r@b"], ["clusters"]]);
@@ -266,7 +266,7 @@ Deno.test("transitions: newer snapshots do not put its end off", async () => {
   using bench = new Bench();
   const client = await inTransition(bench);
   for (let i = 0; i < 10; i++) {
-    await bench.clock.pass(TRANSITION_LIMIT / 10);
+    await bench.clock.pass(TRANSITION_TIMEOUT / 10);
     await bench.publish({ CDS: { [`c${i}`]: "1" }, RDS: { r: `c${i}` } });
   }
   assertEquals(bench.overdue, ["clusters"]);
@@ -292,6 +292,6 @@ Deno.test("transitions: nothing is left to wait for when the stream is over", as
   using bench = new Bench();
   const client = await inTransition(bench);
   client.stream.leave();
-  await bench.clock.pass(2 * TRANSITION_LIMIT);
+  await bench.clock.pass(2 * TRANSITION_TIMEOUT);
   assertEquals(bench.overdue, []);
 });

@@ -9,8 +9,8 @@ export const quietObserver: SessionObserver = {
   opened() {},
   sent() {},
   event() {},
-  cut() {},
-  paced() {},
-  overdue() {},
+  stalled() {},
+  throttled() {},
+  transitionOverdue() {},
   closed() {},
 };

@@ -94,7 +94,7 @@ export class Upstream implements AsyncDisposable {
 }
 
 /** How who pulls differs from others. */
-export interface DownstreamOptions extends Pick<PullContext, "serves"> {
+export interface DownstreamOptions extends Pick<PullContext, "hasClient"> {
   readonly ping?: Ping;
 }
 
@@ -106,12 +106,12 @@ export class Downstream implements AsyncDisposable {
   readonly #sender = new Sender({ now });
 
   constructor(instance = "downstream", options: DownstreamOptions = {}) {
-    const { ping, serves } = options;
+    const { ping, hasClient } = options;
     this.pulls = new TaskSet((target) =>
       new PullLink(target, {
         instance,
         registry: this.registry,
-        judge: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
+        validate: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
         sender: this.#sender,
         clock: systemClock,
         random: () => 1, // the shortest pauses
@@ -122,7 +122,7 @@ export class Downstream implements AsyncDisposable {
             now,
             ...(ping === undefined ? {} : { ping }),
           }),
-        ...(serves === undefined ? {} : { serves }),
+        ...(hasClient === undefined ? {} : { hasClient }),
         observer: {
           up: (_url, _address, variant) => void this.log.push(`up ${variant}`),
           down: (_url, _address, reason) => void this.log.push(`down: ${reason}`),
@@ -140,7 +140,7 @@ export class Downstream implements AsyncDisposable {
 
 /** The server at a loopback port, as a target. */
 export function at(port: number): PullTarget {
-  return { url: `xds://127.0.0.1:${port}`, host: "127.0.0.1", port, headers: {}, namespaces: [] };
+  return { url: `xds://127.0.0.1:${port}`, host: "127.0.0.1", port, headers: {} };
 }
 
 /** Service entries that came from a server. */

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
-import { makeSnapshot, ORIGINS_ANY_TYPE, ownCollections } from "../../lib/snapshot/snapshot.ts";
+import { localCollections, makeSnapshot, ORIGINS_ANY_TYPE } from "../../lib/snapshot/snapshot.ts";
 import { resource, snapshotOf } from "./snapshots.ts";
 
 Deno.test("snapshot: our own are what our services become, whatever others call theirs", () => {
@@ -20,7 +20,7 @@ Deno.test("snapshot: our own are what our services become, whatever others call 
     .set("DestinationRule", of("shop/orders", "shop/split", "shop/split-host-2"))
     .set("Gateway", of("shop/split"));
   const names = (snapshot: Parameters<typeof makeSnapshot>[0], kind: string) =>
-    Array.from(ownCollections(makeSnapshot(snapshot)).get(kind) ?? [], ({ name }) => name);
+    Array.from(localCollections(makeSnapshot(snapshot)).get(kind) ?? [], ({ name }) => name);
   const unknown = { ...own, collections };
   assertEquals(names(unknown, "ServiceEntry"), ["shop/orders", "shop/split"]);
   assertEquals(names(unknown, "VirtualService"), ["shop/split"]);

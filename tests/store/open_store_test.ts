@@ -126,7 +126,7 @@ Deno.test("open store: once the folder can be written it is locked and has what 
       : lock.take(folder, owner);
   {
     await using opened = await openStore(FOLDER, { ...options(files), lock: take });
-    const { store, hold } = opened;
+    const { store, ownership: hold } = opened;
     const meanwhile = snapshotOf({ "a/b": "meanwhile" });
     await store.save(meanwhile, { signal });
     await assertRejects(() => hold.keep(), Error, "os error 30");
@@ -149,7 +149,7 @@ Deno.test("open store: keeps a snapshot that is saved during the switch to disk"
   const files = new SimulatedDisk();
   files.fault = () => Promise.reject(new Error("read-only"));
   await using opened = await openStore(FOLDER, options(files));
-  const { store, hold } = opened;
+  const { store, ownership: hold } = opened;
   await store.save(snapshotOf({ "a/b": "before" }), { signal });
   const during = snapshotOf({ "a/b": "during" });
   files.fault = async (operation) => {

@@ -4,7 +4,7 @@
  * rubbish; each change of a folder may have come through or not, whatever came after it.
  */
 import { basename, dirname } from "node:path";
-import type { FileSystem, NewFile } from "../../lib/store/file_system.ts";
+import type { FileSystem, WritableFile } from "../../lib/store/file_system.ts";
 
 interface FileNode {
   readonly kind: "file";
@@ -58,7 +58,7 @@ export class SimulatedDisk implements FileSystem {
     return true;
   }
 
-  async create(path: string): Promise<NewFile> {
+  async create(path: string): Promise<WritableFile> {
     await this.#begin("create", path);
     const parent = this.#folder(dirname(path));
     if (parent.entries.has(basename(path))) throw new Deno.errors.AlreadyExists(path);
@@ -67,7 +67,7 @@ export class SimulatedDisk implements FileSystem {
     return this.#open(path, node);
   }
 
-  async append(path: string): Promise<NewFile> {
+  async append(path: string): Promise<WritableFile> {
     await this.#begin("append", path);
     return this.#open(path, this.#file(path));
   }
@@ -132,7 +132,7 @@ export class SimulatedDisk implements FileSystem {
     return this.#next(survivingFolder(this.#root, choose));
   }
 
-  #open(path: string, node: FileNode): NewFile {
+  #open(path: string, node: FileNode): WritableFile {
     return {
       write: async (bytes) => {
         const half = bytes.length >> 1;

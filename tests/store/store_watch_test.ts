@@ -5,7 +5,7 @@ import { openStore } from "../../lib/store/open_store.ts";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
 import { StoreError, type StoreTrouble } from "../../lib/store/store.ts";
 import { lockStore, StoreLockedError } from "../../lib/store/store_lock.ts";
-import { LOOK_EVERY, StoreWatch } from "../../lib/store/store_watch.ts";
+import { CHECK_INTERVAL, StoreWatch } from "../../lib/store/store_watch.ts";
 import { until } from "../interop/lib/wait.ts";
 import { contentOf, stored } from "../ingest/sets.ts";
 import { FakeClock } from "../base/fake_clock.ts";
@@ -30,7 +30,7 @@ async function bench() {
     },
   };
   const options = { files, lock: lockStore, owner: US, now: () => 0 };
-  const { hold, store } = stack.use(await openStore(folder, options));
+  const { ownership: hold, store } = stack.use(await openStore(folder, options));
   const mayWrite = () => hold.verify();
   const sources = stack.use(await FileSourceStore.open(folder, { files, mayWrite }));
   const [one, set] = [snapshotOf({ "a/b": "1" }), stored("edge", { "a/b": "1" })];
@@ -42,17 +42,17 @@ async function bench() {
   stack.use(
     new StoreWatch({
       place: folder,
-      hold,
+      ownership: hold,
       parts: [store, sources],
       now: () => clock.now(),
       sleep: (ms, until) => clock.sleep(ms, until),
       onTrouble: (trouble) => troubles.push(trouble),
-      onRemade: (message) => remade.push(message),
+      onRestored: (message) => remade.push(message),
     }),
   );
   /** Looks once, whatever there is to do. */
   const look = async () => {
-    await clock.advance(LOOK_EVERY);
+    await clock.advance(CHECK_INTERVAL);
     await until("it has looked", () => clock.sleeping === 1, { every: 1 });
   };
   const all = stack.move();
@@ -145,7 +145,7 @@ Deno.test("store watch: a disk without room is told once, and what was not saved
   };
   const two = snapshotOf({ "a/b": "2" });
   await assertRejects(() => b.store.save(two, { signal }), StoreError);
-  const since = b.clock.now() + LOOK_EVERY;
+  const since = b.clock.now() + CHECK_INTERVAL;
   for (let i = 0; i < 3; i++) await b.look();
   const [trouble, ...more] = b.troubles;
   assertEquals([trouble?.since, more], [since, []]);
@@ -202,7 +202,7 @@ Deno.test("store watch: what cannot be saved though there is some room is tried 
   const troubles: (StoreTrouble | undefined)[] = [];
   await using _ = new StoreWatch({
     place: "/var/store",
-    hold: { keep: () => Promise.resolve(false) },
+    ownership: { keep: () => Promise.resolve(false) },
     parts: [{
       check: () => Promise.resolve(!fails),
       reopen() {
@@ -213,7 +213,7 @@ Deno.test("store watch: what cannot be saved though there is some room is tried 
     now: () => clock.now(),
     sleep: (ms, until) => clock.sleep(ms, until),
     onTrouble: (trouble) => troubles.push(trouble),
-    onRemade: () => {},
+    onRestored: () => {},
   });
   await clock.advance(300_000);
   assertEquals(tries.slice(0, 5), [5_000, 15_000, 35_000, 75_000, 135_000]);

@@ -6,7 +6,7 @@ import type { Service } from "../../lib/model/service.ts";
 import { ORIGINS_ANY_TYPE, type Snapshot } from "../../lib/snapshot/snapshot.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot } from "../../lib/snapshot/snapshot.ts";
-import { Catalogues } from "../../lib/view/catalogue.ts";
+import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import type { Catalogue } from "../../lib/view/served_service.ts";
 import { PLAIN_TRAFFIC } from "../../lib/view/rules/traffic_rules.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
@@ -108,7 +108,7 @@ Deno.test("catalogue: our own services are as we wrote them, others' as their Se
   const drained = { ...anEndpoint("192.0.2.9"), drain: true as const };
   const own = aService("shop/own", { aliases: ["mine"], endpoints: [drained] });
   const foreign = aService("far/away", { endpoints: [anEndpoint("192.0.2.7", { weight: 3 })] });
-  const { services } = new Catalogues().of(snapshotOf({ own: [own], foreign: [foreign] }));
+  const { services } = new CatalogueBuilder().build(snapshotOf({ own: [own], foreign: [foreign] }));
   assertEquals(services.get("shop/own")!.service, own);
   assertEquals(services.get("far/away")!.service, foreign);
 });
@@ -120,7 +120,7 @@ Deno.test("catalogue: hosts are compared without regard to case, and stay names 
     "s/v": { hosts: ["A.s"], http: [{ route: [{ destination: { host: "A.s", subset: "v1" } }] }] },
   };
   const rules = { "s/r": { host: "A.S", subsets: [{ name: "v1", labels: {} }] } };
-  const { services } = new Catalogues().of(snapshotOf({ own: [a, c], virtual, rules }));
+  const { services } = new CatalogueBuilder().build(snapshotOf({ own: [a, c], virtual, rules }));
   const { service, traffic } = services.get("s/a")!;
   assertEquals([service.hosts, service.aliases], [["a.s", "b.s"], ["Mine", "A.S"]]);
   assertEquals(traffic.http[0]!.to, [{ host: "a.s", subset: "v1", weight: 1 }]);
@@ -135,7 +135,7 @@ Deno.test("catalogue: a name that another source took is its service, not the on
   const both = snapshotOf({ own: [own] });
   const snapshot = snapshotOf({ foreign: [theirs] });
   const union = makeSnapshot({ ...snapshot, services: both.services });
-  assertEquals(new Catalogues().of(union).services.get("shop/orders")!.service, theirs);
+  assertEquals(new CatalogueBuilder().build(union).services.get("shop/orders")!.service, theirs);
 });
 
 Deno.test("catalogue: endpoints that merging added to our own entry are there as well", () => {
@@ -143,44 +143,46 @@ Deno.test("catalogue: endpoints that merging added to our own entry are there as
   const merged = { ...own, endpoints: [...own.endpoints, anEndpoint("192.0.2.8")] };
   const { services, settings } = snapshotOf({ own: [own] });
   const { collections } = snapshotOf({ own: [merged] });
-  const { service } = new Catalogues().of(makeSnapshot({ collections, services, settings }))
+  const { service } = new CatalogueBuilder().build(
+    makeSnapshot({ collections, services, settings }),
+  )
     .services.get("shop/orders")!;
   assertEquals(service.aliases, ["mine"]);
   assertEquals(service.endpoints.map(({ address }) => address), ["192.0.2.1", "192.0.2.8"]);
 });
 
 Deno.test("catalogue: of equal hosts the first by key keeps them, and gives them up when it goes", () => {
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const a = aService("a/x", { hosts: ["one", "two"] });
   const b = aService("b/x", { hosts: ["two", "three"] });
   const c = aService("c/x", { hosts: ["two"] });
   const first = snapshotOf({ own: [a, b, c] });
-  assertEquals(hosts(catalogues.of(first)), { "a/x": ["one", "two"], "b/x": ["three"] });
+  assertEquals(hosts(catalogues.build(first)), { "a/x": ["one", "two"], "b/x": ["three"] });
   const second = snapshotOf({ own: [b, c] }, first);
-  assertEquals(hosts(catalogues.of(second)), { "b/x": ["two", "three"] });
+  assertEquals(hosts(catalogues.build(second)), { "b/x": ["two", "three"] });
   const third = snapshotOf({ own: [a, b, c] }, second);
-  assertEquals(hosts(catalogues.of(third)), { "a/x": ["one", "two"], "b/x": ["three"] });
+  assertEquals(hosts(catalogues.build(third)), { "a/x": ["one", "two"], "b/x": ["three"] });
 });
 
 Deno.test("catalogue: what did not change is the same object, and so is a catalogue that says the same", () => {
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const [a, b] = [aService("s/a"), aService("s/b")];
   const first = snapshotOf({ own: [a, b] });
-  const before = catalogues.of(first);
+  const before = catalogues.build(first);
   const second = snapshotOf({ own: [a, { ...b, aliases: ["c"] }] }, first);
-  const after = catalogues.of(second);
+  const after = catalogues.build(second);
   assertStrictEquals(after.services.get("s/a"), before.services.get("s/a"));
   assertEquals(after.services.get("s/b")!.service.aliases, ["c"]);
   assertStrictEquals(after.context, before.context);
   const third = makeSnapshot({ ...second, settings: { ...SETTINGS, include: ["more/"] } });
-  assertStrictEquals(catalogues.of(third), after);
+  assertStrictEquals(catalogues.build(third), after);
 });
 
 Deno.test("catalogue: other settings of views are another context", () => {
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const first = snapshotOf({ own: [aService("s/a")] });
-  const before = catalogues.of(first);
-  const after = catalogues.of(snapshotOf({ own: [aService("s/a")], namespace: "s" }, first));
+  const before = catalogues.build(first);
+  const after = catalogues.build(snapshotOf({ own: [aService("s/a")], namespace: "s" }, first));
   assertEquals([before.context.namespace, after.context.namespace], ["default", "s"]);
 });
 
@@ -210,7 +212,7 @@ const SUBSETS: Partially<DestinationRule> = {
 Deno.test("catalogue: traffic is what VirtualServices and DestinationRules say, short names completed", () => {
   const own = [aService("s/a", { hosts: ["a.s.svc.cluster.local"] }), aService("s/b")];
   const world = { own, virtual: { "s/split": SPLIT }, rules: { "s/subsets": SUBSETS } };
-  const { services } = new Catalogues().of(snapshotOf(world));
+  const { services } = new CatalogueBuilder().build(snapshotOf(world));
   const { traffic } = services.get("s/a")!;
   const host = "a.s.svc.cluster.local";
   assertEquals([...traffic.subsets], [["v1", { version: "v1" }], ["v2", { version: "v2" }]]);
@@ -235,15 +237,15 @@ Deno.test("catalogue: traffic is what VirtualServices and DestinationRules say, 
 });
 
 Deno.test("catalogue: a change of the rules touches the services of their hosts alone", () => {
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const own = [aService("s/a", { hosts: ["a.s.svc.cluster.local"] }), aService("s/b")];
   const first = snapshotOf({ own });
-  const before = catalogues.of(first);
+  const before = catalogues.build(first);
   const second = snapshotOf({ own, virtual: { "s/split": SPLIT } }, first);
-  const after = catalogues.of(second);
+  const after = catalogues.build(second);
   assertEquals(after.services.get("s/a")!.traffic.http.length, 2);
   assertStrictEquals(after.services.get("s/b"), before.services.get("s/b"));
-  const back = catalogues.of(snapshotOf({ own }, second));
+  const back = catalogues.build(snapshotOf({ own }, second));
   assertStrictEquals(back.services.get("s/a")!.traffic, PLAIN_TRAFFIC);
 });
 
@@ -257,14 +259,14 @@ Deno.test("catalogue: a wildcard's rules are for whoever falls under it and has 
     "s/wild": { hosts: ["*.example.com"], http: [route("wild.to")] },
     "s/own": { hosts: ["a.example.com"], http: [route("own.to")] },
   };
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const first = snapshotOf({ own, virtual });
   const target = (catalogue: Catalogue, key: string) =>
     catalogue.services.get(key)!.traffic.http[0]?.to[0]?.host;
-  const both = catalogues.of(first);
+  const both = catalogues.build(first);
   assertEquals([target(both, "s/a"), target(both, "s/b")], ["own.to", undefined]);
   const { "s/wild": wild } = virtual;
-  const after = catalogues.of(snapshotOf({ own, virtual: { "s/wild": wild } }, first));
+  const after = catalogues.build(snapshotOf({ own, virtual: { "s/wild": wild } }, first));
   assertEquals(target(after, "s/a"), "wild.to");
 });
 
@@ -284,7 +286,9 @@ Deno.test("catalogue: what clients cannot be given is named, and lets nothing th
     },
     "s/gateway": { hosts: ["a"], gateways: ["ingress"], http: [] },
   };
-  const { traffic } = new Catalogues().of(snapshotOf({ own, virtual })).services.get("s/a")!;
+  const { traffic } = new CatalogueBuilder().build(snapshotOf({ own, virtual })).services.get(
+    "s/a",
+  )!;
   const targets = traffic.http.map(({ to }) => to[0]?.host);
   assertEquals(targets, [undefined, "a.s.svc.cluster.local"]);
   assertEquals(traffic.unserved.length, 1);
@@ -292,7 +296,7 @@ Deno.test("catalogue: what clients cannot be given is named, and lets nothing th
 });
 
 Deno.test("catalogue: traffic to another service knows that service, and follows it", () => {
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const own = aService("s/a", { hosts: ["a.s"] });
   const there = (hosts: string[], ports: number[] = [80]) =>
     aService("s/other", {
@@ -305,7 +309,7 @@ Deno.test("catalogue: traffic to another service knows that service, and follows
   let snapshot = emptySnapshot(SETTINGS);
   const aim = (world: World) => {
     snapshot = snapshotOf({ virtual, ...world }, snapshot);
-    const { http, elsewhere } = catalogues.of(snapshot).services.get("s/a")!.traffic;
+    const { http, elsewhere } = catalogues.build(snapshot).services.get("s/a")!.traffic;
     assertEquals(http[0]!.to[0]!.host, "two.s");
     const found = elsewhere?.get("two.s");
     if (found === undefined) return undefined;
@@ -349,7 +353,9 @@ Deno.test("catalogue: routes of connections are for the ports that they name, TL
       ],
     },
   };
-  const { traffic } = new Catalogues().of(snapshotOf({ own, virtual })).services.get("s/a")!;
+  const { traffic } = new CatalogueBuilder().build(snapshotOf({ own, virtual })).services.get(
+    "s/a",
+  )!;
   const target = (subset: string) => [{ host, subset, weight: 1 }];
   assertEquals(traffic.streams, [
     { kind: "tcp", port: 5432, to: target("old") },
@@ -364,7 +370,7 @@ Deno.test("catalogue: routes of connections are for the ports that they name, TL
 });
 
 Deno.test("catalogue: endpoints selected by label are those of the service's namespace, and follow it", () => {
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const own = [aService("s/a", { endpoints: [], workloadSelector: { app: "a" } }), aService("s/b")];
   const workload = (address: string, app: string) => ({ address, labels: { app, x: "1" } });
   const there = {
@@ -375,18 +381,18 @@ Deno.test("catalogue: endpoints selected by label are those of the service's nam
   const addresses = (catalogue: Catalogue) =>
     catalogue.services.get("s/a")!.service.endpoints.map(({ address }) => address);
   const first = snapshotOf({ own, workloads: there });
-  const before = catalogues.of(first);
+  const before = catalogues.build(first);
   assertEquals(addresses(before), ["192.0.2.31"]);
   const more = { ...there, "s/two": workload("192.0.2.34", "a") };
   const second = snapshotOf({ own, workloads: more }, first);
-  const after = catalogues.of(second);
+  const after = catalogues.build(second);
   assertEquals(addresses(after), ["192.0.2.31", "192.0.2.34"]);
   assertStrictEquals(after.services.get("s/b"), before.services.get("s/b"));
-  assertEquals(addresses(catalogues.of(snapshotOf({ own }, second))), []);
+  assertEquals(addresses(catalogues.build(snapshotOf({ own }, second))), []);
 });
 
 Deno.test("catalogue: wherever the making was stopped, the next one is what a fresh one would be", () => {
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   let state = 20261130;
   const random = (below: number) => {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
@@ -401,11 +407,11 @@ Deno.test("catalogue: wherever the making was stopped, the next one is what a fr
       { own, ...(random(2) === 0 ? {} : { virtual: { "s/v": SPLIT } }) },
       snapshot,
     );
-    const making = catalogues.making(snapshot);
+    const making = catalogues.buildSteps(snapshot);
     const steps = random(8);
     for (let step = 0; step < steps; step++) making.next();
     if (random(3) > 0) continue;
-    const [made, fresh] = [catalogues.of(snapshot), new Catalogues().of(snapshot)];
+    const [made, fresh] = [catalogues.build(snapshot), new CatalogueBuilder().build(snapshot)];
     assertEquals([...made.services], [...fresh.services], `round ${round}`);
   }
 });

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
 import type { Addresses } from "../../lib/model/service.ts";
-import { runThrough } from "../../lib/base/run_through.ts";
+import { runToCompletion } from "../../lib/base/run_through.ts";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
@@ -8,14 +8,14 @@ import { Slices } from "../../lib/base/slices.ts";
 import { ClientViews, type ViewKind } from "../../lib/view/client_views.ts";
 import type { Select } from "../../lib/view/select.ts";
 import type { Catalogue } from "../../lib/view/served_service.ts";
-import type { Maker, XdsView } from "../../lib/view/view_maker.ts";
+import type { ViewBuilder, XdsView } from "../../lib/view/view_maker.ts";
 import { resource, SETTINGS } from "../snapshot/snapshots.ts";
 
 const ALL: Select = { namespaces: [], labels: {} };
 const SHOP: Select = { namespaces: ["shop"], labels: {} };
 
 /** Makes views of one cluster, which says of what it was made; wants the address of `dns.example`. */
-class OneCluster implements Maker {
+class OneCluster implements ViewBuilder {
   /** Steps that the next view takes. */
   static steps = 0;
   #view: XdsView | undefined;
@@ -23,11 +23,11 @@ class OneCluster implements Maker {
 
   constructor(readonly kind: string) {}
 
-  make(catalogue: Catalogue, addresses: Addresses): XdsView {
-    return runThrough(this.making(catalogue, addresses));
+  build(catalogue: Catalogue, addresses: Addresses): XdsView {
+    return runToCompletion(this.buildSteps(catalogue, addresses));
   }
 
-  *making({ context }: Catalogue, addresses: Addresses): Generator<void, XdsView> {
+  *buildSteps({ context }: Catalogue, addresses: Addresses): Generator<void, XdsView> {
     for (let step = 0; step < OneCluster.steps; step++) yield;
     const text = `${this.kind} ${context.namespace} ${addresses.get("dns.example") ?? "?"}`;
     if (this.#view !== undefined && this.#text === text) return this.#view;
@@ -62,7 +62,7 @@ function setUp() {
   });
   const maker = (kind: string) => () => new OneCluster(kind);
   const views = new ClientViews({
-    makers: { envoy: maker("envoy"), grpc: maker("grpc"), dubbo: maker("dubbo") },
+    builders: { envoy: maker("envoy"), grpc: maker("grpc"), dubbo: maker("dubbo") },
     addresses,
     onMade: (kind, { findings }) => made.push(`${kind}: ${findings[0]!.message}`),
     onReady: () => ready.push("ready"),

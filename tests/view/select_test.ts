@@ -9,7 +9,7 @@ import {
   SERVICES_ANY_TYPE,
   type Snapshot,
 } from "../../lib/snapshot/snapshot.ts";
-import { type Select, Views } from "../../lib/view/select.ts";
+import { type Select, SnapshotViews } from "../../lib/view/select.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import { mcpResourceCodec } from "../../lib/wire/messages.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
@@ -53,7 +53,7 @@ const WORLD: World = {
 };
 
 Deno.test("select: resources and services of the namespaces that fit a pattern", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   const snapshot = snapshotOf(WORLD);
   const of = (...patterns: string[]) => {
     const view = views.of(select(patterns), snapshot);
@@ -68,7 +68,7 @@ Deno.test("select: resources and services of the namespaces that fit a pattern",
 });
 
 Deno.test("select: resources that have every label, with exactly that value", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   const snapshot = snapshotOf(WORLD);
   const of = (labels: Labels, ...patterns: string[]) => {
     const view = views.of(select(patterns, labels), snapshot);
@@ -83,14 +83,14 @@ Deno.test("select: resources that have every label, with exactly that value", ()
 });
 
 Deno.test("select: nothing that limits gives the snapshot itself", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   const snapshot = snapshotOf(WORLD);
   assertStrictEquals(views.of(select([]), snapshot), snapshot);
   assertStrictEquals(views.of(select(["*"]), snapshot), snapshot, "everything is inside");
 });
 
 Deno.test("select: an equal select and the same snapshot give the same view", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   const snapshot = snapshotOf(WORLD);
   const view = views.of(select(["shop", "pay"], { team: "x", tier: "1" }), snapshot);
   const again = views.of(select(["pay", "shop", "pay"], { tier: "1", team: "x" }), snapshot);
@@ -98,7 +98,7 @@ Deno.test("select: an equal select and the same snapshot give the same view", ()
 });
 
 Deno.test("select: a view's id is of its content", () => {
-  const [one, other] = [new Views(), new Views()];
+  const [one, other] = [new SnapshotViews(), new SnapshotViews()];
   const snapshot = snapshotOf(WORLD);
   const view = one.of(select(["shop"]), snapshot);
   assert(view.id !== snapshot.id);
@@ -109,7 +109,7 @@ Deno.test("select: a view's id is of its content", () => {
 });
 
 Deno.test("select: collections wholly inside are shared, and so is the view where nothing in it changed", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   const first = snapshotOf(WORLD);
   const view = views.of(select(["shop"]), first);
   for (const { kind } of KINDS) {
@@ -123,7 +123,7 @@ Deno.test("select: collections wholly inside are shared, and so is the view wher
 });
 
 Deno.test("select: what leaves the view by its labels is gone from it, what enters is there", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   const wanted = select([], { team: "x" });
   const first = snapshotOf(WORLD);
   const before = entries(views.of(wanted, first));
@@ -161,7 +161,7 @@ const LARGE: World = Object.fromEntries(
 );
 
 Deno.test("select: one change in 10,000 costs what changed", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   const wanted = select(["shop"], { team: "x" });
   const bare = { ...snapshotOf(LARGE), services: Collection.empty(SERVICES_ANY_TYPE) };
   const { snapshot: first, reads } = counting(bare);
@@ -182,7 +182,7 @@ Deno.test("select: one change in 10,000 costs what changed", () => {
 });
 
 Deno.test("select: labels of a resource are read once for all selects", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   const { snapshot, reads } = counting(snapshotOf(WORLD));
   views.of(select([], { team: "x" }), snapshot);
   const before = reads();
@@ -191,7 +191,7 @@ Deno.test("select: labels of a resource are read once for all selects", () => {
 });
 
 Deno.test("select: of each select only the newest few views are kept, of forgotten selects none", () => {
-  const views = new Views();
+  const views = new SnapshotViews();
   let snapshot = snapshotOf(WORLD);
   for (let i = 0; i < 50; i++) {
     snapshot = snapshotOf({ ...WORLD, "shop/b": { text: `${i}` } }, snapshot);
@@ -216,12 +216,12 @@ Deno.test("select: over random changes a patched view is the view made afresh", 
     labels: fc.constantFrom<Labels>({}, { team: "x" }),
   });
   fc.assert(fc.property(selects, fc.array(world, { maxLength: 8 }), (wanted, worlds) => {
-    const views = new Views();
+    const views = new SnapshotViews();
     let snapshot = emptySnapshot(SETTINGS);
     for (const one of worlds) {
       snapshot = snapshotOf({ ...one }, snapshot);
       const view = views.of(wanted, snapshot);
-      const fresh = new Views().of(wanted, snapshot);
+      const fresh = new SnapshotViews().of(wanted, snapshot);
       assertEquals(view.id, fresh.id);
       assertEquals(names(entries(view)), names(entries(fresh)));
       assertEquals(entries(view).version, Collection.of("", entries(fresh)).version);

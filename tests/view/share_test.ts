@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { dubboRecipe } from "../../lib/view/dubbo/recipe.ts";
-import { envoyRecipe } from "../../lib/view/envoy/envoy_recipe.ts";
+import { dubboTranslator } from "../../lib/view/dubbo/recipe.ts";
+import { envoyTranslator } from "../../lib/view/envoy/envoy_recipe.ts";
 import { shareOf } from "../../lib/view/share.ts";
-import { type Maker, makerOf } from "../../lib/view/view_maker.ts";
+import { createViewBuilder, type ViewBuilder } from "../../lib/view/view_maker.ts";
 import { addressesOf, catalogueOf, type World } from "./world.ts";
 
 const SERVICES: World["services"] = [
@@ -11,12 +11,15 @@ const SERVICES: World["services"] = [
   { name: "hidden", ports: ["80/HTTP"], endpoints: ["192.0.2.3"], exportTo: ["~"] },
 ];
 
-function share(name: string, makers: () => Maker, world: World = { services: SERVICES }) {
+function share(name: string, makers: () => ViewBuilder, world: World = { services: SERVICES }) {
   const addresses = addressesOf(world);
-  return shareOf({ key: `default/${name}` }, catalogueOf(world), { makers, addresses });
+  return shareOf({ key: `default/${name}` }, catalogueOf(world), {
+    createBuilder: makers,
+    addresses,
+  });
 }
 
-const envoy = () => makerOf(envoyRecipe);
+const envoy = () => createViewBuilder(envoyTranslator);
 
 Deno.test("share: resources of a service alone are its own, those with a part of it are shared", () => {
   const { resources } = share("orders", envoy);
@@ -35,7 +38,7 @@ Deno.test("share: resources of a service alone are its own, those with a part of
 
 Deno.test("share: what nobody may see has none; what is to be looked up, and what is amiss, is said", () => {
   assertEquals(share("hidden", envoy).resources, []);
-  const dubbo = () => makerOf(dubboRecipe);
+  const dubbo = () => createViewBuilder(dubboTranslator);
   assertEquals(share("billing", dubbo).lookUps, ["billing.example"]);
   assertEquals(share("orders", dubbo).lookUps, []);
   const findings = share("orders", dubbo).findings.map(({ key }) => key);
@@ -44,7 +47,7 @@ Deno.test("share: what nobody may see has none; what is to be looked up, and wha
 
 Deno.test("share: of a service alone it is the whole view", () => {
   const world = { services: SERVICES.slice(0, 1) };
-  const view = envoy().make(catalogueOf(world), addressesOf(world));
+  const view = envoy().build(catalogueOf(world), addressesOf(world));
   const all = [...view.collections.values()].flatMap((one) => [...one].map(({ name }) => name));
   assertEquals(share("orders", envoy, world).resources.map(({ resource }) => resource.name), all);
 });

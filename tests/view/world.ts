@@ -14,7 +14,7 @@ import {
   SERVICES_ANY_TYPE,
   type Snapshot,
 } from "../../lib/snapshot/snapshot.ts";
-import { Catalogues } from "../../lib/view/catalogue.ts";
+import { CatalogueBuilder } from "../../lib/view/catalogue.ts";
 import type { Catalogue } from "../../lib/view/served_service.ts";
 import { contentHash } from "../../lib/wire/hash.ts";
 import {
@@ -45,7 +45,7 @@ export function readWorld(text: string): World {
 
 /** Every service of a world as clients are to see it. */
 export function catalogueOf(world: World): Catalogue {
-  return new Catalogues().of(snapshotOf(world));
+  return new CatalogueBuilder().build(snapshotOf(world));
 }
 
 /** What the names of a world resolve to. */

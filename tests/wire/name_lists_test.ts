@@ -1,13 +1,13 @@
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { WireError } from "../../lib/wire/codec.ts";
 import { discoveryRequestCodec } from "../../lib/wire/messages.ts";
-import { sharingNames } from "../../lib/wire/name_lists.ts";
+import { withNameCache } from "../../lib/wire/name_lists.ts";
 
 const { encode, decode } = discoveryRequestCodec;
 const resourceNames = Array.from({ length: 200 }, (_, i) => `name-${i}`);
 
 Deno.test("name lists: requests with the same names share them, and keep all else of their own", () => {
-  const sharing = sharingNames(decode, "resourceNames");
+  const sharing = withNameCache(decode, "resourceNames");
   const first = sharing(encode({ node: { id: "a" }, resourceNames }));
   const ack = encode({ versionInfo: "1", resourceNames, responseNonce: "n" });
   assertEquals(sharing(ack), decode(ack));
@@ -15,7 +15,7 @@ Deno.test("name lists: requests with the same names share them, and keep all els
 });
 
 Deno.test("name lists: more, fewer, scattered and cut off names are read as ever", () => {
-  const sharing = sharingNames(decode, "resourceNames");
+  const sharing = withNameCache(decode, "resourceNames");
   const known = encode({ resourceNames, typeUrl: "t" });
   const scattered = Uint8Array.of(...known, ...encode({ resourceNames: ["late"] }));
   const more = encode({ resourceNames: [...resourceNames, "more"] });

@@ -27,7 +27,7 @@ import { TlsFilesError, tlsPaths } from "../../net/tls/tls_files.ts";
 import type { AdminTlsFlags } from "./tls_flags.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
 import { defaultStore, folderOf } from "../../daemon/config/store_place.ts";
-import { visible } from "../output/terminal.ts";
+import { escapeControls } from "../output/terminal.ts";
 
 /** Options that locate a running instance and its credentials. */
 export interface AdminOptions extends AdminTlsFlags {
@@ -46,41 +46,43 @@ export class AdminError extends Error {
 }
 
 /** Request timeout, in milliseconds. */
-const DEADLINE = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 
 /** Timeout for listing all resources, in milliseconds. */
-const LISTING_DEADLINE = 60_000;
+const LISTING_TIMEOUT_MS = 60_000;
 
-export interface AskOptions {
+export interface AdminRequestOptions {
   readonly method?: "GET" | "POST";
   /** Cancels the request, which then rejects with an {@link AdminError}. */
   readonly signal?: AbortSignal;
 }
 
 /** Sends a request to the admin API and returns the JSON response. Throws {@link AdminError}. */
-export async function askAdmin(
+export async function requestAdmin(
   options: AdminOptions,
   path: string,
-  { method = "GET", signal: ended }: AskOptions = {},
+  { method = "GET", signal: cancelSignal }: AdminRequestOptions = {},
 ): Promise<unknown> {
-  const late = AbortSignal.timeout(DEADLINE);
-  const signal = ended === undefined ? late : AbortSignal.any([late, ended]);
+  const timeoutSignal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
+  const signal = cancelSignal === undefined
+    ? timeoutSignal
+    : AbortSignal.any([timeoutSignal, cancelSignal]);
   const target = await targetOf(options, path);
   using response = await request(target, { method, signal });
-  return await said(target.address, readJson(response));
+  return await withAdminError(target.address, readJson(response));
 }
 
 /** Streams an admin API response line by line. Throws {@link AdminError}. */
-export async function* askAdminForLines(
+export async function* streamAdminLines(
   options: AdminOptions,
   path: string,
 ): AsyncGenerator<string, void, void> {
-  const signal = AbortSignal.timeout(LISTING_DEADLINE);
+  const signal = AbortSignal.timeout(LISTING_TIMEOUT_MS);
   const target = await targetOf(options, path);
   using response = await request(target, { method: "GET", signal });
   let rest = "";
   while (true) {
-    const { done, value } = await said(target.address, response.body.next());
+    const { done, value } = await withAdminError(target.address, response.body.next());
     if (done) break;
     const lines = (rest + value).split("\n");
     rest = lines.pop()!;
@@ -91,30 +93,32 @@ export async function* askAdminForLines(
 
 /** Returns a successful response, and throws the listener's error for any other. */
 async function request(
-  { address, route, found }: Target,
+  { address, route, credential }: Target,
   options: HttpRequest,
 ): Promise<HttpResponse> {
-  const response = await said(
+  const response = await withAdminError(
     address,
-    sendRequest(route, { ...options, ...("token" in found && found) }),
+    sendRequest(route, { ...options, ...("token" in credential && credential) }),
   );
   if (response.ok) return response;
-  using refusal = response;
+  using errorResponse = response;
   // A proxy's error page is not JSON; its status is then the best explanation.
-  const body = await readJson(refusal).catch(() => undefined) as { error?: string } | undefined;
-  const error = String(body?.error ?? describeStatus(address, route, refusal));
+  const body = await readJson(errorResponse).catch(() => undefined) as
+    | { error?: string }
+    | undefined;
+  const error = String(body?.error ?? describeStatus(address, route, errorResponse));
   const remedy = error.startsWith("a client certificate")
     ? "use --cert and --key"
-    : refusal.status === 401 && "missing" in found && found.missing;
-  throw new AdminError(remedy ? `${visible(error)} (${remedy})` : visible(error));
+    : errorResponse.status === 401 && "missing" in credential && credential.missing;
+  throw new AdminError(remedy ? `${escapeControls(error)} (${remedy})` : escapeControls(error));
 }
 
 /** Awaits a network operation and wraps a failure in an error that names the address. */
-async function said<T>(address: string, answer: Promise<T>): Promise<T> {
+async function withAdminError<T>(address: string, operation: Promise<T>): Promise<T> {
   try {
-    return await answer;
+    return await operation;
   } catch (cause) {
-    throw new AdminError(`cannot reach Pinnace at ${address}: ${visible(explain(cause))}`, {
+    throw new AdminError(`cannot reach Pinnace at ${address}: ${escapeControls(explain(cause))}`, {
       cause,
     });
   }
@@ -125,7 +129,7 @@ interface Target {
   /** `host:port`. */
   readonly address: string;
   readonly route: HttpRoute;
-  readonly found: Awaited<ReturnType<typeof findToken>>;
+  readonly credential: Awaited<ReturnType<typeof findToken>>;
 }
 
 async function targetOf(options: AdminOptions, path: string): Promise<Target> {
@@ -140,7 +144,7 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
   if (files && !secure) {
     throw new AdminError(`--server-name, --ca, --cert and --key require https://${address}`);
   }
-  const found = await findToken(options);
+  const credential = await findToken(options);
   const choice = requestProxy(url);
   if (!choice.ok) throw new AdminError(`${choice.message}; ${choice.hint}`);
   const route = {
@@ -149,13 +153,13 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
     // `ca` may sign only client certificates, while a public CA signs the listener's.
     ...(secure && { tls: await checkedTls(given), defaultCas: true }),
   };
-  return { address, route, found };
+  return { address, route, credential };
 }
 
 async function checkedTls({ serverName, ...flags }: AdminTlsFlags): Promise<ClientTlsSettings> {
   const files = { ...flags, kind: "files" } as const;
   try {
-    await readClientFiles(files, AbortSignal.timeout(DEADLINE));
+    await readClientFiles(files, AbortSignal.timeout(REQUEST_TIMEOUT_MS));
     return { files, ...(serverName !== undefined && { serverName }) };
   } catch (cause) {
     if (!(cause instanceof TlsFilesError)) throw cause;

@@ -8,7 +8,7 @@ import { diffReport } from "./report.ts";
 import { type DiffSide, readSide, SideError } from "./side.ts";
 import { diffLines } from "./text.ts";
 import { safeJson } from "../output/safe_json.ts";
-import { type Screen, visible } from "../output/terminal.ts";
+import { escapeControls, type Screen } from "../output/terminal.ts";
 
 /** Exit codes follow diff(1), except that a failure is 3 because 2 means a usage error. */
 const DIFF_EXIT = { equal: 0, different: 1, failure: 3 } as const;
@@ -43,7 +43,7 @@ export async function compare(
     report = diffReport(await read("old"), await read("new"));
   } catch (error) {
     if (!(error instanceof SideError || error instanceof AdminError)) throw error;
-    await err.write(`error: ${error.message.split("\n").map(visible).join("\n")}\n`);
+    await err.write(`error: ${error.message.split("\n").map(escapeControls).join("\n")}\n`);
     return DIFF_EXIT.failure;
   }
   const text = format === "json" ? safeJson(report, 2) : diffLines(report, out.colours).join("\n");

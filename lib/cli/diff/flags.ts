@@ -34,24 +34,26 @@ export function addDiffOptions(command: Command): Command {
 }
 
 /** Runs the comparison and returns the exit code, or a usage error message. */
-export async function diffWith(
-  { admin, format = "text", ...where }: DiffFlags,
-  [one, two]: readonly (string | undefined)[],
+export async function runDiff(
+  { admin, format = "text", ...adminOptions }: DiffFlags,
+  [first, second]: readonly (string | undefined)[],
 ): Promise<number | string> {
-  if (admin !== undefined && two !== undefined) {
+  if (admin !== undefined && second !== undefined) {
     return "--admin replaces <old>; pass only one argument";
   }
-  if (admin === undefined && two === undefined) {
+  if (admin === undefined && second === undefined) {
     return "expected two arguments, or --admin host:port and one argument";
   }
-  const scheme = (where.ca ?? where.cert ?? where.serverName) === undefined ? "http" : "https";
+  const scheme = (adminOptions.ca ?? adminOptions.cert ?? adminOptions.serverName) === undefined
+    ? "http"
+    : "https";
   const sides = admin === undefined
-    ? { old: one!, new: two! }
-    : { old: admin.includes("://") ? admin : `${scheme}://${admin}`, new: one! };
+    ? { old: first!, new: second! }
+    : { old: admin.includes("://") ? admin : `${scheme}://${admin}`, new: first! };
   const [{ diff }, { screenOf }] = await Promise.all([
     import("./diff.ts"),
     import("../output/terminal.ts"),
   ]);
   const screens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) };
-  return await diff({ ...where, ...sides, format }, screens);
+  return await diff({ ...adminOptions, ...sides, format }, screens);
 }

@@ -18,9 +18,9 @@ const side = z.object({
   snapshot: z.string().optional().describe("The snapshot ID. Absent for a configuration."),
 });
 
-const amount = z.object({ objects: z.int(), bytes: z.int() });
+const totals = z.object({ objects: z.int(), bytes: z.int() });
 
-const whole = z.object({ name: z.string().describe("namespace/name"), bytes: z.int() });
+const objectSize = z.object({ name: z.string().describe("namespace/name"), bytes: z.int() });
 
 const changed = z.object({
   name: z.string(),
@@ -37,10 +37,10 @@ const changed = z.object({
 const collection = z.object({
   kind: z.string(),
   collection: z.string().optional().describe("The MCP collection name."),
-  old: amount,
-  new: amount,
-  added: z.array(whole),
-  removed: z.array(whole),
+  old: totals,
+  new: totals,
+  added: z.array(objectSize),
+  removed: z.array(objectSize),
   changed: z.array(changed),
 });
 
@@ -51,7 +51,7 @@ export const diffSchema = z.object({
   equal: z.boolean(),
   leftOut: z.int().describe("Objects from remote sources, ignored if a side is a configuration."),
   collections: z.array(collection).describe("The collections that have objects on either side."),
-  total: z.object({ old: amount, new: amount }),
+  total: z.object({ old: totals, new: totals }),
 });
 
 /** The result of a comparison. */
@@ -64,21 +64,29 @@ type ByName = ReadonlyMap<string, Resource>;
 
 /** Compares two sides. Objects with the same version are considered equal. */
 export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
-  const ownOnly = before.ownOnly || after.ownOnly;
-  const counts = ({ source }: SideObject) => !ownOnly || source === undefined;
-  const [had, has] = [before, after].map(({ objects }) => byKind(objects.filter(counts))) as [
+  const localOnly = before.localOnly || after.localOnly;
+  const isCompared = ({ source }: SideObject) => !localOnly || source === undefined;
+  const [oldObjects, newObjects] = [before, after].map(({ objects }) =>
+    byKind(objects.filter(isCompared))
+  ) as [
     ReadonlyMap<string, ByName>,
     ReadonlyMap<string, ByName>,
   ];
-  const kinds = new Set([...KINDS.map(({ kind }) => kind), ...had.keys(), ...has.keys()]);
-  const collections = [...kinds].filter((kind) => had.has(kind) || has.has(kind))
-    .map((kind) => diffCollection(kind, had.get(kind) ?? NONE, has.get(kind) ?? NONE));
+  const kinds = new Set([
+    ...KINDS.map(({ kind }) => kind),
+    ...oldObjects.keys(),
+    ...newObjects.keys(),
+  ]);
+  const collections = [...kinds].filter((kind) => oldObjects.has(kind) || newObjects.has(kind))
+    .map((kind) =>
+      diffCollection(kind, oldObjects.get(kind) ?? NONE, newObjects.get(kind) ?? NONE)
+    );
   const all = [...before.objects, ...after.objects];
   return {
     old: sideOf(before),
     new: sideOf(after),
     equal: collections.every(isEqual),
-    leftOut: all.filter((one) => !counts(one)).length,
+    leftOut: all.filter((one) => !isCompared(one)).length,
     collections,
     total: {
       old: sum(collections.map((one) => one.old)),
@@ -107,32 +115,33 @@ function byKind(objects: readonly SideObject[]): ReadonlyMap<string, ByName> {
   return kinds;
 }
 
-function diffCollection(kind: string, had: ByName, has: ByName): CollectionDiff {
+function diffCollection(kind: string, oldObjects: ByName, newObjects: ByName): CollectionDiff {
   const name = KINDS.find((one) => one.kind === kind)?.collection;
-  const both = [...has.keys()].filter((name) => had.has(name));
+  const both = [...newObjects.keys()].filter((name) => oldObjects.has(name));
   return {
     kind,
     ...(name === undefined ? {} : { collection: name }),
-    old: amountOf(had),
-    new: amountOf(has),
-    added: wholes([...has.values()].filter(({ name }) => !had.has(name))),
-    removed: wholes([...had.values()].filter(({ name }) => !has.has(name))),
-    changed: both.filter((name) => had.get(name)!.version !== has.get(name)!.version).sort()
-      .map((name) => diffResource(had.get(name)!, has.get(name)!)),
+    old: totalsOf(oldObjects),
+    new: totalsOf(newObjects),
+    added: objectSizes([...newObjects.values()].filter(({ name }) => !oldObjects.has(name))),
+    removed: objectSizes([...oldObjects.values()].filter(({ name }) => !newObjects.has(name))),
+    changed: both.filter((name) => oldObjects.get(name)!.version !== newObjects.get(name)!.version)
+      .sort()
+      .map((name) => diffResource(oldObjects.get(name)!, newObjects.get(name)!)),
   };
 }
 
-function wholes(resources: readonly Resource[]) {
+function objectSizes(resources: readonly Resource[]) {
   return resources.map(({ name, bytes }) => ({ name, bytes: bytes.length }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function amountOf(resources: ByName) {
+function totalsOf(resources: ByName) {
   const bytes = [...resources.values()].reduce((sum, { bytes }) => sum + bytes.length, 0);
   return { objects: resources.size, bytes };
 }
 
-function sum(amounts: readonly z.infer<typeof amount>[]) {
+function sum(amounts: readonly z.infer<typeof totals>[]) {
   return amounts.reduce(
     (all, one) => ({ objects: all.objects + one.objects, bytes: all.bytes + one.bytes }),
     { objects: 0, bytes: 0 },
@@ -146,7 +155,7 @@ function diffResource(before: Resource, after: Resource): CollectionDiff["change
     newBytes: after.bytes.length,
   };
   try {
-    const fields = fieldChanges(shown(before), shown(after)).map(asIs);
+    const fields = fieldChanges(toJson(before), toJson(after)).map(toSchemaChange);
     return { ...head, fields };
   } catch (error) {
     // An object from a newer release may not decode. It is still reported as changed.
@@ -155,11 +164,11 @@ function diffResource(before: Resource, after: Resource): CollectionDiff["change
   }
 }
 
-function shown(resource: Resource): JsonObject {
+function toJson(resource: Resource): JsonObject {
   return renderResource(resource) as unknown as JsonObject;
 }
 
 /** Casts to the schema's type, whose arrays are mutable. They are never modified. */
-function asIs(change: FieldChange): CollectionDiff["changed"][number]["fields"][number] {
+function toSchemaChange(change: FieldChange): CollectionDiff["changed"][number]["fields"][number] {
   return change as CollectionDiff["changed"][number]["fields"][number];
 }

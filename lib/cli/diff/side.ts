@@ -9,7 +9,7 @@ import type { Resource } from "../../model/resource.ts";
 import { SnapshotFileError } from "../../store/snapshot_file.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { isSnapshotFile, readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
-import { AdminError, type AdminOptions, askAdminForLines } from "../admin/client.ts";
+import { AdminError, type AdminOptions, streamAdminLines } from "../admin/client.ts";
 import { objectsOf } from "../config_objects.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
 
@@ -29,7 +29,7 @@ export interface DiffSide {
   readonly snapshot?: string;
   readonly objects: readonly SideObject[];
   /** Whether the side contains only objects from local files. */
-  readonly ownOnly: boolean;
+  readonly localOnly: boolean;
 }
 
 /** A side cannot be read. The message is shown to the user and may span several lines. */
@@ -45,30 +45,30 @@ export class SideError extends Error {
  * Rejects with a {@link SideError} if the side cannot be read or is a configuration with errors.
  */
 export async function readSide(
-  where: string,
+  location: string,
   options: Omit<AdminOptions, "config" | "admin">,
 ): Promise<DiffSide> {
   try {
-    const running = /^(https?:\/\/[^/]+)\/?$/i.exec(where);
+    const running = /^(https?:\/\/[^/]+)\/?$/i.exec(location);
     if (running !== null) return await runningSide({ ...options, admin: running[1]! });
-    if (/^https?:/i.test(where)) {
+    if (/^https?:/i.test(location)) {
       throw new SideError(
-        `invalid admin address ${where}: expected a URL like http://127.0.0.1:15014`,
+        `invalid admin address ${location}: expected a URL like http://127.0.0.1:15014`,
       );
     }
-    const [stored] = storedFiles(where);
+    const [stored] = storedFiles(location);
     if (stored !== undefined) return storedSide(stored);
-    return Deno.statSync(where).isFile && isSnapshotFile(where)
-      ? storedSide(where)
-      : configSide(where);
+    return Deno.statSync(location).isFile && isSnapshotFile(location)
+      ? storedSide(location)
+      : configSide(location);
   } catch (error) {
     if (error instanceof SideError) throw error;
     if (error instanceof AdminError) throw new SideError(error.message, { cause: error });
     if (error instanceof Deno.errors.NotFound) {
-      throw new SideError(`${where} does not exist`, { cause: error });
+      throw new SideError(`${location} does not exist`, { cause: error });
     }
     if (error instanceof SnapshotFileError || error instanceof Deno.errors.PermissionDenied) {
-      throw new SideError(`cannot read ${where}: ${explain(error)}`, { cause: error });
+      throw new SideError(`cannot read ${location}: ${explain(error)}`, { cause: error });
     }
     throw error;
   }
@@ -79,12 +79,17 @@ function configSide(config: string): DiffSide {
   const errors = read.findings.filter(({ severity }) => severity === "error");
   // With errors, what is served depends on the last good state, so a diff would be misleading.
   if (errors.length > 0) throw new SideError(describeFindings(errors).trimEnd());
-  return { label: config, objects: objectsOf(read), ownOnly: true };
+  return { label: config, objects: objectsOf(read), localOnly: true };
 }
 
 function storedSide(path: string): DiffSide {
   const { snapshot } = readSnapshotFile(path);
-  return { label: path, snapshot: snapshot.id, objects: [...objectsIn(snapshot)], ownOnly: false };
+  return {
+    label: path,
+    snapshot: snapshot.id,
+    objects: [...objectsIn(snapshot)],
+    localOnly: false,
+  };
 }
 
 function* objectsIn({ collections, origins }: Snapshot): Generator<SideObject, void, void> {
@@ -105,14 +110,14 @@ export async function runningSide(options: AdminOptions, id?: string): Promise<D
   const query = id === undefined ? "" : `?snapshot=${encodeURIComponent(id)}`;
   const objects: SideObject[] = [];
   let snapshot: string | undefined;
-  let isWhole = false;
-  for await (const line of askAdminForLines(options, `/api/v1/resources${query}`)) {
-    const read = resourceLineSchema.safeParse(parsed(line));
+  let isComplete = false;
+  for await (const line of streamAdminLines(options, `/api/v1/resources${query}`)) {
+    const read = resourceLineSchema.safeParse(tryParseJson(line));
     if (!read.success) {
       throw new SideError(`unexpected response from ${label}: not a compatible Pinnace version`);
     }
     const { data } = read;
-    if ("end" in data) isWhole = true;
+    if ("end" in data) isComplete = true;
     else if ("snapshot" in data) ({ snapshot } = data);
     else {
       const { kind, name, version, source, bytes } = data;
@@ -120,11 +125,13 @@ export async function runningSide(options: AdminOptions, id?: string): Promise<D
       objects.push({ kind, resource, ...(source === undefined ? {} : { source }) });
     }
   }
-  if (!isWhole || snapshot === undefined) throw new SideError(`truncated response from ${label}`);
-  return { label, snapshot, objects, ownOnly: false };
+  if (!isComplete || snapshot === undefined) {
+    throw new SideError(`truncated response from ${label}`);
+  }
+  return { label, snapshot, objects, localOnly: false };
 }
 
-function parsed(line: string): unknown {
+function tryParseJson(line: string): unknown {
   try {
     return JSON.parse(line);
   } catch {

@@ -4,25 +4,25 @@
  * @module
  */
 import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
-import { paint, type Style, visible } from "../output/terminal.ts";
+import { escapeControls, paint, type Style } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
 
 /** Values longer than this are truncated, in UTF-16 code units. */
-const LONGEST = 160;
+const MAX_VALUE_LENGTH = 160;
 
 /** Maximum number of fields listed per object. The rest are only counted. */
-const MOST_FIELDS = 100;
+const MAX_FIELDS = 100;
 
-type Say = (text: string, style: Style) => string;
+type Styler = (text: string, style: Style) => string;
 
 /** Lists each object that differs, followed by object and byte counts per collection. */
 export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
-  const say: Say = (text, style) => paint({ text: visible(text), style }, colours);
+  const styled: Styler = (text, style) => paint({ text: escapeControls(text), style }, colours);
   const { leftOut, collections, equal } = report;
   return [
-    say(`--- ${headOf(report.old)}`, "bold"),
-    say(`+++ ${headOf(report.new)}`, "bold"),
-    ...collections.flatMap((one) => objectLines(one, say)),
+    styled(`--- ${headOf(report.old)}`, "bold"),
+    styled(`+++ ${headOf(report.new)}`, "bold"),
+    ...collections.flatMap((one) => objectLines(one, styled)),
     "",
     ...(equal ? ["no differences"] : []),
     ...tableOf(report, colours),
@@ -36,39 +36,39 @@ function headOf({ label, snapshot }: DiffReport["old"]): string {
   return snapshot === undefined ? label : `${label}  (snapshot ${snapshot})`;
 }
 
-function objectLines({ kind, added, removed, changed }: CollectionDiff, say: Say): string[] {
+function objectLines({ kind, added, removed, changed }: CollectionDiff, styled: Styler): string[] {
   return [
-    ...removed.map(({ name, bytes }) => say(`- ${kind} ${name}`, "bad") + `  ${bytes} bytes`),
+    ...removed.map(({ name, bytes }) => styled(`- ${kind} ${name}`, "bad") + `  ${bytes} bytes`),
     ...changed.flatMap(({ name, oldBytes, newBytes, fields, problem }) => [
-      say(`~ ${kind} ${name}`, "warn") +
+      styled(`~ ${kind} ${name}`, "warn") +
       (oldBytes === newBytes ? `  ${newBytes} bytes` : `  ${oldBytes} → ${newBytes} bytes`),
-      ...fieldLines(fields, say),
-      ...(problem === undefined ? [] : [`    cannot compare fields: ${visible(problem)}`]),
+      ...fieldLines(fields, styled),
+      ...(problem === undefined ? [] : [`    cannot compare fields: ${escapeControls(problem)}`]),
     ]),
-    ...added.map(({ name, bytes }) => say(`+ ${kind} ${name}`, "good") + `  ${bytes} bytes`),
+    ...added.map(({ name, bytes }) => styled(`+ ${kind} ${name}`, "good") + `  ${bytes} bytes`),
   ];
 }
 
-function fieldLines(fields: CollectionDiff["changed"][number]["fields"], say: Say): string[] {
-  const lines = fields.slice(0, MOST_FIELDS).map(({ path, old, new: now }) => {
-    const place = `    ${visible(path)}: `;
-    if (old === undefined) return `${place}${say(`+ ${textOf(now)}`, "good")}`;
-    if (now === undefined) return `${place}${say(`- ${textOf(old)}`, "bad")}`;
-    return `${place}${textOf(old)} → ${textOf(now)}`;
+function fieldLines(fields: CollectionDiff["changed"][number]["fields"], styled: Styler): string[] {
+  const lines = fields.slice(0, MAX_FIELDS).map(({ path, old, new: now }) => {
+    const prefix = `    ${escapeControls(path)}: `;
+    if (old === undefined) return `${prefix}${styled(`+ ${textOf(now)}`, "good")}`;
+    if (now === undefined) return `${prefix}${styled(`- ${textOf(old)}`, "bad")}`;
+    return `${prefix}${textOf(old)} → ${textOf(now)}`;
   });
   const more = fields.length - lines.length;
   return more > 0 ? [...lines, `    and ${more} more fields`] : lines;
 }
 
 function textOf(value: unknown): string {
-  const text = visible(JSON.stringify(value));
-  return text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text;
+  const text = escapeControls(JSON.stringify(value));
+  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}…` : text;
 }
 
 const COLUMNS = ["COLLECTION", "OBJECTS", "BYTES", "CHANGE"].map((title) => ({ title }));
 
 function tableOf({ collections, total }: DiffReport, colours: boolean): readonly string[] {
-  const row = (name: string, before: Amount, after: Amount, change: string) => [
+  const row = (name: string, before: Totals, after: Totals, change: string) => [
     ...[name, fromTo(before.objects, after.objects), fromTo(before.bytes, after.bytes), change],
   ];
   const rows = collections.map((one) => row(one.kind, one.old, one.new, changeOf(one)));
@@ -76,7 +76,7 @@ function tableOf({ collections, total }: DiffReport, colours: boolean): readonly
   return rows.length === 0 ? [] : tableLines(COLUMNS, [...rows, ...all], { colours });
 }
 
-type Amount = CollectionDiff["old"];
+type Totals = CollectionDiff["old"];
 
 function fromTo(before: number, after: number): string {
   return before === after ? String(after) : `${before} → ${after}`;

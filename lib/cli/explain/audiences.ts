@@ -7,7 +7,7 @@ import { kindByName } from "../../model/kind.ts";
 import type { PeerMatch, PeerRule, SinkSettings } from "../../model/settings.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { makeSnapshot, type Snapshot } from "../../snapshot/snapshot.ts";
-import { type Select, Views } from "../../view/select.ts";
+import { type Select, SnapshotViews } from "../../view/select.ts";
 import type { Explanation } from "./schema.ts";
 
 type Audience = Explanation["audiences"][number];
@@ -20,15 +20,15 @@ const ENTRIES = "ServiceEntry";
  */
 export function audiencesOf(key: string, snapshot: Snapshot, revision?: string): Audience[] {
   const { peers, sinks } = snapshot.settings;
-  const alone = only(key, snapshot);
+  const filtered = filterSnapshot(key, snapshot);
   return [
-    ...peers.map((rule, index) => ofRule(rule, index, { key, revision }, alone)),
-    ...sinks.flatMap((sink) => ofSink(sink)),
+    ...peers.map((rule, index) => ruleAudience(rule, index, { key, revision }, filtered)),
+    ...sinks.flatMap((sink) => sinkAudience(sink)),
   ];
 }
 
 /** Returns a snapshot that contains only this service. */
-function only(key: string, snapshot: Snapshot): Snapshot {
+function filterSnapshot(key: string, snapshot: Snapshot): Snapshot {
   const one = (collection: Collection) => {
     const resource = collection.get(key);
     return Collection.of(collection.anyType, resource === undefined ? [] : [resource]);
@@ -46,7 +46,7 @@ function only(key: string, snapshot: Snapshot): Snapshot {
   });
 }
 
-function ofRule(
+function ruleAudience(
   rule: PeerRule,
   index: number,
   { key, revision }: { readonly key: string; readonly revision: string | undefined },
@@ -55,12 +55,12 @@ function ofRule(
   const { match, as, namespaces, labels } = rule;
   const who = `peers[${index}] (${describeMatch(match)}${as === undefined ? "" : `, as ${as}`})`;
   // If the rule sets no client type, the peer may be an istiod, which reports its own revision.
-  const theirs = rule.revision ?? ((as ?? "istio") === "istio" ? revision : undefined);
-  if (revision !== undefined && theirs !== revision) {
+  const peerRevision = rule.revision ?? ((as ?? "istio") === "istio" ? revision : undefined);
+  if (revision !== undefined && peerRevision !== revision) {
     return { who, gets: false, why: `the service is only for revision ${revision}` };
   }
   const has = (select: Select) =>
-    new Views().of(select, snapshot).collections.get(ENTRIES)!.get(key) !== undefined;
+    new SnapshotViews().of(select, snapshot).collections.get(ENTRIES)!.get(key) !== undefined;
   if (has({ namespaces, labels })) return { who, gets: true };
   const why = has({ namespaces, labels: {} })
     ? `the service does not have all of the labels ${pairs(labels)}`
@@ -68,7 +68,7 @@ function ofRule(
   return { who, gets: false, why };
 }
 
-function ofSink({ name, collections = [] }: SinkSettings): Audience[] {
+function sinkAudience({ name, collections = [] }: SinkSettings): Audience[] {
   if (collections.length === 0) return [];
   const gets = collections.includes(kindByName(ENTRIES)!.collection);
   const who = `sink ${name}`;

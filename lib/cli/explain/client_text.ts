@@ -5,79 +5,85 @@
  */
 import { widthOf } from "../output/text_width.ts";
 import type { ClientExplanation } from "./schema.ts";
-import { paint, type Style, visible } from "../output/terminal.ts";
+import { escapeControls, paint, type Style } from "../output/terminal.ts";
 
-type Given = ClientExplanation["gets"][number];
+type ServedResource = ClientExplanation["gets"][number];
 
 /** Escapes text for the terminal and applies a style. */
-export type Say = (text: string, style: Style) => string;
+export type Styler = (text: string, style: Style) => string;
 
 /** Returns a {@link Styler} with or without colours. */
-export function sayWith(colours: boolean): Say {
-  return (text, style) => paint({ text: visible(text), style }, colours);
+export function createStyler(colours: boolean): Styler {
+  return (text, style) => paint({ text: escapeControls(text), style }, colours);
 }
 
 /** Lists Istio objects, one line per name, followed by what sinks do not receive. */
-export function sinkLines(client: ClientExplanation, say: Say): string[] {
+export function sinkLines(client: ClientExplanation, styled: Styler): string[] {
   const byName = Map.groupBy(client.gets, ({ name }) => name);
   const lines = Array.from(byName, ([name, objects]) => {
     const kinds = objects.map(({ type }) => type).join(", ");
-    return `${say("+", "good")} ${visible(`${kinds} ${name}`)}`;
+    return `${styled("+", "good")} ${escapeControls(`${kinds} ${name}`)}`;
   });
-  return [...lines, ...lacks(client, say)];
+  return [...lines, ...omissionLines(client, styled)];
 }
 
 /**
  * Lists xDS resources by type with a summary of each, followed by what the client does not receive.
  */
-export function clientLines(client: ClientExplanation, say: Say): string[] {
+export function clientLines(client: ClientExplanation, styled: Styler): string[] {
   const { gets } = client;
-  if (gets.length === 0) return ["nothing", ...lacks(client, say)];
+  if (gets.length === 0) return ["nothing", ...omissionLines(client, styled)];
   const byType = Map.groupBy(gets, ({ type }) => type);
   return [
-    ...Array.from(byType, ([type, resources]) => typeLines(type, resources, gets, say)).flat(),
-    ...lacks(client, say),
+    ...Array.from(byType, ([type, resources]) => typeLines(type, resources, gets, styled)).flat(),
+    ...omissionLines(client, styled),
   ];
 }
 
 function typeLines(
   type: string,
-  resources: readonly Given[],
-  all: readonly Given[],
-  say: Say,
+  resources: readonly ServedResource[],
+  all: readonly ServedResource[],
+  styled: Styler,
 ): string[] {
   const below = all.slice(all.indexOf(resources.at(-1)!) + 1);
   const named = new Set(below.map(({ name }) => name));
   const [first] = resources;
-  const isAlike = resources.every(({ says }) => says.length === 1 && says[0] === first!.says[0]);
+  const sameSummary = resources.every(({ says }) =>
+    says.length === 1 && says[0] === first!.says[0]
+  );
   // EDS clusters share the names of their load assignments and have identical summaries, so
   // collapse them into one line.
-  if (isAlike && resources.every(({ name }) => named.has(name))) {
+  if (sameSummary && resources.every(({ name }) => named.has(name))) {
     const count = `${resources.length} of type ${first!.says[0]} (names listed below)`;
-    return [`${say("+", "good")} ${visible(type)}  ${say(count, "dim")}`];
+    return [`${styled("+", "good")} ${escapeControls(type)}  ${styled(count, "dim")}`];
   }
   const width = Math.max(...resources.map(({ name }) => widthOf(name)));
-  return [`${say("+", "good")} ${visible(type)}`, ...resources.flatMap(linesWith(width, say))];
+  return [
+    `${styled("+", "good")} ${escapeControls(type)}`,
+    ...resources.flatMap(linesWith(width, styled)),
+  ];
 }
 
-const linesWith = (width: number, say: Say) => ({ name, says, shared }: Given): string[] => {
-  const [head = "", ...rest] = says;
-  const gap = " ".repeat(width - widthOf(name) + 2);
-  const others = shared ? say(", shared with other services", "dim") : "";
-  return [
-    `    ${visible(name)}${gap}${visible(head)}${others}`,
-    ...rest.map((line) => `      ${visible(line)}`),
-  ];
-};
+const linesWith =
+  (width: number, styled: Styler) => ({ name, says, shared }: ServedResource): string[] => {
+    const [head = "", ...rest] = says;
+    const gap = " ".repeat(width - widthOf(name) + 2);
+    const others = shared ? styled(", shared with other services", "dim") : "";
+    return [
+      `    ${escapeControls(name)}${gap}${escapeControls(head)}${others}`,
+      ...rest.map((line) => `      ${escapeControls(line)}`),
+    ];
+  };
 
-function lacks({ without, lookUps }: ClientExplanation, say: Say): string[] {
+function omissionLines({ without, lookUps }: ClientExplanation, styled: Styler): string[] {
   return [
     ...without.map(({ what, rule, docs }) => {
-      const named = rule === undefined ? "" : ` ${say(`[${rule}] ${docs}`, "dim")}`;
-      return `${say("-", "warn")} ${visible(what)}${named}`;
+      const named = rule === undefined ? "" : ` ${styled(`[${rule}] ${docs}`, "dim")}`;
+      return `${styled("-", "warn")} ${escapeControls(what)}${named}`;
     }),
     ...(lookUps.length === 0
       ? []
-      : [visible(`? addresses of ${lookUps.join(", ")}: resolved through DNS at run time`)]),
+      : [escapeControls(`? addresses of ${lookUps.join(", ")}: resolved through DNS at run time`)]),
   ];
 }

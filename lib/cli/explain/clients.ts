@@ -17,7 +17,7 @@ import type { KnownService } from "./find.ts";
 import type { ClientExplanation, Explanation } from "./schema.ts";
 import { summarise } from "../probe/summary.ts";
 import { ruleLink } from "../validate/rule_docs.ts";
-import { VIEW_MAKERS } from "../../view/view_makers.ts";
+import { VIEW_BUILDERS } from "../../view/view_makers.ts";
 
 export interface ClientSources {
   readonly catalogue: Catalogue;
@@ -27,19 +27,19 @@ export interface ClientSources {
   readonly kinds: readonly ClientKind[];
 }
 
-type Without = ClientExplanation["without"][number];
+type Omission = ClientExplanation["without"][number];
 
 /** Returns an explanation for each requested client type. */
 export function clientsOf(known: KnownService, sources: ClientSources): Explanation["clients"] {
   return Object.fromEntries(
     sources.kinds.map((kind) => [
       kind,
-      kind === "istio" ? ofIstio(known, sources) : ofView(kind, known, sources),
+      kind === "istio" ? explainIstio(known, sources) : explainView(kind, known, sources),
     ]),
   );
 }
 
-function ofIstio({ service }: KnownService, { objects }: ClientSources): ClientExplanation {
+function explainIstio({ service }: KnownService, { objects }: ClientSources): ClientExplanation {
   return {
     gets: objects.map(({ kind, resource: { name, bytes } }) => ({
       type: kind,
@@ -51,32 +51,32 @@ function ofIstio({ service }: KnownService, { objects }: ClientSources): ClientE
     without: [
       ...otherRevisions(service, "to control planes of other revisions"),
       ...drained(service),
-      ...said(service.aliases, (texts) => `aliases (not supported by Istio): ${texts}`),
+      ...omissionFor(service.aliases, (items) => `aliases (not supported by Istio): ${items}`),
     ],
     lookUps: [],
   };
 }
 
 /** Returns a note that a service with a revision label is not served to other revisions. */
-function otherRevisions({ labels }: Service, who: string): Without[] {
+function otherRevisions({ labels }: Service, audience: string): Omission[] {
   const revision = labels[REVISION_LABEL];
   return revision === undefined
     ? []
-    : [{ what: `the service has revision ${revision} and is not served ${who}` }];
+    : [{ what: `the service has revision ${revision} and is not served ${audience}` }];
 }
 
 /** Returns a note on draining endpoints, which are omitted for clients that cannot drain. */
-function drained(service: Service): Without[] {
+function drained(service: Service): Omission[] {
   const kept = new Set(endpointsInService(service).endpoints);
-  const gone = service.endpoints.filter((one) => !kept.has(one)).map(({ address }) => address);
-  return said(gone, (texts) => `draining endpoints: ${texts}`);
+  const omitted = service.endpoints.filter((one) => !kept.has(one)).map(({ address }) => address);
+  return omissionFor(omitted, (items) => `draining endpoints: ${items}`);
 }
 
-function said(texts: readonly string[], say: (texts: string) => string): Without[] {
-  return texts.length === 0 ? [] : [{ what: say(texts.join(", ")) }];
+function omissionFor(items: readonly string[], format: (items: string) => string): Omission[] {
+  return items.length === 0 ? [] : [{ what: format(items.join(", ")) }];
 }
 
-function ofView(
+function explainView(
   kind: ViewKind,
   { key, service }: KnownService,
   { catalogue }: ClientSources,
@@ -88,12 +88,12 @@ function ofView(
       lookUps: [],
     };
   }
-  const makers = VIEW_MAKERS[kind];
+  const makers = VIEW_BUILDERS[kind];
   const { resources, findings, lookUps } = shareOf({ key }, catalogue, {
-    makers,
+    createBuilder: makers,
     addresses: NO_ADDRESSES,
   });
-  const without: Without[] = [
+  const without: Omission[] = [
     ...otherRevisions(service, "unless a `peers` rule assigns that revision to the client"),
     ...(isHidden(service) ? [{ what: "`exportTo` hides the service from all namespaces" }] : []),
     ...(kind === "dubbo" ? drained(service) : []),

@@ -10,10 +10,10 @@ import { EXIT } from "../exit.ts";
 import { findService, knownServices } from "./find.ts";
 import { explainService } from "./service.ts";
 import { explanationLines } from "./text.ts";
-import { describeElsewhere, describeFindings, readConfig } from "../read_config.ts";
+import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { folderOf } from "../../daemon/config/store_place.ts";
-import { type Screen, visible } from "../output/terminal.ts";
+import { escapeControls, type Screen } from "../output/terminal.ts";
 
 /** Client types in output order. */
 const CLIENT_KINDS: readonly ClientKind[] = ["istio", "envoy", "grpc", "dubbo"];
@@ -32,7 +32,7 @@ export interface ExplainOptions {
  * served. Returns 1 if the service is not found or the configuration has errors, otherwise 0.
  */
 export async function explain(
-  { config, service: asked, as, format }: ExplainOptions,
+  { config, service: query, as, format }: ExplainOptions,
   { out, err }: { readonly out: Screen; readonly err: Screen },
 ): Promise<number> {
   const read = readConfig(config);
@@ -40,9 +40,9 @@ export async function explain(
   await err.write(describeFindings(errors));
   const snapshot = snapshotOf(read);
   if (snapshot === undefined) return EXIT.failure;
-  const found = findService(asked, knownServices(snapshot));
+  const found = findService(query, knownServices(snapshot));
   if (typeof found === "string") {
-    await err.write(`error: ${visible(found)}\n${describeElsewhere(read)}`);
+    await err.write(`error: ${escapeControls(found)}\n${describeRemoteSources(read)}`);
     return EXIT.failure;
   }
   const explained = explainService(found, {
@@ -55,6 +55,6 @@ export async function explain(
     ? safeJson(explained, 2)
     : explanationLines(explained, out.colours).join("\n");
   await out.write(`${text}\n`);
-  await err.write(describeElsewhere(read));
+  await err.write(describeRemoteSources(read));
   return errors.length === 0 ? EXIT.ok : EXIT.failure;
 }

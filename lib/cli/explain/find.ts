@@ -16,7 +16,7 @@ export interface KnownService {
 }
 
 /** Maximum number of candidates listed for an ambiguous name. */
-const NAMED = 10;
+const MAX_LISTED = 10;
 
 /**
  * Returns every service in a snapshot, sorted by key. Services with a record are returned as
@@ -42,21 +42,21 @@ export function knownServices({ collections, services }: Snapshot): readonly Kno
  * the longest matching wildcard host. Returns an error message if there is no single match.
  */
 export function findService(
-  asked: string,
+  query: string,
   services: readonly KnownService[],
 ): KnownService | string {
-  const word = asked.toLowerCase();
-  const ways: ((one: KnownService) => boolean)[] = [
-    ({ key }) => key === asked,
-    ({ service }) => service.name === asked,
-    ({ service }) => namesOf(service).some((name) => name.toLowerCase() === word),
+  const lowerCased = query.toLowerCase();
+  const matchers: ((one: KnownService) => boolean)[] = [
+    ({ key }) => key === query,
+    ({ service }) => service.name === query,
+    ({ service }) => namesOf(service).some((name) => name.toLowerCase() === lowerCased),
   ];
-  for (const way of ways) {
-    const found = services.filter(way);
+  for (const matcher of matchers) {
+    const found = services.filter(matcher);
     if (found.length === 1) return found[0]!;
-    if (found.length > 1) return severalText(asked, found);
+    if (found.length > 1) return ambiguousMessage(query, found);
   }
-  return wildcardFor(word, services) ?? noneText(asked, services);
+  return wildcardFor(lowerCased, services) ?? notFoundMessage(query, services);
 }
 
 function namesOf({ name, namespace, hosts, aliases, addresses }: Service): string[] {
@@ -74,17 +74,17 @@ function wildcardFor(host: string, services: readonly KnownService[]): KnownServ
   return best;
 }
 
-function severalText(asked: string, found: readonly KnownService[]): string {
-  const keys = found.slice(0, NAMED).map(({ key }) => key).join(", ");
-  const more = found.length - NAMED;
-  return `${asked} is ambiguous; specify ${keys}${more > 0 ? ` or ${more} more` : ""}`;
+function ambiguousMessage(query: string, found: readonly KnownService[]): string {
+  const keys = found.slice(0, MAX_LISTED).map(({ key }) => key).join(", ");
+  const more = found.length - MAX_LISTED;
+  return `${query} is ambiguous; specify ${keys}${more > 0 ? ` or ${more} more` : ""}`;
 }
 
-function noneText(asked: string, services: readonly KnownService[]): string {
+function notFoundMessage(query: string, services: readonly KnownService[]): string {
   const names = services.flatMap(({ key, service }) => [key, service.name, ...service.hosts]);
-  const near = nearest(asked, names);
+  const near = nearest(query, names);
   const hint = near === undefined
     ? "use namespace/name, a name or a host"
     : `did you mean ${near}?`;
-  return `service ${asked} not found; ${hint}`;
+  return `service ${query} not found; ${hint}`;
 }

@@ -50,7 +50,7 @@ const audience = z.object({
   why: z.string().optional(),
 });
 
-const given = z.object({
+const servedResource = z.object({
   type: z.string(),
   name: z.string(),
   bytes: z.int(),
@@ -59,7 +59,7 @@ const given = z.object({
 });
 
 const client = z.object({
-  gets: z.array(given),
+  gets: z.array(servedResource),
   without: z.array(z.object({
     what: z.string().describe("What this client type does not receive, and why."),
     rule: z.string().optional(),

@@ -12,7 +12,7 @@ import { REVISION_LABEL } from "../../model/resource.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
 import type { ClientKind } from "../../model/settings.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import { Catalogues } from "../../view/catalogue.ts";
+import { CatalogueBuilder } from "../../view/catalogue.ts";
 import type { Catalogue } from "../../view/served_service.ts";
 import { TrafficRules } from "../../view/rules/traffic_rules.ts";
 import { type ConfigObject, objectsOf, ownerOf } from "../config_objects.ts";
@@ -22,7 +22,7 @@ import { clientsOf } from "./clients.ts";
 import type { KnownService } from "./find.ts";
 import type { Explanation } from "./schema.ts";
 import { findingsReport } from "../validate/findings_report.ts";
-import { type ReadConfig, shortPath, shortPlace } from "../read_config.ts";
+import { type ReadConfig, shortPath, withShortPath } from "../read_config.ts";
 
 export interface ExplainSources {
   readonly read: ReadConfig;
@@ -39,10 +39,10 @@ export function explainService(known: KnownService, sources: ExplainSources): Ex
   const { key, service } = known;
   const revision = service.labels[REVISION_LABEL];
   const served = forRevision(snapshot, revision);
-  const catalogue = new Catalogues().of(served);
+  const catalogue = new CatalogueBuilder().build(served);
   const rules = new TrafficRules();
-  rules.take(served.collections, catalogue.context);
-  const traffic = [...rules.standings(inLowerCase(service))];
+  rules.update(served.collections, catalogue.context);
+  const traffic = [...rules.statuses(inLowerCase(service))];
   const objects = objectsOf(read).filter((one) =>
     (ownerOf(one) === key && (one.kind === "ServiceEntry" || one.service !== undefined)) ||
     traffic.some(({ kind, name }) => kind === one.kind && name === one.resource.name)
@@ -51,7 +51,7 @@ export function explainService(known: KnownService, sources: ExplainSources): Ex
   const { resolution, location, addresses, ports, aliases, exportTo, workloadSelector } = service;
   return {
     service: key,
-    ...placeOf(key, sources),
+    ...positionOf(key, sources),
     hosts: hostsOf(known, catalogue),
     aliases: [...aliases],
     addresses: [...addresses],
@@ -75,7 +75,7 @@ function inLowerCase(service: Service): Service {
   return { ...service, hosts: service.hosts.map((host) => host.toLowerCase()) };
 }
 
-function placeOf(
+function positionOf(
   key: string,
   { read, folder }: ExplainSources,
 ): Pick<Explanation, "file" | "line" | "column"> {
@@ -83,7 +83,7 @@ function placeOf(
     read.manifests.find(({ kind, name }) => kind === "ServiceEntry" && name === key);
   const path = from && read.pathOf(from);
   if (path === undefined) return { file: shortPath(resolve(folder, from?.file ?? "")) };
-  const place = read.placeOf(resolve(folder, from!.file), path);
+  const place = read.positionOf(resolve(folder, from!.file), path);
   return { ...place, file: shortPath(place.file) };
 }
 
@@ -150,7 +150,7 @@ function describeEndpoint(
 }
 
 /** The service keys that generate each kind of object other than the ServiceEntry. */
-const MADE_OF = {
+const SOURCE_KEYS = {
   VirtualService: ["split"],
   DestinationRule: ["subsets", "split", "failover"],
 } as const;
@@ -159,8 +159,8 @@ function describeObject(
   { kind, resource, file, service: owner }: ConfigObject,
   { key, service }: KnownService,
 ): Explanation["objects"][number] {
-  const keys: readonly (keyof Service)[] = owner === key && Object.hasOwn(MADE_OF, kind)
-    ? MADE_OF[kind as keyof typeof MADE_OF]
+  const keys: readonly (keyof Service)[] = owner === key && Object.hasOwn(SOURCE_KEYS, kind)
+    ? SOURCE_KEYS[kind as keyof typeof SOURCE_KEYS]
     : [];
   const { name, version, bytes } = resource;
   const madeOf = keys.filter((one) => service[one] !== undefined);
@@ -174,6 +174,6 @@ function visibleTo({ exportTo, namespace }: Service): string {
 }
 
 function findingsOf(key: string, findings: readonly Finding[]): Explanation["findings"] {
-  const own = findings.filter(({ subject }) => subject === key).map(shortPlace);
+  const own = findings.filter(({ subject }) => subject === key).map(withShortPath);
   return findingsReport(own, { files: 0, services: 0, manifests: 0 }).findings;
 }

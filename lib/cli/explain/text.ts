@@ -4,9 +4,9 @@
  * @module
  */
 import type { ViewKind } from "../../view/client_views.ts";
-import { clientLines, type Say, sayWith, sinkLines } from "./client_text.ts";
+import { clientLines, createStyler, sinkLines, type Styler } from "./client_text.ts";
 import type { Explanation } from "./schema.ts";
-import { visible } from "../output/terminal.ts";
+import { escapeControls } from "../output/terminal.ts";
 import { type Cell, cell, tableLines } from "../output/text_table.ts";
 import { CLIENT_NAMES } from "../../view/view_makers.ts";
 
@@ -15,24 +15,24 @@ import { CLIENT_NAMES } from "../../view/view_makers.ts";
  * receives.
  */
 export function explanationLines(explained: Explanation, colours: boolean): readonly string[] {
-  const say = sayWith(colours);
+  const styled = createStyler(colours);
   const layout = { colours };
   const sections: readonly (readonly [string, readonly string[]])[] = [
     ["ENDPOINTS", endpointLines(explained, layout)],
     ["ISTIO OBJECTS", objectLines(explained, layout)],
-    ["VISIBLE TO", audienceLines(explained, say)],
-    ["FINDINGS", findingLines(explained, say)],
+    ["VISIBLE TO", audienceLines(explained, styled)],
+    ["FINDINGS", findingLines(explained, styled)],
     ...Object.entries(explained.clients).map(([kind, client]) =>
       [
         `SERVED TO ${titleOf(kind)}`,
-        kind === "istio" ? sinkLines(client, say) : clientLines(client, say),
+        kind === "istio" ? sinkLines(client, styled) : clientLines(client, styled),
       ] as const
     ),
   ];
   return [
-    ...headLines(explained, say),
+    ...headLines(explained, styled),
     ...sections.flatMap(([title, lines]) =>
-      lines.length === 0 ? [] : ["", say(title, "bold"), ...lines.map((line) => `  ${line}`)]
+      lines.length === 0 ? [] : ["", styled(title, "bold"), ...lines.map((line) => `  ${line}`)]
     ),
   ];
 }
@@ -41,11 +41,11 @@ function titleOf(kind: string): string {
   return kind === "istio" ? "ISTIO SINKS" : CLIENT_NAMES[kind as ViewKind].toUpperCase();
 }
 
-function headLines(explained: Explanation, say: Say): string[] {
+function headLines(explained: Explanation, styled: Styler): string[] {
   const { service, file, line, column, hosts, aliases, addresses, ports, selector } = explained;
   const { location, resolution } = explained;
   const place = [file, line, column].filter((part) => part !== undefined).join(":");
-  const facts: readonly (readonly [string, readonly string[]])[] = [
+  const fields: readonly (readonly [string, readonly string[]])[] = [
     ["hosts", hosts.map(hostText)],
     ["aliases", aliases],
     ["addresses", addresses],
@@ -54,9 +54,9 @@ function headLines(explained: Explanation, say: Say): string[] {
     ["location", [`${location}, resolution ${resolution}`]],
   ];
   return [
-    `${say(service, "bold")}  ${say(place, "dim")}`,
-    ...facts.filter(([, texts]) => texts.length > 0).map(([name, texts]) =>
-      `  ${say(name.padEnd(11), "dim")}${visible(texts.join(", "))}`
+    `${styled(service, "bold")}  ${styled(place, "dim")}`,
+    ...fields.filter(([, texts]) => texts.length > 0).map(([name, texts]) =>
+      `  ${styled(name.padEnd(11), "dim")}${escapeControls(texts.join(", "))}`
     ),
   ];
 }
@@ -106,13 +106,13 @@ function objectLines(explained: Explanation, layout: { colours: boolean }): stri
       one.name,
       String(one.bytes),
       `${one.file}${keys}`,
-      standingOf(one, explained),
+      precedenceCell(one, explained),
     ];
   });
   return tableLines(OBJECT_COLUMNS, rows, layout);
 }
 
-function standingOf(
+function precedenceCell(
   { kind, name }: Explanation["objects"][number],
   { traffic }: Explanation,
 ): Cell {
@@ -130,25 +130,25 @@ function standingOf(
   }
 }
 
-function audienceLines({ visibleTo, exportTo, audiences }: Explanation, say: Say): string[] {
+function audienceLines({ visibleTo, exportTo, audiences }: Explanation, styled: Styler): string[] {
   const written = exportTo.length === 0 ? "" : ` (exportTo ${exportTo.join(", ")})`;
   return [
-    visible(`${visibleTo}${written}`),
+    escapeControls(`${visibleTo}${written}`),
     ...audiences.map(({ who, gets, why }) =>
       gets
-        ? `${say("+", "good")} ${visible(who)}`
-        : `${say("-", "warn")} ${visible(`${who}: ${why}`)}`
+        ? `${styled("+", "good")} ${escapeControls(who)}`
+        : `${styled("-", "warn")} ${escapeControls(`${who}: ${why}`)}`
     ),
   ];
 }
 
-function findingLines({ findings }: Explanation, say: Say): string[] {
+function findingLines({ findings }: Explanation, styled: Styler): string[] {
   return findings.map(({ severity, message, hint, rule, docs, line }) =>
     [
-      `${say(severity, severity === "error" ? "bad" : "warn")}: `,
-      visible(message + (hint === undefined ? "" : `; ${hint}`)),
+      `${styled(severity, severity === "error" ? "bad" : "warn")}: `,
+      escapeControls(message + (hint === undefined ? "" : `; ${hint}`)),
       line === undefined ? "" : ` (line ${line})`,
-      ` ${say(`[${rule}] ${docs}`, "dim")}`,
+      ` ${styled(`[${rule}] ${docs}`, "dim")}`,
     ].join("")
   );
 }

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { fit } from "./text_width.ts";
-import { type Screen, visible } from "./terminal.ts";
+import { truncateToWidth } from "./text_width.ts";
+import { escapeControls, type Screen } from "./terminal.ts";
 
 const CLEAR_LINE = "\r\x1b[K";
 
@@ -22,7 +22,7 @@ export class Progress {
   show(text: string): void {
     if (!this.#screen.isTerminal) return;
     this.#shown = true;
-    const line = fit(visible(text), (this.#screen.size()?.columns ?? 80) - 1);
+    const line = truncateToWidth(escapeControls(text), (this.#screen.size()?.columns ?? 80) - 1);
     this.#last = this.#last.then(() => this.#screen.write(CLEAR_LINE + line));
   }
 

@@ -16,7 +16,7 @@ const CODES: Readonly<Record<Style, string>> = {
   bad: "31",
 };
 
-export interface Piece {
+export interface StyledText {
   readonly text: string;
   readonly style: Style;
 }
@@ -29,7 +29,7 @@ export interface Screen {
   /** Returns the terminal size, or undefined if the stream is not a terminal. */
   size(): { readonly columns: number; readonly rows: number } | undefined;
   /** Aborts when a write fails with a broken pipe. */
-  readonly gone: AbortSignal;
+  readonly closed: AbortSignal;
   /** Writes the whole text. A broken pipe is not an error. */
   write(text: string): Promise<void>;
 }
@@ -39,20 +39,20 @@ export interface Screen {
  */
 export function screenOf(to: Pick<typeof Deno.stdout, "isTerminal" | "write">): Screen {
   const isTerminal = to.isTerminal();
-  const gone = new AbortController();
+  const closed = new AbortController();
   return {
     isTerminal,
-    gone: gone.signal,
+    closed: closed.signal,
     colours: isTerminal && !Deno.noColor,
     size: () => isTerminal ? consoleSize() : undefined,
     async write(text) {
-      if (gone.signal.aborted) return;
+      if (closed.signal.aborted) return;
       const bytes = new TextEncoder().encode(text);
       try {
         for (let at = 0; at < bytes.length;) at += await to.write(bytes.subarray(at));
       } catch (error) {
         if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
-        gone.abort();
+        closed.abort();
       }
     },
   };
@@ -68,17 +68,17 @@ function consoleSize(): { columns: number; rows: number } | undefined {
 }
 
 /** Escapes control characters, line breaks and format characters such as bidi overrides. */
-export function visible(text: string): string {
+export function escapeControls(text: string): string {
   return text.toWellFormed().replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => {
     const code = c.codePointAt(0)!;
-    return SHORT[c] ?? `\\u{${code.toString(16)}}`;
+    return SHORT_ESCAPES[c] ?? `\\u{${code.toString(16)}}`;
   });
 }
 
-const SHORT: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
+const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 /** Wraps the text in the ANSI codes of its style if colours are enabled. */
-export function paint({ text, style }: Piece, colours: boolean): string {
+export function paint({ text, style }: StyledText, colours: boolean): string {
   const code = CODES[style];
   return colours && code !== "" && text !== "" ? `\x1b[${code}m${text}\x1b[0m` : text;
 }

@@ -3,17 +3,17 @@
  *
  * @module
  */
-import { fit, widthOf } from "./text_width.ts";
-import { paint, type Piece, type Style, visible } from "./terminal.ts";
+import { truncateToWidth, widthOf } from "./text_width.ts";
+import { escapeControls, paint, type Style, type StyledText } from "./terminal.ts";
 
 export interface Column {
   readonly title: string;
   /** Minimum width when the table must shrink. If absent, the column never shrinks. */
-  readonly least?: number;
+  readonly minWidth?: number;
 }
 
 /** A table cell: plain or styled text, not yet escaped. */
-export type Cell = string | Piece;
+export type Cell = string | StyledText;
 
 export interface Layout {
   /** Maximum line width. Unlimited if absent. */
@@ -22,7 +22,7 @@ export interface Layout {
 }
 
 /** Creates a styled cell. The text may be untrusted, because it is escaped during layout. */
-export function cell(text: string, style: Style): Piece {
+export function cell(text: string, style: Style): StyledText {
   return { text, style };
 }
 
@@ -35,13 +35,15 @@ export function textOf(one: Cell): string {
 const GAP = 2;
 
 /** Returns the width of the table with every column shrunk to its minimum. */
-export function leastWidth(
+export function minTableWidth(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
 ): number {
-  const { shown, natural } = measured(columns, rows.map((row) => row.map(pieceOf)));
-  const least = shown.map((at, index) => Math.min(natural[index]!, columns[at]!.least ?? Infinity));
-  return least.reduce((sum, one) => sum + one, 0) + GAP * Math.max(0, least.length - 1);
+  const { shown, natural } = measureColumns(columns, rows.map((row) => row.map(escapeCell)));
+  const minWidth = shown.map((at, index) =>
+    Math.min(natural[index]!, columns[at]!.minWidth ?? Infinity)
+  );
+  return minWidth.reduce((sum, one) => sum + one, 0) + GAP * Math.max(0, minWidth.length - 1);
 }
 
 /** Returns the lines of a table, header first. Omits columns that are empty in every row. */
@@ -50,9 +52,9 @@ export function tableLines(
   rows: readonly (readonly Cell[])[],
   layout: Layout,
 ): string[] {
-  const all = rows.map((row) => row.map(pieceOf));
-  const { shown, natural } = measured(columns, all);
-  const widths = narrowed(natural, shown.map((at) => columns[at]!.least), layout.width);
+  const all = rows.map((row) => row.map(escapeCell));
+  const { shown, natural } = measureColumns(columns, all);
+  const widths = shrinkColumns(natural, shown.map((at) => columns[at]!.minWidth), layout.width);
   const head = shown.map((at) => cell(columns[at]!.title, "dim"));
   const body = all.map((row) => shown.map((at) => row[at] ?? cell("", "plain")));
   return [head, ...body].map((row) => lineOf(row, widths, layout));
@@ -62,8 +64,8 @@ export function tableLines(
 export function textLine(pieces: readonly Cell[], { width, colours }: Layout): string {
   let left = width ?? Infinity;
   const out: string[] = [];
-  for (const piece of pieces.map(pieceOf)) {
-    const text = fit(piece.text, left);
+  for (const piece of pieces.map(escapeCell)) {
+    const text = truncateToWidth(piece.text, left);
     left -= widthOf(text);
     out.push(paint({ text, style: piece.style }, colours));
     if (text !== piece.text) break;
@@ -72,7 +74,7 @@ export function textLine(pieces: readonly Cell[], { width, colours }: Layout): s
 }
 
 /** Returns the indexes and natural widths of the columns that have any content. */
-function measured(columns: readonly Column[], rows: readonly (readonly Piece[])[]) {
+function measureColumns(columns: readonly Column[], rows: readonly (readonly StyledText[])[]) {
   const shown = columns.map((_, at) => at).filter((at) => rows.some((row) => row[at]?.text !== ""));
   const natural = shown.map((at) =>
     rows.reduce(
@@ -83,17 +85,17 @@ function measured(columns: readonly Column[], rows: readonly (readonly Piece[])[
   return { shown, natural };
 }
 
-function pieceOf(one: Cell): Piece {
+function escapeCell(one: Cell): StyledText {
   return typeof one === "string"
-    ? { text: visible(one), style: "plain" }
-    : { text: visible(one.text), style: one.style };
+    ? { text: escapeControls(one), style: "plain" }
+    : { text: escapeControls(one.text), style: one.style };
 }
 
-function lineOf(row: readonly Piece[], widths: readonly number[], layout: Layout): string {
-  const pieces: Piece[] = [];
+function lineOf(row: readonly StyledText[], widths: readonly number[], layout: Layout): string {
+  const pieces: StyledText[] = [];
   let space = 0; // Padding is deferred so that lines have no trailing spaces.
   row.forEach(({ text, style }, at) => {
-    const shown = fit(text, widths[at]!);
+    const shown = truncateToWidth(text, widths[at]!);
     if (shown !== "") {
       pieces.push(cell(" ".repeat(space), "plain"), { text: shown, style });
       space = 0;
@@ -104,9 +106,9 @@ function lineOf(row: readonly Piece[], widths: readonly number[], layout: Layout
 }
 
 /** Shrinks the widest shrinkable column until the table fits or all are at their minimum. */
-function narrowed(
+function shrinkColumns(
   natural: readonly number[],
-  least: readonly (number | undefined)[],
+  minWidth: readonly (number | undefined)[],
   width: number | undefined,
 ): number[] {
   const widths = [...natural];
@@ -115,7 +117,7 @@ function narrowed(
   while (over > 0) {
     let widest = -1;
     widths.forEach((one, at) => {
-      if (one <= (least[at] ?? Infinity)) return;
+      if (one <= (minWidth[at] ?? Infinity)) return;
       if (widest < 0 || one > widths[widest]!) widest = at;
     });
     if (widest < 0) break;

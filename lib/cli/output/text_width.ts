@@ -14,7 +14,7 @@ export function widthOf(text: string): number {
 }
 
 /** Truncates the text to at most `cells` cells, between graphemes, and marks the cut with `…`. */
-export function fit(text: string, cells: number): string {
+export function truncateToWidth(text: string, cells: number): string {
   if (widthOf(text) <= cells) return text;
   if (cells <= 0) return "";
   let out = "";

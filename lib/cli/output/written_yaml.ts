@@ -8,15 +8,15 @@ import { defineScalarTag, dump, DUMP_SCHEMA, NOT_RESOLVED } from "js-yaml";
 import { isNumberInYaml11 } from "../../config/yaml/plain_scalars.ts";
 
 /** A tag that matches no value. It forces quotes around strings that YAML 1.1 reads as numbers. */
-const NUMBERS_ELSEWHERE = defineScalarTag<number>("tag:pinnace,2026:number", {
+const YAML_11_NUMBER = defineScalarTag<number>("tag:pinnace,2026:number", {
   implicit: true,
   resolve: (text) => (isNumberInYaml11(text) ? 0 : NOT_RESOLVED),
   identify: () => false,
 });
 
-const SCHEMA = DUMP_SCHEMA.withTags(NUMBERS_ELSEWHERE);
+const SCHEMA = DUMP_SCHEMA.withTags(YAML_11_NUMBER);
 
 /** Serializes a value as YAML, wrapped at about 100 columns. */
-export function writtenYaml(value: unknown): string {
+export function dumpYaml(value: unknown): string {
   return dump(value, { lineWidth: 100, schema: SCHEMA });
 }

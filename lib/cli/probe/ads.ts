@@ -16,21 +16,21 @@ import {
   mcpResourceCodec,
 } from "../../wire/messages.ts";
 import type { ProbeClient } from "./client.ts";
-import { ProbeLedger } from "./ledger.ts";
+import { SubscriptionTracker } from "./ledger.ts";
 import type { ProbeOptions } from "./options.ts";
-import { boundOf, ofMcp, type ProbedPush, type ProbedResource } from "./push.ts";
+import { decodeLimits, fromMcp, type ProbedPush, type ProbedResource } from "./push.ts";
 import { ProbeWalk } from "./walk.ts";
 
 /** Creates an ADS client. If `walk` is set, it also subscribes to referenced resources. */
-export function adsClient({ node, types, protocol, walk: begin }: ProbeOptions): ProbeClient {
+export function adsClient({ node, types, protocol, walk: walkOptions }: ProbeOptions): ProbeClient {
   const variant = protocol === "ads" ? "sotw" : "delta";
   const machine = new AdsClientMachine({
     variant,
     node,
     types,
   });
-  const ledger = new ProbeLedger(types);
-  const walk = begin && new ProbeWalk(begin);
+  const tracker = new SubscriptionTracker(types);
+  const walk = walkOptions && new ProbeWalk(walkOptions);
   const read = variant === "sotw" ? readSotw : readDelta;
   return {
     path: ADS_PATHS[variant],
@@ -52,13 +52,13 @@ export function adsClient({ node, types, protocol, walk: begin }: ProbeOptions):
     },
     settle(push, error) {
       machine.settle(push.type, push.nonce, error);
-      ledger.take(push, error !== undefined);
+      tracker.record(push, error !== undefined);
       if (error !== undefined || walk === undefined) return;
-      const wanted = walk.take(push);
-      ledger.rename(wanted);
-      for (const [typeUrl, names] of wanted) machine.rename(typeUrl, names);
+      const wanted = walk.record(push);
+      tracker.setNames(wanted);
+      for (const [typeUrl, names] of wanted) machine.setNames(typeUrl, names);
     },
-    standing: () => ledger.standing(),
+    progress: () => tracker.progress(),
   };
 }
 
@@ -70,27 +70,27 @@ function encodeAds(request: AdsRequest): Uint8Array {
 
 function readSotw(bytes: Uint8Array): ProbedPush {
   const { typeUrl: type, versionInfo: version, nonce, resources } = discoveryResponseCodec
-    .decode(bytes, boundOf(bytes));
+    .decode(bytes, decodeLimits(bytes));
   return {
     type,
     version,
     nonce,
     incremental: false,
-    resources: resources.map((any) => ofAny(any)),
+    resources: resources.map((any) => fromAny(any)),
     removed: [],
   };
 }
 
 function readDelta(bytes: Uint8Array): ProbedPush {
   const { typeUrl: type, systemVersionInfo: version, nonce, resources, removedResources } =
-    deltaDiscoveryResponseCodec.decode(bytes, boundOf(bytes));
+    deltaDiscoveryResponseCodec.decode(bytes, decodeLimits(bytes));
   return {
     type,
     version,
     nonce,
     incremental: true,
     resources: resources.map(({ name, version, resource }) => ({
-      ...ofAny(resource ?? NOTHING),
+      ...fromAny(resource ?? EMPTY_ANY),
       name,
       version,
     })),
@@ -100,25 +100,25 @@ function readDelta(bytes: Uint8Array): ProbedPush {
 
 const WRAPPED = "envoy.service.discovery.v3.Resource";
 const WRAPPER = `type.googleapis.com/${WRAPPED}`;
-const NOTHING: Any = { typeUrl: "", value: new Uint8Array() };
+const EMPTY_ANY: Any = { typeUrl: "", value: new Uint8Array() };
 
 /**
  * Unwraps a resource. Istio kinds are wrapped in an MCP resource, and some servers use a discovery
  * `Resource` with a name and version. For all other types, the first field is the name.
  */
-function ofAny(any: Any): ProbedResource {
-  if (any.typeUrl === MCP_RESOURCE_TYPE_URL) return ofMcp(mcpResourceCodec.decode(any.value));
+function fromAny(any: Any): ProbedResource {
+  if (any.typeUrl === MCP_RESOURCE_TYPE_URL) return fromMcp(mcpResourceCodec.decode(any.value));
   if (any.typeUrl === WRAPPER) {
     const { name, version, resource } = decode<DeltaResource>(WRAPPED, any.value);
-    return { name, version, content: { kind: "any", any: resource ?? NOTHING } };
+    return { name, version, content: { kind: "any", any: resource ?? EMPTY_ANY } };
   }
-  return { name: firstText(any.value), version: "", content: { kind: "any", any } };
+  return { name: leadingStringField(any.value), version: "", content: { kind: "any", any } };
 }
 
 /**
  * Returns field 1 as a string if the message starts with it. This is the name of an Envoy resource.
  */
-function firstText(bytes: Uint8Array): string {
+function leadingStringField(bytes: Uint8Array): string {
   if (bytes[0] !== 0x0a) return "";
   let length = 0;
   let at = 1;
@@ -127,7 +127,7 @@ function firstText(bytes: Uint8Array): string {
     length |= (byte & 0x7f) << shift;
     if (byte < 0x80) break;
   }
-  return new TextDecoder().decode(bytes.subarray(at, Math.min(at + length, at + LONGEST_NAME)));
+  return new TextDecoder().decode(bytes.subarray(at, Math.min(at + length, at + MAX_NAME_BYTES)));
 }
 
-const LONGEST_NAME = 1000;
+const MAX_NAME_BYTES = 1000;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Status } from "../../wire/messages.ts";
-import type { Standing } from "./ledger.ts";
+import type { ProbeProgress } from "./ledger.ts";
 import type { ProbedPush } from "./push.ts";
 
 /** The classification of a message from the server. */
@@ -27,5 +27,5 @@ export interface ProbeClient {
   /** ACKs a push, or NACKs it if `error` is given. */
   settle(push: ProbedPush, error?: Status): void;
   /** Returns which of the requested types and resources have been received. */
-  standing(): Standing;
+  progress(): ProbeProgress;
 }

@@ -5,17 +5,17 @@
  */
 import { xdsTypeByUrl } from "../../model/xds_type.ts";
 import type { ProbedPush } from "./push.ts";
-import type { Wanted } from "./walk.ts";
+import type { NamesByType } from "./walk.ts";
 
 /** A subscription to a type or collection. */
-export interface Asked {
+export interface ProbeSubscription {
   readonly typeUrl: string;
   /** The resource names. Empty means not subscribed yet, and absent means wildcard. */
   readonly names?: readonly string[];
 }
 
 /** The progress of all subscriptions. */
-export interface Standing {
+export interface ProbeProgress {
   /** Number of types requested so far. */
   readonly asked: number;
   /** Number of requested types that are complete. */
@@ -33,22 +33,22 @@ interface Entry {
   refused: boolean;
   readonly has: Set<string>;
   /** Names that the server reported as nonexistent. */
-  readonly gone: Set<string>;
+  readonly nonexistent: Set<string>;
 }
 
 /** Tracks the subscriptions of one stream. */
-export class ProbeLedger {
+export class SubscriptionTracker {
   readonly #entries = new Map<string, Entry>();
 
-  constructor(types: readonly Asked[]) {
+  constructor(types: readonly ProbeSubscription[]) {
     for (const { typeUrl, names } of types) {
-      const nothing = { answered: false, refused: false, has: new Set<string>() };
-      this.#entries.set(typeUrl, { names, ...nothing, gone: new Set() });
+      const initial = { answered: false, refused: false, has: new Set<string>() };
+      this.#entries.set(typeUrl, { names, ...initial, nonexistent: new Set() });
     }
   }
 
   /** Replaces the subscribed names of the given types. */
-  rename(wanted: Wanted): void {
+  setNames(wanted: NamesByType): void {
     for (const [typeUrl, names] of wanted) {
       const entry = this.#entries.get(typeUrl);
       if (entry !== undefined) entry.names = names;
@@ -56,30 +56,30 @@ export class ProbeLedger {
   }
 
   /** Records a push that was ACKed or NACKed. */
-  take({ type, incremental, resources, removed }: ProbedPush, refused: boolean): void {
+  record({ type, incremental, resources, removed }: ProbedPush, refused: boolean): void {
     const entry = this.#entries.get(type);
     if (entry === undefined) return;
     entry.answered = true;
     entry.refused = refused;
     if (refused || entry.names === undefined) return;
-    const whole = !incremental && (xdsTypeByUrl(type)?.wildcard ?? true);
-    if (whole) {
+    const isFullState = !incremental && (xdsTypeByUrl(type)?.wildcard ?? true);
+    if (isFullState) {
       entry.has.clear();
-      entry.gone.clear();
+      entry.nonexistent.clear();
     }
     for (const { name } of resources) {
       entry.has.add(name);
-      entry.gone.delete(name);
+      entry.nonexistent.delete(name);
     }
-    const silent = whole ? entry.names.filter((name) => !entry.has.has(name)) : [];
-    for (const name of [...removed, ...silent]) {
+    const omitted = isFullState ? entry.names.filter((name) => !entry.has.has(name)) : [];
+    for (const name of [...removed, ...omitted]) {
       entry.has.delete(name);
-      entry.gone.add(name);
+      entry.nonexistent.add(name);
     }
   }
 
   /** Returns the current progress. */
-  standing(): Standing {
+  progress(): ProbeProgress {
     let [asked, answered] = [0, 0];
     const missing: string[] = [];
     const absent: string[] = [];
@@ -87,13 +87,13 @@ export class ProbeLedger {
       if (entry.names?.length === 0) continue;
       asked++;
       const label = labelOf(typeUrl);
-      const lacking = lackingOf(entry);
-      if (lacking === undefined) missing.push(label);
+      const outstanding = outstandingNames(entry);
+      if (outstanding === undefined) missing.push(label);
       else {
-        for (const name of lacking) {
-          (entry.gone.has(name) ? absent : missing).push(`${label} ${name}`);
+        for (const name of outstanding) {
+          (entry.nonexistent.has(name) ? absent : missing).push(`${label} ${name}`);
         }
-        if (lacking.length === 0) answered++;
+        if (outstanding.length === 0) answered++;
       }
     }
     return { asked, answered, missing, absent };
@@ -101,7 +101,7 @@ export class ProbeLedger {
 }
 
 /** Returns the names not yet received, or undefined for an unanswered wildcard subscription. */
-function lackingOf({ names, answered, refused, has }: Entry): readonly string[] | undefined {
+function outstandingNames({ names, answered, refused, has }: Entry): readonly string[] | undefined {
   if (names === undefined) return answered ? [] : undefined;
   return refused ? [] : names.filter((name) => !has.has(name));
 }

@@ -7,14 +7,14 @@ import { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import { RESOURCE_SOURCE_PATH } from "../../server/services/method_paths.ts";
 import { requestResourcesCodec, resourcesCodec } from "../../wire/messages.ts";
 import type { ProbeClient } from "./client.ts";
-import { ProbeLedger } from "./ledger.ts";
+import { SubscriptionTracker } from "./ledger.ts";
 import type { ProbeOptions } from "./options.ts";
-import { boundOf, ofMcp } from "./push.ts";
+import { decodeLimits, fromMcp } from "./push.ts";
 
 /** Creates the sink side of an MCP stream. */
 export function mcpClient({ node, types, incremental }: ProbeOptions): ProbeClient {
   const collections = types.map(({ typeUrl }) => typeUrl);
-  const ledger = new ProbeLedger(types);
+  const tracker = new SubscriptionTracker(types);
   const machine = new McpSinkMachine({
     nodeId: node.id ?? "",
     collections,
@@ -28,7 +28,7 @@ export function mcpClient({ node, types, incremental }: ProbeOptions): ProbeClie
       return request && requestResourcesCodec.encode(request);
     },
     receive(bytes) {
-      const message = resourcesCodec.decode(bytes, boundOf(bytes));
+      const message = resourcesCodec.decode(bytes, decodeLimits(bytes));
       const { collection: type, nonce, systemVersionInfo: version, incremental } = message;
       const received = machine.receive({ type, nonce, version, incremental }, Date.now());
       switch (received.kind) {
@@ -44,7 +44,7 @@ export function mcpClient({ node, types, incremental }: ProbeOptions): ProbeClie
         case "unasked":
           return { kind: "other", message: `received ${type}, which was not requested` };
         case "push": {
-          const resources = message.resources.map(ofMcp);
+          const resources = message.resources.map(fromMcp);
           const removed = message.removedResources;
           return { kind: "push", push: { type, version, nonce, incremental, resources, removed } };
         }
@@ -52,8 +52,8 @@ export function mcpClient({ node, types, incremental }: ProbeOptions): ProbeClie
     },
     settle(push, error) {
       machine.settle(push.type, push.nonce, error);
-      ledger.take(push, error !== undefined);
+      tracker.record(push, error !== undefined);
     },
-    standing: () => ledger.standing(),
+    progress: () => tracker.progress(),
   };
 }

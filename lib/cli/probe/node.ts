@@ -19,7 +19,7 @@ export interface NodeOptions {
 const NAME = "pinnace-probe";
 
 /** The node fields that each client type sends, apart from the ID. */
-const AGENTS: Readonly<Record<ViewKind, Partial<Node>>> = {
+const NODE_FIELDS: Readonly<Record<ViewKind, Partial<Node>>> = {
   envoy: { userAgentName: "envoy" },
   grpc: {
     userAgentName: "gRPC pinnace-probe",
@@ -36,7 +36,7 @@ function nodeId(as: ViewKind | undefined): string {
 
 /** Returns the node that the probe sends. */
 export function nodeOf({ as, id, userAgent, metadata = {} }: NodeOptions): Partial<Node> {
-  const agent = as === undefined ? { userAgentName: NAME } : AGENTS[as];
+  const agent = as === undefined ? { userAgentName: NAME } : NODE_FIELDS[as];
   return {
     id: id ?? nodeId(as),
     ...(as === undefined ? {} : { cluster: NAME }),
@@ -46,7 +46,7 @@ export function nodeOf({ as, id, userAgent, metadata = {} }: NodeOptions): Parti
   };
 }
 
-function structOf(texts: Readonly<Record<string, string>>): Struct {
-  const fields = Object.entries(texts).map(([key, text]) => [key, { stringValue: text }]);
+function structOf(values: Readonly<Record<string, string>>): Struct {
+  const fields = Object.entries(values).map(([key, value]) => [key, { stringValue: value }]);
   return { fields: Object.fromEntries(fields) };
 }

@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import { type HostPort, parseHostPort } from "../../config/settings/address.ts";
-import { ownHeader } from "../../config/settings/own_headers.ts";
+import { reservedHeaderReason } from "../../config/settings/own_headers.ts";
 import { selectProxy } from "../../config/settings/proxy.ts";
 import { parseDuration, parseSize } from "../../config/settings/units.ts";
 import type { ClientTlsSettings } from "../../model/settings.ts";
@@ -15,10 +15,10 @@ import { proxyOf } from "../../net/dial/targets.ts";
 import { optionName } from "../option_name.ts";
 import type { ProbeFlags, ProbeFormat } from "./flags.ts";
 import { nodeOf } from "./node.ts";
-import { type Question, readQuestion } from "./question.ts";
+import { type ProbeQuery, readQuery } from "./question.ts";
 
 /** Validated options of `pinnace probe`. */
-export interface ProbeOptions extends Question {
+export interface ProbeOptions extends ProbeQuery {
   readonly target: DialTarget;
   readonly incremental: boolean;
   /** If set, the first push of each type is NACKed with this message. */
@@ -33,40 +33,40 @@ export interface ProbeOptions extends Question {
 }
 
 /** Upper bound of `--timeout`, in milliseconds. */
-const LONGEST = 86_400_000;
+const MAX_TIMEOUT_MS = 86_400_000;
 
 /** Upper bound of `--max-message`, in bytes. */
-const LARGEST = 1024 ** 3;
+const MAX_MESSAGE_BYTES = 1024 ** 3;
 
 /** Returns the validated options, or a usage error message. */
 export function readProbeOptions(address: string, flags: ProbeFlags): ProbeOptions | string {
   const empty = Object.entries(flags).find(([, value]) => value === "");
   if (empty !== undefined) return `--${optionName(empty[0])} must not be empty`;
-  const place = parseHostPort(address.replace(/^(xds|grpc):\/\//, ""));
-  if (place === undefined || place.port === 0) {
+  const hostPort = parseHostPort(address.replace(/^(xds|grpc):\/\//, ""));
+  if (hostPort === undefined || hostPort.port === 0) {
     return `invalid address ${address}: expected host:port`;
   }
   const timeout = parseDuration(flags.timeout);
-  if (timeout === undefined || timeout <= 0 || timeout > LONGEST) {
+  if (timeout === undefined || timeout <= 0 || timeout > MAX_TIMEOUT_MS) {
     return `invalid --timeout ${flags.timeout}: expected a duration such as 10s, up to 24h`;
   }
   const maxMessage = parseSize(flags.maxMessage);
-  if (maxMessage === undefined || maxMessage <= 0 || maxMessage > LARGEST) {
+  if (maxMessage === undefined || maxMessage <= 0 || maxMessage > MAX_MESSAGE_BYTES) {
     return `invalid --max-message ${flags.maxMessage}: expected a size such as 64MiB, up to 1GiB`;
   }
-  const question = readQuestion(flags);
-  if (typeof question === "string") return question;
-  if (flags.incremental && question.protocol !== "mcp") {
+  const query = readQuery(flags);
+  if (typeof query === "string") return query;
+  if (flags.incremental && query.protocol !== "mcp") {
     return "--incremental requires MCP; for ADS, use --protocol ads-delta";
   }
-  const target = readTarget(place, flags);
+  const target = readTarget(hostPort, flags);
   if (typeof target === "string") return target;
   const metadata = readMetadata(flags);
   if (typeof metadata === "string") return metadata;
   const { node: id, userAgent, format, incremental = false, follow = false, nack } = flags;
-  const { as } = question;
+  const { as } = query;
   return {
-    ...question,
+    ...query,
     target,
     incremental,
     ...(nack === undefined ? {} : { nack: nack === true ? "refused by pinnace probe" : nack }),
@@ -83,15 +83,15 @@ export function readProbeOptions(address: string, flags: ProbeFlags): ProbeOptio
   };
 }
 
-function readTarget(place: HostPort, flags: ProbeFlags): DialTarget | string {
+function readTarget(hostPort: HostPort, flags: ProbeFlags): DialTarget | string {
   const headers = readHeaders(flags);
   if (typeof headers === "string") return headers;
   const tls = readTls(flags);
   if (typeof tls === "string") return tls;
-  const proxy = flags.proxy === undefined ? undefined : selectProxy(flags.proxy, place);
+  const proxy = flags.proxy === undefined ? undefined : selectProxy(flags.proxy, hostPort);
   if (proxy?.ok === false) return `--proxy: ${proxy.message.replaceAll("`", "")}; ${proxy.hint}`;
   return {
-    ...place,
+    ...hostPort,
     headers,
     ...(tls === undefined ? {} : { tls }),
     ...(flags.tokenFile === undefined ? {} : { tokenFile: resolve(flags.tokenFile) }),
@@ -108,7 +108,7 @@ function readHeaders({ header = [] }: ProbeFlags): Record<string, string> | stri
     if (!/^[0-9a-z_.-]+$/.test(name)) {
       return `--header: invalid name ${key}: use only letters, digits, _ . and -`;
     }
-    const reserved = ownHeader(name);
+    const reserved = reservedHeaderReason(name);
     if (reserved !== undefined) return `--header: ${name} cannot be set; ${reserved}`;
     // Do not echo the value, which may be a secret.
     if (!/^[\x20-\x7e]*$/.test(value!)) {
@@ -121,15 +121,15 @@ function readHeaders({ header = [] }: ProbeFlags): Record<string, string> | stri
 
 function readMetadata({ metadata = [] }: ProbeFlags): Record<string, string> | string {
   const pairs = metadata.map((one) => /^([^=]+)=(.*)$/s.exec(one));
-  const wrong = pairs.indexOf(null);
-  if (wrong >= 0) return `invalid --metadata ${metadata[wrong]}: expected key=value`;
+  const invalidIndex = pairs.indexOf(null);
+  if (invalidIndex >= 0) return `invalid --metadata ${metadata[invalidIndex]}: expected key=value`;
   return Object.fromEntries(pairs.map((pair) => [pair![1]!, pair![2]!]));
 }
 
 function readTls(flags: ProbeFlags): ClientTlsSettings | string | undefined {
   const { tls = false, ca, cert, key, serverName } = flags;
-  const some = [ca, cert, key, serverName].some((value) => value !== undefined);
-  if (!tls && !some) return undefined;
+  const hasTlsFlag = [ca, cert, key, serverName].some((value) => value !== undefined);
+  if (!tls && !hasTlsFlag) return undefined;
   if ((cert === undefined) !== (key === undefined)) return "--cert and --key must be used together";
   return {
     files: {

@@ -7,7 +7,7 @@ import type { ProbedPush } from "./push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "./resource.ts";
 import type { ProbeFormat } from "./flags.ts";
 import { safeJson } from "../output/safe_json.ts";
-import { duration, paint, type Style, visible } from "../output/terminal.ts";
+import { duration, escapeControls, paint, type Style } from "../output/terminal.ts";
 
 export interface PrintedPush {
   readonly push: ProbedPush;
@@ -18,7 +18,7 @@ export interface PrintedPush {
 }
 
 /** Formats a push as newline-terminated lines. Escapes server-supplied text for the terminal. */
-export function printPush(printed: PrintedPush, format: ProbeFormat, colours: boolean): string {
+export function formatPush(printed: PrintedPush, format: ProbeFormat, colours: boolean): string {
   switch (format) {
     case "text":
       return textOf(printed, colours);
@@ -32,16 +32,17 @@ export function printPush(printed: PrintedPush, format: ProbeFormat, colours: bo
 }
 
 function textOf({ push, after, refused }: PrintedPush, colours: boolean): string {
-  const say = (text: string, style: Style) => paint({ text: visible(text), style }, colours);
+  const styled = (text: string, style: Style) =>
+    paint({ text: escapeControls(text), style }, colours);
   const head = [
-    say(`+${duration(after)}`, "dim"),
-    say(push.type, "bold"),
+    styled(`+${duration(after)}`, "dim"),
+    styled(push.type, "bold"),
     countsOf(push),
-    visible(`version=${push.version} nonce=${push.nonce}`),
-    ...(refused === undefined ? [] : [say(`NACKed: ${refused}`, "warn")]),
+    escapeControls(`version=${push.version} nonce=${push.nonce}`),
+    ...(refused === undefined ? [] : [styled(`NACKed: ${refused}`, "warn")]),
   ].join("  ");
   const resources = push.resources.map((resource) => resourceText(resource, colours));
-  const removed = push.removed.map((name) => `  ${say("-", "bad")} ${visible(name)}`);
+  const removed = push.removed.map((name) => `  ${styled("-", "bad")} ${escapeControls(name)}`);
   return `${[head, ...resources, ...removed].join("\n")}\n`;
 }
 
@@ -57,7 +58,7 @@ function namesOf({ type, resources, removed }: ProbedPush): string {
     ...resources.map(({ name }) => resourceLabel(type, name)),
     ...removed.map((name) => `-${resourceLabel(type, name)}`),
   ];
-  return lines.map((line) => `${visible(line)}\n`).join("");
+  return lines.map((line) => `${escapeControls(line)}\n`).join("");
 }
 
 function yamlOf({ push, refused }: PrintedPush): string {
@@ -67,7 +68,8 @@ function yamlOf({ push, refused }: PrintedPush): string {
     ...(refused === undefined ? [] : [`# NACKed: ${refused}`]),
     ...removed.map((name) => `# removed: ${name}`),
   ];
-  return [...comments.map((line) => `${visible(line)}\n`), ...resources.map(resourceYaml)].join("");
+  return [...comments.map((line) => `${escapeControls(line)}\n`), ...resources.map(resourceYaml)]
+    .join("");
 }
 
 function jsonOf({ push, after, refused }: PrintedPush) {

@@ -12,11 +12,11 @@ import { EXIT } from "../exit.ts";
 import { adsClient } from "./ads.ts";
 import { mcpClient } from "./mcp.ts";
 import type { ProbeOptions } from "./options.ts";
-import { printPush } from "./print.ts";
-import { type ProbeNews, Probing } from "./session.ts";
+import { formatPush } from "./print.ts";
+import { type ProbeEvent, ProbeSession } from "./session.ts";
 import { Progress } from "../output/progress.ts";
-import { duration, type Screen, screenOf, visible } from "../output/terminal.ts";
-import { untilTold } from "../until_told.ts";
+import { duration, escapeControls, type Screen, screenOf } from "../output/terminal.ts";
+import { interruptSignal } from "../until_told.ts";
 
 export interface ProbeScreens {
   readonly out: Screen;
@@ -32,8 +32,8 @@ export async function probe(
   options: ProbeOptions,
   screens: ProbeScreens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) },
 ): Promise<number> {
-  using told = untilTold();
-  return await probeUntil(options, screens, told.signal);
+  using interrupt = interruptSignal();
+  return await probeUntil(options, screens, interrupt.signal);
 }
 
 /** Like {@link probe}, but stops when `signal` aborts. */
@@ -42,26 +42,26 @@ export async function probeUntil(
   { out, err }: ProbeScreens,
   signal: AbortSignal,
 ): Promise<number> {
-  const began = performance.now();
-  const after = () => performance.now() - began;
+  const startedAt = performance.now();
+  const after = () => performance.now() - startedAt;
   const progress = new Progress(err);
   const writer = new Writer();
-  const tell = (news: ProbeNews) => {
-    if (news.kind === "progress") {
-      return writer.add(() => Promise.resolve(progress.show(news.text)));
+  const onEvent = (event: ProbeEvent) => {
+    if (event.kind === "progress") {
+      return writer.add(() => Promise.resolve(progress.show(event.text)));
     }
     const at = after();
     writer.add(async () => {
       await progress.clear();
-      if (news.kind === "push") {
-        await out.write(printPush({ ...news, after: at }, options.format, out.colours));
-      } else await err.write(`${visible(news.message)}\n`);
+      if (event.kind === "push") {
+        await out.write(formatPush({ ...event, after: at }, options.format, out.colours));
+      } else await err.write(`${escapeControls(event.message)}\n`);
     });
   };
-  const end = await run(options, tell, AbortSignal.any([signal, out.gone]));
+  const end = await run(options, onEvent, AbortSignal.any([signal, out.closed]));
   await writer.idle();
   await progress.clear();
-  if (out.gone.aborted) return EXIT.ok;
+  if (out.closed.aborted) return EXIT.ok;
   if (end.kind === "answered") {
     if (options.format === "text") {
       const types = `${end.types} type${end.types === 1 ? "" : "s"}`;
@@ -70,7 +70,7 @@ export async function probeUntil(
     return EXIT.ok;
   }
   if (end.kind === "told") return EXIT.ok;
-  await err.write(`error: ${visible(end.message)}\n`);
+  await err.write(`error: ${escapeControls(end.message)}\n`);
   return EXIT.failure;
 }
 
@@ -82,20 +82,20 @@ type End =
 
 async function run(
   options: ProbeOptions,
-  tell: (news: ProbeNews) => void,
+  onEvent: (event: ProbeEvent) => void,
   signal: AbortSignal,
 ): Promise<End> {
   const { target, timeout, maxMessage } = options;
   const at = formatHostPort(target.host, target.port);
   const client = options.protocol === "mcp" ? mcpClient(options) : adsClient(options);
   const attempt = new AbortController();
-  const late = setTimeout(
+  const connectTimer = setTimeout(
     () => attempt.abort(new DialError(`timed out after ${duration(timeout)}`)),
     timeout,
   );
-  const began = performance.now();
-  tell({ kind: "progress", text: `connecting to ${at}` });
-  let probing: Probing;
+  const startedAt = performance.now();
+  onEvent({ kind: "progress", text: `connecting to ${at}` });
+  let session: ProbeSession;
   const withheld = Promise.withResolvers<string | undefined>();
   try {
     const dialOptions = {
@@ -105,18 +105,18 @@ async function run(
       onHeaders: (headers) => withheld.resolve(headers[WITHHELD_HEADER]?.join(", ")),
     } satisfies Partial<DialOptions>;
     const stream = await dialTarget(target, {}, client.path, dialOptions);
-    probing = new Probing(stream, client, options, tell);
+    session = new ProbeSession(stream, client, options, onEvent);
   } catch (error) {
     if (signal.aborted) return { kind: "failed", message: "interrupted while connecting" };
     const why = errorMessage(error);
     return { kind: "failed", message: `cannot connect to ${at}: ${why}` };
   } finally {
-    clearTimeout(late);
+    clearTimeout(connectTimer);
   }
-  await using _ = probing;
-  void withheld.promise.then((reason) => reason && probing.withheld(reason));
-  const left = Math.max(0, timeout - (performance.now() - began));
-  const end = await probing.run(left, signal);
+  await using _ = session;
+  void withheld.promise.then((reason) => reason && session.withheld(reason));
+  const left = Math.max(0, timeout - (performance.now() - startedAt));
+  const end = await session.run(left, signal);
   return end.kind === "failed" ? { ...end, message: `${at}: ${end.message}` } : end;
 }
 

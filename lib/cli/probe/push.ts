@@ -27,7 +27,7 @@ export interface ProbedPush {
 }
 
 /** Converts an MCP resource. */
-export function ofMcp(resource: McpResource): ProbedResource {
+export function fromMcp(resource: McpResource): ProbedResource {
   const { name = "", version = "" } = resource.metadata ?? {};
   return { name, version, content: { kind: "mcp", resource } };
 }
@@ -36,6 +36,6 @@ export function ofMcp(resource: McpResource): ProbedResource {
  * Returns a decoding limit on the number of fields, proportional to the message size. A message can
  * exceed it only by consisting mostly of empty fields.
  */
-export function boundOf(bytes: Uint8Array): { readonly fields: number } {
+export function decodeLimits(bytes: Uint8Array): { readonly fields: number } {
   return { fields: Math.max(1000, Math.ceil(bytes.length / 4)) };
 }

@@ -30,9 +30,9 @@ export function referencesOf({ typeUrl, value }: Any, part: ListenerPart): Refer
   try {
     switch (typeUrl) {
       case clusterCodec.typeUrl:
-        return ofCluster(value);
+        return clusterReferences(value);
       case listenerCodec.typeUrl:
-        return ofListener(listenerCodec.decode(value), part);
+        return listenerReferences(listenerCodec.decode(value), part);
       case routeConfigurationCodec.typeUrl:
         return { Cluster: clustersOf(routeConfigurationCodec.decode(value)) };
       default:
@@ -43,7 +43,7 @@ export function referencesOf({ typeUrl, value }: Any, part: ListenerPart): Refer
   }
 }
 
-function ofCluster(bytes: Uint8Array): References {
+function clusterReferences(bytes: Uint8Array): References {
   const { name, type, clusterType, edsClusterConfig } = clusterCodec.decode(bytes);
   if (type === "EDS") {
     const service = edsClusterConfig?.serviceName ?? "";
@@ -54,7 +54,7 @@ function ofCluster(bytes: Uint8Array): References {
   return { Cluster: aggregateClusterCodec.decode(config.value).clusters };
 }
 
-function ofListener(listener: Listener, part: ListenerPart): References {
+function listenerReferences(listener: Listener, part: ListenerPart): References {
   const { apiListener, filterChains, defaultFilterChain } = listener;
   const chains = [
     ...filterChains,
@@ -63,16 +63,16 @@ function ofListener(listener: Listener, part: ListenerPart): References {
   const configs = part === "api_listener"
     ? [apiListener?.apiListener]
     : chains.flatMap(({ filters }) => filters.map(({ typedConfig }) => typedConfig));
-  const all = configs.map(ofFilter);
+  const all = configs.map(filterReferences);
   return {
     RouteConfiguration: all.flatMap(({ RouteConfiguration = [] }) => RouteConfiguration),
     Cluster: all.flatMap(({ Cluster = [] }) => Cluster),
   };
 }
 
-function ofFilter(config: Any | undefined): References {
+function filterReferences(config: Any | undefined): References {
   if (config?.typeUrl === httpConnectionManagerCodec.typeUrl) {
-    return ofManager(httpConnectionManagerCodec.decode(config.value));
+    return managerReferences(httpConnectionManagerCodec.decode(config.value));
   }
   if (config?.typeUrl !== tcpProxyCodec.typeUrl) return {};
   const { cluster, weightedClusters } = tcpProxyCodec.decode(config.value);
@@ -80,7 +80,7 @@ function ofFilter(config: Any | undefined): References {
   return { Cluster: cluster === undefined ? weighted : [cluster] };
 }
 
-function ofManager({ rds, routeConfig }: HttpConnectionManager): References {
+function managerReferences({ rds, routeConfig }: HttpConnectionManager): References {
   if (rds !== undefined) return { RouteConfiguration: [rds.routeConfigName] };
   return routeConfig === undefined ? {} : { Cluster: clustersOf(routeConfig) };
 }

@@ -9,21 +9,21 @@ import { kindByCollection, kindByTypeUrl } from "../../model/kind.ts";
 import { xdsTypeByUrl } from "../../model/xds_type.ts";
 import { mcpResourceCodec } from "../../wire/messages.ts";
 import { anyJson } from "../../wire/proto_json.ts";
-import { boundOf, type ProbedResource } from "./push.ts";
+import { decodeLimits, type ProbedResource } from "./push.ts";
 import { summarise } from "./summary.ts";
-import { paint, type Style, visible } from "../output/terminal.ts";
-import { writtenYaml } from "../output/written_yaml.ts";
+import { escapeControls, paint, type Style } from "../output/terminal.ts";
+import { dumpYaml } from "../output/written_yaml.ts";
 
 /** Returns the name, the version and, for an xDS resource, a summary. Has no trailing newline. */
 export function resourceText({ name, version, content }: ProbedResource, colours: boolean): string {
-  const say = (text: string, style: Style) => paint({ text: visible(text), style }, colours);
+  const say = (text: string, style: Style) => paint({ text: escapeControls(text), style }, colours);
   const { text, lines } = content.kind === "any" ? summarise(content.any) : { text: "", lines: [] };
   const head = [
-    `  ${say("+", "good")} ${visible(nameOf(name))}`,
+    `  ${say("+", "good")} ${escapeControls(nameOf(name))}`,
     ...(version === "" ? [] : [say(version, "dim")]),
-    ...(text === "" ? [] : [` ${visible(text)}`]),
+    ...(text === "" ? [] : [` ${escapeControls(text)}`]),
   ];
-  return [head.join(" "), ...lines.map((line) => `      ${visible(line)}`)].join("\n");
+  return [head.join(" "), ...lines.map((line) => `      ${escapeControls(line)}`)].join("\n");
 }
 
 /** Returns `Kind/namespace/name`, given a collection or type URL. The result is not escaped. */
@@ -34,7 +34,7 @@ export function resourceLabel(type: string, name: string): string {
 
 /** Returns a YAML document that starts with `---`. */
 export function resourceYaml(resource: ProbedResource): string {
-  return `---\n${escapedYaml(writtenYaml(resourceObject(resource)))}`;
+  return `---\n${escapedYaml(dumpYaml(resourceObject(resource)))}`;
 }
 
 /** Replaces the control and format characters that the YAML serializer leaves with YAML escapes. */
@@ -47,7 +47,7 @@ function escapedYaml(text: string): string {
 
 /** Returns the resource as a JSON value. An unknown type is reduced to its type URL and size. */
 export function resourceObject({ name, version, content }: ProbedResource): unknown {
-  if (content.kind === "any") return anyJson(content.any, boundOf(content.any.value));
+  if (content.kind === "any") return anyJson(content.any, decodeLimits(content.any.value));
   const { resource } = content;
   try {
     return renderResource({ name, version, bytes: mcpResourceCodec.encode(resource) });

@@ -12,7 +12,7 @@ import type { ProbeOptions } from "./options.ts";
 import { duration } from "../output/terminal.ts";
 
 /** An event to display while the probe runs. */
-export type ProbeNews =
+export type ProbeEvent =
   | { readonly kind: "progress"; readonly text: string }
   | { readonly kind: "note"; readonly message: string }
   | { readonly kind: "push"; readonly push: ProbedPush; readonly refused: string | undefined };
@@ -24,32 +24,32 @@ export type ProbeEnd =
   | { readonly kind: "failed"; readonly message: string };
 
 /** Time to wait for the server to resend after a NACK, in milliseconds. */
-const AFTER_NACK = 2000;
+const NACK_WAIT_MS = 2000;
 
 /**
  * Time to wait for a resource reported as nonexistent, in milliseconds. It may still arrive if it
  * was requested while a response was in flight.
  */
-const HOPE = 1000;
+const ABSENT_GRACE_MS = 1000;
 
 /** `google.rpc.Code.INVALID_ARGUMENT`. */
 const INVALID_ARGUMENT = 3;
 
 /** Maximum number of outstanding names listed in a message. */
-const NAMED = 5;
+const MAX_LISTED = 5;
 
 /** Subscribes to every type and responds to each push. Disposing it closes the stream. */
-export class Probing implements AsyncDisposable {
+export class ProbeSession implements AsyncDisposable {
   readonly #stream: PushStream;
   readonly #client: ProbeClient;
   readonly #options: ProbeOptions;
-  readonly #tell: (news: ProbeNews) => void;
+  readonly #onEvent: (event: ProbeEvent) => void;
   /** The NACKed version of each type. */
-  readonly #refused = new Map<string, string>();
+  readonly #nacked = new Map<string, string>();
   readonly #end = Promise.withResolvers<ProbeEnd>();
   #writing: Promise<void> | undefined;
   /** Runs while the only outstanding resources are those reported as nonexistent. */
-  #hoping: ReturnType<typeof setTimeout> | undefined;
+  #graceTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #answered = Promise.withResolvers<void>();
   #closing = false;
   /** Why the server withholds its responses, until the first one arrives. */
@@ -59,15 +59,15 @@ export class Probing implements AsyncDisposable {
     stream: PushStream,
     client: ProbeClient,
     options: ProbeOptions,
-    tell: (news: ProbeNews) => void,
+    onEvent: (event: ProbeEvent) => void,
   ) {
     this.#stream = stream;
     this.#client = client;
     this.#options = options;
-    this.#tell = tell;
-    stream.signal.addEventListener("abort", () => this.#over(), { once: true });
+    this.#onEvent = onEvent;
+    stream.signal.addEventListener("abort", () => this.#onClosed(), { once: true });
     stream.onRequest((bytes) => this.#receive(bytes));
-    if (stream.signal.aborted) this.#over();
+    if (stream.signal.aborted) this.#onClosed();
     this.#pump();
   }
 
@@ -76,19 +76,19 @@ export class Probing implements AsyncDisposable {
    * responses take longer than `ms`.
    */
   async run(ms: number, signal: AbortSignal): Promise<ProbeEnd> {
-    this.#progress();
+    this.#reportProgress();
     const stopped = () => this.#stop();
     signal.addEventListener("abort", stopped, { once: true });
-    const late = setTimeout(() => this.#late(), ms);
+    const timer = setTimeout(() => this.#onTimeout(), ms);
     try {
       await Promise.race([this.#answered.promise, this.#end.promise]);
-      clearTimeout(late);
+      clearTimeout(timer);
       if (signal.aborted) this.#stop();
       if (this.#complete && !this.#options.follow) await this.#conclude();
       return await this.#end.promise;
     } finally {
-      clearTimeout(late);
-      clearTimeout(this.#hoping);
+      clearTimeout(timer);
+      clearTimeout(this.#graceTimer);
       signal.removeEventListener("abort", stopped);
     }
   }
@@ -96,7 +96,7 @@ export class Probing implements AsyncDisposable {
   /** Reports the server's reason for not answering yet. With `follow`, the timeout then does not apply. */
   withheld(reason: string): void {
     this.#withheld = reason;
-    this.#tell({ kind: "note", message: `the server is not serving yet: ${reason}` });
+    this.#onEvent({ kind: "note", message: `the server is not serving yet: ${reason}` });
   }
 
   /** Closes the stream. The server gets at most 500 ms to read the last ACKs. */
@@ -111,14 +111,14 @@ export class Probing implements AsyncDisposable {
   /** Flushes pending requests, gives the server time to react to NACKs, and ends the session. */
   async #conclude(): Promise<void> {
     await this.#writing;
-    if (this.#refused.size > 0) {
-      this.#tell({ kind: "progress", text: "sent NACK; waiting for the server to respond" });
+    if (this.#nacked.size > 0) {
+      this.#onEvent({ kind: "progress", text: "sent NACK; waiting for the server to respond" });
       const wait = Promise.withResolvers<void>();
-      const timer = setTimeout(wait.resolve, AFTER_NACK);
+      const timer = setTimeout(wait.resolve, NACK_WAIT_MS);
       await Promise.race([wait.promise, this.#end.promise]);
       clearTimeout(timer);
     }
-    this.#end.resolve({ kind: "answered", types: this.#client.standing().asked });
+    this.#end.resolve({ kind: "answered", types: this.#client.progress().asked });
   }
 
   #receive(bytes: Uint8Array): void {
@@ -126,9 +126,10 @@ export class Probing implements AsyncDisposable {
     this.#withheld = undefined;
     try {
       const received = this.#client.receive(bytes);
-      if (received.kind === "push") this.#take(received.push);
-      else if (received.kind === "other") this.#tell({ kind: "note", message: received.message });
-      else this.#fail(`protocol violation: ${received.message}`);
+      if (received.kind === "push") this.#onPush(received.push);
+      else if (received.kind === "other") {
+        this.#onEvent({ kind: "note", message: received.message });
+      } else this.#fail(`protocol violation: ${received.message}`);
     } catch (error) {
       const why = errorMessage(error);
       this.#fail(`cannot decode the response: ${why}`);
@@ -136,41 +137,41 @@ export class Probing implements AsyncDisposable {
     this.#pump();
   }
 
-  #take(push: ProbedPush): void {
+  #onPush(push: ProbedPush): void {
     const { type, version } = push;
     const { nack } = this.#options;
-    const again = this.#refused.get(type);
-    const refused = nack !== undefined && again === undefined ? nack : undefined;
-    if (this.#options.shown?.has(type) ?? true) this.#tell({ kind: "push", push, refused });
-    if (again !== undefined && again === version) {
-      this.#tell({ kind: "note", message: `${type}: the server resent the NACKed version` });
+    const nackedVersion = this.#nacked.get(type);
+    const refused = nack !== undefined && nackedVersion === undefined ? nack : undefined;
+    if (this.#options.shown?.has(type) ?? true) this.#onEvent({ kind: "push", push, refused });
+    if (nackedVersion !== undefined && nackedVersion === version) {
+      this.#onEvent({ kind: "note", message: `${type}: the server resent the NACKed version` });
     }
     if (refused === undefined) this.#client.settle(push);
     else {
-      this.#refused.set(type, version);
+      this.#nacked.set(type, version);
       this.#client.settle(push, { code: INVALID_ARGUMENT, message: refused, details: [] });
     }
-    this.#progress();
-    this.#judge();
+    this.#reportProgress();
+    this.#checkComplete();
   }
 
   /** Whether every requested type and resource has been received. */
   get #complete(): boolean {
-    const { missing, absent } = this.#client.standing();
+    const { missing, absent } = this.#client.progress();
     return missing.length === 0 && absent.length === 0;
   }
 
-  #judge(): void {
-    clearTimeout(this.#hoping);
-    const { missing, absent } = this.#client.standing();
+  #checkComplete(): void {
+    clearTimeout(this.#graceTimer);
+    const { missing, absent } = this.#client.progress();
     if (missing.length > 0) return;
     if (absent.length === 0) return this.#answered.resolve();
-    this.#hoping = setTimeout(() => {
-      const message = `not found on the server: ${listed(absent)}`;
+    this.#graceTimer = setTimeout(() => {
+      const message = `not found on the server: ${formatList(absent)}`;
       if (!this.#options.follow) return this.#fail(message);
-      this.#tell({ kind: "note", message });
+      this.#onEvent({ kind: "note", message });
       this.#answered.resolve();
-    }, HOPE);
+    }, ABSENT_GRACE_MS);
   }
 
   /** Starts writing pending requests in order, unless a write loop is already running. */
@@ -189,36 +190,36 @@ export class Probing implements AsyncDisposable {
     }
   }
 
-  #progress(): void {
-    const { asked, answered } = this.#client.standing();
+  #reportProgress(): void {
+    const { asked, answered } = this.#client.progress();
     const text = !this.#complete
       ? `received ${answered} of ${asked} types`
       : this.#options.follow
       ? "watching for updates; press Ctrl-C to stop"
       : "received all types";
-    this.#tell({ kind: "progress", text });
+    this.#onEvent({ kind: "progress", text });
   }
 
   #stop(): void {
-    const { missing, absent } = this.#client.standing();
-    const lacking = this.#options.follow ? missing : [...missing, ...absent];
-    if (lacking.length === 0) this.#end.resolve({ kind: "told" });
-    else this.#fail(`interrupted while waiting for ${listed(lacking)}`);
+    const { missing, absent } = this.#client.progress();
+    const outstanding = this.#options.follow ? missing : [...missing, ...absent];
+    if (outstanding.length === 0) this.#end.resolve({ kind: "told" });
+    else this.#fail(`interrupted while waiting for ${formatList(outstanding)}`);
   }
 
-  #late(): void {
+  #onTimeout(): void {
     const { timeout, follow } = this.#options;
     if (this.#withheld !== undefined) {
       if (!follow) this.#fail(`timed out after ${duration(timeout)}: ${this.#withheld}`);
       return;
     }
-    const { missing, absent } = this.#client.standing();
+    const { missing, absent } = this.#client.progress();
     this.#fail(
-      `timed out after ${duration(timeout)} waiting for ${listed([...missing, ...absent])}`,
+      `timed out after ${duration(timeout)} waiting for ${formatList([...missing, ...absent])}`,
     );
   }
 
-  #over(): void {
+  #onClosed(): void {
     const why = this.#stream.failure ?? "no reason given";
     this.#fail(`the server closed the stream: ${why}${this.#hintFor(why)}`);
   }
@@ -235,7 +236,7 @@ export class Probing implements AsyncDisposable {
   }
 }
 
-function listed(names: readonly string[]): string {
-  const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : "";
-  return names.slice(0, NAMED).join(", ") + more;
+function formatList(names: readonly string[]): string {
+  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : "";
+  return names.slice(0, MAX_LISTED).join(", ") + more;
 }

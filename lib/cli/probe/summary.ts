@@ -30,10 +30,10 @@ import type {
 } from "../../wire/messages.ts";
 
 /** Maximum number of list items shown. The rest are only counted. */
-const NAMED = 3;
+const MAX_LISTED = 3;
 
 /** Maximum number of route or filter chain lines per resource. */
-const LINES = 20;
+const MAX_LINES = 20;
 
 /** A short description of a resource. The strings are server-supplied and not escaped. */
 export interface Summary {
@@ -45,30 +45,30 @@ export interface Summary {
 
 /** Summarises a resource. An unknown type is reduced to its type URL and size. */
 export function summarise(any: Any): Summary {
-  const write = WRITERS.get(any.typeUrl);
-  if (write === undefined) return alone(unknown(any));
+  const summariser = SUMMARISERS.get(any.typeUrl);
+  if (summariser === undefined) return oneLine(unknown(any));
   try {
-    return write(any.value);
+    return summariser(any.value);
   } catch (error) {
     const why = errorMessage(error);
-    return alone(`${unknown(any)}: ${why}`);
+    return oneLine(`${unknown(any)}: ${why}`);
   }
 }
 
-const WRITERS: ReadonlyMap<string, (bytes: Uint8Array) => Summary> = new Map([
-  [clusterCodec.typeUrl, (bytes: Uint8Array) => alone(ofCluster(clusterCodec.decode(bytes)))],
+const SUMMARISERS: ReadonlyMap<string, (bytes: Uint8Array) => Summary> = new Map([
+  [clusterCodec.typeUrl, (bytes: Uint8Array) => oneLine(clusterText(clusterCodec.decode(bytes)))],
   [
     clusterLoadAssignmentCodec.typeUrl,
-    (bytes: Uint8Array) => alone(ofAssignment(clusterLoadAssignmentCodec.decode(bytes))),
+    (bytes: Uint8Array) => oneLine(assignmentText(clusterLoadAssignmentCodec.decode(bytes))),
   ],
-  [listenerCodec.typeUrl, (bytes: Uint8Array) => ofListener(listenerCodec.decode(bytes))],
+  [listenerCodec.typeUrl, (bytes: Uint8Array) => listenerSummary(listenerCodec.decode(bytes))],
   [
     routeConfigurationCodec.typeUrl,
-    (bytes: Uint8Array) => ofRoutes(routeConfigurationCodec.decode(bytes)),
+    (bytes: Uint8Array) => routesSummary(routeConfigurationCodec.decode(bytes)),
   ],
 ]);
 
-function alone(text: string): Summary {
+function oneLine(text: string): Summary {
   return { text, lines: [] };
 }
 
@@ -76,7 +76,7 @@ function unknown({ typeUrl, value }: Any): string {
   return `${typeUrl === "" ? "no type" : typeUrl}, ${count(value.length, "byte")}`;
 }
 
-function ofCluster(cluster: Cluster): string {
+function clusterText(cluster: Cluster): string {
   const { type, clusterType, edsClusterConfig, loadAssignment, transportSocket, lbPolicy } =
     cluster;
   const parts = [type === undefined ? clusterType?.name ?? "STATIC" : String(type)];
@@ -84,7 +84,7 @@ function ofCluster(cluster: Cluster): string {
   if (service !== "" && service !== cluster.name) parts.push(`EDS service name ${service}`);
   const children = childrenOf(clusterType?.typedConfig);
   if (children !== undefined) parts.push(`aggregates ${children}`);
-  if (loadAssignment !== undefined) parts.push(named(addressesOf(loadAssignment)));
+  if (loadAssignment !== undefined) parts.push(formatList(addressesOf(loadAssignment)));
   if (lbPolicy !== "ROUND_ROBIN") parts.push(String(lbPolicy));
   if (transportSocket !== undefined) parts.push("TLS");
   return parts.join(", ");
@@ -92,14 +92,14 @@ function ofCluster(cluster: Cluster): string {
 
 function childrenOf(config: Any | undefined): string | undefined {
   if (config?.typeUrl !== aggregateClusterCodec.typeUrl) return undefined;
-  return named(aggregateClusterCodec.decode(config.value).clusters);
+  return formatList(aggregateClusterCodec.decode(config.value).clusters);
 }
 
-function ofAssignment(assignment: ClusterLoadAssignment): string {
+function assignmentText(assignment: ClusterLoadAssignment): string {
   const { endpoints: localities } = assignment;
   const all = localities.flatMap(({ lbEndpoints }) => lbEndpoints);
   if (all.length === 0) return "no endpoints";
-  const parts = [`${count(all.length, "endpoint")}: ${named(addressesOf(assignment))}`];
+  const parts = [`${count(all.length, "endpoint")}: ${formatList(addressesOf(assignment))}`];
   if (localities.length > 1) parts.push(`${localities.length} localities`);
   const priorities = new Set(localities.map(({ priority }) => priority));
   if (priorities.size > 1) parts.push(`${priorities.size} priorities`);
@@ -128,15 +128,15 @@ function addressText(address: Address | undefined): string {
   return "no address";
 }
 
-function ofRoutes({ virtualHosts }: RouteConfiguration): Summary {
+function routesSummary({ virtualHosts }: RouteConfiguration): Summary {
   const lines = virtualHosts.flatMap(linesOf);
-  return { text: count(virtualHosts.length, "virtual host"), lines: bounded(lines) };
+  return { text: count(virtualHosts.length, "virtual host"), lines: limitLines(lines) };
 }
 
 function linesOf({ domains, routes }: VirtualHost): string[] {
-  const whose = named(domains);
-  if (routes.length === 0) return [`${whose} → no routes`];
-  return routes.map((route) => `${whose}${matchText(route)} → ${targetText(route)}`);
+  const domainList = formatList(domains);
+  if (routes.length === 0) return [`${domainList} → no routes`];
+  return routes.map((route) => `${domainList}${matchText(route)} → ${targetText(route)}`);
 }
 
 function matchText({ match }: Route): string {
@@ -146,7 +146,7 @@ function matchText({ match }: Route): string {
     ...(path === undefined ? [] : [path]),
     ...(prefix === undefined || prefix === "" || prefix === "/" ? [] : [`${prefix}*`]),
     ...(safeRegex === undefined ? [] : [`~${safeRegex.regex}`]),
-    ...(headers.length === 0 ? [] : [`with ${named(headers.map(({ name }) => name))}`]),
+    ...(headers.length === 0 ? [] : [`with ${formatList(headers.map(({ name }) => name))}`]),
   ];
   return texts.map((text) => ` ${text}`).join("");
 }
@@ -165,26 +165,26 @@ function targetText({ route, nonForwardingAction }: Route): string {
 }
 
 function weighted(clusters: readonly (readonly [name: string, weight: number])[]): string {
-  return named(clusters.map(([name, weight]) => `${name} (${weight})`));
+  return formatList(clusters.map(([name, weight]) => `${name} (${weight})`));
 }
 
-function ofListener(listener: Listener): Summary {
+function listenerSummary(listener: Listener): Summary {
   const { address, apiListener, filterChains, defaultFilterChain } = listener;
   if (apiListener !== undefined) {
-    return alone(`API listener, ${filterText(apiListener.apiListener)}`);
+    return oneLine(`API listener, ${filterText(apiListener.apiListener)}`);
   }
   const chains = [
     ...filterChains,
     ...(defaultFilterChain === undefined ? [] : [defaultFilterChain]),
   ];
   const text = `${addressText(address)}, ${count(chains.length, "filter chain")}`;
-  return { text, lines: bounded(chains.map(chainText)) };
+  return { text, lines: limitLines(chains.map(chainText)) };
 }
 
 function chainText({ filterChainMatch, filters }: FilterChain): string {
   const last = filters.at(-1);
-  const does = last === undefined ? "no filters" : filterText(last.typedConfig, last);
-  return `${connectionText(filterChainMatch)} → ${does}`;
+  const action = last === undefined ? "no filters" : filterText(last.typedConfig, last);
+  return `${connectionText(filterChainMatch)} → ${action}`;
 }
 
 function connectionText(match: FilterChainMatch | undefined): string {
@@ -195,11 +195,11 @@ function connectionText(match: FilterChainMatch | undefined): string {
     `${addressPrefix}/${prefixLen?.value ?? 0}`
   );
   const texts = [
-    ...(serverNames.length === 0 ? [] : [`SNI ${named(serverNames)}`]),
-    ...(ranges.length === 0 ? [] : [`to ${named(ranges)}`]),
+    ...(serverNames.length === 0 ? [] : [`SNI ${formatList(serverNames)}`]),
+    ...(ranges.length === 0 ? [] : [`to ${formatList(ranges)}`]),
     ...(destinationPort === undefined ? [] : [`to port ${destinationPort.value}`]),
     ...(transportProtocol === "" ? [] : [transportProtocol]),
-    ...(applicationProtocols.length === 0 ? [] : [named(applicationProtocols)]),
+    ...(applicationProtocols.length === 0 ? [] : [formatList(applicationProtocols)]),
   ];
   return texts.length === 0 ? "default" : texts.join(", ");
 }
@@ -224,14 +224,14 @@ function managerText({ rds, routeConfig }: HttpConnectionManager): string {
 }
 
 /** Joins the first few items and counts the rest. */
-function named(texts: readonly string[]): string {
-  const more = texts.length - NAMED;
-  return [...texts.slice(0, NAMED), ...(more > 0 ? [`${more} more`] : [])].join(", ");
+function formatList(texts: readonly string[]): string {
+  const more = texts.length - MAX_LISTED;
+  return [...texts.slice(0, MAX_LISTED), ...(more > 0 ? [`${more} more`] : [])].join(", ");
 }
 
-function bounded(lines: readonly string[]): readonly string[] {
-  const more = lines.length - LINES;
-  return more <= 0 ? lines : [...lines.slice(0, LINES), `… ${more} more`];
+function limitLines(lines: readonly string[]): readonly string[] {
+  const more = lines.length - MAX_LINES;
+  return more <= 0 ? lines : [...lines.slice(0, MAX_LINES), `… ${more} more`];
 }
 
 function count(number: number, what: string): string {

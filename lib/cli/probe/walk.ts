@@ -12,25 +12,37 @@ import type { ProbedPush } from "./push.ts";
 import { type ListenerPart, type References, referencesOf } from "./references.ts";
 
 /** The names to subscribe to, by type URL. */
-export type Wanted = ReadonlyMap<string, readonly string[]>;
+export type NamesByType = ReadonlyMap<string, readonly string[]>;
 
 /** The references that each client type follows, in order. */
 const STEPS: Readonly<Record<ViewKind, readonly Step[]>> = {
   envoy: [
-    { from: "Cluster", refers: "ClusterLoadAssignment", asks: "ClusterLoadAssignment" },
-    { from: "Listener", refers: "RouteConfiguration", asks: "RouteConfiguration" },
+    {
+      from: "Cluster",
+      referencedType: "ClusterLoadAssignment",
+      requestedType: "ClusterLoadAssignment",
+    },
+    { from: "Listener", referencedType: "RouteConfiguration", requestedType: "RouteConfiguration" },
   ],
   grpc: [
-    { from: "Listener", refers: "RouteConfiguration", asks: "RouteConfiguration" },
-    { from: "Listener", refers: "Cluster", asks: "Cluster" },
-    { from: "RouteConfiguration", refers: "Cluster", asks: "Cluster" },
-    { from: "Cluster", refers: "Cluster", asks: "Cluster" },
-    { from: "Cluster", refers: "ClusterLoadAssignment", asks: "ClusterLoadAssignment" },
+    { from: "Listener", referencedType: "RouteConfiguration", requestedType: "RouteConfiguration" },
+    { from: "Listener", referencedType: "Cluster", requestedType: "Cluster" },
+    { from: "RouteConfiguration", referencedType: "Cluster", requestedType: "Cluster" },
+    { from: "Cluster", referencedType: "Cluster", requestedType: "Cluster" },
+    {
+      from: "Cluster",
+      referencedType: "ClusterLoadAssignment",
+      requestedType: "ClusterLoadAssignment",
+    },
   ],
   // Dubbo does not use CDS. It requests the clusters in its routes directly through EDS.
   dubbo: [
-    { from: "Listener", refers: "RouteConfiguration", asks: "RouteConfiguration" },
-    { from: "RouteConfiguration", refers: "Cluster", asks: "ClusterLoadAssignment" },
+    { from: "Listener", referencedType: "RouteConfiguration", requestedType: "RouteConfiguration" },
+    {
+      from: "RouteConfiguration",
+      referencedType: "Cluster",
+      requestedType: "ClusterLoadAssignment",
+    },
   ],
 };
 
@@ -38,9 +50,9 @@ const STEPS: Readonly<Record<ViewKind, readonly Step[]>> = {
 interface Step {
   readonly from: XdsTypeName;
   /** The type that the reference points to. */
-  readonly refers: XdsTypeName;
+  readonly referencedType: XdsTypeName;
   /** The type that the client requests for the referenced name. */
-  readonly asks: XdsTypeName;
+  readonly requestedType: XdsTypeName;
 }
 
 /** The types that each client type subscribes to by wildcard. */
@@ -63,7 +75,7 @@ export class ProbeWalk {
   readonly #targets: readonly string[];
   readonly #part: ListenerPart;
   /** The references of each received resource, by type and name. */
-  readonly #held = new Map<XdsTypeName, Map<string, References>>();
+  readonly #references = new Map<XdsTypeName, Map<string, References>>();
 
   constructor({ as, targets }: WalkOptions) {
     this.#steps = STEPS[as];
@@ -78,7 +90,7 @@ export class ProbeWalk {
    */
   get types(): readonly AdsType[] {
     const first = [...this.#wildcards, ...(this.#targets.length > 0 ? ["Listener" as const] : [])];
-    const names = new Set([...first, ...this.#steps.map(({ asks }) => asks)]);
+    const names = new Set([...first, ...this.#steps.map(({ requestedType }) => requestedType)]);
     return Array.from(names, (name) => {
       const { typeUrl } = xdsType(name);
       if (this.#wildcards.has(name)) return { typeUrl };
@@ -87,47 +99,50 @@ export class ProbeWalk {
   }
 
   /** Records an ACKed push and returns the updated names of every non-wildcard type. */
-  take({ type, incremental, resources, removed }: ProbedPush): Wanted {
+  record({ type, incremental, resources, removed }: ProbedPush): NamesByType {
     const known = xdsTypeByUrl(type);
     if (known !== undefined) {
       const { name, wildcard } = known;
       // A state-of-the-world response deletes by omission, but only for wildcard-capable types.
-      const held = !incremental && wildcard ? undefined : this.#held.get(name);
-      const now = held ?? new Map<string, References>();
+      const references = !incremental && wildcard ? undefined : this.#references.get(name);
+      const now = references ?? new Map<string, References>();
       for (const { name: key, content } of resources) {
         now.set(key, content.kind === "any" ? referencesOf(content.any, this.#part) : {});
       }
       for (const key of removed) now.delete(key);
-      this.#held.set(name, now);
+      this.#references.set(name, now);
     }
     return this.#wanted();
   }
 
-  #wanted(): Wanted {
+  #wanted(): NamesByType {
     const wanted = new Map<XdsTypeName, Set<string>>(
-      this.#steps.map(({ asks }) => [asks, new Set()]),
+      this.#steps.map(({ requestedType }) => [requestedType, new Set()]),
     );
     for (const step of this.#steps) {
-      if (!this.#wildcards.has(step.asks)) this.#follow(step, wanted);
+      if (!this.#wildcards.has(step.requestedType)) this.#follow(step, wanted);
     }
-    for (const [name, held] of this.#held) {
+    for (const [name, references] of this.#references) {
       const names = wanted.get(name);
       if (names === undefined || this.#wildcards.has(name)) continue;
-      for (const key of held.keys()) if (!names.has(key)) held.delete(key);
+      for (const key of references.keys()) if (!names.has(key)) references.delete(key);
     }
     const byName = [...wanted].filter(([name]) => !this.#wildcards.has(name));
     return new Map(byName.map(([name, names]) => [xdsType(name).typeUrl, [...names]]));
   }
 
-  #follow({ from, refers, asks }: Step, wanted: ReadonlyMap<XdsTypeName, Set<string>>): void {
-    const held = this.#held.get(from) ?? new Map<string, References>();
-    const found = wanted.get(asks)!;
+  #follow(
+    { from, referencedType, requestedType }: Step,
+    wanted: ReadonlyMap<XdsTypeName, Set<string>>,
+  ): void {
+    const references = this.#references.get(from) ?? new Map<string, References>();
+    const found = wanted.get(requestedType)!;
     // Set iteration visits entries added along the way, which covers nested aggregate clusters.
     const sources = this.#wildcards.has(from) || !wanted.has(from)
-      ? held.keys()
+      ? references.keys()
       : wanted.get(from)!;
     for (const key of sources) {
-      for (const name of held.get(key)?.[refers] ?? []) found.add(name);
+      for (const name of references.get(key)?.[referencedType] ?? []) found.add(name);
     }
   }
 }

@@ -6,27 +6,27 @@
  */
 import type { Addresses } from "../../model/service.ts";
 import type { Finding } from "../../model/finding.ts";
-import { runThrough } from "../../base/run_through.ts";
+import { runToCompletion } from "../../base/run_through.ts";
 import { XDS_TYPES, type XdsType } from "../../model/xds_type.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import { Catalogues } from "../../view/catalogue.ts";
+import { CatalogueBuilder } from "../../view/catalogue.ts";
 import type { ViewKind } from "../../view/client_views.ts";
 import { NO_ADDRESSES } from "../../view/translator.ts";
 import type { XdsView } from "../../view/view_maker.ts";
 import { forRevision, snapshotOf } from "../config_snapshot.ts";
 import { resolveHost } from "../../net/dial/system_dial.ts";
 import { EXIT } from "../exit.ts";
-import { findAddresses } from "../name_addresses.ts";
+import { resolveNames } from "../name_addresses.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
 import type { ProbedResource } from "../probe/push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "../probe/resource.ts";
 import { Progress } from "../output/progress.ts";
-import { describeElsewhere, describeFindings, readConfig } from "../read_config.ts";
+import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
 import { safeJson } from "../output/safe_json.ts";
-import { paint, type Screen, screenOf, visible } from "../output/terminal.ts";
-import { untilTold } from "../until_told.ts";
-import { CLIENT_NAMES, VIEW_MAKERS } from "../../view/view_makers.ts";
-import { xdsTypeNamed } from "../xds_type_named.ts";
+import { escapeControls, paint, type Screen, screenOf } from "../output/terminal.ts";
+import { interruptSignal } from "../until_told.ts";
+import { CLIENT_NAMES, VIEW_BUILDERS } from "../../view/view_makers.ts";
+import { parseXdsType } from "../xds_type_named.ts";
 
 /** Options of {@link renderAs}, not yet validated. */
 export interface RenderAsOptions {
@@ -42,16 +42,16 @@ export interface RenderAsOptions {
 }
 
 /** The output streams, DNS resolver and abort signal to render with. */
-export interface RenderAsWith {
+export interface RenderAsContext {
   readonly out: Screen;
   readonly err: Screen;
   /** Resolves one name. Rejects if it has no address. */
-  readonly look: (host: string) => Promise<readonly string[]>;
+  readonly lookup: (host: string) => Promise<readonly string[]>;
   readonly signal: AbortSignal;
 }
 
 /** Maximum number of DNS names listed in a message. */
-const NAMED = 3;
+const MAX_LISTED = 3;
 
 /**
  * Prints the resources by type (CDS, EDS, LDS, RDS) and name. Findings from the configuration and
@@ -59,11 +59,11 @@ const NAMED = 3;
  * and otherwise 0.
  */
 export async function renderAs(options: RenderAsOptions): Promise<number> {
-  using told = untilTold();
-  const { signal } = told;
+  using interrupt = interruptSignal();
+  const { signal } = interrupt;
   const [out, err] = [screenOf(Deno.stdout), screenOf(Deno.stderr)];
   try {
-    return await renderAsWith(options, { out, err, look: resolveHost, signal });
+    return await renderAsWith(options, { out, err, lookup: resolveHost, signal });
   } catch (error) {
     if (!signal.aborted) throw error;
     await err.write("error: interrupted while resolving DNS names\n");
@@ -74,9 +74,9 @@ export async function renderAs(options: RenderAsOptions): Promise<number> {
 /** Like {@link renderAs}, with injected dependencies. Rejects with the signal's reason on abort. */
 export async function renderAsWith(
   options: RenderAsOptions,
-  means: RenderAsWith,
+  context: RenderAsContext,
 ): Promise<number> {
-  const { out, err } = means;
+  const { out, err } = context;
   const types = readTypes(options.types);
   if (typeof types === "string") {
     await err.write(`error: ${types}\n`);
@@ -86,29 +86,31 @@ export async function renderAsWith(
   await err.write(describeFindings(read.findings));
   const snapshot = snapshotOf(read);
   if (snapshot === undefined) return EXIT.failure;
-  const { view, notes } = await viewOf(snapshot, options, means);
-  for (const note of notes) await err.write(`${visible(note)}\n`);
+  const { view, notes } = await viewOf(snapshot, options, context);
+  for (const note of notes) await err.write(`${escapeControls(note)}\n`);
   await err.write(describeFindings(findingsOf(view, options.as)));
   const all = types.map((type) => ({ type, found: resourcesOf(view, type, options.resources) }));
-  for (const { type, found } of all) await out.write(printed(type, found, options, out.colours));
+  for (const { type, found } of all) {
+    await out.write(formatResources(type, found, options, out.colours));
+  }
   const known = new Set(all.flatMap(({ found }) => found.map(({ name }) => name)));
   const unknown = options.resources.filter((name) => !known.has(name));
   for (const name of unknown) {
     const what = types.length === 1 ? types[0]!.name : "resource";
-    await err.write(`${what} ${visible(name)} not found for ${CLIENT_NAMES[options.as]}\n`);
+    await err.write(`${what} ${escapeControls(name)} not found for ${CLIENT_NAMES[options.as]}\n`);
   }
-  await err.write(describeElsewhere(read));
+  await err.write(describeRemoteSources(read));
   const failed = unknown.length > 0 || read.findings.some(({ severity }) => severity === "error");
   return failed ? EXIT.failure : EXIT.ok;
 }
 
 function readTypes(names: readonly string[]): readonly XdsType[] | string {
   if (names.length === 0) return XDS_TYPES;
-  const types = names.map(xdsTypeNamed);
-  const wrong = types.indexOf(undefined);
-  if (wrong >= 0) {
+  const types = names.map(parseXdsType);
+  const invalidIndex = types.indexOf(undefined);
+  if (invalidIndex >= 0) {
     const known = XDS_TYPES.map(({ shortName }) => shortName).join(", ");
-    return `invalid --type ${visible(names[wrong]!)}: expected one of ${known}`;
+    return `invalid --type ${escapeControls(names[invalidIndex]!)}: expected one of ${known}`;
   }
   return XDS_TYPES.filter((type) => types.includes(type));
 }
@@ -117,16 +119,16 @@ function readTypes(names: readonly string[]): readonly XdsType[] | string {
 async function viewOf(
   snapshot: Snapshot,
   { as, resolve }: RenderAsOptions,
-  { err, look, signal }: RenderAsWith,
+  { err, lookup, signal }: RenderAsContext,
 ): Promise<{ readonly view: XdsView; readonly notes: readonly string[] }> {
-  const catalogue = new Catalogues().of(forRevision(snapshot));
-  const maker = VIEW_MAKERS[as]();
-  const make = (addresses: Addresses) => runThrough(maker.making(catalogue, addresses));
+  const catalogue = new CatalogueBuilder().build(forRevision(snapshot));
+  const maker = VIEW_BUILDERS[as]();
+  const make = (addresses: Addresses) => runToCompletion(maker.buildSteps(catalogue, addresses));
   const unresolved = make(NO_ADDRESSES);
   const { lookUps } = unresolved;
   if (lookUps.size === 0) return { view: unresolved, notes: [] };
   if (!resolve) {
-    const names = listed([...lookUps].sort());
+    const names = formatList([...lookUps].sort());
     const them = lookUps.size === 1 ? "it" : "them";
     return {
       view: unresolved,
@@ -137,7 +139,7 @@ async function viewOf(
   const onNext = (done: number, all: number) =>
     progress.show(`resolving DNS names: ${done} of ${all}`);
   try {
-    const { addresses, failures } = await findAddresses(lookUps, { look, signal, onNext });
+    const { addresses, failures } = await resolveNames(lookUps, { lookup, signal, onNext });
     const notes = Array.from(failures, ([name, why]) => `warning: cannot resolve ${name}: ${why}`);
     return { view: make(addresses), notes };
   } finally {
@@ -145,9 +147,9 @@ async function viewOf(
   }
 }
 
-function listed(names: readonly string[]): string {
-  const more = names.length - NAMED;
-  return names.slice(0, NAMED).join(", ") + (more > 0 ? ` and ${more} more` : "");
+function formatList(names: readonly string[]): string {
+  const more = names.length - MAX_LISTED;
+  return names.slice(0, MAX_LISTED).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
 function findingsOf({ findings }: XdsView, as: ViewKind): Finding[] {
@@ -173,7 +175,7 @@ function resourcesOf(
   })).filter(({ name }) => names.length === 0 || wanted.has(name));
 }
 
-function printed(
+function formatResources(
   { typeUrl }: XdsType,
   resources: readonly ProbedResource[],
   { format }: RenderAsOptions,
@@ -187,7 +189,9 @@ function printed(
       return `${[head, ...lines].join("\n")}\n`;
     }
     case "names":
-      return resources.map(({ name }) => `${visible(resourceLabel(typeUrl, name))}\n`).join("");
+      return resources.map(({ name }) => `${escapeControls(resourceLabel(typeUrl, name))}\n`).join(
+        "",
+      );
     case "yaml":
       return resources.map(resourceYaml).join("");
     case "json":

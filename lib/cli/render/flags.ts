@@ -21,8 +21,8 @@ export interface RenderFlags {
 const collect = (value: string, before: readonly string[] = []) => [...before, value];
 
 /** Flags that apply only to Istio objects, and flags that apply only to xDS resources. */
-const OF_ISTIO = ["kind", "collection"] as const;
-const OF_OTHERS = ["type", "resource", "resolve"] as const;
+const ISTIO_FLAGS = ["kind", "collection"] as const;
+const XDS_FLAGS = ["type", "resource", "resolve"] as const;
 
 /** Adds the argument and flags of `pinnace render` to a command. */
 export function addRenderOptions(command: Command): Command {
@@ -45,21 +45,21 @@ export function addRenderOptions(command: Command): Command {
 }
 
 /** Renders the resources and returns the exit code, or a usage error message. */
-export async function renderWith(
+export async function runRender(
   flags: RenderFlags,
   names: readonly string[],
 ): Promise<number | string> {
   const { config, as = "istio", kind = [], collection = [], format = "yaml" } = flags;
   if (as === "istio") {
-    const one = OF_OTHERS.find((name) => flags[name] !== undefined);
-    if (one !== undefined) return `--${one} requires --as envoy, grpc or dubbo`;
+    const misplaced = XDS_FLAGS.find((name) => flags[name] !== undefined);
+    if (misplaced !== undefined) return `--${misplaced} requires --as envoy, grpc or dubbo`;
     const { render } = await import("./render.ts");
     return await render({ config, names, kinds: kind, collections: collection, format });
   }
   const { type = [], resource = [], resolve = false } = flags;
-  const one = OF_ISTIO.find((name) => flags[name] !== undefined);
-  if (one !== undefined) {
-    return `--${one} applies only to Istio objects; with --as ${as}, use --type or --resource`;
+  const misplaced = ISTIO_FLAGS.find((name) => flags[name] !== undefined);
+  if (misplaced !== undefined) {
+    return `--${misplaced} applies only to Istio objects; with --as ${as}, use --type or --resource`;
   }
   if (names.length > 0) {
     return `cannot select ${names[0]} with --as ${as}: services share resources; use --resource`;

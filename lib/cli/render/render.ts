@@ -9,10 +9,10 @@ import { KINDS } from "../../model/kind.ts";
 import { type ConfigObject, objectsOf, ownerOf } from "../config_objects.ts";
 import { EXIT } from "../exit.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
-import { describeElsewhere, describeFindings, print, readConfig } from "../read_config.ts";
+import { describeFindings, describeRemoteSources, print, readConfig } from "../read_config.ts";
 import { safeJson } from "../output/safe_json.ts";
-import { visible } from "../output/terminal.ts";
-import { writtenYaml } from "../output/written_yaml.ts";
+import { escapeControls } from "../output/terminal.ts";
+import { dumpYaml } from "../output/written_yaml.ts";
 
 export interface RenderOptions {
   readonly config: string;
@@ -48,9 +48,9 @@ export async function render(options: RenderOptions): Promise<number> {
   const wanted = names.length === 0
     ? all
     : [...new Set(names.flatMap((name) => all.filter((one) => isNamed(name, one))))];
-  for (const one of wanted) await print(printed(one, format), Deno.stdout);
+  for (const one of wanted) await print(formatObject(one, format), Deno.stdout);
   if (names.length === 0 || unknown.length > 0) {
-    await print(describeElsewhere(read), Deno.stderr);
+    await print(describeRemoteSources(read), Deno.stderr);
   }
   const failed = unknown.length > 0 || findings.some(({ severity }) => severity === "error");
   return failed ? EXIT.failure : EXIT.ok;
@@ -75,7 +75,7 @@ function unknownKind(option: "kind" | "collection", name: string): string {
   const known = KINDS.map((one) => one[option]);
   const near = nearest(name, known);
   const hint = near === undefined ? `expected one of ${known.join(", ")}` : `did you mean ${near}?`;
-  return `unknown ${option} ${visible(name)}; ${hint}`;
+  return `unknown ${option} ${escapeControls(name)}; ${hint}`;
 }
 
 function describeUnknown(
@@ -87,22 +87,24 @@ function describeUnknown(
   const names = new Set(known.flatMap((one) => [ownerOf(one), one.resource.name]));
   const near = nearest(name, names) ?? [...names].find((one) => one.endsWith(`/${name}`));
   const hint = near === undefined ? "use namespace/name" : `did you mean ${near}?`;
-  return visible(`${what} ${name} not found; ${hint}`) + "\n";
+  return escapeControls(`${what} ${name} not found; ${hint}`) + "\n";
 }
 
 /** Formats one object, with a trailing newline. The text format shows `file` as its origin. */
-export function printed(
+export function formatObject(
   { kind, resource, file }: Pick<ConfigObject, "kind" | "resource" | "file">,
   format: ProbeFormat,
 ): string {
   const label = `${kind}/${resource.name}`;
   switch (format) {
     case "text":
-      return `${label}  ${resource.version}  ${resource.bytes.length} bytes  ${visible(file)}\n`;
+      return `${label}  ${resource.version}  ${resource.bytes.length} bytes  ${
+        escapeControls(file)
+      }\n`;
     case "names":
       return `${label}\n`;
     case "yaml":
-      return `---\n${writtenYaml(renderResource(resource))}`;
+      return `---\n${dumpYaml(renderResource(resource))}`;
     case "json":
       return `${safeJson(renderResource(resource))}\n`;
   }

@@ -31,15 +31,15 @@ export interface RunOptions extends StoreFlags {
 }
 
 /** Log settings that apply until the configuration is loaded. */
-const FIRST_LOG = { level: "info", format: "text" } as const;
+const INITIAL_LOG = { level: "info", format: "text" } as const;
 
 /** Runs until SIGTERM or SIGINT and returns the exit code. SIGHUP reloads the configuration. */
 export async function run(options: RunOptions): Promise<number> {
   await using sink = new StreamSink(Deno.stderr);
   const colours = Deno.stderr.isTerminal() && !Deno.noColor;
-  const log = new Log({ ...FIRST_LOG, sink: sink.write, colours });
+  const log = new Log({ ...INITIAL_LOG, sink: sink.write, colours });
   try {
-    await runUntilTold({ ...options, config: resolve(options.config) }, log);
+    await runUntilStopped({ ...options, config: resolve(options.config) }, log);
     return EXIT.ok;
   } catch (error) {
     if (!isExpected(error)) throw error;
@@ -48,7 +48,7 @@ export async function run(options: RunOptions): Promise<number> {
   }
 }
 
-async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
+async function runUntilStopped(options: RunOptions, log: Log): Promise<void> {
   // Register signals first: Deno panics if it has no file descriptors left for the first listener.
   const running: { app?: Daemon } = {};
   using signals = new Signals(() => void running.app?.reload());
@@ -58,7 +58,7 @@ async function runUntilTold(options: RunOptions, log: Log): Promise<void> {
   running.app = app;
   const started = app.start();
   const signal = await Promise.race([signals.stop, started]);
-  if (signal === undefined) announce(app, store, log);
+  if (signal === undefined) logStartup(app, store, log);
   else started.catch(() => {}); // Shutdown interrupts the startup.
   log.logger("pinnace").info("stopping", { signal: await signals.stop });
 }
@@ -83,7 +83,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const snapshots = opening.use(
     await openStore(place, {
       files,
-      lock: lockInTime(files),
+      lock: lockWithTimeout(files),
       owner: { pid: Deno.pid, host: Deno.hostname(), started: new Date().toISOString() },
       now: Date.now,
       onFinding,
@@ -94,7 +94,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
     logger.warn("the previous run did not shut down cleanly (killed or crashed)", { pid, started });
   }
   const { durable } = snapshots.store;
-  const mayWrite = () => snapshots.hold.verify();
+  const mayWrite = () => snapshots.ownership.verify();
   const sources = opening.use(
     await openSourceStore(place, { files, durable, onFinding, mayWrite }),
   );
@@ -102,7 +102,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const records = new ConfigRecordStore(place, files, mayWrite);
   const warmup = new WarmupMarker(place, { files, onFinding, mayWrite });
   if (record?.copied) await warmup.save([]); // peers may have newer data than a backup
-  opening.use(watch(place, { snapshots, others: [sources, records, rollouts, warmup], log }));
+  opening.use(watchStore(place, { snapshots, others: [sources, records, rollouts, warmup], log }));
   const opened = opening.move();
   return {
     snapshots: snapshots.store,
@@ -116,21 +116,21 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
 }
 
 /** Wraps `lockStore` with the file system timeout, so that a hung disk cannot block it. */
-function lockInTime(files: TimeoutFileSystem): typeof lockStore {
+function lockWithTimeout(files: TimeoutFileSystem): typeof lockStore {
   return async (folder, owner) => {
-    const lock = await files.inTime(
+    const lock = await files.withTimeout(
       folder,
       () => lockStore(folder, owner),
       (late) => late[Symbol.asyncDispose](),
     );
-    return { ...lock, isInPlace: () => files.inTime(folder, () => lock.isInPlace()) };
+    return { ...lock, isInPlace: () => files.withTimeout(folder, () => lock.isInPlace()) };
   };
 }
 
 /** Starts monitoring the store and logs its problems. */
-function watch(
+function watchStore(
   place: string,
-  { snapshots: { hold, store }, others, log }: {
+  { snapshots: { ownership: hold, store }, others, log }: {
     readonly snapshots: OpenedStore;
     readonly others: readonly WatchedStore[];
     readonly log: Log;
@@ -139,7 +139,7 @@ function watch(
   const logger = log.logger("store");
   return new StoreWatch({
     place,
-    hold,
+    ownership: hold,
     parts: [store, ...others, new TokenKeeper(place)],
     ...monotonicClock,
     onTrouble: (trouble) => {
@@ -147,7 +147,7 @@ function watch(
       if (trouble === undefined) logger.info("the store is writable again");
       else logger.error(trouble.message, { hint: trouble.hint });
     },
-    onRemade: (message) => logger.warn(message),
+    onRestored: (message) => logger.warn(message),
   });
 }
 
@@ -158,7 +158,7 @@ function isExpected(error: unknown): error is Error {
   );
 }
 
-function announce(app: Daemon, store: SnapshotStore, log: Log): void {
+function logStartup(app: Daemon, store: SnapshotStore, log: Log): void {
   const logger = log.logger("pinnace");
   const { snapshot } = app.publication!;
   const fields = { services: snapshot.services.size, resources: resourceCount(snapshot) };
@@ -166,8 +166,8 @@ function announce(app: Daemon, store: SnapshotStore, log: Log): void {
     const why = snapshot.settings.listen.length === 0 ? ": `listen` is empty" : " yet";
     logger.info(`no port for sinks and clients is open${why}`, fields);
   } else logger.info("serving MCP and ADS", { listen: app.addresses.join(" "), ...fields });
-  if (app.receiving.length > 0) {
-    logger.info("accepting connections from sources", { receive: app.receiving.join(" ") });
+  if (app.receiverAddresses.length > 0) {
+    logger.info("accepting connections from sources", { receive: app.receiverAddresses.join(" ") });
   }
   if (app.admin !== undefined) logger.info("status and metrics", { url: app.admin });
   // A store that is not durable already logged a warning when it was opened.

@@ -13,20 +13,20 @@ export interface SnapshotFlags extends AdminOptions {
 }
 
 /** Adds the admin API connection flags and the action to a command. */
-type Ask = (
+type AdminCommandBuilder = (
   command: Command,
   action: (flags: SnapshotFlags, ids: string[]) => Promise<number>,
 ) => Command;
 
-const ID = "Snapshot ID or a unique prefix";
+const ID_HELP = "Snapshot ID or a unique prefix";
 
 /** Adds `snapshots` and its subcommands. */
-export function addSnapshotCommands(program: Command, ask: Ask): void {
+export function addSnapshotCommands(program: Command, adminCommand: AdminCommandBuilder): void {
   const snapshots = program.command("snapshots").helpCommand(false)
     .description("Manage the snapshots and rollout of a running instance");
   const add = (name: keyof typeof import("./snapshots.ts"), description: string) => {
     const command = snapshots.command(name).description(description);
-    return ask(command, async (flags, ids) => {
+    return adminCommand(command, async (flags, ids) => {
       // An unset shell variable expands to "", which is a prefix of every ID.
       if (ids.includes("")) return command.error("error: the snapshot ID must not be empty");
       return await (await import("./snapshots.ts"))[name](flags, ids);
@@ -35,13 +35,16 @@ export function addSnapshotCommands(program: Command, ask: Ask): void {
   add("list", "List snapshots, newest first, with their rollout state").addOption(
     format("json"),
   );
-  add("show", "Print the resources of a snapshot").argument("<id>", ID)
+  add("show", "Print the resources of a snapshot").argument("<id>", ID_HELP)
     .addOption(format("names", "yaml", "json"));
-  add("diff", "Compare two snapshots field by field").argument("<old>", ID)
+  add("diff", "Compare two snapshots field by field").argument("<old>", ID_HELP)
     .argument("[new]", "Snapshot to compare with (default: the published one)").addOption(
       format("json"),
     );
-  add("pin", "Serve a snapshot to all peers, regardless of the configuration").argument("<id>", ID);
+  add("pin", "Serve a snapshot to all peers, regardless of the configuration").argument(
+    "<id>",
+    ID_HELP,
+  );
   add("unpin", "Remove the pin and resume the rollout");
   add("confirm", "Publish a snapshot held by the mass-deletion guard")
     .argument("<id>", "Snapshot ID, as shown in the log and by `pinnace status`");

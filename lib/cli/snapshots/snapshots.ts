@@ -6,16 +6,16 @@
  */
 import type { ListedSnapshot } from "../../admin/http.ts";
 import type { Status } from "../../admin/status.ts";
-import { askAdmin } from "../admin/client.ts";
-import { act, asking } from "../admin/command.ts";
+import { requestAdmin } from "../admin/client.ts";
+import { postAction, runAdminCommand } from "../admin/command.ts";
 import { compare } from "../diff/diff.ts";
 import { runningSide } from "../diff/side.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
 import { print } from "../read_config.ts";
-import { printed } from "../render/render.ts";
+import { formatObject } from "../render/render.ts";
 import { safeJson } from "../output/safe_json.ts";
 import type { SnapshotFlags } from "./flags.ts";
-import { screenOf, visible } from "../output/terminal.ts";
+import { escapeControls, screenOf } from "../output/terminal.ts";
 
 /** A change that the guard holds until it is confirmed. */
 interface Held {
@@ -32,19 +32,21 @@ interface Listing extends Pick<Status, "rollout"> {
 
 /** Prints the stored snapshots, newest first, then any other served or held snapshots. */
 export function list(flags: SnapshotFlags): Promise<number> {
-  return asking(async () => {
-    const listing = await askAdmin(flags, "/api/v1/snapshots") as Listing;
-    const lines = flags.format === "json" ? [safeJson(listing, 2)] : linesOf(listing).map(visible);
+  return runAdminCommand(async () => {
+    const listing = await requestAdmin(flags, "/api/v1/snapshots") as Listing;
+    const lines = flags.format === "json"
+      ? [safeJson(listing, 2)]
+      : linesOf(listing).map(escapeControls);
     for (const line of lines) await print(`${line}\n`, Deno.stdout);
   });
 }
 
 /** Prints the resources of a snapshot. */
 export function show(flags: SnapshotFlags, [id]: string[]): Promise<number> {
-  return asking(async () => {
+  return runAdminCommand(async () => {
     const format = (flags.format ?? "text") as ProbeFormat;
     for (const one of (await runningSide(flags, id)).objects) {
-      await print(printed({ ...one, file: one.source ?? "own" }, format), Deno.stdout);
+      await print(formatObject({ ...one, file: one.source ?? "own" }, format), Deno.stdout);
     }
   });
 }
@@ -60,18 +62,18 @@ export function diff(flags: SnapshotFlags, [old, newer]: string[]): Promise<numb
 
 /** Pins all peers to a snapshot. */
 export function pin(flags: SnapshotFlags, [id]: string[]): Promise<number> {
-  return act(flags, `snapshots/${encodeURIComponent(id!)}/pin`);
+  return postAction(flags, `snapshots/${encodeURIComponent(id!)}/pin`);
 }
 
 /** Removes the pin, so that the published snapshot is rolled out again. */
 export function unpin(flags: SnapshotFlags): Promise<number> {
-  return act(flags, "rollout/unpin");
+  return postAction(flags, "rollout/unpin");
 }
 
 /** Publishes a snapshot that the guard holds. */
 export function confirm(flags: SnapshotFlags, [id]: string[]): Promise<number> {
   const done = `confirmed ${id}; it will be published`;
-  return act(flags, `snapshots/${encodeURIComponent(id!)}/confirm`, done);
+  return postAction(flags, `snapshots/${encodeURIComponent(id!)}/confirm`, done);
 }
 
 /** Promotes a wave's change to the next wave. */
@@ -82,7 +84,7 @@ export function promote(flags: SnapshotFlags, [id]: string[]): Promise<number> {
     ...(wave && { wave }),
     ...(id && { id }),
   });
-  return act(flags, `rollout/promote?${query}`);
+  return postAction(flags, `rollout/promote?${query}`);
 }
 
 function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: Listing): string[] {

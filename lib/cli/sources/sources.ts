@@ -4,16 +4,16 @@
  * @module
  */
 import type { Status } from "../../admin/status.ts";
-import { act, asking } from "../admin/command.ts";
-import { type AdminOptions, askAdmin } from "../admin/client.ts";
+import { postAction, runAdminCommand } from "../admin/command.ts";
+import { type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { print } from "../read_config.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { sourceLines } from "../status/table.ts";
 
 /** Prints every source and returns the exit code. Names are not shortened to fit the terminal. */
 export function list(flags: AdminOptions & { readonly format?: string }): Promise<number> {
-  return asking(async () => {
-    const listing = await askAdmin(flags, "/api/v1/sources") as Pick<Status, "sources">;
+  return runAdminCommand(async () => {
+    const listing = await requestAdmin(flags, "/api/v1/sources") as Pick<Status, "sources">;
     const lines = flags.format === "json"
       ? [safeJson(listing, 2)]
       : sourceLines(listing, { now: Date.now(), colours: false, verbose: false });
@@ -23,5 +23,5 @@ export function list(flags: AdminOptions & { readonly format?: string }): Promis
 
 /** Removes a disconnected source with its resources and returns the exit code. */
 export function forget(flags: AdminOptions, name: string): Promise<number> {
-  return act(flags, `sources/${encodeURIComponent(name)}/forget`);
+  return postAction(flags, `sources/${encodeURIComponent(name)}/forget`);
 }

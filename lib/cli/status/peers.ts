@@ -12,7 +12,7 @@ import {
   cell,
   type Column,
   type Layout,
-  leastWidth,
+  minTableWidth,
   tableLines,
   textLine,
   textOf,
@@ -22,35 +22,35 @@ type Peer = Status["peers"][number];
 type Subscription = Peer["subscriptions"][number];
 
 /** A push that is unacknowledged for longer than this is highlighted, in milliseconds. */
-const LONG = 10_000;
+const ACK_OVERDUE_MS = 10_000;
 
 /** Number of version characters shown, enough to distinguish versions. */
-const VERSION = 8;
+const VERSION_LENGTH = 8;
 
 const COLUMNS: readonly Column[] = [
-  { title: "ADDRESS", least: 15 },
-  { title: "NODE", least: 12 },
-  { title: "IDENTITY", least: 12 },
+  { title: "ADDRESS", minWidth: 15 },
+  { title: "NODE", minWidth: 12 },
+  { title: "IDENTITY", minWidth: 12 },
   { title: "PROTOCOL" },
   { title: "AS" },
-  { title: "COLLECTION", least: 12 },
+  { title: "COLLECTION", minWidth: 12 },
   { title: "SENT" },
   { title: "ACKED" },
   { title: "UNACKED" },
-  { title: "LAST NACK", least: 10 },
+  { title: "LAST NACK", minWidth: 10 },
 ];
 
 /**
  * The {@link COLUMNS} kept on a narrow terminal. The identity and last NACK move to a separate
  * line.
  */
-const NARROW: readonly { readonly at: number; readonly least?: number }[] = [
-  { at: 0, least: 15 },
-  { at: 1, least: 8 },
+const NARROW: readonly { readonly at: number; readonly minWidth?: number }[] = [
+  { at: 0, minWidth: 15 },
+  { at: 1, minWidth: 8 },
   { at: 4 },
-  { at: 5, least: 8 },
-  { at: 6, least: 4 },
-  { at: 7, least: 4 },
+  { at: 5, minWidth: 8 },
+  { at: 6, minWidth: 4 },
+  { at: 7, minWidth: 4 },
   { at: 8 },
 ];
 
@@ -67,10 +67,10 @@ export function peerLines(
 ): { readonly columns: string; readonly groups: readonly (readonly string[])[] } {
   const groups = peers.toSorted((a, b) => urgency(b) - urgency(a)).map((peer) => {
     const row = [...nameCells(peer), ...subscriptionCells(peer)];
-    return { peer, rows: verbose ? [row, ...ofSubscriptions(peer)] : [row] };
+    return { peer, rows: verbose ? [row, ...subscriptionRows(peer)] : [row] };
   });
   const all = groups.flatMap(({ rows }) => rows);
-  const isNarrow = leastWidth(COLUMNS, all) > (layout.width ?? Infinity);
+  const isNarrow = minTableWidth(COLUMNS, all) > (layout.width ?? Infinity);
   const [columns = "", ...lines] = isNarrow
     ? tableLines(NARROW.map(columnOf), all.map((row) => NARROW.map(({ at }) => row[at]!)), layout)
     : tableLines(COLUMNS, all, layout);
@@ -82,43 +82,43 @@ export function peerLines(
         const line = lines[next++]!;
         if (!isNarrow) return [line];
         // With `verbose`, NACKs are shown on the subscription rows instead.
-        const said = verbose && at === 0 ? row.with(NACK, "") : row;
-        const note = noteOf(said, at === 0 && urgency(peer) > 0);
+        const noteRow = verbose && at === 0 ? row.with(NACK, "") : row;
+        const note = noteOf(noteRow, at === 0 && urgency(peer) > 0);
         return note.length === 0 ? [line] : [line, textLine(["  ", ...note], layout)];
       })
     ),
   };
 }
 
-function columnOf({ at, least }: (typeof NARROW)[number]): Column {
-  return { title: COLUMNS[at]!.title, ...(least === undefined ? {} : { least }) };
+function columnOf({ at, minWidth }: (typeof NARROW)[number]): Column {
+  return { title: COLUMNS[at]!.title, ...(minWidth === undefined ? {} : { minWidth }) };
 }
 
 /**
  * Returns the extra line for a row on a narrow terminal. `detailed` adds the unacknowledged time
  * and the identity to the NACK.
  */
-function noteOf(row: readonly Cell[], named: boolean): Cell[] {
+function noteOf(row: readonly Cell[], detailed: boolean): Cell[] {
   const [identity, unacked, nack] = [row[IDENTITY]!, row[UNACKED]!, row[NACK]!];
   const parts = [
     ...(textOf(nack) === "" ? [] : [["last NACK: ", nack]]),
-    ...(named && textOf(unacked) !== "" ? [["unacked for ", unacked]] : []),
-    ...(named && textOf(identity) !== "" ? [[identity]] : []),
+    ...(detailed && textOf(unacked) !== "" ? [["unacked for ", unacked]] : []),
+    ...(detailed && textOf(identity) !== "" ? [[identity]] : []),
   ];
   return parts.flatMap((part, at) => at === 0 ? part : [", ", ...part]);
 }
 
 /** Ranks a peer for sorting: 2 for a NACK, 1 for an overdue ACK, otherwise 0. */
 function urgency({ subscriptions, oldestUnackedMs = 0 }: Peer): number {
-  if (subscriptions.some(isRefusing)) return 2;
-  return oldestUnackedMs > LONG ? 1 : 0;
+  if (subscriptions.some(hasNack)) return 2;
+  return oldestUnackedMs > ACK_OVERDUE_MS ? 1 : 0;
 }
 
-function isRefusing({ parked, lastNack }: Subscription): boolean {
+function hasNack({ parked, lastNack }: Subscription): boolean {
   return parked > 0 || lastNack !== undefined;
 }
 
-function ofSubscriptions({ subscriptions }: Peer): Cell[][] {
+function subscriptionRows({ subscriptions }: Peer): Cell[][] {
   return subscriptions.map((one) => [...INDENT, ...cellsOf(one)]);
 }
 
@@ -133,31 +133,31 @@ function nameCells(peer: Peer): Cell[] {
 
 /** Returns the cells of the subscription in the worst state, which represents the peer. */
 function subscriptionCells({ subscriptions, oldestUnackedMs }: Peer): Cell[] {
-  const lead = leading(subscriptions);
-  if (lead === undefined) return [cell("none", "dim"), "", "", "", ""];
-  const [type, sent, acked, , nack] = cellsOf(lead);
+  const worst = worstSubscription(subscriptions);
+  if (worst === undefined) return [cell("none", "dim"), "", "", "", ""];
+  const [type, sent, acked, , nack] = cellsOf(worst);
   const others = subscriptions.length - 1;
   const unacked = oldestUnackedMs === undefined
     ? ""
-    : cell(duration(oldestUnackedMs), oldestUnackedMs > LONG ? "bad" : "plain");
+    : cell(duration(oldestUnackedMs), oldestUnackedMs > ACK_OVERDUE_MS ? "bad" : "plain");
   return [others === 0 ? type! : `${type} +${others}`, sent!, acked!, unacked, nack!];
 }
 
-function leading(subscriptions: readonly Subscription[]): Subscription | undefined {
-  return subscriptions.find(isRefusing) ??
+function worstSubscription(subscriptions: readonly Subscription[]): Subscription | undefined {
+  return subscriptions.find(hasNack) ??
     subscriptions.find(({ pending }) => pending) ??
     subscriptions.find(({ type }) => shortType(type) === "ServiceEntry") ?? subscriptions[0];
 }
 
 function cellsOf(one: Subscription): Cell[] {
   const { type, sentVersion, ackedVersion, pending, lastNack, parked } = one;
-  const held = parked > 0 ? `${parked} parked: ` : "";
+  const parkedPrefix = parked > 0 ? `${parked} parked: ` : "";
   return [
     shortType(type),
     short(sentVersion),
     cell(short(ackedVersion), styleOf(one)),
     pending ? "pending" : "",
-    lastNack === undefined && parked === 0 ? "" : cell(held + (lastNack ?? ""), "bad"),
+    lastNack === undefined && parked === 0 ? "" : cell(parkedPrefix + (lastNack ?? ""), "bad"),
   ];
 }
 
@@ -173,5 +173,5 @@ function shortType(type: string): string {
 }
 
 function short(version: string | undefined): string {
-  return version === undefined || version === "" ? "-" : version.slice(0, VERSION);
+  return version === undefined || version === "" ? "-" : version.slice(0, VERSION_LENGTH);
 }

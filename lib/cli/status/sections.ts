@@ -13,17 +13,17 @@ export interface Section {
   readonly groups: readonly (readonly string[])[];
 }
 
-export interface Room {
+export interface SectionLayout {
   /** Number of lines available. Unlimited if absent. */
   readonly rows?: number;
   /** A counter that increases over time. Selects the first section if not all of them fit. */
-  readonly turn: number;
+  readonly rotation: number;
   /** Formats the title of a section with the number of omitted rows. */
   readonly titleLine: (title: string, more: number) => string;
 }
 
 /** Minimum height of a section: the title, the header and one row. */
-const LEAST = 3;
+const MIN_SECTION_LINES = 3;
 
 /**
  * Returns the head followed by the sections. If they do not fit, the sections share the height
@@ -33,19 +33,22 @@ const LEAST = 3;
 export function sectionLines(
   head: readonly string[],
   sections: readonly Section[],
-  room: Room,
+  layout: SectionLayout,
 ): string[] {
-  const { rows = Infinity, turn, titleLine } = room;
+  const { rows = Infinity, rotation, titleLine } = layout;
   const all = sections.flatMap(({ title, columns, groups }) => [
     ...["", titleLine(title, 0), columns],
     ...groups.flat(),
   ]);
   if (head.length + all.length <= rows) return [...head, ...all];
-  const top = shortened(head, Math.max(1, rows - (sections.length > 0 ? LEAST + 1 : 0)));
-  const fitting = Math.floor((rows - top.length) / LEAST);
-  const first = fitting < sections.length ? turn % sections.length : 0;
-  const turned = [...sections.slice(first), ...sections.slice(0, first)];
-  const shown = turned.slice(0, Math.max(1, fitting));
+  const top = truncateLines(
+    head,
+    Math.max(1, rows - (sections.length > 0 ? MIN_SECTION_LINES + 1 : 0)),
+  );
+  const fitting = Math.floor((rows - top.length) / MIN_SECTION_LINES);
+  const first = fitting < sections.length ? rotation % sections.length : 0;
+  const rotated = [...sections.slice(first), ...sections.slice(0, first)];
+  const shown = rotated.slice(0, Math.max(1, fitting));
   const shares = sharesOf(shown, rows - top.length - 2 * shown.length);
   return [...top, ...shown.flatMap((one, at) => sharedLines(one, shares[at]!, titleLine))];
 }
@@ -67,7 +70,7 @@ function sharesOf(sections: readonly Section[], lines: number): number[] {
 function sharedLines(
   { title, columns, groups }: Section,
   share: number,
-  titleLine: Room["titleLine"],
+  titleLine: SectionLayout["titleLine"],
 ): string[] {
   const lines: string[] = [];
   let shown = 0;
@@ -77,8 +80,8 @@ function sharedLines(
   return [titleLine(title, groups.length - shown), columns, ...lines];
 }
 
-function shortened(lines: readonly string[], most: number): readonly string[] {
-  if (lines.length <= most) return lines;
-  const shown = Math.max(1, most - 1);
-  return [...lines.slice(0, shown), `… ${lines.length - shown} more lines`].slice(0, most);
+function truncateLines(lines: readonly string[], limit: number): readonly string[] {
+  if (lines.length <= limit) return lines;
+  const shown = Math.max(1, limit - 1);
+  return [...lines.slice(0, shown), `… ${lines.length - shown} more lines`].slice(0, limit);
 }

@@ -4,12 +4,12 @@
  * @module
  */
 import { type Status, statusSchema } from "../../admin/status_schema.ts";
-import { AdminError, type AdminOptions, askAdmin } from "../admin/client.ts";
+import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { EXIT } from "../exit.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { statusLines } from "./table.ts";
-import { type Screen, screenOf, visible } from "../output/terminal.ts";
-import { untilTold } from "../until_told.ts";
+import { escapeControls, type Screen, screenOf } from "../output/terminal.ts";
+import { interruptSignal } from "../until_told.ts";
 import { watchScreen } from "./watch_screen.ts";
 
 export interface StatusOptions extends AdminOptions {
@@ -21,19 +21,19 @@ export interface StatusOptions extends AdminOptions {
 }
 
 /** Polling interval of `--watch`, in milliseconds. */
-const EVERY = 1000;
+const POLL_INTERVAL_MS = 1000;
 
 /** A push that is unacknowledged for longer than this counts as a change, in milliseconds. */
-const LATE = 10_000;
+const ACK_OVERDUE_MS = 10_000;
 
 /**
  * Prints the status or, with `watch`, refreshes it until SIGINT or SIGTERM. Returns 1 if the first
  * request fails.
  */
 export async function status(options: StatusOptions): Promise<number> {
-  using told = untilTold();
+  using interrupt = interruptSignal();
   const screens = { out: screenOf(Deno.stdout), err: screenOf(Deno.stderr) };
-  return await statusUntil(options, screens, told.signal);
+  return await statusUntil(options, screens, interrupt.signal);
 }
 
 /** Like {@link status}, but stops when `signal` aborts. */
@@ -44,21 +44,21 @@ export async function statusUntil(
 ): Promise<number> {
   let first: Status;
   try {
-    first = await askStatus(options, signal);
+    first = await fetchStatus(options, signal);
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
-    await err.write(`error: ${error.message.split("\n").map(visible).join("\n")}\n`);
+    await err.write(`error: ${error.message.split("\n").map(escapeControls).join("\n")}\n`);
     return EXIT.failure;
   }
   if (options.watch) {
     const redraw = options.format === "text";
     await watchScreen(out, {
-      every: EVERY,
+      intervalMs: POLL_INTERVAL_MS,
       signal,
       redraw,
       frames: frames(first, options, out, signal),
     });
-  } else await out.write(shown(first, options, out));
+  } else await out.write(formatStatus(first, options, out));
   return EXIT.ok;
 }
 
@@ -67,20 +67,20 @@ function frames(first: Status, options: StatusOptions, screen: Screen, signal: A
   let known: Status | undefined = first;
   return async () => {
     try {
-      const now = known ?? await askStatus(options, signal);
+      const now = known ?? await fetchStatus(options, signal);
       known = undefined;
-      return { text: shown(now, options, screen), essence: essenceOf(now) };
+      return { text: formatStatus(now, options, screen), changeKey: changeKeyOf(now) };
     } catch (error) {
       if (!(error instanceof AdminError)) throw error;
       const text = options.format === "json"
         ? `${safeJson({ error: error.message })}\n`
-        : `error: ${visible(error.message)}\n`;
-      return { text, essence: error.message };
+        : `error: ${escapeControls(error.message)}\n`;
+      return { text, changeKey: error.message };
     }
   };
 }
 
-function shown(status: Status, options: StatusOptions, screen: Screen): string {
+function formatStatus(status: Status, options: StatusOptions, screen: Screen): string {
   if (options.format === "json") {
     return `${safeJson(status, options.watch ? 0 : 2)}\n`;
   }
@@ -99,10 +99,10 @@ function shown(status: Status, options: StatusOptions, screen: Screen): string {
  * Returns a key for detecting changes. Omits ages, byte counts and retry attempts, which change
  * constantly.
  */
-function essenceOf(status: Status): string {
+function changeKeyOf(status: Status): string {
   const peers = status.peers.map(({ bytesSent: _, oldestUnackedMs = 0, ...rest }) => ({
     ...rest,
-    isLate: oldestUnackedMs > LATE,
+    isLate: oldestUnackedMs > ACK_OVERDUE_MS,
   }));
   const sinks = status.sinks.map(({ links, ...rest }) => ({
     ...rest,
@@ -111,10 +111,10 @@ function essenceOf(status: Status): string {
   return JSON.stringify({ ...status, peers, sinks });
 }
 
-async function askStatus(options: AdminOptions, signal: AbortSignal): Promise<Status> {
-  const answer = statusSchema.safeParse(await askAdmin(options, "/api/v1/status", { signal }));
-  if (answer.success) return answer.data;
-  const [issue] = answer.error.issues;
+async function fetchStatus(options: AdminOptions, signal: AbortSignal): Promise<Status> {
+  const parsed = statusSchema.safeParse(await requestAdmin(options, "/api/v1/status", { signal }));
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
   throw new AdminError(
     `not a compatible Pinnace version: invalid status field ${issue?.path.join(".")}`,
   );

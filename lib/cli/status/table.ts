@@ -4,17 +4,17 @@
  * @module
  */
 import type { Status } from "../../admin/status.ts";
-import { causesOf } from "../../daemon/telemetry/causes.ts";
+import { formatCauses } from "../../daemon/telemetry/causes.ts";
 import { peerLines } from "./peers.ts";
 import { type Section, sectionLines } from "./sections.ts";
-import { some } from "../../rollout/rollout_status.ts";
+import { summarizeNames } from "../../rollout/rollout_status.ts";
 import { duration } from "../output/terminal.ts";
 import {
   type Cell,
   cell,
   type Column,
   type Layout,
-  leastWidth,
+  minTableWidth,
   tableLines,
   textLine,
   textOf,
@@ -30,10 +30,10 @@ export interface StatusLayout extends Layout {
 }
 
 /** Interval at which sections rotate if not all of them fit, in milliseconds. */
-const TURN = 4000;
+const ROTATION_MS = 4000;
 
 /** A certificate that expires within this time is shown at the top, in milliseconds. */
-const SOON = 30 * 86_400_000;
+const EXPIRY_WARNING_MS = 30 * 86_400_000;
 
 /** Formats the status to fit within the layout's `width` and `rows`. */
 export function statusLines(status: Status, layout: StatusLayout): string[] {
@@ -50,7 +50,7 @@ export function statusLines(status: Status, layout: StatusLayout): string[] {
     sections.filter(({ groups }) => groups.length > 0),
     {
       ...(rows === undefined ? {} : { rows }),
-      turn: Math.floor(now / TURN),
+      rotation: Math.floor(now / ROTATION_MS),
       titleLine: (title, more) =>
         textLine([cell(title, "bold"), more === 0 ? "" : `  … ${more} more`], layout),
     },
@@ -63,7 +63,7 @@ function section(
   rows: readonly (readonly Cell[])[],
   layout: StatusLayout,
 ): Omit<Section, "title"> {
-  const isNarrow = leastWidth(columns, rows) > (layout.width ?? Infinity);
+  const isNarrow = minTableWidth(columns, rows) > (layout.width ?? Infinity);
   const [head = "", ...lines] = isNarrow
     ? tableLines(columns.slice(0, -1), rows.map((row) => row.slice(0, -1)), layout)
     : tableLines(columns, rows, layout);
@@ -144,22 +144,22 @@ function certificateLine(
     return [[`certificate for ${use}: `, cell(problem ?? "unreadable", "bad")]];
   }
   const left = Date.parse(notAfter) - now;
-  if (problem === undefined && left > SOON) return [];
-  const ends = left <= 0
+  if (problem === undefined && left > EXPIRY_WARNING_MS) return [];
+  const expiry = left <= 0
     ? cell(`expired ${duration(-left)} ago`, "bad")
-    : cell(`expires in ${duration(left)}`, left > SOON ? "plain" : "warn");
+    : cell(`expires in ${duration(left)}`, left > EXPIRY_WARNING_MS ? "plain" : "warn");
   const why = problem === undefined ? [] : [": ", cell(problem, "bad")];
-  return [[`certificate for ${use} (${subject}) `, ends, ...why]];
+  return [[`certificate for ${use} (${subject}) `, expiry, ...why]];
 }
 
 const SINK_COLUMNS: readonly Column[] = [
-  { title: "NAME", least: 12 },
-  { title: "ADDRESS", least: 15 },
+  { title: "NAME", minWidth: 12 },
+  { title: "ADDRESS", minWidth: 15 },
   { title: "STATE" },
   { title: "FOR" },
   { title: "TRIES" },
   { title: "NEXT" },
-  { title: "LAST ERROR", least: 10 },
+  { title: "LAST ERROR", minWidth: 10 },
 ];
 
 function sinkRows({ sinks }: Status, layout: StatusLayout): Cell[][] {
@@ -201,14 +201,14 @@ function linkCells(link: Status["sinks"][number]["links"][number], layout: Statu
 }
 
 const SOURCE_COLUMNS: readonly Column[] = [
-  { title: "NAME", least: 16 },
+  { title: "NAME", minWidth: 16 },
   { title: "VIA" },
-  { title: "ADDRESS", least: 15 },
+  { title: "ADDRESS", minWidth: 15 },
   { title: "STATE" },
   { title: "FOR" },
   { title: "LAST PUSH" },
-  { title: "RESOURCES", least: 12 },
-  { title: "PROBLEM", least: 10 },
+  { title: "RESOURCES", minWidth: 12 },
+  { title: "PROBLEM", minWidth: 10 },
 ];
 
 /** Returns only the SOURCES table. */
@@ -248,8 +248,8 @@ const EVENT_COLUMNS: readonly Column[] = [
   { title: "AGE" },
   { title: "SERVICES" },
   { title: "RESOURCES" },
-  { title: "RESPONSES", least: 10 },
-  { title: "CAUSE", least: 12 },
+  { title: "RESPONSES", minWidth: 10 },
+  { title: "CAUSE", minWidth: 12 },
 ];
 
 function eventRows({ events }: Status, layout: StatusLayout): Cell[][] {
@@ -258,8 +258,8 @@ function eventRows({ events }: Status, layout: StatusLayout): Cell[][] {
     age(at, layout),
     change(services),
     change(resources),
-    answersOf(answers),
-    causesOf(causes),
+    responsesCell(answers),
+    formatCauses(causes),
   ]);
 }
 
@@ -267,7 +267,9 @@ function change({ added, changed, removed }: Status["events"][number]["services"
   return `+${added.count} ~${changed.count} -${removed.count}`;
 }
 
-function answersOf({ acks, nacks, lost, pending, slowestMs }: Status["events"][number]["answers"]) {
+function responsesCell(
+  { acks, nacks, lost, pending, slowestMs }: Status["events"][number]["answers"],
+) {
   const parts: string[] = [];
   if (acks > 0) parts.push(`${acks} ACK`);
   if (nacks > 0) parts.push(`${nacks} NACK`);
@@ -290,7 +292,7 @@ const WAVE_COLUMNS: readonly Column[] = [
   { title: "SNAPSHOT" },
   { title: "STREAMS" },
   { title: "PHASE" },
-  { title: "DETAIL", least: 12 },
+  { title: "DETAIL", minWidth: 12 },
 ];
 
 /** Returns one row per wave, or no rows if the only wave is settled. */
@@ -303,8 +305,10 @@ function waveRows({ waves }: Status["rollout"]): Cell[][] {
     phase === "stopped" ? cell(phase, "bad") : phase === "manual" ? cell(phase, "warn") : phase,
     [
       ...(holdLeftMs === undefined ? [] : [`${duration(holdLeftMs)} left`]),
-      ...(waitingFor.length === 0 ? [] : [`waiting for ${some(waitingFor)}`]),
-      ...(parked === undefined ? [] : [`parked: ${some(parked.resources, parked.count)}`]),
+      ...(waitingFor.length === 0 ? [] : [`waiting for ${summarizeNames(waitingFor)}`]),
+      ...(parked === undefined
+        ? []
+        : [`parked: ${summarizeNames(parked.resources, parked.count)}`]),
     ].join("; "),
   ]);
 }

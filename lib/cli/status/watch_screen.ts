@@ -11,12 +11,12 @@ export interface Frame {
   /** Must end with a newline and fit the width of the screen. */
   readonly text: string;
   /** Changes only when the frame is worth printing again. */
-  readonly essence: string;
+  readonly changeKey: string;
 }
 
 export interface WatchOptions {
   /** Interval between frames, in milliseconds. */
-  readonly every: number;
+  readonly intervalMs: number;
   readonly signal: AbortSignal;
   /** Whether to redraw a terminal in place instead of appending each change. */
   readonly redraw: boolean;
@@ -31,22 +31,22 @@ const CLEAR_BELOW = "\x1b[J";
 
 /** Shows frames until the signal aborts or the output is closed, then restores the terminal. */
 export async function watchScreen(screen: Screen, options: WatchOptions): Promise<void> {
-  const { every, frames } = options;
-  const signal = AbortSignal.any([options.signal, screen.gone]);
+  const { intervalMs, frames } = options;
+  const signal = AbortSignal.any([options.signal, screen.closed]);
   const inPlace = options.redraw && screen.isTerminal;
   let last: string | undefined;
   if (inPlace) await screen.write(ENTER);
   try {
     while (!signal.aborted) {
-      const { text, essence } = await frames();
+      const { text, changeKey } = await frames();
       if (signal.aborted) break;
       if (inPlace) await screen.write(inPlaceText(text, screen.size()?.rows));
-      else if (essence !== last) {
+      else if (changeKey !== last) {
         const gap = options.redraw && last !== undefined ? "\n" : "";
         await screen.write(gap + text);
       }
-      last = essence;
-      await systemClock.sleep(every, signal);
+      last = changeKey;
+      await systemClock.sleep(intervalMs, signal);
     }
   } finally {
     if (inPlace) await screen.write(LEAVE);

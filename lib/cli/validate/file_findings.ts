@@ -9,7 +9,7 @@ import { expandFile, expandTlsFiles } from "../../config/settings/expand_files.t
 import type { WrittenSettings } from "../../config/load.ts";
 import { includedServers } from "../../config/settings/include.ts";
 import { settingsSchema } from "../../config/settings/schema.ts";
-import { type Access, type BearerSettings, longRule } from "../../model/access.ts";
+import { type Access, type BearerSettings, expandRule } from "../../model/access.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { DialSettings, ReceiveSettings, TlsFiles } from "../../model/settings.ts";
 import { readClientTls } from "../../net/tls/client_tls.ts";
@@ -22,14 +22,14 @@ import { portOf } from "../../sources/mcp/listener.ts";
 type Path = NonNullable<Finding["path"]>;
 
 /** A problem with a file, and the path of the setting that refers to it. */
-interface Fault {
+interface FileProblem {
   readonly path: Path;
   readonly message: string;
   readonly hint?: string;
 }
 
 /** The timeout for reading the files of one setting, in milliseconds. */
-const PATIENCE = 10_000;
+const READ_TIMEOUT = 10_000;
 
 /**
  * Validates the files that the settings refer to. Problems are only warnings, because the files may
@@ -41,28 +41,33 @@ export async function fileFindings(
 ): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
   for (const { file, settings } of written) {
-    for (const fault of await faultsOf(settings, folder)) {
-      findings.push({ severity: "warning", rule: "config/files", position: { file }, ...fault });
+    for (const problem of await checkFiles(settings, folder)) {
+      findings.push({ severity: "warning", rule: "config/files", position: { file }, ...problem });
     }
   }
   return findings;
 }
 
-async function faultsOf(written: WrittenSettings["settings"], folder: string): Promise<Fault[]> {
+async function checkFiles(
+  written: WrittenSettings["settings"],
+  folder: string,
+): Promise<FileProblem[]> {
   const { listen, admin: { adminAccess }, sinks, verify = [], alerts, receive } = settingsSchema
     .parse(written);
-  const faults: Fault[] = [];
+  const problems: FileProblem[] = [];
   for (const [index, listener] of listen.entries()) {
-    faults.push(...await portFaults(listener, ["listen", index], folder));
+    problems.push(...await checkPortFiles(listener, ["listen", index], folder));
   }
-  if (adminAccess !== undefined) faults.push(...await portFaults(adminAccess, ["admin"], folder));
-  const dialled = [
+  if (adminAccess !== undefined) {
+    problems.push(...await checkPortFiles(adminAccess, ["admin"], folder));
+  }
+  const outbound = [
     ...sinks.map((sink, index) => [["sinks", index], sink] as const),
     ...(written.include ?? []).flatMap((item, index) =>
       includedServers([item]).map((one) => [["include", index], one] as const)
     ),
   ];
-  for (const [path, dial] of dialled) faults.push(...await dialFaults(dial, path, folder));
+  for (const [path, dial] of outbound) problems.push(...await checkDialFiles(dial, path, folder));
   const calls = [
     ...verify.map((one, index) =>
       [Array.isArray(written.verify) ? ["verify", index] : ["verify"], one] as const
@@ -70,21 +75,21 @@ async function faultsOf(written: WrittenSettings["settings"], folder: string): P
     ...(alerts === undefined ? [] : [[["alerts"], alerts] as const]),
   ];
   for (const [path, { tls }] of calls) {
-    faults.push(
-      ...await dialFaults({ ...(tls && { tls }) }, path, folder),
+    problems.push(
+      ...await checkDialFiles({ ...(tls && { tls }) }, path, folder),
     );
   }
-  if (receive === undefined) return faults;
-  return [...faults, ...await receiveFaults(receive, folder)];
+  if (receive === undefined) return problems;
+  return [...problems, ...await checkReceiveFiles(receive, folder)];
 }
 
 /** Returns the TLS problems that would keep a port closed or make it log a warning. */
-async function serverFaults(
+async function checkServerFiles(
   tls: TlsFiles | undefined,
   options: Pick<TlsServerOptions, "allow" | "certificate">,
   path: Path,
   folder: string,
-): Promise<Fault[]> {
+): Promise<FileProblem[]> {
   const files = tls && filesOf(tls, folder);
   if (files === undefined) return [];
   try {
@@ -92,7 +97,7 @@ async function serverFaults(
     const { problem } = server.status();
     return problem === undefined ? [] : [{ path, message: problem.message, hint: problem.hint }];
   } catch (error) {
-    return [{ path, ...faultOf(error) }];
+    return [{ path, ...describeError(error) }];
   }
 }
 
@@ -103,19 +108,19 @@ function filesOf(tls: TlsFiles, folder: string): TlsFiles | undefined {
 }
 
 /** Returns the file problems that would fail an outbound connection before it starts. */
-async function dialFaults(
+async function checkDialFiles(
   { address = "", tls, tokenFile }: Partial<DialSettings>,
   path: Path,
   folder: string,
-): Promise<Fault[]> {
-  const faults: Fault[] = [];
+): Promise<FileProblem[]> {
+  const problems: FileProblem[] = [];
   const files = tls && filesOf(tls.files, folder);
   if (files !== undefined) {
     const { host = "" } = parseHostPort(address) ?? {};
     try {
-      await readClientTls({ ...tls, files }, host, AbortSignal.timeout(PATIENCE));
+      await readClientTls({ ...tls, files }, host, AbortSignal.timeout(READ_TIMEOUT));
     } catch (error) {
-      faults.push({ path: [...path, "tls"], ...faultOf(error) });
+      problems.push({ path: [...path, "tls"], ...describeError(error) });
     }
   }
   const token = tokenFile === undefined ? undefined : expandFile(tokenFile, { folder });
@@ -123,42 +128,46 @@ async function dialFaults(
     try {
       await readToken(token.path);
     } catch (error) {
-      faults.push({ path: [...path, "tokenFile"], ...faultOf(error) });
+      problems.push({ path: [...path, "tokenFile"], ...describeError(error) });
     }
   }
-  return faults;
+  return problems;
 }
 
-async function receiveFaults(receive: ReceiveSettings, folder: string): Promise<Fault[]> {
+async function checkReceiveFiles(receive: ReceiveSettings, folder: string): Promise<FileProblem[]> {
   const { certificate } = portOf(receive);
-  const faults = await serverFaults(receive.tls, { certificate }, ["receive", "tls"], folder);
-  return [...faults, ...await bearerFaults(receive, ["receive"], folder)];
+  const problems = await checkServerFiles(receive.tls, { certificate }, ["receive", "tls"], folder);
+  return [...problems, ...await checkBearerFiles(receive, ["receive"], folder)];
 }
 
-async function portFaults(
+async function checkPortFiles(
   port: Access & { readonly tls?: TlsFiles },
   path: Path,
   folder: string,
-): Promise<Fault[]> {
-  const allow = port.allow.flatMap((item) => longRule(item).identity ?? []);
-  const faults = await serverFaults(port.tls, { allow }, [...path, "tls"], folder);
-  return [...faults, ...await bearerFaults(port, path, folder)];
+): Promise<FileProblem[]> {
+  const allow = port.allow.flatMap((item) => expandRule(item).identity ?? []);
+  const problems = await checkServerFiles(port.tls, { allow }, [...path, "tls"], folder);
+  return [...problems, ...await checkBearerFiles(port, path, folder)];
 }
 
-async function bearerFaults(port: BearerSettings, path: Path, folder: string): Promise<Fault[]> {
-  const faults: Fault[] = [];
+async function checkBearerFiles(
+  port: BearerSettings,
+  path: Path,
+  folder: string,
+): Promise<FileProblem[]> {
+  const problems: FileProblem[] = [];
   await using keyring = new Keyring({
     folder,
     onProblem: (setting, message) => {
-      if (message !== undefined) faults.push({ path: [...path, ...setting], message });
+      if (message !== undefined) problems.push({ path: [...path, ...setting], message });
     },
   });
   await keyring.configure(port);
-  return faults;
+  return problems;
 }
 
 /** Converts a file error to a message. Rethrows any other error, because it indicates a bug. */
-function faultOf(error: unknown): Omit<Fault, "path"> {
+function describeError(error: unknown): Omit<FileProblem, "path"> {
   if (error instanceof TlsFilesError) return { message: error.message, hint: error.hint };
   if (error instanceof TokenFileError) return { message: error.message };
   if (error instanceof DOMException) return { message: "timed out reading the files" };

@@ -22,20 +22,22 @@ export function sarifLog(findings: readonly Finding[]): object {
     $schema: SCHEMA,
     version: "2.1.0",
     runs: [{
-      tool: { driver: { name: "Pinnace", semanticVersion: VERSION, rules: rules.map(described) } },
+      tool: {
+        driver: { name: "Pinnace", semanticVersion: VERSION, rules: rules.map(ruleDescriptor) },
+      },
       columnKind: "utf16CodeUnits",
       results: findings.map((finding) => ({
         ruleId: finding.rule,
         ruleIndex: rules.indexOf(finding.rule),
         level: finding.severity,
         message: { text: textOf(finding) },
-        ...located(finding),
+        ...locationsOf(finding),
       })),
     }],
   };
 }
 
-function described(id: string) {
+function ruleDescriptor(id: string) {
   const text = ruleSummary(id);
   return { id, shortDescription: { text: `${text}.` }, helpUri: ruleLink(id) };
 }
@@ -45,7 +47,7 @@ function textOf({ subject, message, hint }: Finding): string {
     (hint === undefined ? "" : `; ${hint}`);
 }
 
-function located({ position, subject }: Finding) {
+function locationsOf({ position, subject }: Finding) {
   if (position === undefined) return {};
   const { file, line: startLine, column: startColumn } = position;
   const region = startLine === undefined

@@ -10,11 +10,11 @@ import { EXIT } from "../exit.ts";
 import { fileFindings } from "./file_findings.ts";
 import { type FindingsReport, findingsReport } from "./findings_report.ts";
 import {
-  describeElsewhere,
   describeFindings,
+  describeRemoteSources,
   print,
   readConfig,
-  shortPlace,
+  withShortPath,
 } from "../read_config.ts";
 import { ruleLink } from "./rule_docs.ts";
 import { safeJson } from "../output/safe_json.ts";
@@ -30,17 +30,17 @@ export interface ValidateOptions {
 export async function validate({ config, format }: ValidateOptions): Promise<number> {
   const read = readConfig(config);
   const { result, written } = read;
-  const all = read.and(await fileFindings(written, folderOf(resolve(config))));
-  const findings = all.map(shortPlace);
+  const all = read.withFindings(await fileFindings(written, folderOf(resolve(config))));
+  const findings = all.map(withShortPath);
   const report = findingsReport(findings, result.stats);
-  await print(shown(findings, report, format), Deno.stdout);
+  await print(formatReport(findings, report, format), Deno.stdout);
   if (format === "text") await print(describeRules(findings), Deno.stderr);
   await print(describeCounts(report), Deno.stderr);
-  await print(describeElsewhere(read), Deno.stderr);
+  await print(describeRemoteSources(read), Deno.stderr);
   return report.errors === 0 ? EXIT.ok : EXIT.failure;
 }
 
-function shown(
+function formatReport(
   findings: readonly Finding[],
   report: FindingsReport,
   format: ValidateOptions["format"],

@@ -23,7 +23,7 @@ export interface DigestInput {
 }
 
 /** The highest value of `limits.file`, in bytes. */
-const LARGEST = 256 * 1024 * 1024;
+const MAX_FILE_SIZE = 256 * 1024 * 1024;
 
 /** Hashes files in the order given. */
 export function digestOf(files: Iterable<DigestInput>): ConfigDigest {
@@ -43,7 +43,7 @@ export function readDigest(config: string, include: readonly string[]): ConfigDi
   try {
     const root = findRoot(config);
     const read = ({ name, path }: ConfigFile, index: number): DigestInput => {
-      const { bytes } = readBounded(path, { file: LARGEST, left: LARGEST });
+      const { bytes } = readBounded(path, { file: MAX_FILE_SIZE, left: MAX_FILE_SIZE });
       return { name, bytes, main: index < root.files.length };
     };
     return digestOf([...root.files, ...findIncluded(include, root).files].values().map(read));

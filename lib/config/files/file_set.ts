@@ -5,11 +5,11 @@
  */
 import { resolve } from "node:path";
 import type { ConfigFile } from "./files.ts";
-import { stampOf, type TokenBucket } from "./read_file.ts";
+import { type ReadLimits, stampOf } from "./read_file.ts";
 import type { SeedRecords } from "../worker/seed.ts";
 import { type FileSeed, type ReadContext, SourceFile } from "../source_file.ts";
 
-export interface TakeOptions {
+export interface FileReadOptions {
   /** Whether it is a `--config` file. */
   readonly main: boolean;
   /** The size limit of this file, in bytes. */
@@ -25,9 +25,9 @@ export class FileSet {
   readonly #context: ReadContext;
   readonly #files = new Map<string, SourceFile>();
   /** The size limit of each file read in the current or last load. */
-  readonly #allowances = new Map<SourceFile, TokenBucket>();
+  readonly #limits = new Map<SourceFile, ReadLimits>();
   /** The total bytes read in this load. */
-  #taken = 0;
+  #bytesRead = 0;
   #stamps: Stamps | undefined;
   #seeds: ReadonlyMap<string, FileSeed> = new Map();
 
@@ -37,11 +37,11 @@ export class FileSet {
 
   /** Sets the last published content of each file, for use by the next load. */
   seed({ services, manifests }: SeedRecords): void {
-    const ours = Map.groupBy(services, ({ file }) => file);
+    const servicesByFile = Map.groupBy(services, ({ file }) => file);
     const objects = Map.groupBy(manifests, ({ file }) => file);
-    const files = new Set([...ours.keys(), ...objects.keys()]);
+    const files = new Set([...servicesByFile.keys(), ...objects.keys()]);
     this.#seeds = new Map(Array.from(files, (file) => [file, {
-      services: (ours.get(file) ?? []).map(({ service }) => service),
+      services: (servicesByFile.get(file) ?? []).map(({ service }) => service),
       manifests: (objects.get(file) ?? []).map(({ object }) => object),
     }]));
   }
@@ -59,20 +59,20 @@ export class FileSet {
    */
   begin(stamps?: Stamps): void {
     this.#stamps = stamps;
-    this.#allowances.clear();
-    this.#taken = 0;
+    this.#limits.clear();
+    this.#bytesRead = 0;
   }
 
   /** Returns the file, reading it if this load has not done so yet. */
-  take(file: ConfigFile, { main, limit, total }: TakeOptions): SourceFile {
+  read(file: ConfigFile, { main, limit, total }: FileReadOptions): SourceFile {
     const known = this.#files.get(file.name);
     // A stored file that was missing is assumed to be an included one until it appears.
     const source = known?.main === main ? known : this.#add(file, main);
-    if (!this.#allowances.has(source)) {
-      const allowance = { file: limit, left: total - this.#taken };
-      this.#allowances.set(source, allowance);
-      source.refresh(allowance, this.#stamps?.get(source));
-      this.#taken += source.bytes?.length ?? 0;
+    if (!this.#limits.has(source)) {
+      const limits = { file: limit, left: total - this.#bytesRead };
+      this.#limits.set(source, limits);
+      source.refresh(limits, this.#stamps?.get(source));
+      this.#bytesRead += source.bytes?.length ?? 0;
     }
     return source;
   }
@@ -100,16 +100,16 @@ export class FileSet {
   /** Returns the files of the last load whose content is unchanged. */
   unchanged(): Stamps {
     const stamps = new Map<SourceFile, string | undefined>();
-    for (const [file, allowance] of this.#allowances) {
+    for (const [file, limits] of this.#limits) {
       const stamp = stampOf(file.path);
-      if (!file.differs(allowance)) stamps.set(file, stamp);
+      if (!file.differs(limits)) stamps.set(file, stamp);
     }
     return stamps;
   }
 
   /** Returns whether the content of any file of the last load has changed. */
   differs(): boolean {
-    return [...this.#allowances].some(([file, allowance]) => file.differs(allowance));
+    return [...this.#limits].some(([file, limits]) => file.differs(limits));
   }
 
   #add(file: ConfigFile, main: boolean): SourceFile {

@@ -29,7 +29,7 @@ export interface Included {
   readonly watch: readonly string[];
   readonly problems: readonly Problem[];
   /** Whether a missing file may be unreachable because of an error, rather than deleted. */
-  readonly mayBeOutOfReach: (name: string) => boolean;
+  readonly mayBeUnreachable: (name: string) => boolean;
   /** Whether a file with this name would be in the `--config` folder or under an entry. */
   readonly covers: (name: string) => boolean;
   readonly empty: readonly EmptyEntry[];
@@ -45,7 +45,7 @@ export interface EmptyEntry extends Pick<Included, "covers"> {
 export const MAX_FILES = 20_000;
 
 const EXTENSION = /\.(?:ya?ml|json)$/i;
-const MAGIC = /[*?[{]/;
+const GLOB_CHARS = /[*?[{]/;
 /** The maximum folder depth for `**`. */
 const MAX_DEPTH = 16;
 
@@ -58,7 +58,7 @@ export function findRoot(config: string): Root {
   try {
     info = Deno.statSync(config);
   } catch (error) {
-    throw new RootError(`${config} ${reasonOf(error)}`, "check the --config path", {
+    throw new RootError(`${config} ${describeFileError(error)}`, "check the --config path", {
       cause: error,
     });
   }
@@ -70,7 +70,9 @@ export function findRoot(config: string): Root {
   try {
     names = listFolder(config);
   } catch (error) {
-    throw new RootError(`folder ${config} ${reasonOf(error)}`, undefined, { cause: error });
+    throw new RootError(`folder ${config} ${describeFileError(error)}`, undefined, {
+      cause: error,
+    });
   }
   if (names.length === 0) {
     throw new RootError(
@@ -96,7 +98,7 @@ export class RootError extends Error {
 /** Returns the included files sorted by name, without duplicates or `--config` files. */
 export function findIncluded(include: readonly string[], root: Root): Included {
   const found = new Map<string, ConfigFile>();
-  const own = new Set(root.files.map(({ path }) => path));
+  const mainPaths = new Set(root.files.map(({ path }) => path));
   const watch: string[] = [];
   const problems: Problem[] = [];
   const unreachable: ((name: string) => boolean)[] = [];
@@ -111,13 +113,15 @@ export function findIncluded(include: readonly string[], root: Root): Included {
       problems.push(...expansion.problems);
       if (expansion.files.length === 0) empty.push({ entry, index, covers: scopes[index]! });
       for (const file of expansion.files) {
-        if (!own.has(file)) found.set(file, { path: file, name: nameIn(root.folder, file) });
+        if (!mainPaths.has(file)) found.set(file, { path: file, name: nameIn(root.folder, file) });
       }
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      watch.push(reachable(resolve(root.folder, entry)));
+      watch.push(nearestExisting(resolve(root.folder, entry)));
       unreachable.push(scopes[index]!);
-      problems.push(problem("config/include", path, `${shown(entry)} ${reasonOf(error)}`));
+      problems.push(
+        problem("config/include", path, `${shortenEntry(entry)} ${describeFileError(error)}`),
+      );
     }
   });
   if (found.size > MAX_FILES) {
@@ -130,7 +134,7 @@ export function findIncluded(include: readonly string[], root: Root): Included {
     files: files.slice(0, MAX_FILES),
     watch,
     problems,
-    mayBeOutOfReach: (name) => unreachable.some((covers) => covers(name)),
+    mayBeUnreachable: (name) => unreachable.some((covers) => covers(name)),
     covers: (name) => scopes.some((covers) => covers(name)),
     empty,
   };
@@ -144,24 +148,24 @@ interface Expansion {
 
 /** Expands one pattern, folder or file entry. File system errors propagate. */
 function expandEntry(absolute: string, entry: string, path: Path): Expansion {
-  if (MAGIC.test(entry)) {
+  if (GLOB_CHARS.test(entry)) {
     const { base, segments } = splitPattern(absolute);
     const files: string[] = [];
     const folders: string[] = [];
     walk(base, segments, 0, files, folders);
-    return { files, watch: folders, problems: emptiness(files, entry, path) };
+    return { files, watch: folders, problems: warnIfEmpty(files, entry, path) };
   }
   const info = Deno.statSync(absolute);
   if (!info.isDirectory) return { files: [absolute], watch: [absolute], problems: [] };
   const within = join(absolute, "/");
   const files = listFolder(absolute).map((name) => within + name);
-  return { files, watch: [absolute], problems: emptiness(files, entry, path) };
+  return { files, watch: [absolute], problems: warnIfEmpty(files, entry, path) };
 }
 
-function emptiness(files: readonly string[], entry: string, path: Path): Problem[] {
+function warnIfEmpty(files: readonly string[], entry: string, path: Path): Problem[] {
   if (files.length > 0) return [];
   return [{
-    ...problem("config/include", path, `${shown(entry)} matches no files`),
+    ...problem("config/include", path, `${shortenEntry(entry)} matches no files`),
     severity: "warning",
   }];
 }
@@ -182,7 +186,7 @@ function isConfigName(name: string): boolean {
 /** Splits a pattern into its literal base and the segments from the first wildcard on. */
 function splitPattern(pattern: string): { base: string; segments: string[] } {
   const segments = pattern.split(/[/\\]/);
-  const first = segments.findIndex((segment) => MAGIC.test(segment));
+  const first = segments.findIndex((segment) => GLOB_CHARS.test(segment));
   return { base: segments.slice(0, first).join("/") || "/", segments: segments.slice(first) };
 }
 
@@ -239,7 +243,7 @@ function isFolder(folder: string, entry: Deno.DirEntry): boolean {
 /** Returns a predicate for whether a file name is under the entry's base path. */
 function coverage(entry: string, folder: string): (name: string) => boolean {
   const absolute = resolve(folder, entry);
-  const base = MAGIC.test(entry) ? splitPattern(absolute).base : absolute;
+  const base = GLOB_CHARS.test(entry) ? splitPattern(absolute).base : absolute;
   return (name) => {
     const path = resolve(folder, name);
     return path === base || path.startsWith(base.endsWith("/") ? base : `${base}/`);
@@ -247,7 +251,7 @@ function coverage(entry: string, folder: string): (name: string) => boolean {
 }
 
 /** Returns the path or its nearest existing ancestor, which is watched for the path to appear. */
-function reachable(path: string): string {
+function nearestExisting(path: string): string {
   for (let current = path;; current = dirname(current)) {
     try {
       Deno.statSync(current);
@@ -267,15 +271,15 @@ function nameIn(folder: string, path: string): string {
   return isAbsolute(name) ? path : name;
 }
 
-function shown(entry: string): string {
-  return shorten(entry, LONGEST_SHOWN);
+function shortenEntry(entry: string): string {
+  return shorten(entry, MAX_SHOWN_LENGTH);
 }
 
 /** The maximum length of a path or system error in a message, in characters. */
-const LONGEST_SHOWN = 500;
+const MAX_SHOWN_LENGTH = 500;
 
 /** Describes a file system error as a phrase that follows the file's name. */
-export function reasonOf(error: unknown): string {
+export function describeFileError(error: unknown): string {
   if (error instanceof Deno.errors.NotFound) return "does not exist";
   if (error instanceof Deno.errors.NotADirectory) return "does not exist";
   if (error instanceof Deno.errors.PermissionDenied) return "cannot be read: permission denied";
@@ -285,5 +289,5 @@ export function reasonOf(error: unknown): string {
   if (error instanceof Deno.errors.FilesystemLoop) return "is a symlink loop";
   if ((error as { code?: unknown }).code === "ENAMETOOLONG") return "has a name that is too long";
   const message = errorMessage(error);
-  return `cannot be read: ${shorten(message, LONGEST_SHOWN)}`;
+  return `cannot be read: ${shorten(message, MAX_SHOWN_LENGTH)}`;
 }

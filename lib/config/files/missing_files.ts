@@ -11,7 +11,7 @@ import { type Problem, problem } from "../problem.ts";
 import { type Content, isError, type SourceFile } from "../source_file.ts";
 
 /** Files that keep their last good content, and the problems of `include`. */
-export interface OutOfReach {
+export interface UnreachableFiles {
   readonly held: readonly SourceFile[];
   readonly problems: readonly Problem[];
 }
@@ -21,12 +21,12 @@ export interface OutOfReach {
  * nothing counts as a mistake if files dropped out of `include` at the same time, unless it is in
  * `known`.
  */
-export function findOutOfReach(
+export function findUnreachable(
   missing: readonly SourceFile[],
   included: Included,
   known: readonly string[],
-): OutOfReach {
-  const { problems, covers, mayBeOutOfReach } = included;
+): UnreachableFiles {
+  const { problems, covers, mayBeUnreachable: mayBeOutOfReach } = included;
   const failed = problems.some(isError);
   const typos = included.empty.filter(({ entry }) => !known.includes(entry));
   if (!failed && typos.length === 0) return { held: [], problems };

@@ -4,12 +4,12 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { reasonOf } from "./files.ts";
+import { describeFileError } from "./files.ts";
 import { type Problem, problem } from "../problem.ts";
 import { formatSize } from "../settings/units.ts";
 
 /** The size limits for reading one file. */
-export interface TokenBucket {
+export interface ReadLimits {
   /** The limit for a single file, in bytes. */
   readonly file: number;
   /** The bytes that remain of the limit for all files together. */
@@ -37,20 +37,20 @@ export const MAX_VALUES = 6_000_000;
 /**
  * Reads a regular file within the limits. Rejects other file types, so it never blocks on a pipe.
  */
-export function readBounded(path: string, allowance: TokenBucket): FileBytes {
+export function readBounded(path: string, limits: ReadLimits): FileBytes {
   try {
     const info = Deno.statSync(path);
     if (!info.isFile) {
       return { failure: problem("config/read", [], `${path} is not a regular file`) };
     }
-    const refused = refuse(info.size, allowance);
-    if (refused !== undefined) return { failure: refused };
+    const tooLarge = checkSize(info.size, limits);
+    if (tooLarge !== undefined) return { failure: tooLarge };
     const bytes = Deno.readFileSync(path);
-    const grown = refuse(bytes.length, allowance) ?? tooDense(bytes);
+    const grown = checkSize(bytes.length, limits) ?? checkValueCount(bytes);
     return grown === undefined ? { bytes, info: infoOf(info) } : { failure: grown };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    return { failure: problem("config/read", [], `file ${reasonOf(error)}`) };
+    return { failure: problem("config/read", [], `file ${describeFileError(error)}`) };
   }
 }
 
@@ -76,7 +76,7 @@ export function stampOf(path: string): string | undefined {
 }
 
 /** Returns a problem if a file of `size` bytes exceeds a limit. */
-export function refuse(size: number, { file, left }: TokenBucket): Problem | undefined {
+export function checkSize(size: number, { file, left }: ReadLimits): Problem | undefined {
   if (size > file) {
     const message = `file is ${formatSize(size)}; the limit is ${formatSize(file)}`;
     const hint =
@@ -92,7 +92,7 @@ export function refuse(size: number, { file, left }: TokenBucket): Problem | und
 /** One of these precedes every value but the first, so their count bounds the number of values. */
 const SEPARATORS = new Set([...",:\n\r[{-"].map((char) => char.charCodeAt(0)));
 
-function tooDense(bytes: Uint8Array): Problem | undefined {
+function checkValueCount(bytes: Uint8Array): Problem | undefined {
   if (bytes.length <= MAX_VALUES) return undefined;
   const table = Uint8Array.from({ length: 256 }, (_, byte) => SEPARATORS.has(byte) ? 1 : 0);
   const minus = "-".charCodeAt(0);
@@ -114,13 +114,13 @@ const NEWLINE = 10;
 /**
  * Returns whether `bytes` is a prefix of `before` that ends mid-line and lacks more than a newline.
  */
-export function isBeginning(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
+export function isTruncatedPrefix(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
   if (!lacksNewline(bytes, before) || bytes.length >= before!.length - 1) return false;
   return equal(bytes, before!.subarray(0, bytes.length));
 }
 
 /** Returns whether `bytes` lost the final newline of `before` and also differs in another way. */
-export function isUnended(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
+export function lostFinalNewline(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
   if (!lacksNewline(bytes, before)) return false;
   return bytes.length !== before!.length - 1 || !equal(bytes, before!.subarray(0, bytes.length));
 }

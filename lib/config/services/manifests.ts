@@ -7,7 +7,7 @@
 import type { Finding } from "../../model/finding.ts";
 import type { ManifestRecord } from "../../model/manifest.ts";
 import type { Resource } from "../../model/resource.ts";
-import type { Neighbour } from "../../model/service.ts";
+import type { ServiceOutline } from "../../model/service.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { describe } from "../../model/describe.ts";
 import { nearest } from "../../base/nearest.ts";
@@ -31,13 +31,13 @@ export interface LoadedManifest {
   /** The hosts of a ServiceEntry; empty for other kinds. */
   readonly hosts: readonly string[];
   /** The fields of a ServiceEntry that cross-service checks need. */
-  readonly neighbour?: Neighbour;
+  readonly neighbour?: ServiceOutline;
   /** Their paths are relative to the object. */
   readonly warnings: readonly Finding[];
 }
 
 /** A document or list item with its path in the file. */
-export interface Placed<T> {
+export interface WithPath<T> {
   readonly path: Path;
   readonly value: T;
 }
@@ -61,41 +61,41 @@ export interface ManifestsContext {
 
 /** The objects of a file in source order. `manifests` is absent if any has an error. */
 export interface ReadManifests {
-  readonly manifests?: readonly Placed<LoadedManifest>[];
+  readonly manifests?: readonly WithPath<LoadedManifest>[];
   readonly problems: readonly ManifestProblem[];
   /** Every valid object, by source key. */
   readonly known: ReadonlyMap<string, LoadedManifest>;
 }
 
 /** Validation stops after this many invalid objects, because the file is rejected anyway. */
-const MAX_REFUSED = 1000;
+const MAX_INVALID = 1000;
 
 /** The valid keys of a Kubernetes list. */
 const LIST_KEYS = ["apiVersion", "kind", "metadata", "items"];
 
 /** The maximum nesting depth of lists. */
-const MAX_LISTS = 8;
+const MAX_LIST_DEPTH = 8;
 
 /** Validates and converts the manifests of a file. */
 export function readManifests(
-  documents: readonly Placed<Document>[],
+  documents: readonly WithPath<Document>[],
   context: ManifestsContext,
 ): ReadManifests {
-  const manifests: Placed<LoadedManifest>[] = [];
+  const manifests: WithPath<LoadedManifest>[] = [];
   const problems: ManifestProblem[] = [];
   const known = new Map<string, LoadedManifest>();
   const objects = documents.flatMap((document) => itemsOf(document, problems));
-  let refused = problems.length;
-  const broken = refused > 0;
+  let invalid = problems.length;
+  const broken = invalid > 0;
   for (const [index, { path, value }] of objects.entries()) {
-    if (refused >= MAX_REFUSED) {
-      problems.push({ problem: moreNotRead(objects.length - index), prefix: path });
+    if (invalid >= MAX_INVALID) {
+      problems.push({ problem: tooManyErrors(objects.length - index), prefix: path });
       break;
     }
     const source = sourceKey(value);
     const read = context.known.get(source) ?? loadManifest(value, context);
     if ("problems" in read) {
-      refused++;
+      invalid++;
       const { subject } = read;
       for (const found of read.problems) problems.push({ subject, problem: found, prefix: path });
       continue;
@@ -106,59 +106,59 @@ export function readManifests(
       problems.push({ problem: found, prefix: path, subject: read.name });
     }
   }
-  const isWhole = !broken && manifests.length === objects.length;
-  return { ...(isWhole ? { manifests } : {}), problems, known };
+  const isValid = !broken && manifests.length === objects.length;
+  return { ...(isValid ? { manifests } : {}), problems, known };
 }
 
-function moreNotRead(count: number): Problem {
+function tooManyErrors(count: number): Problem {
   const objects = `${count} more object${count === 1 ? "" : "s"}`;
-  const message = `stopped after ${MAX_REFUSED} invalid objects; skipped ${objects}`;
+  const message = `stopped after ${MAX_INVALID} invalid objects; skipped ${objects}`;
   return problem("config/too-many-errors", [], message);
 }
 
 /** Flattens a list, including nested lists. Returns any other document as it is. */
 function itemsOf(
-  document: Placed<Document>,
+  document: WithPath<Document>,
   problems: ManifestProblem[],
   depth = 0,
-): Placed<Document>[] {
+): WithPath<Document>[] {
   const { path, value } = document;
   const { kind, apiVersion, items } = value;
   if (typeof kind !== "string" || !kind.endsWith("List")) return [document];
   // A foreign kind such as AllowList is not a list. It is rejected later as an unsupported kind.
   if (kind !== "List" && items === undefined && "spec" in value) return [document];
-  const wrong = (rule: string, at: Path, message: string, hint?: string) => {
+  const report = (rule: string, at: Path, message: string, hint?: string) => {
     problems.push({ problem: problem(rule, at, message, hint), prefix: path });
     return [];
   };
   const unknown = Object.keys(value).filter((key) => !LIST_KEYS.includes(key));
   for (const key of unknown) {
-    const meant = nearest(key, LIST_KEYS);
-    const hint = meant === undefined
+    const closest = nearest(key, LIST_KEYS);
+    const hint = closest === undefined
       ? `valid keys: ${LIST_KEYS.join(", ")}`
-      : `did you mean ${meant}?`;
-    wrong("config/unknown-key", [key], `unknown key \`${key}\` in a list`, hint);
+      : `did you mean ${closest}?`;
+    report("config/unknown-key", [key], `unknown key \`${key}\` in a list`, hint);
   }
-  if (depth === MAX_LISTS) return wrong("config/value", [], "lists are nested too deeply");
+  if (depth === MAX_LIST_DEPTH) return report("config/value", [], "lists are nested too deeply");
   if (!Array.isArray(items)) {
     if (unknown.length > 0 && items === undefined) return []; // misspelled; reported above
     const message = `\`items\` must be a list, not ${describe(items)}`;
-    return wrong("config/type", ["items"], message, "for an empty list, write `items: []`");
+    return report("config/type", ["items"], message, "for an empty list, write `items: []`");
   }
   // The items of a typed list may omit `apiVersion` and `kind`.
   const common = kind === "List" ? {} : { apiVersion, kind: kind.slice(0, -"List".length) };
-  return items.flatMap((item, index): Placed<Document>[] => {
+  return items.flatMap((item, index): WithPath<Document>[] => {
     const at = ["items", index];
     if (!isMapping(item)) {
       const message = `item ${index + 1} of \`items\` must be a mapping, not ${describe(item)}`;
-      return wrong("config/type", at, message);
+      return report("config/type", at, message);
     }
-    const placed = { path: [...path, ...at], value: { ...common, ...item } };
-    return itemsOf(placed, problems, depth + 1);
+    const entry = { path: [...path, ...at], value: { ...common, ...item } };
+    return itemsOf(entry, problems, depth + 1);
   });
 }
 
-interface Refused {
+interface Rejected {
   readonly problems: readonly Finding[];
   readonly subject: string;
 }
@@ -167,12 +167,12 @@ interface Refused {
 export function loadManifest(
   object: Document,
   { file, namespace, converter }: Omit<ManifestsContext, "known">,
-): LoadedManifest | Refused {
+): LoadedManifest | Rejected {
   const { kind, name, resource, hosts, neighbour, findings } = converter.convertManifest(object, {
     namespace,
   });
   if (resource === undefined || kind === undefined) return { problems: findings, subject: name };
-  const record: ManifestRecord = { file, object: withoutClusters(object, name) };
+  const record: ManifestRecord = { file, object: withoutClusterFields(object, name) };
   const json = JSON.stringify(record);
   return {
     kind,
@@ -191,7 +191,7 @@ export function loadManifest(
 }
 
 /** Returns the object without the fields that a cluster adds, and with its namespace filled in. */
-function withoutClusters(object: Document, fullName: string): Document {
+function withoutClusterFields(object: Document, fullName: string): Document {
   const { apiVersion, kind, metadata, spec } = object;
   const { labels, annotations, creationTimestamp } = metadata as Document;
   const [namespace, name] = fullName.split("/");

@@ -8,7 +8,7 @@ import type { Endpoint, Service } from "../../model/service.ts";
 import { nearest } from "../../base/nearest.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import type { ServiceInput } from "./schema.ts";
-import { parseShare } from "./traffic_schema.ts";
+import { parseFraction } from "./traffic_schema.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -33,7 +33,7 @@ export function normaliseTraffic(
     ...(subsets.size === 0 ? {} : { subsets: Object.fromEntries(subsets) }),
     ...(split === undefined ? {} : { split: sorted(split) }),
     ...(failover === undefined ? {} : { failover }),
-    ...(minHealthy === undefined ? {} : { minHealthy: parseShare(minHealthy) }),
+    ...(minHealthy === undefined ? {} : { minHealthy: parseFraction(minHealthy) }),
   };
   return {
     fields,
@@ -69,37 +69,39 @@ function checkSubsets(
     if (endpoints?.some((endpoint) => hasLabels(endpoint, labels)) === true) return [];
     const isWritten = input.subsets !== undefined && Object.hasOwn(input.subsets, name);
     const path: Path = isWritten ? ["subsets", name] : ["split", name];
-    return [nobodyIn(name, labels, path, { isWritten, subsets, endpoints: endpoints ?? [] })];
+    return [emptySubset(name, labels, path, { isWritten, subsets, endpoints: endpoints ?? [] })];
   });
 }
 
-interface Known {
+interface SubsetContext {
   readonly isWritten: boolean;
   readonly subsets: ReadonlyMap<string, Labels>;
   readonly endpoints: readonly Endpoint[];
 }
 
-function nobodyIn(name: string, labels: Labels, path: Path, known: Known): Problem {
+function emptySubset(name: string, labels: Labels, path: Path, known: SubsetContext): Problem {
   const { endpoints, isWritten, subsets } = known;
   if (endpoints.length === 0) {
     const message = `subset ${name} is empty because the service has no endpoints`;
     return problem("pinnace/empty-subset", path, message, "add `endpoints` to the service");
   }
-  const said = Object.entries(labels).map(([key, value]) => `${key}: ${value}`).join(", ");
+  const labelList = Object.entries(labels).map(([key, value]) => `${key}: ${value}`).join(", ");
   const plural = Object.keys(labels).length === 1 ? "label" : "labels";
-  const message = `no endpoint has the ${plural} ${said}`;
-  const wrong = Object.keys(labels).find((key) =>
+  const message = `no endpoint has the ${plural} ${labelList}`;
+  const unmatchedKey = Object.keys(labels).find((key) =>
     !endpoints.some((endpoint) => endpoint.labels[key] === labels[key])
   );
-  const values = valuesOf(endpoints, wrong);
+  const values = valuesOf(endpoints, unmatchedKey);
   const names = isWritten ? values : [...new Set([...values, ...subsets.keys()])];
-  const meant = wrong === undefined
+  const closest = unmatchedKey === undefined
     ? undefined
-    : nearest(labels[wrong]!, names.filter((one) => one !== labels[wrong]));
-  const hint = meant !== undefined
-    ? `did you mean ${meant}?`
+    : nearest(labels[unmatchedKey]!, names.filter((one) => one !== labels[unmatchedKey]));
+  const hint = closest !== undefined
+    ? `did you mean ${closest}?`
     : values.length > 0
-    ? `endpoints have ${wrong}: ${values.slice(0, 8).join(", ")}${values.length > 8 ? ", …" : ""}`
+    ? `endpoints have ${unmatchedKey}: ${values.slice(0, 8).join(", ")}${
+      values.length > 8 ? ", …" : ""
+    }`
     : isWritten
     ? "add the labels to an endpoint"
     : `add the label to an endpoint, or define ${name} in \`subsets\``;
@@ -107,13 +109,13 @@ function nobodyIn(name: string, labels: Labels, path: Path, known: Known): Probl
 }
 
 /** The maximum number of candidates for a spelling suggestion. */
-const MOST_COMPARED = 100;
+const MAX_COMPARED = 100;
 
-/** Returns the first {@link MOST_COMPARED} values of an endpoint label, sorted. */
+/** Returns the first {@link MAX_COMPARED} values of an endpoint label, sorted. */
 function valuesOf(endpoints: readonly Endpoint[], key: string | undefined): readonly string[] {
   if (key === undefined) return [];
   const values = new Set(endpoints.flatMap(({ labels }) => labels[key] ?? []));
-  return [...values].sort().slice(0, MOST_COMPARED);
+  return [...values].sort().slice(0, MAX_COMPARED);
 }
 
 function checkFailover(
@@ -122,21 +124,21 @@ function checkFailover(
 ): Problem[] {
   if (failover.length === 0) return [];
   if (endpoints.length === 0) {
-    const why = workloadSelector === undefined
+    const reason = workloadSelector === undefined
       ? "the service has none"
       : "this service uses `workloadSelector`";
-    const message = `\`failover\` applies only to inline endpoints, but ${why}`;
-    return [never(["failover"], message)];
+    const message = `\`failover\` applies only to inline endpoints, but ${reason}`;
+    return [noEffect(["failover"], message)];
   }
   const localities = [...new Set(endpoints.map(({ locality }) => locality))].filter(Boolean);
-  const known = [...new Set(localities.flatMap(withOuter))].slice(0, MOST_COMPARED);
+  const known = [...new Set(localities.flatMap(withParents))].slice(0, MAX_COMPARED);
   return failover.flatMap((one, index) => {
     const path = ["failover", index];
     const wider = failover.slice(0, index).find((earlier) => isWithin(one, earlier));
     if (wider !== undefined) {
       const message = `${one} has no effect: the earlier entry ${wider} covers it`;
       return [
-        never(
+        noEffect(
           path,
           message,
           one === wider ? "remove the duplicate" : "move it before the broader entry",
@@ -144,11 +146,11 @@ function checkFailover(
       ];
     }
     if (localities.some((locality) => isWithin(locality, one))) return [];
-    const meant = nearest(one, known);
-    return [never(
+    const closest = nearest(one, known);
+    return [noEffect(
       path,
       `no endpoint is in ${one}`,
-      meant === undefined ? undefined : `did you mean ${meant}?`,
+      closest === undefined ? undefined : `did you mean ${closest}?`,
     )];
   });
 }
@@ -156,7 +158,7 @@ function checkFailover(
 function checkMinHealthy({ minHealthy, endpoints = [] }: ServiceInput): Problem[] {
   if (minHealthy === undefined || endpoints.length > 0) return [];
   return [
-    never(
+    noEffect(
       ["minHealthy"],
       "`minHealthy` applies only to inline endpoints, but the service has none",
     ),
@@ -164,12 +166,12 @@ function checkMinHealthy({ minHealthy, endpoints = [] }: ServiceInput): Problem[
 }
 
 /** Returns a locality and its parent localities. */
-function withOuter(locality: string): string[] {
+function withParents(locality: string): string[] {
   const parts = locality.split("/");
   return parts.map((_part, index) => parts.slice(0, index + 1).join("/"));
 }
 
-function never(path: Path, message: string, hint?: string): Problem {
+function noEffect(path: Path, message: string, hint?: string): Problem {
   return { ...problem("config/never", path, message, hint), severity: "warning" };
 }
 

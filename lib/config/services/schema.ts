@@ -34,7 +34,7 @@ const longPort = mapping({
   number: portNumber("Port that clients connect to."),
   protocol: text("Protocol: HTTP, HTTPS, HTTP2, GRPC, TLS, TCP, MONGO, … Default: TCP.").optional(),
   targetPort: portNumber("Port on the endpoints. Default: the same as `number`.").optional(),
-}, { neighbours: serviceAround });
+}, { neighbours: enclosingService });
 
 const portSchema = z.union([
   portNumber("TCP port number. Its name is generated, such as tcp-5432."),
@@ -64,7 +64,7 @@ const longEndpoint = mapping({
       description: "Drains the endpoint: it gets no new requests, but active ones continue.",
       default: false,
     }).optional(),
-}, { neighbours: serviceAround });
+}, { neighbours: enclosingService });
 
 const endpointSchema = z.union([text("IP address, DNS name, or unix:///path."), longEndpoint]);
 
@@ -135,7 +135,7 @@ export const serviceSchema = mapping({
   minHealthy: minHealthySchema.optional(),
 }, { neighbours: () => ({ "an endpoint": longEndpoint, "a port": longPort }) });
 
-function serviceAround(): Readonly<Record<string, z.ZodObject>> {
+function enclosingService(): Readonly<Record<string, z.ZodObject>> {
   return { "the service": serviceSchema };
 }
 

@@ -11,7 +11,7 @@ import type { Service, ServiceRecord } from "../../model/service.ts";
 import type { DefaultSettings } from "../../model/settings.ts";
 import { contentHash } from "../../wire/hash.ts";
 import { check } from "../check.ts";
-import type { Converter, OwnResource } from "../converter.ts";
+import type { Converter, GeneratedResource } from "../converter.ts";
 import { normaliseService } from "./normalise.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import { serviceSchema } from "./schema.ts";
@@ -28,7 +28,7 @@ export interface LoadedService {
   /** The {@link ServiceRecord} as a JSON resource. */
   readonly record: Resource;
   /** The generated ServiceEntry and traffic rules. */
-  readonly resources: readonly OwnResource[];
+  readonly resources: readonly GeneratedResource[];
   /** Their paths are relative to the service. */
   readonly warnings: readonly (Problem | Finding)[];
 }
@@ -62,17 +62,17 @@ export function readServices(list: readonly unknown[], context: ServicesContext)
   const services: LoadedService[] = [];
   const problems: ServiceProblem[] = [];
   const known = new Map<string, LoadedService>();
-  let refused = 0;
+  let invalid = 0;
   for (const [index, raw] of list.entries()) {
-    if (refused >= MAX_REFUSED) {
-      problems.push({ problem: moreNotRead(list.length - index), prefix: ["services", index] });
+    if (invalid >= MAX_INVALID) {
+      problems.push({ problem: tooManyErrors(list.length - index), prefix: ["services", index] });
       break;
     }
     const prefix = ["services", index];
     const source = raw instanceof ListItem ? raw.text : sourceKey(raw);
     const read = context.known.get(source) ?? readService(raw, context);
     if ("problems" in read) {
-      refused++;
+      invalid++;
       for (const found of read.problems) problems.push({ ...read.about, problem: found, prefix });
       continue;
     }
@@ -86,23 +86,23 @@ export function readServices(list: readonly unknown[], context: ServicesContext)
 }
 
 /** Validation stops after this many invalid services, because the file is rejected anyway. */
-const MAX_REFUSED = 1000;
+const MAX_INVALID = 1000;
 
-function moreNotRead(count: number): Problem {
+function tooManyErrors(count: number): Problem {
   const services = `${count} more service${count === 1 ? "" : "s"}`;
   return problem(
     "config/too-many-errors",
     [],
-    `stopped after ${MAX_REFUSED} invalid services; skipped ${services}`,
+    `stopped after ${MAX_INVALID} invalid services; skipped ${services}`,
   );
 }
 
-interface Refused {
+interface Rejected {
   readonly problems: readonly (Problem | Finding)[];
   readonly about: { readonly subject?: string };
 }
 
-function readService(raw: unknown, context: ServicesContext): LoadedService | Refused {
+function readService(raw: unknown, context: ServicesContext): LoadedService | Rejected {
   const checked = check(serviceSchema, raw instanceof ListItem ? raw.take() : raw);
   if (!checked.ok) return { problems: checked.problems, about: {} };
   const { service, problems } = normaliseService(checked.value, context.defaults);
@@ -114,7 +114,7 @@ export function loadService(
   service: Service,
   context: { readonly file: string; readonly converter: Converter },
   problems: readonly Problem[] = [],
-): LoadedService | Refused {
+): LoadedService | Rejected {
   const name = `${service.namespace}/${service.name}`;
   const { resources, findings } = context.converter.convertService(service);
   const all = [...problems, ...findings];

@@ -15,15 +15,16 @@ const subsetName = z.string().regex(
 );
 
 /** Keeps the sum of all weights well below 2^32. */
-const MOST_WEIGHT = 1_000_000;
+const MAX_WEIGHT = 1_000_000;
 
-const WEIGHT_RANGE = `must be an integer from 0 to ${MOST_WEIGHT}`;
+const WEIGHT_RANGE = `must be an integer from 0 to ${MAX_WEIGHT}`;
 
 /** Subsets are limited because each adds one cluster per port. */
-const MOST_SUBSETS = 100;
+const MAX_SUBSETS = 100;
 
-const isFew = (map: Readonly<Record<string, unknown>>) => Object.keys(map).length <= MOST_SUBSETS;
-const TOO_MANY = `must have at most ${MOST_SUBSETS} subsets`;
+const isWithinLimit = (map: Readonly<Record<string, unknown>>) =>
+  Object.keys(map).length <= MAX_SUBSETS;
+const TOO_MANY = `must have at most ${MAX_SUBSETS} subsets`;
 
 /** `subsets`: labels by name. */
 export const subsetsSchema = z.record(
@@ -31,15 +32,15 @@ export const subsetsSchema = z.record(
   z.record(z.string(), z.string())
     .refine((labels) => Object.keys(labels).length > 0, "must have at least one label")
     .describe("Labels that an endpoint must all have to be in the subset. Values must be strings."),
-).refine(isFew, TOO_MANY).describe(
+).refine(isWithinLimit, TOO_MANY).describe(
   "Named subsets of the endpoints, such as { blue: { color: blue } }.",
 );
 
 /** `split`: weights by subset. */
 export const splitSchema = z.record(
   subsetName,
-  z.int(WEIGHT_RANGE).min(0, WEIGHT_RANGE).max(MOST_WEIGHT, WEIGHT_RANGE),
-).refine(isFew, TOO_MANY).refine(
+  z.int(WEIGHT_RANGE).min(0, WEIGHT_RANGE).max(MAX_WEIGHT, WEIGHT_RANGE),
+).refine(isWithinLimit, TOO_MANY).refine(
   (weights) => Object.values(weights).some((weight) => weight > 0),
   "must have at least one weight above 0",
 ).describe(
@@ -60,14 +61,14 @@ export const failoverSchema = rules(
       "Endpoints in unlisted localities are used last.",
   );
 
-const SHARE = "must be a fraction from 0 to 1, or a percentage from 0% to 100%";
+const FRACTION_RANGE = "must be a fraction from 0 to 1, or a percentage from 0% to 100%";
 const PERCENT = /^(\d{1,3}(?:\.\d+)?)%$/;
 
 /** `minHealthy`: 0.5 or 50%. */
 export const minHealthySchema = z.union([
-  z.number().min(0, SHARE).max(1, SHARE),
-  z.string().regex(PERCENT, SHARE)
-    .refine((text) => !PERCENT.test(text) || parseShare(text) <= 1, SHARE),
+  z.number().min(0, FRACTION_RANGE).max(1, FRACTION_RANGE),
+  z.string().regex(PERCENT, FRACTION_RANGE)
+    .refine((text) => !PERCENT.test(text) || parseFraction(text) <= 1, FRACTION_RANGE),
 ]).meta({
   description: "Minimum fraction of endpoints that are not draining. Below it, `drain` is ignored.",
   default: 0,
@@ -75,6 +76,6 @@ export const minHealthySchema = z.union([
 });
 
 /** Converts a valid fraction or percentage to a number from 0 to 1. */
-export function parseShare(share: string | number): number {
-  return typeof share === "number" ? share : Number(PERCENT.exec(share)![1]) / 100;
+export function parseFraction(fraction: string | number): number {
+  return typeof fraction === "number" ? fraction : Number(PERCENT.exec(fraction)![1]) / 100;
 }

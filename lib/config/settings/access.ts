@@ -102,17 +102,17 @@ export function checkAccess(input: AccessInput, path: Path, environment: Environ
   const at = [...path, "allow"];
   return [
     ...checkBearers(input, path, environment),
-    ...checkCertified(input, at),
+    ...checkClientCa(input, at),
     ...(input.allow ?? []).flatMap((item, index) => {
-      const fault = faultOf(item, input);
-      return fault === undefined ? [] : [problem("config/security", [...at, index], ...fault)];
+      const error = ruleError(item, input);
+      return error === undefined ? [] : [problem("config/security", [...at, index], ...error)];
     }),
     ...checkOrder(input, at),
   ];
 }
 
 /** Identity rules need a CA, because an unverified certificate proves nothing. */
-function checkCertified({ tls, allow = [] }: AccessInput, path: Path): Problem[] {
+function checkClientCa({ tls, allow = [] }: AccessInput, path: Path): Problem[] {
   if (allow.every((item) => typeof item !== "string" && item.identity === undefined)) return [];
   if (tls === undefined) {
     const message = "`allow` matches client certificates, but `tls` is not set";
@@ -123,7 +123,10 @@ function checkCertified({ tls, allow = [] }: AccessInput, path: Path): Problem[]
   return [problem("config/security", path, message, "set `ca`, or remove `allow`")];
 }
 
-function faultOf(rule: ItemInput, port: AccessInput): [message: string, hint: string] | undefined {
+function ruleError(
+  rule: ItemInput,
+  port: AccessInput,
+): [message: string, hint: string] | undefined {
   if (typeof rule === "string") return undefined;
   const named = (rule.identity ?? rule.token ?? rule.jwt) !== undefined;
   if (!named && !("anyone" in rule)) {

@@ -78,8 +78,8 @@ export function addressPath(input: string | { readonly address: string }, path: 
 }
 
 /** Warns that rule `index` of the list at `path` is unreachable behind rule `first`. */
-export function shadowed(path: Path, index: number, first: number, whom: string): Problem {
+export function shadowed(path: Path, index: number, first: number, matched: string): Problem {
   const message = `item ${index + 1} of \`${path.at(-1)}\` never applies: item ${first + 1} ` +
-    `matches ${whom} first`;
+    `matches ${matched} first`;
   return warning("config/never", [...path, index], message, "move it up, or remove it");
 }

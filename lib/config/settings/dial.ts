@@ -12,7 +12,7 @@ import { type Environment, expand, withoutSecret } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
 import { path, text } from "./fields.ts";
 import { checkLiteralHeader, checkLiteralPassword, looksSecret } from "./literal_secrets.ts";
-import { ownHeader } from "./own_headers.ts";
+import { reservedHeaderReason } from "./own_headers.ts";
 import { expandProxy, type SelectedProxy } from "./proxy.ts";
 import { checkClientTls, clientTls } from "./tls.ts";
 
@@ -36,7 +36,7 @@ export const dialKeys = {
 
 type DialInput = z.input<z.ZodObject<typeof dialKeys>>;
 
-interface Dialled {
+interface DialTarget {
   /** Names the server in messages. */
   readonly name: string;
   readonly address: string;
@@ -45,7 +45,7 @@ interface Dialled {
 /** Validates the {@link dialKeys} of the entry at `path`. */
 export function checkDial(
   input: DialInput,
-  dialled: Dialled,
+  server: DialTarget,
   path: Path,
   environment: Environment,
 ): Problem[] {
@@ -55,10 +55,10 @@ export function checkDial(
     ...checkPath(tokenFile, [...path, "tokenFile"], environment),
     ...(proxy === undefined
       ? []
-      : checkProxy(proxy, dialled.address, [...path, "proxy"], environment)),
+      : checkProxy(proxy, server.address, [...path, "proxy"], environment)),
     ...checkHeaders(headers, [...path, "headers"], environment),
-    ...checkToken(input, dialled, path, environment),
-    ...checkPlainSecrets(input, dialled, path, environment),
+    ...checkToken(input, server, path, environment),
+    ...checkPlaintextSecrets(input, server, path, environment),
   ];
 }
 
@@ -77,7 +77,7 @@ function checkProxy(
   return [problem(rule, path, expanded.message, expanded.hint)];
 }
 
-const OWN_HEADERS = "the prefix x-pinnace- is reserved for Pinnace";
+const RESERVED_PREFIX_HINT = "the prefix x-pinnace- is reserved for Pinnace";
 
 function checkHeaders(
   headers: Readonly<Record<string, string>>,
@@ -87,12 +87,14 @@ function checkHeaders(
   return Object.entries(headers).flatMap(([name, value]) => {
     const at = [...path, name];
     const message = `header ${name} cannot be set`;
-    const reserved = ownHeader(name);
+    const reserved = reservedHeaderReason(name);
     if (reserved !== undefined) return [problem("config/value", at, message, reserved)];
     if (name === INSTANCE_HEADER) {
       return [problem("config/value", at, message, "set `instance` instead")];
     }
-    if (name.startsWith("x-pinnace-")) return [problem("config/value", at, message, OWN_HEADERS)];
+    if (name.startsWith("x-pinnace-")) {
+      return [problem("config/value", at, message, RESERVED_PREFIX_HINT)];
+    }
     const expansion = expand(value, environment);
     if (!expansion.ok) {
       const redacted = withoutSecret(expansion, `header ${name}`);
@@ -107,7 +109,7 @@ function checkHeaders(
 /** Rejects a token that is configured twice, and warns if it is sent in plaintext. */
 function checkToken(
   input: DialInput,
-  { name, address }: Dialled,
+  { name, address }: DialTarget,
   path: Path,
   environment: Environment,
 ): Problem[] {
@@ -123,15 +125,15 @@ function checkToken(
     problems.push(problem("config/duplicate", header, message, "remove one of them"));
   }
   if (leavesInPlaintext(input, address, environment)) {
-    problems.push(plainSecret(`token for ${name}`, proxy, at));
+    problems.push(plaintextSecretWarning(`token for ${name}`, proxy, at));
   }
   return problems;
 }
 
 /** Warns of other secret headers sent in plaintext. A CONNECT proxy's password always is. */
-function checkPlainSecrets(
+function checkPlaintextSecrets(
   input: DialInput,
-  { name, address }: Dialled,
+  { name, address }: DialTarget,
   path: Path,
   environment: Environment,
 ): Problem[] {
@@ -140,13 +142,13 @@ function checkPlainSecrets(
     .filter((header) => header !== "authorization" && looksSecret(header))
     .map((header) => {
       const what = `header ${header} for ${name}, which looks like a secret,`;
-      return plainSecret(what, input.proxy, [...path, "headers", header]);
+      return plaintextSecretWarning(what, input.proxy, [...path, "headers", header]);
     });
 }
 
-function plainSecret(what: string, proxy: string | undefined, path: Path): Problem {
-  const way = proxy === undefined ? "" : ", including through the proxy,";
-  const message = `${what} is sent in plaintext${way} and can be intercepted`;
+function plaintextSecretWarning(what: string, proxy: string | undefined, path: Path): Problem {
+  const viaProxy = proxy === undefined ? "" : ", including through the proxy,";
+  const message = `${what} is sent in plaintext${viaProxy} and can be intercepted`;
   return warning("config/security", path, message, "set `tls`");
 }
 

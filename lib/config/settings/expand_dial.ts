@@ -10,7 +10,7 @@ import {
   expandFile,
   type ExpandOptions,
   expandTlsFiles,
-  type Unexpandable,
+  type ExpansionFailure,
 } from "./expand_files.ts";
 import { expandProxy, type Proxy } from "./proxy.ts";
 
@@ -32,7 +32,7 @@ export interface ExpandedDial {
 export function expandDial(
   settings: DialSettings,
   options: ExpandOptions,
-): { readonly ok: true; readonly dial: ExpandedDial } | Unexpandable {
+): { readonly ok: true; readonly dial: ExpandedDial } | ExpansionFailure {
   const { environment = processEnvironment } = options;
   const at = expandAddress(settings.address, environment);
   if (!at.ok) return at;
@@ -42,8 +42,8 @@ export function expandDial(
   const token = tokenFile === undefined ? undefined : expandFile(tokenFile, options);
   if (token?.ok === false) return token;
   const { proxy } = settings;
-  const through = proxy === undefined ? undefined : expandProxy(proxy, at, environment);
-  if (through?.ok === false) return through;
+  const selectedProxy = proxy === undefined ? undefined : expandProxy(proxy, at, environment);
+  if (selectedProxy?.ok === false) return selectedProxy;
   const headers: [string, string][] = [];
   for (const [name, value] of Object.entries(settings.headers)) {
     const expansion = expand(value, environment);
@@ -55,7 +55,7 @@ export function expandDial(
     port: at.port,
     ...(tls === undefined ? {} : { tls: tls.tls }),
     ...(token === undefined ? {} : { tokenFile: token.path }),
-    ...(through?.proxy === undefined ? {} : { proxy: through.proxy }),
+    ...(selectedProxy?.proxy === undefined ? {} : { proxy: selectedProxy.proxy }),
     headers: Object.fromEntries(headers),
   };
   return { ok: true, dial };
@@ -65,7 +65,7 @@ export function expandDial(
 export function expandTls(
   { files, serverName }: ClientTlsSettings,
   options: ExpandOptions,
-): { readonly ok: true; readonly tls: ClientTlsSettings } | Unexpandable {
+): { readonly ok: true; readonly tls: ClientTlsSettings } | ExpansionFailure {
   const expanded = expandTlsFiles(files, options);
   if (!expanded.ok) return expanded;
   const name = serverName === undefined ? {} : { serverName };

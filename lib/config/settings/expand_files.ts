@@ -8,7 +8,7 @@ import type { TlsFiles } from "../../model/settings.ts";
 import { type Environment, expand, processEnvironment } from "./expand.ts";
 
 /** A failed expansion. */
-export interface Unexpandable {
+export interface ExpansionFailure {
   readonly ok: false;
   readonly message: string;
   readonly hint: string;
@@ -25,7 +25,7 @@ export interface ExpandOptions {
 export function expandFile(
   path: string,
   { folder, environment = processEnvironment }: ExpandOptions,
-): { readonly ok: true; readonly path: string } | Unexpandable {
+): { readonly ok: true; readonly path: string } | ExpansionFailure {
   const expansion = expand(path, environment);
   if (!expansion.ok) return expansion;
   if (expansion.text !== "") return { ok: true, path: resolve(folder, expansion.text) };
@@ -40,7 +40,7 @@ export function expandFile(
 export function expandTlsFiles(
   files: TlsFiles,
   options: ExpandOptions,
-): { readonly ok: true; readonly files: TlsFiles } | Unexpandable {
+): { readonly ok: true; readonly files: TlsFiles } | ExpansionFailure {
   const { kind, ...paths } = files;
   const expanded: Record<string, string> = {};
   for (const [key, path] of Object.entries(paths)) {

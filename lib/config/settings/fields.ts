@@ -52,13 +52,13 @@ function unknownKey(
       params: { rule: "config/unknown-key", hint: elsewhere[key]! },
     };
   }
-  const meant = nearest(key, known);
+  const closest = nearest(key, known);
   return {
     message: `unknown key \`${key}\``,
     params: {
       rule: "config/unknown-key",
-      hint: meant !== undefined
-        ? `did you mean \`${meant}\`?`
+      hint: closest !== undefined
+        ? `did you mean \`${closest}\`?`
         : hintOfNeighbour(key, options) ?? `valid keys: ${known.join(", ")}`,
     },
   };
@@ -132,11 +132,11 @@ export const plainName = z.string()
 /** Returns a builder for strings with a unit, which are converted to numbers within a range. */
 function quantity(pattern: RegExp, parse: (text: string) => number | undefined, invalid: string) {
   return (description: string, min: string, max: string) => {
-    const [least, most] = [parse(min)!, parse(max)!];
+    const [lowest, highest] = [parse(min)!, parse(max)!];
     return z.string().regex(pattern, invalid)
       .refine((value) => {
         const number = parse(value);
-        return number === undefined || (number >= least && number <= most);
+        return number === undefined || (number >= lowest && number <= highest);
       }, `must be from ${min} to ${max}`)
       .describe(`${description} Range: ${min} to ${max}.`)
       .transform((value) => parse(value)!);
@@ -186,11 +186,11 @@ export function toWarmupLimit(value: string): WarmupLimit {
 }
 
 /** Lists of rules are limited because every peer is matched against all of them. */
-const MOST_RULES = 1000;
+const MAX_RULES = 1000;
 
 /** A list of rules or patterns, of limited length. */
 export function rules<T extends z.ZodType>(item: T): z.ZodArray<T> {
-  return z.array(item).max(MOST_RULES, `must have at most ${MOST_RULES} items`);
+  return z.array(item).max(MAX_RULES, `must have at most ${MAX_RULES} items`);
 }
 
 /** Makes a list optional and empty if omitted, without offering `[]` to editors as a default. */
@@ -219,15 +219,15 @@ const COLLECTIONS = KINDS.map(({ collection }) => collection);
 
 const collectionName = z.string().superRefine((name, context) => {
   if (COLLECTIONS.includes(name)) return;
-  const meant = nearestCollection(name);
+  const closest = nearestCollection(name);
   context.addIssue({
     code: "custom",
     message: `unknown collection ${JSON.stringify(name.slice(0, 80))}`,
     params: {
       rule: "config/value",
-      hint: meant === undefined
+      hint: closest === undefined
         ? `valid collections: ${COLLECTIONS.join(", ")}`
-        : `did you mean ${meant}?`,
+        : `did you mean ${closest}?`,
     },
   });
 }).meta({ enum: COLLECTIONS });
@@ -235,11 +235,11 @@ const collectionName = z.string().superRefine((name, context) => {
 /** A list of distinct MCP collections, empty by default. */
 export function collections(description: string) {
   return rules(collectionName).superRefine((names, context) => {
-    const places = new Map<string, number>();
+    const firstIndexes = new Map<string, number>();
     names.forEach((name, index) => {
-      const first = places.get(name);
+      const first = firstIndexes.get(name);
       if (first === undefined) {
-        places.set(name, index);
+        firstIndexes.set(name, index);
         return;
       }
       const message = `duplicates item ${first + 1}; remove one of them`;

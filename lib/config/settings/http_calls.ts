@@ -87,7 +87,7 @@ function checkCall(
     const rule = expanded.unset === undefined ? "config/value" : "config/environment";
     return [problem(rule, path, expanded.message, expanded.hint)];
   }
-  if (holdsKey(url)) {
+  if (containsSecret(url)) {
     const message =
       `${what} appears to contain a literal secret, which would be saved in stored snapshots`;
     const hint = "put the URL or its secret part in an environment variable and use ${NAME}";
@@ -109,7 +109,7 @@ function checkCall(
 }
 
 /** Detects the keys that chat and paging services put into a URL's path or query. */
-function holdsKey(url: string): boolean {
+function containsSecret(url: string): boolean {
   const rest = url.replace(/\$\{[^}]*\}/g, "").replace(/^\w+:\/\/[^/?]*/, "");
   return /[?&][^=&]*(token|secret|key|sig|passw)[^=&]*=[^&]/i.test(rest) ||
     /[0-9a-f]{8}(-[0-9a-f]{4}){3}-/i.test(rest) ||

@@ -35,13 +35,13 @@ type ListenInput = z.input<typeof listenerSchema>;
 export function checkListen(items: readonly ListenInput[], environment: Environment): Problem[] {
   const problems: Problem[] = [];
   const addresses = new Set<string>();
-  const ruled = new Set(items.filter(hasRules).map((item) => longForm(item).address));
+  const withRules = new Set(items.filter(hasRules).map((item) => longForm(item).address));
   items.forEach((item, index) => {
     const path = addressPath(item, ["listen", index]);
     const { address } = longForm(item);
     problems.push(...checkAddress(address, path, environment, { anyPort: true }));
     // Port 0 may repeat, unless it has access rules: those are looked up by the written address.
-    if (addresses.has(address) && (!address.endsWith(":0") || ruled.has(address))) {
+    if (addresses.has(address) && (!address.endsWith(":0") || withRules.has(address))) {
       problems.push(problem("config/duplicate", path, `duplicate listener address ${address}`));
     }
     addresses.add(address);

@@ -24,7 +24,9 @@ export function checkLiteralPassword(proxy: string, path: Path): Problem[] {
   const [, password = ""] = /:(.*)/s.exec(credentials) ?? [];
   if (!isLiteral(password)) return [];
   const hint = "put the password in an environment variable and use http://user:${NAME}@host:port";
-  return [problem("config/security", path, kept("`proxy` contains a literal password"), hint)];
+  return [
+    problem("config/security", path, withStoreWarning("`proxy` contains a literal password"), hint),
+  ];
 }
 
 /** Rejects a literal secret in a header, or warns if it may not be one. Messages omit the value. */
@@ -32,11 +34,18 @@ export function checkLiteralHeader(name: string, value: string, path: Path): Pro
   if (!looksSecret(name) || !isLiteral(value)) return [];
   const file = name.toLowerCase() === "authorization" ? ", or `tokenFile` for a bearer token" : "";
   const hint = `put the secret in an environment variable and use \${NAME}${file}`;
-  const say = SURELY_SECRET.test(name) ? problem : warning;
-  return [say("config/security", path, kept(`header ${name} contains a literal secret`), hint)];
+  const report = SURELY_SECRET.test(name) ? problem : warning;
+  return [
+    report(
+      "config/security",
+      path,
+      withStoreWarning(`header ${name} contains a literal secret`),
+      hint,
+    ),
+  ];
 }
 
-function kept(what: string): string {
+function withStoreWarning(what: string): string {
   return `${what}, which would be saved in stored snapshots`;
 }
 

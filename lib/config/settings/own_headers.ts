@@ -5,15 +5,15 @@
  */
 
 /** Headers that HTTP/2 forbids or that gRPC sets itself. */
-const OWN: ReadonlySet<string> = new Set([
+const RESERVED: ReadonlySet<string> = new Set([
   ...["te", "content-type", "content-length", "host"],
   ...["connection", "proxy-connection", "keep-alive", "transfer-encoding", "upgrade"],
 ]);
 
 /** Returns the reason that a lower-case header name is reserved, or undefined if it is not. */
-export function ownHeader(name: string): string | undefined {
+export function reservedHeaderReason(name: string): string | undefined {
   if (name.startsWith("grpc-") || name.endsWith("-bin")) {
     return "names that start with grpc- or end with -bin are reserved for gRPC";
   }
-  return OWN.has(name) ? "it is reserved or forbidden by HTTP/2 or gRPC" : undefined;
+  return RESERVED.has(name) ? "it is reserved or forbidden by HTTP/2 or gRPC" : undefined;
 }

@@ -36,7 +36,7 @@ const matchSchema = mapping({
 }).describe("Conditions that must all match, with * as a wildcard. {} matches every peer.")
   .transform(toModel<PeerMatch>());
 
-const revisionText = z.string().regex(
+const revisionSchema = z.string().regex(
   /^[A-Za-z0-9](?:[-\w.]*[A-Za-z0-9])?$/,
   "must be a label value: letters and digits, with -, _ or . in between",
 ).max(63, "must be at most 63 characters long").describe(
@@ -54,7 +54,7 @@ export const peersSchema = rules(
     namespaces: orEmpty(namespacePatterns("Namespaces that the peer receives. Default: all.")),
     labels: texts("Labels that a resource must have. Values must be strings, so quote numbers.")
       .default({}),
-    revision: revisionText.optional(),
+    revision: revisionSchema.optional(),
     // Stays absent if omitted, so that a sink's own wave applies.
     wave: wave.meta({ default: 1 }).optional(),
   }).transform(toModel<PeerRule>()),
@@ -67,26 +67,26 @@ function keyOf(match: PeerMatch): string {
   return JSON.stringify([Object.entries(rest).sort(), sorted(annotations), sorted(metadata)]);
 }
 
-const EVERYBODY = keyOf({});
+const MATCH_ALL = keyOf({});
 
 /** Warns of rules that never apply because an earlier rule matches the same peers. */
 export function checkPeers(input: z.input<typeof peersSchema>): Problem[] {
   const firsts = new Map<string, number>();
   return peersSchema.parse(input).flatMap(({ match }, index) => {
     const key = keyOf(match);
-    const everybody = firsts.get(EVERYBODY);
-    const first = everybody ?? firsts.get(key);
+    const matchAll = firsts.get(MATCH_ALL);
+    const first = matchAll ?? firsts.get(key);
     if (first === undefined) {
       firsts.set(key, index);
       return [];
     }
-    const whom = everybody === undefined ? "the same peers" : "every peer";
-    return [shadowed(["peers"], index, first, whom)];
+    const matched = matchAll === undefined ? "the same peers" : "every peer";
+    return [shadowed(["peers"], index, first, matched)];
   });
 }
 
 /** Warns of rules that name a listener or sink that does not exist. */
-export function checkPeerPlaces({ peers, listen, sinks }: Settings): Problem[] {
+export function checkPeerReferences({ peers, listen, sinks }: Settings): Problem[] {
   const addresses = listen.map(({ address }) => address);
   const names = sinks.map(({ name }) => name);
   const known = new Set(names);
@@ -111,8 +111,8 @@ const MAX_COMPARED = 100;
 
 function suggest(word: string, names: readonly string[]): string {
   if (names.length === 0) return "none are configured";
-  const meant = nearest(word, names.slice(0, MAX_COMPARED));
-  if (meant !== undefined) return `did you mean ${meant}?`;
+  const closest = nearest(word, names.slice(0, MAX_COMPARED));
+  if (closest !== undefined) return `did you mean ${closest}?`;
   const listed = names.slice(0, MAX_LISTED).join(", ");
   return `configured: ${listed}${names.length > MAX_LISTED ? ", …" : ""}`;
 }

@@ -45,42 +45,44 @@ export function selectProxy(
   return text === "env" ? streamProxy(target, environment) : parseProxy(text);
 }
 
-const FORM = "use http://host:port or http://user:password@host:port";
+const FORMAT_HINT = "use http://host:port or http://user:password@host:port";
 
 /** Parses an expanded `http://[user:password@]host:port` and percent-decodes the credentials. */
 export function parseProxy(url: string): ParsedProxy {
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\//.exec(url)?.[1]?.toLowerCase();
   if (scheme === undefined) {
-    return wrong("`proxy` must start with http://");
+    return invalid("`proxy` must start with http://");
   }
   if (scheme !== "http") {
-    return wrong("`proxy` must be an http:// URL; only CONNECT over plain HTTP is supported");
+    return invalid("`proxy` must be an http:// URL; only CONNECT over plain HTTP is supported");
   }
   const rest = url.slice("http://".length).replace(/\/$/, "");
   const at = rest.lastIndexOf("@");
-  const place = parseHostPort(rest.slice(at + 1));
-  if (place === undefined || place.port === 0) {
-    return wrong("`proxy` must have a valid host and a non-zero port");
+  const hostPort = parseHostPort(rest.slice(at + 1));
+  if (hostPort === undefined || hostPort.port === 0) {
+    return invalid("`proxy` must have a valid host and a non-zero port");
   }
-  if (at < 0) return { ok: true, proxy: place };
+  if (at < 0) return { ok: true, proxy: hostPort };
   const colon = rest.slice(0, at).indexOf(":");
-  if (colon < 0) return wrong("`proxy` has a user name but no password");
+  if (colon < 0) return invalid("`proxy` has a user name but no password");
   const user = decoded(rest.slice(0, colon));
   const password = decoded(rest.slice(colon + 1, at));
   if (user === undefined || password === undefined) {
-    return wrong(
+    return invalid(
       "`proxy` has an invalid percent-escape in its user name or password",
       "use %25 for a literal %",
     );
   }
   // In Basic authentication a colon ends the user name, and a line break would end the header.
   if (user.includes(":") || hasControl(user) || hasControl(password)) {
-    return wrong("`proxy` has a colon in its user name or a control character in its credentials");
+    return invalid(
+      "`proxy` has a colon in its user name or a control character in its credentials",
+    );
   }
-  return { ok: true, proxy: { ...place, credentials: { user, password } } };
+  return { ok: true, proxy: { ...hostPort, credentials: { user, password } } };
 }
 
-function wrong(message: string, hint = FORM): ParsedProxy {
+function invalid(message: string, hint = FORMAT_HINT): ParsedProxy {
   return { ok: false, message, hint };
 }
 

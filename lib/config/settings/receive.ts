@@ -5,7 +5,7 @@
  */
 import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
-import { fitsIdentity } from "../../model/identity_pattern.ts";
+import { matchesIdentityPattern } from "../../model/identity_pattern.ts";
 import {
   DEFAULT_WARMUP,
   type ReceiveSettings,
@@ -130,7 +130,7 @@ export function checkReceive(
 }
 
 /** Rejects a receiver address that `listen` or `admin` also uses. */
-export function checkReceivePlace({ receive, listen, admin }: Settings): Problem[] {
+export function checkReceiveAddress({ receive, listen, admin }: Settings): Problem[] {
   if (receive === undefined || receive.address.endsWith(":0")) return [];
   const { address } = receive;
   const other = listen.some((listener) => listener.address === address)
@@ -175,7 +175,7 @@ function checkExpect({ expect = [], from }: ReceiveSettings, path: Path): Proble
   return expect.flatMap((name, index) => {
     const admits = ({ source, site }: SourceRule) =>
       (site !== undefined && [site, `site://${site}`].includes(name)) ||
-      matchesPattern(source, name) || fitsIdentity(source, name);
+      matchesPattern(source, name) || matchesIdentityPattern(source, name);
     if (name.includes("*") || name.startsWith("xds://") || from.some(admits)) return [];
     const message = `warm-up waits for ${JSON.stringify(name)}, which \`from\` does not allow`;
     return [
@@ -186,15 +186,15 @@ function checkExpect({ expect = [], from }: ReceiveSettings, path: Path): Proble
 
 function checkFrom(from: readonly SourceRule[], path: Path): Problem[] {
   const firsts = new Map<string, number>();
-  let everything: number | undefined;
+  let matchAll: number | undefined;
   return from.flatMap(({ source }, index) => {
-    const first = everything ?? firsts.get(source);
+    const first = matchAll ?? firsts.get(source);
     if (first === undefined) {
       firsts.set(source, index);
-      if (/^\*+$/.test(source)) everything = index;
+      if (/^\*+$/.test(source)) matchAll = index;
       return [];
     }
-    const whom = everything === undefined ? "the same sources" : "every source";
-    return [shadowed(path, index, first, whom)];
+    const matched = matchAll === undefined ? "the same sources" : "every source";
+    return [shadowed(path, index, first, matched)];
   });
 }

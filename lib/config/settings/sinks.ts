@@ -86,15 +86,15 @@ export function checkSinks(sinks: readonly McpSinkInput[], environment: Environm
     const path = ["sinks", index];
     if (sink.kind === undefined) problems.push(...checkMcpSink(input, path, environment));
     else problems.push(...sinkKinds.check(sink, path, environment));
-    const namesake = names.get(sink.name);
-    const neighbour = addresses.get(sink.address);
-    if (namesake !== undefined) {
-      const message = `duplicate sink name ${sink.name} in items ${namesake + 1} and ${index + 1}`;
+    const sameName = names.get(sink.name);
+    const sameAddress = addresses.get(sink.address);
+    if (sameName !== undefined) {
+      const message = `duplicate sink name ${sink.name} in items ${sameName + 1} and ${index + 1}`;
       problems.push(
         problem("config/duplicate", path, message, "set a different `name` for one of them"),
       );
-    } else if (neighbour !== undefined) {
-      const message = `sinks ${neighbour + 1} and ${index + 1} have the same address`;
+    } else if (sameAddress !== undefined) {
+      const message = `sinks ${sameAddress + 1} and ${index + 1} have the same address`;
       problems.push(warning("config/duplicate", path, message));
     }
     names.set(sink.name, index);

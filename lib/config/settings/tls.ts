@@ -87,10 +87,10 @@ export function checkClientTls(
       problems.push(problem("config/value", [...path, written[0]!], message, hint));
     }
   } else if (written.includes("cert") !== written.includes("key")) {
-    const [there, missing] = written.includes("cert") ? ["cert", "key"] : ["key", "cert"];
-    const message = `\`${there}\` requires \`${missing}\``;
+    const [present, missing] = written.includes("cert") ? ["cert", "key"] : ["key", "cert"];
+    const message = `\`${present}\` requires \`${missing}\``;
     const hint = `set \`${missing}\` too, or remove both to connect without a client certificate`;
-    problems.push(problem("config/value", [...path, there], message, hint));
+    problems.push(problem("config/value", [...path, present], message, hint));
   }
   return problems;
 }

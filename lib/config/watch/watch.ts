@@ -53,7 +53,7 @@ export interface WatcherOptions extends WatchTimes {
 }
 
 /** Longest delay before retrying a watch that keeps failing, in milliseconds. */
-const MAX_REST = 600_000;
+const MAX_RETRY_DELAY = 600_000;
 
 /** Watches a configuration. Watching starts with the first call to {@link ConfigWatcher.update}. */
 export class ConfigWatcher implements AsyncDisposable {
@@ -113,10 +113,10 @@ export class ConfigWatcher implements AsyncDisposable {
     this.#arming = this.#arming.then(async () => {
       const targets = await findWatchTargets(this.#paths);
       const isArmed = this.#events !== undefined && targets.identity === this.#identity;
-      if (this.#isClosed || isArmed || this.#isResting(targets)) return;
+      if (this.#isClosed || isArmed || this.#isBackingOff(targets)) return;
       this.#disarm();
       // Changes made before the watch opened produced no event.
-      if (await this.#open(targets) && await this.#hasChanged()) this.#notice();
+      if (await this.#open(targets) && await this.#hasChanged()) this.#debounce();
     });
     this.#track(this.#arming);
   }
@@ -127,7 +127,7 @@ export class ConfigWatcher implements AsyncDisposable {
     try {
       const events: FsEvents = this.#options.watchFs([...folders]);
       this.#events = events;
-      this.#track(this.#follow(events, concerns));
+      this.#track(this.#consume(events, concerns));
       if (!(await (events.ready ?? true)) || this.#events !== events) return false;
       this.#error = "";
       return true;
@@ -147,11 +147,12 @@ export class ConfigWatcher implements AsyncDisposable {
   /**
    * Returns whether it is too early to retry the watch. A change of folders always allows a retry.
    */
-  #isResting({ identity }: WatchTargets): boolean {
+  #isBackingOff({ identity }: WatchTargets): boolean {
     if (this.#failures === 0 || identity !== this.#identity) return false;
     // The retry happens at the first poll after the wait, so one interval is subtracted.
     const { poll } = this.#times;
-    const wait = backoffDelay(this.#failures, 0, { first: poll, most: MAX_REST + poll }) - poll;
+    const wait = backoffDelay(this.#failures, 0, { initial: poll, max: MAX_RETRY_DELAY + poll }) -
+      poll;
     return performance.now() - this.#failedAt < wait;
   }
 
@@ -165,7 +166,7 @@ export class ConfigWatcher implements AsyncDisposable {
     }
   }
 
-  async #follow(events: FsEvents, concerns: WatchTargets["concerns"]): Promise<void> {
+  async #consume(events: FsEvents, concerns: WatchTargets["concerns"]): Promise<void> {
     try {
       for await (const { paths, writes = [] } of events) {
         if (this.#events !== events) return;
@@ -173,7 +174,7 @@ export class ConfigWatcher implements AsyncDisposable {
         // An event without paths means that events were lost.
         if (paths.length === 0 || this.#writes.size > MAX_FILES) this.#writes.clear();
         for (const [path, state] of writes) if (concerns(path)) this.#writes.set(path, state);
-        if (paths.length === 0 || paths.some(concerns)) this.#notice();
+        if (paths.length === 0 || paths.some(concerns)) this.#debounce();
       }
     } catch (error) {
       if (this.#events === events) this.#fail(error);
@@ -205,7 +206,7 @@ export class ConfigWatcher implements AsyncDisposable {
       // No event announced this change, so the watch may be dead. A new one opens after the change
       // is reported.
       if (this.#since === undefined) this.#disarm();
-      this.#notice();
+      this.#debounce();
     }
     this.#schedulePoll();
   }
@@ -221,7 +222,7 @@ export class ConfigWatcher implements AsyncDisposable {
   }
 
   /** Records a possible change and restarts the debounce timer. */
-  #notice(): void {
+  #debounce(): void {
     if (this.#isClosed) return;
     const now = monotonicNow();
     this.#since ??= now;

@@ -8,10 +8,10 @@
 import { basename, dirname, join, resolve, sep } from "node:path";
 
 /** The entries of one folder that affect the configuration. */
-interface SubscribedResources {
+interface FolderFilter {
   readonly names: Set<string>;
   /** Whether the folder is itself part of the configuration, so that new files in it count. */
-  whole: boolean;
+  includesAll: boolean;
 }
 
 /** The folders to watch, and a filter for their events. */
@@ -34,7 +34,7 @@ export async function findWatchTargets(paths: readonly string[]): Promise<WatchT
 }
 
 class TargetFinder {
-  readonly #interests = new Map<string, SubscribedResources>();
+  readonly #filters = new Map<string, FolderFilter>();
   readonly #infos = new Map<string, Promise<Deno.FileInfo | undefined>>();
 
   /**
@@ -48,23 +48,23 @@ class TargetFinder {
       const current = join(folder, part);
       const info = await this.#info(current);
       const isLast = index === parts.length - 1;
-      if (info === undefined || info.isSymlink || isLast) this.#interest(folder).names.add(part);
+      if (info === undefined || info.isSymlink || isLast) this.#filterFor(folder).names.add(part);
       if (info === undefined) return; // watch this folder for its creation
       if (info.isSymlink) {
         const target = resolve(folder, await readLink(current));
         if (links > 0) await this.add(join(target, ...parts.slice(index + 1)), links - 1);
         return;
       }
-      if (isLast && info.isDirectory) this.#interest(current).whole = true;
+      if (isLast && info.isDirectory) this.#filterFor(current).includesAll = true;
       folder = current;
     }
   }
 
   async targets(): Promise<WatchTargets> {
-    const interests = this.#interests;
-    const folders = [...interests.keys()].sort();
+    const filters = this.#filters;
+    const folders = [...filters.keys()].sort();
     const infos = await Promise.all(folders.map((folder) => this.#info(folder)));
-    const names = new Set([...interests.values()].flatMap((interest) => [...interest.names]));
+    const names = new Set([...filters.values()].flatMap((folderFilter) => [...folderFilter.names]));
     return {
       folders: folders.filter((_, index) => infos[index] !== undefined),
       identity: JSON.stringify(
@@ -77,21 +77,21 @@ class TargetFinder {
       concerns: (path) => {
         const name = basename(path);
         // Some systems report a folder under an alias, so a matching file name is enough.
-        if (names.has(name) || interests.has(path)) return true;
+        if (names.has(name) || filters.has(path)) return true;
         if (name.startsWith("..")) return true; // Kubernetes swaps volumes through `..data`
-        const interest = interests.get(dirname(path));
-        return interest !== undefined && interest.whole && mayMatter(name);
+        const folderFilter = filters.get(dirname(path));
+        return folderFilter !== undefined && folderFilter.includesAll && mayBeConfig(name);
       },
     };
   }
 
-  #interest(folder: string): SubscribedResources {
-    let interest = this.#interests.get(folder);
-    if (interest === undefined) {
-      interest = { names: new Set(), whole: false };
-      this.#interests.set(folder, interest);
+  #filterFor(folder: string): FolderFilter {
+    let folderFilter = this.#filters.get(folder);
+    if (folderFilter === undefined) {
+      folderFilter = { names: new Set(), includesAll: false };
+      this.#filters.set(folder, folderFilter);
     }
-    return interest;
+    return folderFilter;
   }
 
   #info(path: string): Promise<Deno.FileInfo | undefined> {
@@ -116,6 +116,6 @@ async function readLink(path: string): Promise<string> {
  * Returns whether a name could be a configuration file or a folder that a glob descends into.
  * Excludes editors' temporary files.
  */
-function mayMatter(name: string): boolean {
+function mayBeConfig(name: string): boolean {
   return !name.startsWith(".") && (/\.(?:ya?ml|json)$/i.test(name) || !name.includes("."));
 }

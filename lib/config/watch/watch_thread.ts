@@ -13,7 +13,7 @@ export interface WatchScope {
 }
 
 /** Minimum interval between event messages, in milliseconds. Events in between are merged. */
-const GATHER = 5;
+const BATCH_INTERVAL = 5;
 
 /** Maximum number of paths per message. Beyond it, the message has none, meaning any path. */
 const MAX_PATHS = 1000;
@@ -37,11 +37,11 @@ export function startWatching(scope: WatchScope): void {
 }
 
 async function watch(scope: WatchScope, folders: readonly string[]): Promise<void> {
-  const told = new Gathered((event) => scope.postMessage({ kind: "event", ...event }, []));
+  const batcher = new EventBatcher((event) => scope.postMessage({ kind: "event", ...event }, []));
   try {
     const events = Deno.watchFs([...folders], { recursive: false });
     scope.postMessage({ kind: "watching" }, []);
-    for await (const { paths, kind } of events) told.add(paths, WRITE_STATES[kind] ?? "open");
+    for await (const { paths, kind } of events) batcher.add(paths, WRITE_STATES[kind] ?? "open");
     scope.postMessage({ kind: "failed", message: "the file system watch ended" }, []);
   } catch (error) {
     const message = errorMessage(error);
@@ -50,31 +50,34 @@ async function watch(scope: WatchScope, folders: readonly string[]): Promise<voi
 }
 
 /** Batches events, so that a busy folder cannot flood the main thread. */
-class Gathered {
+class EventBatcher {
   readonly #paths = new Map<string, WriteState>();
-  readonly #tell: (event: FsEvent) => void;
-  #isWaiting = false;
-  #isSomewhere = false;
-  #toldAt = -Infinity;
+  readonly #post: (event: FsEvent) => void;
+  #isScheduled = false;
+  #overflowed = false;
+  #postedAt = -Infinity;
 
-  constructor(tell: (event: FsEvent) => void) {
-    this.#tell = tell;
+  constructor(post: (event: FsEvent) => void) {
+    this.#post = post;
   }
 
   add(paths: readonly string[], state: WriteState): void {
-    if (paths.length === 0) this.#isSomewhere = true; // events were lost
-    for (const path of paths) if (!this.#isSomewhere) this.#paths.set(path, state);
-    if (this.#paths.size > MAX_PATHS) this.#isSomewhere = true;
-    if (this.#isWaiting) return;
-    this.#isWaiting = true;
-    setTimeout(() => this.#flush(), Math.max(0, this.#toldAt + GATHER - performance.now()));
+    if (paths.length === 0) this.#overflowed = true; // events were lost
+    for (const path of paths) if (!this.#overflowed) this.#paths.set(path, state);
+    if (this.#paths.size > MAX_PATHS) this.#overflowed = true;
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setTimeout(
+      () => this.#flush(),
+      Math.max(0, this.#postedAt + BATCH_INTERVAL - performance.now()),
+    );
   }
 
   #flush(): void {
-    const writes = new Map(this.#isSomewhere ? [] : this.#paths);
-    this.#isWaiting = this.#isSomewhere = false;
+    const writes = new Map(this.#overflowed ? [] : this.#paths);
+    this.#isScheduled = this.#overflowed = false;
     this.#paths.clear();
-    this.#toldAt = performance.now();
-    this.#tell({ paths: [...writes.keys()], writes });
+    this.#postedAt = performance.now();
+    this.#post({ paths: [...writes.keys()], writes });
   }
 }

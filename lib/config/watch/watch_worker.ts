@@ -19,10 +19,10 @@ export interface WatchWorkerOptions {
 }
 
 /** Number of unanswered pings after which a worker is considered dead. */
-const MISSED = 2;
+const MAX_MISSED_PINGS = 2;
 
 /** Maximum number of queued events. Beyond it, they collapse into one event without paths. */
-const MAX_WAITING = 100;
+const MAX_QUEUED = 100;
 
 /**
  * Returns a `WatcherOptions.watchFs` function. Each call to it starts a worker that runs until
@@ -35,9 +35,9 @@ export function watchInWorker(options: WatchWorkerOptions): (folders: string[]) 
 class WorkerEvents implements FsEvents {
   readonly ready: Promise<boolean>;
   readonly #worker: Worker;
-  readonly #isReady: (isReady: boolean) => void;
+  readonly #resolveReady: (isReady: boolean) => void;
   readonly #timer: ReturnType<typeof setInterval>;
-  #waiting: FsEvent[] = [];
+  #queue: FsEvent[] = [];
   #wake: () => void = () => {};
   #unanswered = 0;
   #end: { readonly error?: Error } | undefined;
@@ -45,15 +45,15 @@ class WorkerEvents implements FsEvents {
   constructor(folders: string[], { createWorker, interval = 5000 }: WatchWorkerOptions) {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     this.ready = promise;
-    this.#isReady = resolve;
+    this.#resolveReady = resolve;
     const worker = this.#worker = createWorker();
-    worker.addEventListener("message", ({ data }: MessageEvent<WatchReply>) => this.#take(data));
+    worker.addEventListener("message", ({ data }: MessageEvent<WatchReply>) => this.#onReply(data));
     worker.addEventListener("error", (event) => {
       event.preventDefault(); // an unhandled worker error would end the process
       this.#finish(new Error(event.message));
     });
-    this.#say({ kind: "watch", paths: folders });
-    this.#timer = setInterval(() => this.#ask(), interval);
+    this.#post({ kind: "watch", paths: folders });
+    this.#timer = setInterval(() => this.#ping(), interval);
   }
 
   /** Terminates the worker, even if it is blocked. */
@@ -63,25 +63,25 @@ class WorkerEvents implements FsEvents {
 
   async *[Symbol.asyncIterator](): AsyncIterator<FsEvent> {
     while (true) {
-      const events = this.#waiting;
-      this.#waiting = [];
+      const events = this.#queue;
+      this.#queue = [];
       yield* events;
-      if (this.#waiting.length > 0) continue;
+      if (this.#queue.length > 0) continue;
       if (this.#end?.error !== undefined) throw this.#end.error;
       if (this.#end !== undefined) return;
       await new Promise<void>((resolve) => this.#wake = resolve);
     }
   }
 
-  #take(reply: WatchReply): void {
+  #onReply(reply: WatchReply): void {
     if (this.#end !== undefined) return;
     this.#unanswered = 0;
-    if (reply.kind === "watching") this.#isReady(true);
+    if (reply.kind === "watching") this.#resolveReady(true);
     else if (reply.kind === "failed") this.#finish(new Error(reply.message));
     else if (reply.kind === "event") {
       const { kind: _, ...event } = reply;
-      if (this.#waiting.length < MAX_WAITING) this.#waiting.push(event);
-      else this.#waiting = [{ paths: [] }];
+      if (this.#queue.length < MAX_QUEUED) this.#queue.push(event);
+      else this.#queue = [{ paths: [] }];
       this.#wake();
     }
   }
@@ -90,16 +90,16 @@ class WorkerEvents implements FsEvents {
    * Pings the worker. Counts intervals instead of elapsed time, because a reply may still be unread
    * if this thread was blocked.
    */
-  #ask(): void {
-    if (this.#unanswered >= MISSED) {
+  #ping(): void {
+    if (this.#unanswered >= MAX_MISSED_PINGS) {
       this.#finish(new Error("the file watch worker is not responding"));
       return;
     }
     this.#unanswered++;
-    this.#say({ kind: "ping" });
+    this.#post({ kind: "ping" });
   }
 
-  #say(request: WatchRequest): void {
+  #post(request: WatchRequest): void {
     this.#worker.postMessage(request);
   }
 
@@ -108,7 +108,7 @@ class WorkerEvents implements FsEvents {
     this.#end = error === undefined ? {} : { error };
     clearInterval(this.#timer);
     this.#worker.terminate();
-    this.#isReady(false);
+    this.#resolveReady(false);
     this.#wake();
   }
 }

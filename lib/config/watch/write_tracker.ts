@@ -10,7 +10,7 @@ import type { Content, SourceFile } from "../source_file.ts";
 import type { Writes } from "./watch_messages.ts";
 
 /** A file is considered complete after this many milliseconds without a change. */
-export const STILLNESS = 5000;
+export const SETTLE_TIME = 5000;
 
 /** Milliseconds allowed for a deleted file to reappear, as with `rm` followed by `cp`. */
 const DELETION_GRACE = 2000;
@@ -19,12 +19,12 @@ const DELETION_GRACE = 2000;
  * Settle time at a start without a stored snapshot, in milliseconds. It detects a generator that is
  * still running.
  */
-const FIRST_STILLNESS = 1000;
+const STARTUP_SETTLE_TIME = 1000;
 
 /**
  * Longest wait at startup, and for a file that is repeatedly rewritten and closed, in milliseconds.
  */
-export const LONGEST_WAIT = 60_000;
+export const MAX_WAIT = 60_000;
 
 /** The latest change of a file. */
 interface Change {
@@ -69,13 +69,13 @@ export class WriteTracker {
   remaining(file: SourceFile, content: Content | undefined, isBlind = false): number {
     const now = this.#now();
     const change = this.#observe(file, now);
-    const left = change.at + STILLNESS - now;
-    if (!change.inPlace || left <= 0 || file.holds(content)) return 0;
+    const left = change.at + SETTLE_TIME - now;
+    if (!change.inPlace || left <= 0 || file.isEffective(content)) return 0;
     if (this.#writeOf(file) === "closed") change.closed = true;
     const { closed, first, since } = change;
-    if ((closed || this.#starting) && now - since >= LONGEST_WAIT) return 0;
+    if ((closed || this.#starting) && now - since >= MAX_WAIT) return 0;
     const before = content && file.effective;
-    if (first && isBlind) return Math.max(0, change.at + FIRST_STILLNESS - now);
+    if (first && isBlind) return Math.max(0, change.at + STARTUP_SETTLE_TIME - now);
     if (content === undefined || before === undefined) return closed || first ? 0 : left;
     const loss = lossBetween(before, content);
     // A script that appends item by item closes the file each time, so closing proves nothing
@@ -101,7 +101,7 @@ export class WriteTracker {
     if (last === undefined) {
       // The file was not being watched, so its timestamps are the only evidence.
       const age = Date.now() - (writtenAt ?? 0);
-      const inPlace = Math.abs(age) < STILLNESS;
+      const inPlace = Math.abs(age) < SETTLE_TIME;
       const at = now - Math.max(0, age);
       const first = this.#writeOf(file) !== "open";
       change = { bytes, inode, at, since: now, inPlace, first, closed: false };
@@ -109,7 +109,7 @@ export class WriteTracker {
       const write = this.#writeOf(file);
       const inPlace = bytes !== undefined &&
         (inode === last.inode || write === "open" || write === "closed");
-      const isWaiting = now - last.at < STILLNESS && !file.isInEffect(last.bytes);
+      const isWaiting = now - last.at < SETTLE_TIME && !file.isEffectiveBytes(last.bytes);
       const since = isWaiting ? last.since : now;
       change = { bytes, inode, at: now, since, inPlace, first: false, closed: false };
     }
@@ -138,16 +138,16 @@ function lossBetween(before: Content, after: Content): "none" | "middle" | "end"
     if (equal(before.bytes.subarray(0, after.bytes.length), after.bytes)) return "end";
   }
   if (shrinks(before.settings, after.settings)) return "end";
-  const [had, has] = [new Set(itemsOf(before)), new Set(itemsOf(after))];
-  const edited = new Map(has.difference(had).values().map((item) => [keyOf(item), item]));
+  const [oldItems, newItems] = [new Set(itemsOf(before)), new Set(itemsOf(after))];
+  const edited = new Map(newItems.difference(oldItems).values().map((item) => [keyOf(item), item]));
   const isLost = (item: Item | undefined): boolean => {
-    if (item === undefined || has.has(item)) return false;
+    if (item === undefined || newItems.has(item)) return false;
     const next = edited.get(keyOf(item));
     if (next?.record.version === item.record.version) return false;
     return next === undefined || shrinks(recordOf(item), recordOf(next));
   };
   if (isLost(before.services.at(-1)) || isLost(before.manifests.at(-1)?.value)) return "end";
-  return had.values().some(isLost) ? "middle" : "none";
+  return oldItems.values().some(isLost) ? "middle" : "none";
 }
 
 function recordOf({ record }: Item): unknown {

@@ -28,12 +28,18 @@ export class SentState {
    * `contents` as sent.
    */
   changes(contents: readonly Content[]): CollectionChange[] {
-    const now = new Set(contents);
-    const [had, has] = [loadedIn(this.#sent.difference(now)), loadedIn(now.difference(this.#sent))];
-    this.#sent = now;
-    const [gone, come] = [byKind(had.difference(has)), byKind(has.difference(had))];
+    const current = new Set(contents);
+    const [oldItems, newItems] = [
+      itemsIn(this.#sent.difference(current)),
+      itemsIn(current.difference(this.#sent)),
+    ];
+    this.#sent = current;
+    const [oldByKind, newByKind] = [
+      byKind(oldItems.difference(newItems)),
+      byKind(newItems.difference(oldItems)),
+    ];
     return ORDER.flatMap((kind) => {
-      const [before, after] = [gone.get(kind)!, come.get(kind)!];
+      const [before, after] = [oldByKind.get(kind)!, newByKind.get(kind)!];
       const changed = [...after.values()].filter((one) =>
         before.get(one.name)?.version !== one.version
       ).sort((a, b) => (a.name < b.name ? -1 : 1)); // so that the main thread need not sort
@@ -43,7 +49,7 @@ export class SentState {
   }
 }
 
-function loadedIn(contents: ReadonlySet<Content>): Set<Item> {
+function itemsIn(contents: ReadonlySet<Content>): Set<Item> {
   return new Set(contents.values().flatMap(itemsOf));
 }
 

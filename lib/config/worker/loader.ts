@@ -47,7 +47,7 @@ export interface LoadCallOptions {
 }
 
 /** Time after a worker failure before a probe asks for another load. */
-const RETRY: Backoff = { first: 10_000, most: 600_000 };
+const RETRY: Backoff = { initial: 10_000, max: 600_000 };
 
 /** Loads a configuration in a worker. Calls run one at a time, in order. */
 export class ConfigLoader implements AsyncDisposable {
@@ -56,7 +56,7 @@ export class ConfigLoader implements AsyncDisposable {
   /** Whether the current worker has yet to complete a load. */
   #isNew = true;
   /** Set if a result was lost, so that the next load must be a full one. */
-  #missed = false;
+  #needsFull = false;
   /** The queued read-ahead that has not started yet. */
   #readAhead: Promise<void> | undefined;
   #queue: Promise<unknown> = Promise.resolve();
@@ -88,13 +88,13 @@ export class ConfigLoader implements AsyncDisposable {
       try {
         const result = await this.#load(full, signal);
         this.#failures = 0;
-        this.#isNew = this.#missed = false;
+        this.#isNew = this.#needsFull = false;
         this.#watch = result.watch;
         return result;
       } catch (error) {
-        this.#missed = true;
+        this.#needsFull = true;
         if (!(error instanceof WorkerError)) throw error;
-        return this.#failed(error);
+        return this.#recordFailure(error);
       }
     }, signal);
   }
@@ -124,8 +124,8 @@ export class ConfigLoader implements AsyncDisposable {
    */
   digest(): Promise<DigestResult | undefined> {
     return this.#enqueue(async () => {
-      if (!this.#client.isRunning || this.#missed) return undefined;
-      return await this.#tryAsk<DigestResult>({ kind: "digest" }, undefined);
+      if (!this.#client.isRunning || this.#needsFull) return undefined;
+      return await this.#tryRequest<DigestResult>({ kind: "digest" }, undefined);
     }, undefined);
   }
 
@@ -136,11 +136,12 @@ export class ConfigLoader implements AsyncDisposable {
   }
 
   async #probe(ahead: boolean, signal: AbortSignal | undefined): Promise<boolean> {
-    if (!this.#client.isRunning || this.#missed) return this.#mayRetry();
-    return (await this.#tryAsk<ProbeResult>({ kind: "probe", ahead }, signal))?.changed ?? false;
+    if (!this.#client.isRunning || this.#needsFull) return this.#mayRetry();
+    return (await this.#tryRequest<ProbeResult>({ kind: "probe", ahead }, signal))?.changed ??
+      false;
   }
 
-  async #tryAsk<Reply>(
+  async #tryRequest<Reply>(
     request: Omit<ProbeRequest, "id"> | Omit<DigestRequest, "id">,
     signal: AbortSignal | undefined,
   ): Promise<Reply | undefined> {
@@ -148,7 +149,7 @@ export class ConfigLoader implements AsyncDisposable {
       return await this.#client.request<Reply>(request, [], signal);
     } catch (error) {
       if (!(error instanceof WorkerError)) throw error;
-      this.#failed(error);
+      this.#recordFailure(error);
       return undefined;
     }
   }
@@ -159,7 +160,7 @@ export class ConfigLoader implements AsyncDisposable {
     const request: Omit<LoadRequest, "id"> = {
       kind: "load",
       config: this.#options.config,
-      full: full || this.#isNew || this.#missed,
+      full: full || this.#isNew || this.#needsFull,
       hostName: this.#options.hostName?.(),
       writes: this.#options.writes?.(),
       ...(seed === undefined ? {} : { seed }),
@@ -187,8 +188,8 @@ export class ConfigLoader implements AsyncDisposable {
     return worker;
   }
 
-  #failed(error: WorkerError): LoadResult {
-    this.#missed = true;
+  #recordFailure(error: WorkerError): LoadResult {
+    this.#needsFull = true;
     this.#failures++;
     this.#failedAt = performance.now();
     const finding: Finding = {

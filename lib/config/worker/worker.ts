@@ -27,7 +27,7 @@ export interface WorkerOptions {
 export function startWorker(scope: WorkerScope, options: WorkerOptions): void {
   const worker = new LoadWorker(scope, options);
   scope.addEventListener("message", ({ data }: MessageEvent<{ readonly kind: string }>) => {
-    if (["load", "probe", "digest"].includes(data.kind)) worker.answer(data as WorkerRequest);
+    if (["load", "probe", "digest"].includes(data.kind)) worker.handle(data as WorkerRequest);
   });
 }
 
@@ -42,7 +42,7 @@ class LoadWorker {
     this.#options = options;
   }
 
-  answer(request: WorkerRequest): void {
+  handle(request: WorkerRequest): void {
     try {
       if (request.kind === "load") this.#load(request);
       else if (request.kind === "probe") this.#probe(request);
@@ -66,12 +66,12 @@ class LoadWorker {
     }
     const result = reader.load({ id, full, writes });
     this.#scope.postMessage(result, result.changes.map(({ bytes }) => bytes.buffer as ArrayBuffer));
-    const isPlaced = result.findings.every(({ path, position }) =>
+    const hasPositions = result.findings.every(({ path, position }) =>
       path === undefined || position?.line !== undefined
     );
     // Use a separate task, so that a load that is already queued runs first and makes this
     // unnecessary.
-    if (!isPlaced) setTimeout(() => this.#locate(id), 0);
+    if (!hasPositions) setTimeout(() => this.#locate(id), 0);
   }
 
   #locate(id: number): void {

@@ -17,7 +17,7 @@ import {
 import { errorMessage } from "../../base/error_message.ts";
 import { describe } from "../../model/describe.ts";
 import { isMapping } from "../../base/is_mapping.ts";
-import { isSureKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
+import { isUnambiguousKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
 import { type Problem, problem } from "../problem.ts";
 
 /** A problem with a line and column, both from 1, for errors that have no path. */
@@ -51,7 +51,7 @@ const MAX_EXPANDED = 2_000_000;
  * original spelling is not available here.
  */
 function schemaFor(onNumber: () => void) {
-  const textKeys = defineMappingTag<Record<string, unknown>>("tag:yaml.org,2002:map", {
+  const stringKeys = defineMappingTag<Record<string, unknown>>("tag:yaml.org,2002:map", {
     create: () => ({}),
     identify: mapTag.identify,
     addPair: (carrier, key, value) => {
@@ -60,21 +60,21 @@ function schemaFor(onNumber: () => void) {
       else if (Number.isSafeInteger(key) && (key as number) >= 0) {
         onNumber();
         carrier[String(key)] = value;
-      } else return notText(describe(key));
+      } else return nonStringKeyMessage(describe(key));
       return "";
     },
     has: (carrier, key) => isKey(key) && Object.hasOwn(carrier, String(key)),
     keys: (carrier) => Object.keys(carrier),
     get: (carrier, key) => carrier[String(key)],
   });
-  return CORE_SCHEMA.withTags(textKeys, mergeTag);
+  return CORE_SCHEMA.withTags(stringKeys, mergeTag);
 }
 
 function isKey(key: unknown): boolean {
   return typeof key === "string" || typeof key === "number";
 }
 
-function notText(key: string): string {
+function nonStringKeyMessage(key: string): string {
   return `key ${key} must be a string; quote it`;
 }
 
@@ -118,10 +118,10 @@ export function parse(text: string, { aliases = true } = {}): Parsed {
     const parsed = checkDocuments(documents);
     if (!parsed.ok) return parsed;
     const isManifests = parsed.documents.values().some(isManifest);
-    const odd = numbersAsKeys || isManifests
-      ? oddScalar(text, events, parsed.documents)
+    const ambiguous = numbersAsKeys || isManifests
+      ? findAmbiguousScalar(text, events, parsed.documents)
       : undefined;
-    return odd === undefined ? parsed : { ok: false, problem: odd };
+    return ambiguous === undefined ? parsed : { ok: false, problem: ambiguous };
   } catch (error) {
     // The parser may throw anything, including a RangeError for a deeply nested document.
     return { ok: false, problem: templateProblem(text, error) ?? syntaxProblem(error) };
@@ -137,30 +137,33 @@ export function isManifest(document: Document): boolean {
 }
 
 /** Reports the first plain scalar that is an ambiguous key or that YAML 1.1 reads differently. */
-function oddScalar(
+function findAmbiguousScalar(
   text: string,
   events: readonly Event[],
   documents: ReadonlyMap<number, Document>,
 ): SyntaxProblem | undefined {
   for (const { document, text: scalar, offset, isKey } of plainScalars(text, events)) {
-    const place = () => placeOf(text, offset);
-    if (isKey && !isSureKey(scalar)) {
-      return { ...problem("config/syntax", [], notText(scalar)), ...place() };
+    const position = () => positionAt(text, offset);
+    if (isKey && !isUnambiguousKey(scalar)) {
+      return { ...problem("config/syntax", [], nonStringKeyMessage(scalar)), ...position() };
     }
-    const held = documents.get(document);
-    const meaning = held && isManifest(held) ? meaningInYaml11(scalar) : undefined;
+    const owner = documents.get(document);
+    const meaning = owner && isManifest(owner) ? meaningInYaml11(scalar) : undefined;
     if (meaning === undefined) continue;
     const message = `unquoted \`${scalar}\` is ambiguous: ` +
       `kubectl and Istio read it as ${meaning}, but Pinnace does not`;
     const hint = meaning === "true" || meaning === "false"
       ? `write ${meaning}, or quote it if it is a string`
       : "write it as a decimal number, or quote it if it is a string";
-    return { ...problem("config/ambiguous", [], message, hint), ...place() };
+    return { ...problem("config/ambiguous", [], message, hint), ...position() };
   }
   return undefined;
 }
 
-function placeOf(text: string, offset: number): { readonly line: number; readonly column: number } {
+function positionAt(
+  text: string,
+  offset: number,
+): { readonly line: number; readonly column: number } {
   const lines = text.slice(0, offset).split(LINE_END);
   return { line: lines.length, column: lines.at(-1)!.length + 1 };
 }
@@ -174,7 +177,7 @@ function checkDocuments(all: readonly unknown[]): Parsed {
     documents.set(index, document);
   }
   if (documents.size > 0) return { ok: true, documents };
-  return { ok: false, problem: problem("config/empty", [], "file is empty", KEEP_NONE) };
+  return { ok: false, problem: problem("config/empty", [], "file is empty", EMPTY_SERVICES_HINT) };
 }
 
 function notMapping(document: unknown, index: number | undefined): Parsed {
@@ -189,20 +192,22 @@ function notMapping(document: unknown, index: number | undefined): Parsed {
 }
 
 /** The hint for declaring an empty service list. */
-export const KEEP_NONE = "for no services, write `services: []`";
+export const EMPTY_SERVICES_HINT = "for no services, write `services: []`";
 
 /**
  * Locates `name: {{ .Values.name }}`, which parses as a mapping used as a key and has no position.
  */
 function templateProblem(text: string, error: unknown): SyntaxProblem | undefined {
-  if (!(error instanceof YAMLException) || error.reason !== notText(describe({}))) return undefined;
+  if (!(error instanceof YAMLException) || error.reason !== nonStringKeyMessage(describe({}))) {
+    return undefined;
+  }
   const found = /^[^#"'\r\n\u2028\u2029]*?(?=\{\{)/m.exec(text);
   if (found === null) return undefined;
   const message = "`{{` starts an unrendered template";
   const hint = "use the output of `helm template`, or quote the value if it is a string";
   return {
     ...problem("config/syntax", [], message, hint),
-    ...placeOf(text, found.index + found[0].length),
+    ...positionAt(text, found.index + found[0].length),
   };
 }
 

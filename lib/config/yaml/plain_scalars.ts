@@ -42,7 +42,7 @@ export function isNumberInYaml11(text: string): boolean {
 }
 
 /** Returns whether a plain key is either not a number or a canonical non-negative integer. */
-export function isSureKey(text: string): boolean {
+export function isUnambiguousKey(text: string): boolean {
   return CANONICAL.test(text) || !NUMERIC.test(text);
 }
 

@@ -34,22 +34,22 @@ export function locate(text: string, paths: readonly Path[]): readonly (LineColu
   } catch {
     return paths.map(() => undefined);
   }
-  const root: Wanted = { children: new Map(), targets: [] };
+  const root: PathTrie = { children: new Map(), targets: [] };
   paths.forEach((path, target) =>
-    want(root, typeof path[0] === "number" ? path : [0, ...path], target)
+    addPath(root, typeof path[0] === "number" ? path : [0, ...path], target)
   );
   const offsets: number[] = paths.map(() => 0);
-  new Walk(text, events, offsets).documents(root);
+  new EventWalker(text, events, offsets).documents(root);
   return lineColumns(text, offsets);
 }
 
 /** A trie of the paths to locate. */
-interface Wanted {
-  readonly children: Map<string | number, Wanted>;
+interface PathTrie {
+  readonly children: Map<string | number, PathTrie>;
   readonly targets: number[];
 }
 
-function want(root: Wanted, path: Path, target: number): void {
+function addPath(root: PathTrie, path: Path, target: number): void {
   let node = root;
   node.targets.push(target);
   for (const part of path) {
@@ -64,7 +64,7 @@ function want(root: Wanted, path: Path, target: number): void {
 }
 
 /** Walks the events once, following the matching branch of the trie. */
-class Walk {
+class EventWalker {
   #next = 0;
 
   constructor(
@@ -73,7 +73,7 @@ class Walk {
     readonly offsets: number[],
   ) {}
 
-  documents(root: Wanted): void {
+  documents(root: PathTrie): void {
     for (let index = 0; this.events[this.#next]?.type === EVENT_ID.DOCUMENT; index++) {
       this.#next++;
       const document = root.children.get(index);
@@ -87,18 +87,18 @@ class Walk {
     }
   }
 
-  #node(wanted: Wanted | undefined): void {
+  #node(trie: PathTrie | undefined): void {
     const event = this.events[this.#next++];
     if (event === undefined) return;
-    if (event.type === EVENT_ID.MAPPING) this.#mapping(wanted);
-    else if (event.type === EVENT_ID.SEQUENCE) this.#sequence(wanted);
+    if (event.type === EVENT_ID.MAPPING) this.#mapping(trie);
+    else if (event.type === EVENT_ID.SEQUENCE) this.#sequence(trie);
   }
 
-  #mapping(wanted: Wanted | undefined): void {
-    while (!this.#ends()) {
+  #mapping(trie: PathTrie | undefined): void {
+    while (!this.#atEnd()) {
       const key = this.events[this.#next]!;
       const child = key.type === EVENT_ID.SCALAR
-        ? wanted?.children.get(getScalarValue(this.text, key))
+        ? trie?.children.get(getScalarValue(this.text, key))
         : undefined;
       if (child !== undefined) this.#mark(child, startOf(key));
       this.#node(undefined);
@@ -107,22 +107,22 @@ class Walk {
     this.#next++;
   }
 
-  #sequence(wanted: Wanted | undefined): void {
-    for (let index = 0; !this.#ends(); index++) {
-      const child = wanted?.children.get(index);
+  #sequence(trie: PathTrie | undefined): void {
+    for (let index = 0; !this.#atEnd(); index++) {
+      const child = trie?.children.get(index);
       if (child !== undefined) this.#mark(child, startOf(this.events[this.#next]!));
       this.#node(child);
     }
     this.#next++;
   }
 
-  #ends(): boolean {
+  #atEnd(): boolean {
     const event = this.events[this.#next];
     return event === undefined || event.type === EVENT_ID.POP;
   }
 
   /** An empty list item has no offset (Infinity), so it keeps its parent's position. */
-  #mark({ targets }: Wanted, offset: number): void {
+  #mark({ targets }: PathTrie, offset: number): void {
     if (offset === Infinity) return;
     for (const target of targets) this.offsets[target] = offset;
   }
@@ -146,7 +146,7 @@ function isQuoted({ style }: ScalarEvent): boolean {
 /** Converts offsets to lines and columns in one pass over the text. */
 function lineColumns(text: string, offsets: readonly number[]): LineColumn[] {
   const order = offsets.map((_, index) => index).sort((a, b) => offsets[a]! - offsets[b]!);
-  const places: LineColumn[] = [];
+  const positions: LineColumn[] = [];
   const ends = text.matchAll(LINE_END);
   let end = ends.next().value;
   let line = 1;
@@ -157,7 +157,7 @@ function lineColumns(text: string, offsets: readonly number[]): LineColumn[] {
       line++;
       lineStart = end.index + end[0].length;
     }
-    places[index] = { line, column: offset - lineStart + 1 };
+    positions[index] = { line, column: offset - lineStart + 1 };
   }
-  return places;
+  return positions;
 }

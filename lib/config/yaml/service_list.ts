@@ -12,10 +12,10 @@
 import { type Document, parse } from "./parse.ts";
 
 /** The number of items per parser call. */
-const BATCH = 256;
+const BATCH_SIZE = 256;
 
 /** A sentinel item that does not occur in any file. */
-const MARK = `m${crypto.randomUUID().slice(-12)}`;
+const SENTINEL = `m${crypto.randomUUID().slice(-12)}`;
 
 /** A list item, identified by its source text. */
 export class ListItem {
@@ -43,15 +43,15 @@ export function parseByItems(
   text: string,
   isKnown: (item: string) => boolean,
 ): Document | undefined {
-  const cut = cutOut(text);
-  if (cut === undefined) return undefined;
-  const rest = parseAlone(`${cut.before}services:\n${cut.dash}${MARK}\n${cut.after}`);
+  const parts = splitList(text);
+  if (parts === undefined) return undefined;
+  const rest = parsePart(`${parts.before}services:\n${parts.dash}${SENTINEL}\n${parts.after}`);
   const list = rest?.services;
-  if (!Array.isArray(list) || list.length !== 1 || list[0] !== MARK) return undefined;
-  const items = cut.items.map((item) => new ListItem(item));
+  if (!Array.isArray(list) || list.length !== 1 || list[0] !== SENTINEL) return undefined;
+  const items = parts.items.map((item) => new ListItem(item));
   const unknown = items.filter((item) => !isKnown(item.text));
-  for (let at = 0; at < unknown.length; at += BATCH) {
-    const batch = unknown.slice(at, at + BATCH);
+  for (let at = 0; at < unknown.length; at += BATCH_SIZE) {
+    const batch = unknown.slice(at, at + BATCH_SIZE);
     const values = valuesOf(batch);
     if (values === undefined) return undefined;
     batch.forEach((item, index) => item.parsed = [values[index]]);
@@ -60,14 +60,14 @@ export function parseByItems(
 }
 
 /** A text split around its service list. `dash` is the prefix of each item. */
-interface Cut {
+interface SplitText {
   readonly before: string;
   readonly dash: string;
   readonly items: readonly string[];
   readonly after: string;
 }
 
-function cutOut(text: string): Cut | undefined {
+function splitList(text: string): SplitText | undefined {
   // Directives change the meaning of tags. YAML and these regexes disagree on the other line
   // breaks.
   if (/^%|\r(?!\n)|[\u2028\u2029]/m.test(text)) return undefined;
@@ -87,15 +87,15 @@ function cutOut(text: string): Cut | undefined {
 
 function valuesOf(items: readonly ListItem[]): readonly unknown[] | undefined {
   // Sentinels between items stop one item that splits from cancelling out two that merge.
-  const mark = `${/^ *- /.exec(items[0]!.text)![0]}${MARK}\n`;
-  const list = parseAlone(`services:\n${items.map(({ text }) => text).join(mark)}`)?.services;
+  const separator = `${/^ *- /.exec(items[0]!.text)![0]}${SENTINEL}\n`;
+  const list = parsePart(`services:\n${items.map(({ text }) => text).join(separator)}`)?.services;
   if (!Array.isArray(list) || list.length !== 2 * items.length - 1) return undefined;
-  if (list.some((value, at) => at % 2 === 1 && value !== MARK)) return undefined;
+  if (list.some((value, at) => at % 2 === 1 && value !== SENTINEL)) return undefined;
   return list.filter((_, at) => at % 2 === 0);
 }
 
 /** Parses one part. Aliases are rejected because they may refer to another part. */
-function parseAlone(text: string): Document | undefined {
+function parsePart(text: string): Document | undefined {
   const parsed = parse(text, { aliases: false });
   return parsed.ok && parsed.documents.size === 1 ? parsed.documents.get(0) : undefined;
 }

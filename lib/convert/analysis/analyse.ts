@@ -6,16 +6,16 @@
 import type { Finding } from "../../model/finding.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { KindName } from "../../wire/istio.ts";
-import { andMore, FINDINGS_PER_RULE, type RuleInfo, toFinding } from "../rules/rule.ts";
+import { MAX_FINDINGS_PER_RULE, overflowFinding, type RuleInfo, toFinding } from "../rules/rule.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { DESTINATION_RULES } from "./destinations.ts";
 import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { factsOf } from "./read_facts.ts";
 import { REFERENCE_RULES } from "./references.ts";
-import { RIVAL_RULES } from "./rivals.ts";
-import { type Member, type World, worldOf } from "./world.ts";
+import { OBJECT_CONFLICT_RULES } from "./rivals.ts";
+import { type AnalysedObject, type AnalysisIndex, buildAnalysisIndex } from "./world.ts";
 
-export interface Analysed {
+export interface AnalysisInput {
   readonly kind: KindName;
   readonly resource: Resource;
 }
@@ -27,12 +27,16 @@ export interface AnalysisFinding {
   readonly finding: Finding;
 }
 
-const RULES: readonly AnalysisRule[] = [...DESTINATION_RULES, ...RIVAL_RULES, ...REFERENCE_RULES];
+const RULES: readonly AnalysisRule[] = [
+  ...DESTINATION_RULES,
+  ...OBJECT_CONFLICT_RULES,
+  ...REFERENCE_RULES,
+];
 
 export const ANALYSIS_RULES: readonly RuleInfo[] = RULES;
 
 /** Maximum findings per rule across all objects. One extra finding counts the rest. */
-const FINDINGS = 5 * FINDINGS_PER_RULE;
+const MAX_FINDINGS = 5 * MAX_FINDINGS_PER_RULE;
 
 /**
  * Maximum revisions to analyse separately, since each costs a full run. With more, all objects are
@@ -50,18 +54,18 @@ export class Analysis {
    * namespaces, labels and destinations, regardless of how many objects share a host. The exception
    * is selectors: each distinct one is compared with the distinct label sets in its namespace.
    */
-  run(objects: readonly Analysed[], context: FactContext): AnalysisFinding[] {
+  run(objects: readonly AnalysisInput[], context: FactContext): AnalysisFinding[] {
     // Cached facts contain fully qualified hosts, so a new domain invalidates them.
     if (context.domain !== this.#domain) this.#facts = new WeakMap();
     this.#domain = context.domain;
     const facts = objects.map(({ kind, resource }) => this.#factsOf(kind, resource, context));
-    const told = new Set<string>();
+    const reported = new Set<string>();
     return byRevision(facts).flatMap((indexes) => {
-      const world = worldOf(indexes.map((index) => facts[index]!), context);
+      const world = buildAnalysisIndex(indexes.map((index) => facts[index]!), context);
       const fresh = RULES.flatMap((rule) => findingsOf(rule, world))
         .map(({ object, finding }) => ({ object: indexes[object]!, finding }))
-        .filter((one) => !told.has(JSON.stringify(one)));
-      for (const one of fresh) told.add(JSON.stringify(one));
+        .filter((one) => !reported.has(JSON.stringify(one)));
+      for (const one of fresh) reported.add(JSON.stringify(one));
       return fresh;
     });
   }
@@ -83,20 +87,20 @@ function byRevision(facts: readonly Facts[]): number[][] {
   return [...named].map((one) => all.filter((index) => (facts[index]!.revision ?? one) === one));
 }
 
-function findingsOf(rule: AnalysisRule, world: World): AnalysisFinding[] {
+function findingsOf(rule: AnalysisRule, world: AnalysisIndex): AnalysisFinding[] {
   const findings: AnalysisFinding[] = [];
-  let beyond = 0;
-  let last: Member | undefined;
+  let omitted = 0;
+  let last: AnalysedObject | undefined;
   rule.check(world, (member, problem) => {
     last = member;
-    if (findings.length >= FINDINGS) beyond++;
+    if (findings.length >= MAX_FINDINGS) omitted++;
     else {
       const finding = toFinding(rule, fullName(member.facts), [], problem());
       findings.push({ object: member.index, finding });
     }
   });
-  if (last !== undefined && beyond > 0) {
-    const finding = andMore(rule, fullName(last.facts), beyond);
+  if (last !== undefined && omitted > 0) {
+    const finding = overflowFinding(rule, fullName(last.facts), omitted);
     findings.push({ object: last.index, finding });
   }
   return findings;

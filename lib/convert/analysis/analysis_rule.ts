@@ -5,20 +5,20 @@
  */
 import type { Problem, RuleInfo } from "../rules/rule.ts";
 import type { FactContext } from "./facts.ts";
-import type { Member, World } from "./world.ts";
+import type { AnalysedObject, AnalysisIndex } from "./world.ts";
 
 /**
  * Reports a problem with an object; the path is relative to the spec. `problem` is not called once
  * the finding limit is reached.
  */
-export type ReportOf = (member: Member, problem: () => Problem) => void;
+export type ReportProblem = (member: AnalysedObject, problem: () => Problem) => void;
 
 /** Analysis rules are always warnings, because a missing object may exist in the cluster. */
 export interface AnalysisRule extends RuleInfo {
-  readonly check: (world: World, report: ReportOf) => void;
+  readonly check: (world: AnalysisIndex, report: ReportProblem) => void;
 }
 
 /** Whether the host is in the cluster domain, and so may be a service that Pinnace cannot see. */
-export function isOfCluster(host: string, { domain }: FactContext): boolean {
+export function isClusterHost(host: string, { domain }: FactContext): boolean {
   return host.endsWith(`.${domain}`);
 }

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { enumerate, quote } from "../rules/names.ts";
-import { type AnalysisRule, isOfCluster, type ReportOf } from "./analysis_rule.ts";
-import { isSeenBy } from "../../model/audience.ts";
+import { formatNames, quote } from "../rules/names.ts";
+import { type AnalysisRule, isClusterHost, type ReportProblem } from "./analysis_rule.ts";
+import { isVisibleTo } from "../../model/audience.ts";
 import { type Facts, fullName, type Target } from "./facts.ts";
-import { labelsText } from "./label_index.ts";
-import type { Member, World } from "./world.ts";
+import { formatLabels } from "./label_index.ts";
+import type { AnalysedObject, AnalysisIndex } from "./world.ts";
 
 const unknownHost: AnalysisRule = {
   id: "pinnace/unknown-host",
@@ -31,12 +31,12 @@ function checkHost(
   host: string,
   written: string,
   path: Target["path"],
-  member: Member,
-  world: World,
-  report: ReportOf,
+  member: AnalysedObject,
+  world: AnalysisIndex,
+  report: ReportProblem,
 ): void {
   const { namespace } = member.facts;
-  if (world.entries.seen(host, namespace).length > 0) return;
+  if (world.entries.visibleFrom(host, namespace).length > 0) return;
   const hidden = world.entries.any(host);
   if (hidden !== undefined) {
     report(member, () => ({
@@ -45,7 +45,7 @@ function checkHost(
         `namespace ${namespace}`,
       hint: `add ${namespace} to its \`exportTo\``,
     }));
-  } else if (!isOfCluster(host, world)) {
+  } else if (!isClusterHost(host, world)) {
     report(member, () => ({
       path,
       message: `unknown host ${quote(written)}`,
@@ -61,7 +61,7 @@ const unknownPort: AnalysisRule = {
   check: (world, report) => {
     for (const [member, { host, port, path, written }] of targetsOf(world)) {
       if (port === undefined) continue;
-      const groups = world.entries.seen(host, member.facts.namespace);
+      const groups = world.entries.visibleFrom(host, member.facts.namespace);
       if (groups.length === 0 || groups.some(({ ports }) => ports.has(port))) continue;
       report(member, () => {
         const known = [...new Set(groups.flatMap(({ ports }) => [...ports]))];
@@ -70,7 +70,7 @@ const unknownPort: AnalysisRule = {
           message: `${quote(written)} has no port ${port}`,
           hint: known.length === 0
             ? "it has no ports"
-            : `its ports are ${enumerate(known.map(String))}`,
+            : `its ports are ${formatNames(known.map(String))}`,
         };
       });
     }
@@ -83,7 +83,7 @@ const unknownSubset: AnalysisRule = {
   check: (world, report) => {
     for (const [member, { host, subset, path, written }] of targetsOf(world)) {
       if (subset === "") continue;
-      const groups = world.policies.seen(host, member.facts.namespace);
+      const groups = world.policies.visibleFrom(host, member.facts.namespace);
       if (groups.some(({ subsets }) => subsets.has(subset))) continue;
       // If the host is unknown and has no DestinationRule, both may be defined in the cluster.
       if (groups.length === 0 && world.entries.any(host) === undefined) continue;
@@ -94,7 +94,7 @@ const unknownSubset: AnalysisRule = {
           message: `${quote(written)} has no subset ${quote(subset)}, so requests to it fail`,
           hint: known.length === 0
             ? "define the subset in a DestinationRule"
-            : `its subsets are ${enumerate(known)}`,
+            : `its subsets are ${formatNames(known)}`,
         };
       });
     }
@@ -102,7 +102,7 @@ const unknownSubset: AnalysisRule = {
 };
 
 /** Yields every route destination. */
-function* targetsOf({ members }: World): Iterable<readonly [Member, Target]> {
+function* targetsOf({ members }: AnalysisIndex): Iterable<readonly [AnalysedObject, Target]> {
   for (const member of members) {
     for (const target of member.facts.route?.targets ?? []) yield [member, target];
   }
@@ -114,14 +114,15 @@ const emptySubset: AnalysisRule = {
   check: (world, report) => {
     for (const member of world.members) {
       const { policy, namespace } = member.facts;
-      if (policy === undefined || isOfCluster(policy.host.text, world)) continue;
-      const groups = world.entries.seen(policy.host.text, namespace);
+      if (policy === undefined || isClusterHost(policy.host.text, world)) continue;
+      const groups = world.entries.visibleFrom(policy.host.text, namespace);
       if (groups.length === 0 || groups.some(({ isListed }) => !isListed)) continue;
       policy.subsets.forEach(({ labels }, index) => {
         if (groups.some(({ endpoints }) => endpoints.has(labels))) return;
         report(member, () => ({
           path: ["subsets", index, "labels"],
-          message: `no endpoint of ${quote(policy.host.text)} has ${quote(labelsText(labels))}, ` +
+          message:
+            `no endpoint of ${quote(policy.host.text)} has ${quote(formatLabels(labels))}, ` +
             "so requests to the subset fail",
           hint: "correct the labels, or add them to endpoints of the ServiceEntry",
         }));
@@ -137,15 +138,15 @@ const unknownDelegate: AnalysisRule = {
     for (const member of world.members) {
       for (const { path, text } of member.facts.route?.delegates ?? []) {
         const delegate = world.byName.get(`VirtualService ${text}`);
-        const wrong = wrongWith(delegate, text, member.facts.namespace);
-        if (wrong !== undefined) report(member, () => ({ path, ...wrong }));
+        const problem = delegateProblem(delegate, text, member.facts.namespace);
+        if (problem !== undefined) report(member, () => ({ path, ...problem }));
       }
     }
   },
 };
 
 /** Returns the reason why a delegate cannot be used, or undefined if it can. */
-function wrongWith(delegate: Facts | undefined, text: string, root: string) {
+function delegateProblem(delegate: Facts | undefined, text: string, root: string) {
   if (delegate === undefined) {
     const message = `delegate VirtualService ${text} not found`;
     return { message, hint: "the route is ignored until the delegate exists" };
@@ -154,7 +155,7 @@ function wrongWith(delegate: Facts | undefined, text: string, root: string) {
     const message = `VirtualService ${text} cannot be a delegate because it has hosts`;
     return { message, hint: "remove its `hosts` and `gateways`; until then the route is ignored" };
   }
-  if (isSeenBy(delegate, root)) return undefined;
+  if (isVisibleTo(delegate, root)) return undefined;
   const message = `VirtualService ${text} is not exported to namespace ${root}`;
   return { message, hint: `add ${root} to its \`exportTo\`; until then the route is ignored` };
 }

@@ -14,7 +14,7 @@ export interface FactContext {
 }
 
 /** A string and its path within the spec. */
-export interface Placed {
+export interface SpecString {
   readonly path: Path;
   readonly text: string;
 }
@@ -52,17 +52,17 @@ export interface PortFacts {
 /** Facts about a VirtualService. */
 export interface RouteFacts {
   /** Fully qualified, in lower case. */
-  readonly hosts: readonly Placed[];
+  readonly hosts: readonly SpecString[];
   /** Each is `namespace/name` or `mesh`. */
-  readonly gateways: readonly Placed[];
+  readonly gateways: readonly SpecString[];
   readonly targets: readonly Target[];
   /** Each is `namespace/name`. */
-  readonly delegates: readonly Placed[];
+  readonly delegates: readonly SpecString[];
 }
 
 /** Facts about a DestinationRule. */
 export interface PolicyFacts {
-  readonly host: Placed;
+  readonly host: SpecString;
   readonly subsets: readonly SubsetFacts[];
 }
 

@@ -6,7 +6,7 @@
 import type { StringMap } from "../../wire/messages.ts";
 
 /** Formats labels as `key=value` pairs, sorted by key. */
-export function labelsText(labels: StringMap): string {
+export function formatLabels(labels: StringMap): string {
   return Object.keys(labels).sort().map((key) => `${key}=${labels[key]}`).join(",");
 }
 
@@ -15,28 +15,28 @@ export class LabelIndex {
   readonly #known = new Set<string>();
   /** Label sets by each `key=value` that they contain. */
   readonly #byLabel = new Map<string, StringMap[]>();
-  readonly #answers = new Map<string, boolean>();
+  readonly #cache = new Map<string, boolean>();
 
   add(labels: StringMap): void {
-    const text = labelsText(labels);
+    const text = formatLabels(labels);
     if (this.#known.has(text)) return;
     this.#known.add(text);
-    this.#answers.clear();
+    this.#cache.clear();
     for (const [key, value] of Object.entries(labels)) {
       const label = `${key}=${value}`;
-      const having = this.#byLabel.get(label);
-      if (having === undefined) this.#byLabel.set(label, [labels]);
-      else having.push(labels);
+      const sets = this.#byLabel.get(label);
+      if (sets === undefined) this.#byLabel.set(label, [labels]);
+      else sets.push(labels);
     }
   }
 
   /** Whether some set contains all these labels. An empty selector matches any set. */
   has(wanted: StringMap): boolean {
-    const text = labelsText(wanted);
-    const known = this.#answers.get(text);
+    const text = formatLabels(wanted);
+    const known = this.#cache.get(text);
     if (known !== undefined) return known;
     const answer = this.#find(Object.entries(wanted));
-    this.#answers.set(text, answer);
+    this.#cache.set(text, answer);
     return answer;
   }
 
@@ -44,8 +44,8 @@ export class LabelIndex {
     if (wanted.length === 0) return this.#known.size > 0;
     let fewest: readonly StringMap[] | undefined;
     for (const [key, value] of wanted) {
-      const having = this.#byLabel.get(`${key}=${value}`) ?? [];
-      if (fewest === undefined || having.length < fewest.length) fewest = having;
+      const sets = this.#byLabel.get(`${key}=${value}`) ?? [];
+      if (fewest === undefined || sets.length < fewest.length) fewest = sets;
     }
     return fewest!.some((labels) =>
       wanted.every(([key, value]) => Object.hasOwn(labels, key) && labels[key] === value)

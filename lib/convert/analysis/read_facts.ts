@@ -14,10 +14,10 @@ import type {
   EntryFacts,
   FactContext,
   Facts,
-  Placed,
   RouteFacts,
   ServerFacts,
   ServerHost,
+  SpecString,
   Target,
 } from "./facts.ts";
 
@@ -25,32 +25,37 @@ type SpecFacts = Omit<Facts, "kind" | "namespace" | "name" | "exportTo"> & {
   readonly exportTo?: readonly string[];
 };
 
-interface Reader {
+interface ReadContext {
   readonly namespace: string;
-  readonly whole: (host: string) => string;
+  readonly qualifyHost: (host: string) => string;
   readonly labels: StringMap;
 }
 
-type Readers = { readonly [K in KindName]?: (spec: SpecByKind[K], reader: Reader) => SpecFacts };
+type Readers = {
+  readonly [K in KindName]?: (spec: SpecByKind[K], context: ReadContext) => SpecFacts;
+};
 
 const READERS: Readers = {
   ServiceEntry: (spec) => ({ exportTo: spec.exportTo, entry: entryFacts(spec) }),
-  WorkloadEntry: ({ labels }, reader) => ({ labels: { ...labels, ...reader.labels } }),
+  WorkloadEntry: ({ labels }, context) => ({ labels: { ...labels, ...context.labels } }),
   WorkloadGroup: ({ metadata, template }) => ({
     labels: { ...metadata?.labels, ...template?.labels },
   }),
-  VirtualService: (spec, reader) => ({ exportTo: spec.exportTo, route: routeFacts(spec, reader) }),
-  DestinationRule: ({ host, subsets, exportTo }, { whole }) => ({
+  VirtualService: (spec, context) => ({
+    exportTo: spec.exportTo,
+    route: routeFacts(spec, context),
+  }),
+  DestinationRule: ({ host, subsets, exportTo }, { qualifyHost }) => ({
     exportTo,
     policy: {
-      host: { path: ["host"], text: whole(host) },
+      host: { path: ["host"], text: qualifyHost(host) },
       subsets: subsets.map(({ name, labels }) => ({ name, labels })),
     },
   }),
-  Gateway: ({ servers, selector }, reader) => ({
+  Gateway: ({ servers, selector }, context) => ({
     gateway: {
       selector,
-      servers: servers.map((server, index) => serverFacts(server, index, reader)),
+      servers: servers.map((server, index) => serverFacts(server, index, context)),
     },
   }),
   Sidecar: ({ workloadSelector }) => ({ selects: workloadSelector?.labels ?? {} }),
@@ -67,42 +72,48 @@ const READERS: Readers = {
 export function factsOf(kind: KindName, resource: Resource, { domain }: FactContext): Facts {
   const slash = resource.name.indexOf("/");
   const namespace = resource.name.slice(0, slash);
-  const about = { kind, namespace, name: resource.name.slice(slash + 1) };
-  const read = READERS[kind] as ((spec: unknown, reader: Reader) => SpecFacts) | undefined;
-  if (read === undefined) return { ...about, exportTo: [] };
+  const identity = { kind, namespace, name: resource.name.slice(slash + 1) };
+  const read = READERS[kind] as ((spec: unknown, context: ReadContext) => SpecFacts) | undefined;
+  if (read === undefined) return { ...identity, exportTo: [] };
   const { metadata, body } = mcpResourceCodec.decode(resource.bytes);
   const spec = specCodec(kind).decode(body!.value);
-  const reader: Reader = {
+  const context: ReadContext = {
     namespace,
-    whole: (host) => fullHost(host, namespace, domain),
+    qualifyHost: (host) => fullHost(host, namespace, domain),
     labels: metadata?.labels ?? {},
   };
-  const revision = reader.labels[REVISION_LABEL];
+  const revision = context.labels[REVISION_LABEL];
   return {
     exportTo: [],
-    ...read(spec, reader),
-    ...about,
+    ...read(spec, context),
+    ...identity,
     ...(revision === undefined ? {} : { revision }),
   };
 }
 
-function routeFacts(spec: istio.VirtualService, reader: Reader): RouteFacts {
+function routeFacts(spec: istio.VirtualService, context: ReadContext): RouteFacts {
   const { hosts, gateways, http, tcp, tls } = spec;
-  const placed = gateways.length === 0 ? [{ path: ["gateways"], text: "mesh" }] : gateways.map(
-    (text, index): Placed => ({ path: ["gateways", index], text: ofNamespace(text, reader) }),
+  const gatewayRefs = gateways.length === 0 ? [{ path: ["gateways"], text: "mesh" }] : gateways.map(
+    (text, index): SpecString => ({
+      path: ["gateways", index],
+      text: qualifyGateway(text, context),
+    }),
   );
   return {
-    hosts: hosts.map((host, index) => ({ path: ["hosts", index], text: reader.whole(host) })),
-    gateways: placed,
+    hosts: hosts.map((host, index) => ({
+      path: ["hosts", index],
+      text: context.qualifyHost(host),
+    })),
+    gateways: gatewayRefs,
     targets: [
-      ...http.flatMap((route, index) => httpTargets(route, ["http", index], reader)),
-      ...tcp.flatMap(({ route }, index) => routeTargets(route, ["tcp", index], reader)),
-      ...tls.flatMap(({ route }, index) => routeTargets(route, ["tls", index], reader)),
+      ...http.flatMap((route, index) => httpTargets(route, ["http", index], context)),
+      ...tcp.flatMap(({ route }, index) => routeTargets(route, ["tcp", index], context)),
+      ...tls.flatMap(({ route }, index) => routeTargets(route, ["tls", index], context)),
     ],
-    delegates: http.flatMap(({ delegate }, index): Placed[] =>
+    delegates: http.flatMap(({ delegate }, index): SpecString[] =>
       delegate === undefined ? [] : [{
         path: ["http", index, "delegate"],
-        text: `${delegate.namespace || reader.namespace}/${delegate.name}`,
+        text: `${delegate.namespace || context.namespace}/${delegate.name}`,
       }]
     ),
   };
@@ -129,23 +140,23 @@ function entryFacts(spec: istio.ServiceEntry): EntryFacts {
  * Qualifies a gateway name like Istio's `resolveGatewayName`. A bare name or `./name` is in the
  * object's namespace.
  */
-function ofNamespace(gateway: string, { namespace }: Reader): string {
+function qualifyGateway(gateway: string, { namespace }: ReadContext): string {
   if (gateway === "mesh") return gateway;
   if (gateway.startsWith("./")) return `${namespace}/${gateway.slice(2)}`;
   if (gateway.includes("/")) return gateway;
-  return legacyGatewayName([gateway])?.better ?? `${namespace}/${gateway}`;
+  return legacyGatewayName([gateway])?.replacement ?? `${namespace}/${gateway}`;
 }
 
 function httpTargets(
   { route, mirror, mirrors }: istio.HTTPRoute,
   path: Path,
-  reader: Reader,
+  context: ReadContext,
 ): Target[] {
   return [
-    ...routeTargets(route, path, reader),
-    ...targetOf(mirror, [...path, "mirror"], reader),
+    ...routeTargets(route, path, context),
+    ...targetOf(mirror, [...path, "mirror"], context),
     ...mirrors.flatMap(({ destination }, index) =>
-      targetOf(destination, [...path, "mirrors", index, "destination"], reader)
+      targetOf(destination, [...path, "mirrors", index, "destination"], context)
     ),
   ];
 }
@@ -153,37 +164,37 @@ function httpTargets(
 function routeTargets(
   route: readonly { readonly destination?: istio.Destination }[],
   path: Path,
-  reader: Reader,
+  context: ReadContext,
 ): Target[] {
   return route.flatMap(({ destination }, index) =>
-    targetOf(destination, [...path, "route", index, "destination"], reader)
+    targetOf(destination, [...path, "route", index, "destination"], context)
   );
 }
 
 function targetOf(
   destination: istio.Destination | undefined,
   path: Path,
-  { whole }: Reader,
+  { qualifyHost }: ReadContext,
 ): Target[] {
   if (destination === undefined) return [];
   const { host, subset, port } = destination;
   const number = port === undefined ? {} : { port: port.number };
-  return [{ path, written: host, host: whole(host), subset, ...number }];
+  return [{ path, written: host, host: qualifyHost(host), subset, ...number }];
 }
 
-function serverFacts(server: istio.Server, index: number, reader: Reader): ServerFacts {
+function serverFacts(server: istio.Server, index: number, context: ReadContext): ServerFacts {
   const { port, bind, hosts, tls } = server;
   const certificate = tls === undefined ? undefined : certificateOf(tls);
   return {
     path: ["servers", index],
     port: port?.number ?? 0,
     bind,
-    hosts: hosts.map((host) => serverHost(host, reader)),
+    hosts: hosts.map((host) => serverHost(host, context)),
     ...(certificate === undefined ? {} : { certificate }),
   };
 }
 
-function serverHost(text: string, { namespace }: Reader): ServerHost {
+function serverHost(text: string, { namespace }: ReadContext): ServerHost {
   const slash = text.indexOf("/");
   const before = slash < 0 ? "*" : text.slice(0, slash);
   return {

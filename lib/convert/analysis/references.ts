@@ -6,10 +6,10 @@
  */
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
-import type { Facts, GatewayFacts, Placed } from "./facts.ts";
+import type { Facts, GatewayFacts, SpecString } from "./facts.ts";
 import { HostSet } from "./host_set.ts";
-import { LabelIndex, labelsText } from "./label_index.ts";
-import type { Member, World } from "./world.ts";
+import { formatLabels, LabelIndex } from "./label_index.ts";
+import type { AnalysedObject, AnalysisIndex } from "./world.ts";
 
 const unknownGateway: AnalysisRule = {
   id: "pinnace/unknown-gateway",
@@ -63,13 +63,13 @@ class ServedHosts {
   }
 
   /** Whether VirtualServices in at least one namespace may use the host. */
-  hasForOthers(host: string): boolean {
+  hasForAnyNamespace(host: string): boolean {
     return this.#all.overlaps(host);
   }
 }
 
 function notServed(host: string, gateway: string, namespace: string, hosts: ServedHosts) {
-  if (!hosts.hasForOthers(host)) {
+  if (!hosts.hasForAnyNamespace(host)) {
     const message = `Gateway ${gateway} serves no host that matches ${quote(host)}`;
     return { message, hint: "add the host to one of the Gateway's servers" };
   }
@@ -80,9 +80,9 @@ function notServed(host: string, gateway: string, namespace: string, hosts: Serv
 
 /** Yields every Gateway reference in a VirtualService, with the Gateway's facts if it exists. */
 function* gatewaysOf(
-  { members, byName }: World,
+  { members, byName }: AnalysisIndex,
 ): Iterable<
-  readonly [Member, Placed, Facts | undefined]
+  readonly [AnalysedObject, SpecString, Facts | undefined]
 > {
   for (const member of members) {
     for (const gateway of member.facts.route?.gateways ?? []) {
@@ -99,22 +99,24 @@ const emptySelector: AnalysisRule = {
     const workloads = new Map<string, Workloads>();
     for (const { facts: { kind, namespace, labels } } of members) {
       if (labels === undefined) continue;
-      const here = workloads.get(namespace) ?? { entries: 0, labels: new LabelIndex() };
-      workloads.set(namespace, here);
-      if (kind === "WorkloadEntry") here.entries++;
-      here.labels.add(labels);
+      const inNamespace = workloads.get(namespace) ?? { entries: 0, labels: new LabelIndex() };
+      workloads.set(namespace, inNamespace);
+      if (kind === "WorkloadEntry") inNamespace.entries++;
+      inNamespace.labels.add(labels);
     }
     for (const member of members) {
       const { entry, namespace } = member.facts;
       const wanted = entry?.selector ?? {};
-      const here = workloads.get(namespace);
+      const inNamespace = workloads.get(namespace);
       // If the namespace has no WorkloadEntry, the selector is meant for pods in the cluster.
-      if (here === undefined || here.entries === 0 || Object.keys(wanted).length === 0) continue;
-      if (here.labels.has(wanted)) continue;
+      if (
+        inNamespace === undefined || inNamespace.entries === 0 || Object.keys(wanted).length === 0
+      ) continue;
+      if (inNamespace.labels.has(wanted)) continue;
       report(member, () => ({
         path: ["workloadSelector", "labels"],
-        message: `none of the ${here.entries} WorkloadEntries in ${namespace} has ` +
-          quote(labelsText(wanted)),
+        message: `none of the ${inNamespace.entries} WorkloadEntries in ${namespace} has ` +
+          quote(formatLabels(wanted)),
         hint: "correct the labels unless they are meant to select pods",
       }));
     }

@@ -9,41 +9,41 @@ import { audienceOf, type Exported } from "../../model/audience.ts";
 
 /** Aggregates the objects that have the same host and visibility. */
 export interface Group<T> {
-  add(thing: T): void;
+  add(object: T): void;
 }
 
 /** The objects for one host. */
-interface Held<T, G> {
+interface HostEntry<T, G> {
   /** The first object added, regardless of visibility. */
   readonly first: T;
   everyone?: G;
   /** Objects that are not exported to all namespaces, by viewing namespace. */
-  readonly only: Map<string, G>;
+  readonly byNamespace: Map<string, G>;
 }
 
 /** Groups objects by host. Hosts may be wildcards such as `*.example.com`. */
-export class SeenIndex<T extends Exported, G extends Group<T>> {
-  readonly #byHost = new Map<string, Held<T, G>>();
-  readonly #make: () => G;
+export class VisibilityIndex<T extends Exported, G extends Group<T>> {
+  readonly #byHost = new Map<string, HostEntry<T, G>>();
+  readonly #createGroup: () => G;
 
   /** `createGroup` must return an empty group. */
-  constructor(make: () => G) {
-    this.#make = make;
+  constructor(createGroup: () => G) {
+    this.#createGroup = createGroup;
   }
 
   /** Adds an object. `host` must be in lower case. */
-  add(host: string, thing: T): void {
-    const held = this.#byHost.get(host) ?? { first: thing, only: new Map<string, G>() };
-    this.#byHost.set(host, held);
-    const audience = audienceOf(thing);
+  add(host: string, object: T): void {
+    const entry = this.#byHost.get(host) ?? { first: object, byNamespace: new Map<string, G>() };
+    this.#byHost.set(host, entry);
+    const audience = audienceOf(object);
     if (audience === "*") {
-      (held.everyone ??= this.#make()).add(thing);
+      (entry.everyone ??= this.#createGroup()).add(object);
       return;
     }
     for (const namespace of new Set(audience)) {
-      const group = held.only.get(namespace) ?? this.#make();
-      held.only.set(namespace, group);
-      group.add(thing);
+      const group = entry.byNamespace.get(namespace) ?? this.#createGroup();
+      entry.byNamespace.set(namespace, group);
+      group.add(object);
     }
   }
 
@@ -51,11 +51,11 @@ export class SeenIndex<T extends Exported, G extends Group<T>> {
    * Returns the groups for the host and its matching wildcards that are visible from the namespace
    * `viewer`, most specific first.
    */
-  seen(host: string, viewer: string): G[] {
+  visibleFrom(host: string, viewer: string): G[] {
     const groups: G[] = [];
-    for (const { everyone, only } of this.#under(host)) {
-      const own = only.get(viewer);
-      if (own !== undefined) groups.push(own);
+    for (const { everyone, byNamespace } of this.#matching(host)) {
+      const local = byNamespace.get(viewer);
+      if (local !== undefined) groups.push(local);
       if (everyone !== undefined) groups.push(everyone);
     }
     return groups;
@@ -63,20 +63,20 @@ export class SeenIndex<T extends Exported, G extends Group<T>> {
 
   /** Returns an object that matches the host, regardless of visibility. */
   any(host: string): T | undefined {
-    for (const { first } of this.#under(host)) return first;
+    for (const { first } of this.#matching(host)) return first;
     return undefined;
   }
 
-  *#under(host: string): Iterable<Held<T, G>> {
-    for (const one of hostsOver(host)) {
-      const held = this.#byHost.get(one);
-      if (held !== undefined) yield held;
+  *#matching(host: string): Iterable<HostEntry<T, G>> {
+    for (const one of coveringHosts(host)) {
+      const entry = this.#byHost.get(one);
+      if (entry !== undefined) yield entry;
     }
   }
 }
 
 /** Yields the host and then every wildcard that matches it, most specific first. */
-export function* hostsOver(host: string): Iterable<string> {
+export function* coveringHosts(host: string): Iterable<string> {
   yield host;
   const first = host.startsWith("*.") ? 2 : 0;
   for (let dot = host.indexOf(".", first); dot >= 0; dot = host.indexOf(".", dot + 1)) {

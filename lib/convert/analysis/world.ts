@@ -5,22 +5,22 @@
  */
 import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
-import { type Group, SeenIndex } from "./seen_index.ts";
+import { type Group, VisibilityIndex } from "./seen_index.ts";
 
 /** One of the objects under analysis. */
-export interface Member {
+export interface AnalysedObject {
   /** Index into the input list. */
   readonly index: number;
   readonly facts: Facts;
 }
 
 /** The objects under analysis, with the indexes that all rules share. */
-export interface World extends FactContext {
-  readonly members: readonly Member[];
+export interface AnalysisIndex extends FactContext {
+  readonly members: readonly AnalysedObject[];
   /** ServiceEntries by host. */
-  readonly entries: SeenIndex<Facts, EntryGroup>;
+  readonly entries: VisibilityIndex<Facts, EntryGroup>;
   /** DestinationRules by host. */
-  readonly policies: SeenIndex<Facts, PolicyGroup>;
+  readonly policies: VisibilityIndex<Facts, PolicyGroup>;
   /** Keyed by kind and `namespace/name`, separated by a space. */
   readonly byName: ReadonlyMap<string, Facts>;
 }
@@ -49,11 +49,11 @@ export class PolicyGroup implements Group<Facts> {
   }
 }
 
-export function worldOf(all: readonly Facts[], context: FactContext): World {
-  const entries = new SeenIndex<Facts, EntryGroup>(() => new EntryGroup());
-  const policies = new SeenIndex<Facts, PolicyGroup>(() => new PolicyGroup());
+export function buildAnalysisIndex(all: readonly Facts[], context: FactContext): AnalysisIndex {
+  const entries = new VisibilityIndex<Facts, EntryGroup>(() => new EntryGroup());
+  const policies = new VisibilityIndex<Facts, PolicyGroup>(() => new PolicyGroup());
   const byName = new Map<string, Facts>();
-  const members = all.map((facts, index): Member => {
+  const members = all.map((facts, index): AnalysedObject => {
     for (const host of facts.entry?.hosts ?? []) entries.add(host, facts);
     if (facts.policy !== undefined) policies.add(facts.policy.host.text, facts);
     byName.set(`${facts.kind} ${fullName(facts)}`, facts);

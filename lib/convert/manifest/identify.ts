@@ -10,12 +10,12 @@ import { quote } from "../rules/names.ts";
 import type { Problem } from "../rules/rule.ts";
 
 /** A supported kind, or the reason why the manifest is not supported. */
-export type Identified =
+export type KindResult =
   | { readonly kind: Kind }
   | { readonly problem: Problem };
 
 /** Hints for unsupported kinds that are often kept in the same directories as Istio manifests. */
-const ELSEWHERE: ReadonlyMap<string, string> = new Map([
+const UNSUPPORTED_KIND_HINTS: ReadonlyMap<string, string> = new Map([
   ["Service", "define it under `services:`, with its endpoints"],
   ["Endpoints", "define them as the `endpoints` of an item under `services:`"],
   ["EndpointSlice", "define them as the `endpoints` of an item under `services:`"],
@@ -30,69 +30,69 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Resolves a manifest's `apiVersion` and `kind` to a supported kind. */
-export function identify(apiVersion: unknown, kind: unknown): Identified {
+export function identifyKind(apiVersion: unknown, kind: unknown): KindResult {
   if (apiVersion === undefined && kind === undefined) {
     const hint = "for example apiVersion: networking.istio.io/v1, kind: VirtualService";
-    return wrong("kind", "`apiVersion` and `kind` are missing", hint);
+    return failure("kind", "`apiVersion` and `kind` are missing", hint);
   }
   if (typeof kind !== "string" || kind === "") {
-    return wrong(
+    return failure(
       "kind",
       `\`kind\` must be the name of a kind, not ${describe(kind)}`,
-      servedKinds(),
+      supportedKindsHint(),
     );
   }
   if (typeof apiVersion !== "string" || apiVersion === "") {
     const known = kindByName(kind);
     const message = `\`apiVersion\` must be a string, not ${describe(apiVersion)}`;
-    return wrong("apiVersion", message, known && `use ${newest(known)}`);
+    return failure("apiVersion", message, known && `use ${newestApiVersion(known)}`);
   }
   const slash = apiVersion.indexOf("/");
   const group = slash < 0 ? "" : apiVersion.slice(0, slash);
   const known = kindByName(kind);
   if (known === undefined) return unknownKind(kind, group);
-  if (group !== known.group) return otherGroup(apiVersion, group, known);
+  if (group !== known.group) return wrongGroup(apiVersion, group, known);
   const version = apiVersion.slice(slash + 1);
   if (known.versions.includes(version)) return { kind: known };
   const message = `${kind} has no version ${quote(version)}`;
   const versions = known.versions.map((one) => `${known.group}/${one}`);
-  return wrong("apiVersion", message, `use ${versions.join(" or ")}`);
+  return failure("apiVersion", message, `use ${versions.join(" or ")}`);
 }
 
-function unknownKind(kind: string, group: string): Identified {
+function unknownKind(kind: string, group: string): KindResult {
   const name = group === "" ? kind : `${kind}.${group}`;
   const message = `unsupported kind ${quote(name)}`;
   // Skip name-based hints for third-party groups, where a similar name means something else.
   const isKubernetes = !group.includes(".") || /\.(?:k8s|istio)\.io$/.test(group);
-  if (!isKubernetes) return wrong("kind", message, servedKinds());
-  const meant = nearest(kind, KINDS.map((one) => one.kind));
-  const hint = ELSEWHERE.get(kind) ??
-    (meant === undefined ? servedKinds() : `did you mean ${meant}?`);
-  return wrong("kind", message, hint);
+  if (!isKubernetes) return failure("kind", message, supportedKindsHint());
+  const suggestion = nearest(kind, KINDS.map((one) => one.kind));
+  const hint = UNSUPPORTED_KIND_HINTS.get(kind) ??
+    (suggestion === undefined ? supportedKindsHint() : `did you mean ${suggestion}?`);
+  return failure("kind", message, hint);
 }
 
-function otherGroup(apiVersion: string, group: string, known: Kind): Identified {
+function wrongGroup(apiVersion: string, group: string, known: Kind): KindResult {
   const { kind } = known;
   if (group === "gateway.networking.k8s.io") {
     const message = `this ${kind} belongs to the Gateway API (${group}), which is not supported`;
-    return wrong("apiVersion", message, `rewrite it for ${newest(known)}`);
+    return failure("apiVersion", message, `rewrite it for ${newestApiVersion(known)}`);
   }
   if (apiVersion === known.group) {
     const message = `${quote(apiVersion)} has no version`;
-    return wrong("apiVersion", message, `use ${newest(known)}`);
+    return failure("apiVersion", message, `use ${newestApiVersion(known)}`);
   }
   const message = `${kind} belongs to the API group ${known.group}, not ${quote(apiVersion)}`;
-  return wrong("apiVersion", message, `use ${newest(known)}`);
+  return failure("apiVersion", message, `use ${newestApiVersion(known)}`);
 }
 
-function newest({ group, versions }: Kind): string {
+function newestApiVersion({ group, versions }: Kind): string {
   return `${group}/${versions[0]}`;
 }
 
-function servedKinds(): string {
+function supportedKindsHint(): string {
   return `supported kinds: ${KINDS.map(({ kind }) => kind).join(", ")}`;
 }
 
-function wrong(key: string, message: string, hint: string | undefined): Identified {
+function failure(key: string, message: string, hint: string | undefined): KindResult {
   return { problem: { path: [key], message, ...(hint === undefined ? {} : { hint }) } };
 }

@@ -9,7 +9,7 @@ import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";
 import { nearest } from "../../base/nearest.ts";
 import type { Resource } from "../../model/resource.ts";
-import type { Neighbour } from "../../model/service.ts";
+import type { ServiceOutline } from "../../model/service.ts";
 import { isKindName, type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";
 import { type JsonProblem, readIstioJson } from "../../wire/istio_json.ts";
 import { decode, encode, WireError } from "../../wire/codec.ts";
@@ -19,9 +19,9 @@ import { encodeResource } from "../encode_resource.ts";
 import { rulesOf } from "../rules/kind_rules.ts";
 import { quote } from "../rules/names.ts";
 import {
-  andMore,
-  FINDINGS_PER_RULE,
+  MAX_FINDINGS_PER_RULE,
   type Metadata,
+  overflowFinding,
   type Path,
   type Problem,
   type Roots,
@@ -30,8 +30,8 @@ import {
   toFinding,
   withoutReplaced,
 } from "../rules/rule.ts";
-import { identify } from "./identify.ts";
-import { type ReadMetadata, readMetadata } from "./object_metadata.ts";
+import { identifyKind } from "./identify.ts";
+import { type ParsedMetadata, readMetadata } from "./object_metadata.ts";
 import { zeroWeights } from "./zero_weights.ts";
 
 /** The kind is missing or unsupported. */
@@ -68,7 +68,7 @@ export interface ConvertedManifest {
   /** Empty unless the object is a ServiceEntry. */
   readonly hosts: readonly string[];
   /** The fields that cross-service checks need. Set only for a ServiceEntry. */
-  readonly neighbour?: Neighbour;
+  readonly neighbour?: ServiceOutline;
   /** Paths are relative to the manifest. */
   readonly findings: readonly Finding[];
 }
@@ -85,7 +85,7 @@ export function convertManifest(
 ): ConvertedManifest {
   const read = readMetadata(manifest["metadata"], namespace);
   const name = `${read.metadata.namespace}/${read.metadata.name}`;
-  const found = identify(manifest["apiVersion"], manifest["kind"]);
+  const found = identifyKind(manifest["apiVersion"], manifest["kind"]);
   if ("problem" in found) {
     const misspelt = misspeltKeys(manifest).map((one) => toFinding(UNKNOWN_RULE, name, [], one));
     const findings = [toFinding(KIND_RULE, name, [], found.problem)];
@@ -100,40 +100,42 @@ export function convertManifest(
   return convertBody(manifest["spec"], { kind, kindName: kind.kind, name, read, findings });
 }
 
-interface Head {
+interface ManifestHeader {
   readonly kind: Kind;
   readonly kindName: KindName;
   readonly name: string;
-  readonly read: ReadMetadata;
+  readonly read: ParsedMetadata;
   readonly findings: readonly Finding[];
 }
 
-function convertBody(spec: unknown, head: Head): ConvertedManifest {
+function convertBody(spec: unknown, head: ManifestHeader): ConvertedManifest {
   const { kind, kindName, name, read: { metadata, createTime } } = head;
-  const about = { kind: kindName, name };
+  const identity = { kind: kindName, name };
   const { message, problems } = readIstioJson(kind.message, spec ?? {});
   const findings = [
     ...head.findings,
     ...problems.map((problem) => jsonFinding(problem, spec, name)),
     ...findingsOf(WEIGHT_RULE, name, zeroWeights(kindName, spec)),
   ];
-  if (message === undefined) return { ...about, hosts: [], findings };
-  const read = recode(kind.message, message);
+  if (message === undefined) return { ...identity, hosts: [], findings };
+  const read = roundTrip(kind.message, message);
   if (read instanceof WireError) {
     const problem = { path: ["spec"], message: read.message };
     return {
-      ...about,
+      ...identity,
       hosts: [],
       findings: [...findings, toFinding(ENCODING_RULE, name, [], problem)],
     };
   }
   const all = [...findings, ...runKindRules(kindName, { metadata, spec: read.spec })];
   const hosts = kindName === "ServiceEntry" ? (read.spec as ServiceEntry).hosts : [];
-  if (all.some(({ severity }) => severity === "error")) return { ...about, hosts, findings: all };
+  if (all.some(({ severity }) => severity === "error")) {
+    return { ...identity, hosts, findings: all };
+  }
   const body = { typeUrl: specCodec(kindName).typeUrl, value: read.bytes };
   const resource = encodeResource(metadata, body, createTime, { timeCounts: true });
   return {
-    ...about,
+    ...identity,
     hosts,
     ...(kindName === "ServiceEntry" ? { neighbour: neighbourOf(metadata, read.spec) } : {}),
     resource,
@@ -145,13 +147,13 @@ function convertBody(spec: unknown, head: Head): ConvertedManifest {
  * Converts problems in the spec to findings, up to the limit. One extra finding counts the rest.
  */
 function findingsOf(rule: RuleInfo, name: string, problems: readonly Problem[]): Finding[] {
-  const found = problems.slice(0, FINDINGS_PER_RULE);
+  const found = problems.slice(0, MAX_FINDINGS_PER_RULE);
   const findings = found.map((problem) => toFinding(rule, name, ROOTS.spec, problem));
-  const beyond = problems.length - found.length;
-  return beyond === 0 ? findings : [...findings, andMore(rule, name, beyond)];
+  const omitted = problems.length - found.length;
+  return omitted === 0 ? findings : [...findings, overflowFinding(rule, name, omitted)];
 }
 
-function neighbourOf({ name, namespace }: Metadata, spec: object): Neighbour {
+function neighbourOf({ name, namespace }: Metadata, spec: object): ServiceOutline {
   const { hosts, addresses, ports, exportTo } = spec as ServiceEntry;
   return {
     name,
@@ -169,7 +171,7 @@ function neighbourOf({ name, namespace }: Metadata, spec: object): Neighbour {
 }
 
 /** Encodes a message and decodes it again, which fills in the defaults that rules expect. */
-function recode(
+function roundTrip(
   typeName: string,
   message: object,
 ): { readonly bytes: Uint8Array; readonly spec: object } | WireError {
@@ -184,7 +186,7 @@ function recode(
 
 function runKindRules(
   kind: KindName,
-  subject: { readonly metadata: ReadMetadata["metadata"]; readonly spec: object },
+  subject: { readonly metadata: ParsedMetadata["metadata"]; readonly spec: object },
 ): readonly Finding[] {
   const rules = rulesOf(kind);
   const spec = subject.spec as SpecByKind[typeof kind];
@@ -201,12 +203,12 @@ function jsonFinding(problem: JsonProblem, spec: unknown, name: string): Finding
 
 function unknownKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
   return Object.keys(manifest).filter((key) => !KEYS.includes(key)).map((key): Problem => {
-    const meant = nearest(key, KEYS);
+    const suggestion = nearest(key, KEYS);
     const hint = key.startsWith("\u{feff}")
       ? "remove the byte order mark before the key"
-      : meant === undefined
+      : suggestion === undefined
       ? "it may belong under `spec`"
-      : `did you mean ${meant}?`;
+      : `did you mean ${suggestion}?`;
     return { path: [key], message: `unknown manifest key ${quote(key)}`, hint };
   });
 }
@@ -214,7 +216,8 @@ function unknownKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
 /** Returns problems for keys that look like a misspelling of a missing `apiVersion` or `kind`. */
 function misspeltKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
   return unknownKeys(manifest).filter(({ path: [key] }) => {
-    const meant = nearest(String(key), KEYS);
-    return (meant === "apiVersion" || meant === "kind") && manifest[meant] === undefined;
+    const suggestion = nearest(String(key), KEYS);
+    return (suggestion === "apiVersion" || suggestion === "kind") &&
+      manifest[suggestion] === undefined;
   });
 }

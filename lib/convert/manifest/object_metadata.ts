@@ -12,7 +12,7 @@ import { isLabelValue, isQualifiedName, quote, suggestLabelValue } from "../rule
 import type { Metadata, Path, Problem } from "../rules/rule.ts";
 
 /** The parsed metadata, with the creation time if the manifest specifies one. */
-export interface ReadMetadata {
+export interface ParsedMetadata {
   readonly metadata: Metadata;
   readonly createTime?: Timestamp;
   /** Paths are relative to the metadata. */
@@ -23,7 +23,7 @@ export interface ReadMetadata {
 const KEYS = ["name", "namespace", "labels", "annotations", "creationTimestamp"];
 
 /** Keys that Kubernetes adds to stored objects. They are accepted and ignored. */
-const OF_THE_CLUSTER = [
+const SERVER_SET_KEYS = [
   "deletionGracePeriodSeconds",
   "deletionTimestamp",
   "finalizers",
@@ -39,8 +39,8 @@ const OF_THE_CLUSTER = [
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** Parses the metadata. `namespace` is the default for objects that do not specify one. */
-export function readMetadata(value: unknown, namespace: string): ReadMetadata {
-  const reader = new Reader();
+export function readMetadata(value: unknown, namespace: string): ParsedMetadata {
+  const reader = new MetadataReader();
   if (!isMapping(value)) {
     const found = value === undefined ? "is missing" : `must be a mapping, not ${describe(value)}`;
     reader.report([], `\`metadata\` ${found}`, "use metadata: { name: …, namespace: … }");
@@ -65,7 +65,7 @@ export function readMetadata(value: unknown, namespace: string): ReadMetadata {
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Parses metadata fields and collects their problems. */
-class Reader {
+class MetadataReader {
   readonly problems: Problem[] = [];
 
   report(path: Path, message: string, hint?: string): void {
@@ -74,17 +74,17 @@ class Reader {
 
   keys(fields: Fields): void {
     for (const key of Object.keys(fields)) {
-      if (KEYS.includes(key) || OF_THE_CLUSTER.includes(key)) continue;
+      if (KEYS.includes(key) || SERVER_SET_KEYS.includes(key)) continue;
       if (key === "generateName") {
         // Kubernetes keeps `generateName` alongside the name that it generated.
         if (fields["name"]) continue;
         this.report([key], "`generateName` does not give a stable name", "use `name`");
         continue;
       }
-      const meant = nearest(key, KEYS);
-      const hint = meant === undefined
+      const suggestion = nearest(key, KEYS);
+      const hint = suggestion === undefined
         ? `valid keys: ${KEYS.join(", ")}`
-        : `did you mean ${meant}?`;
+        : `did you mean ${suggestion}?`;
       this.report([key], `unknown \`metadata\` key ${quote(key)}`, hint);
     }
   }
@@ -94,28 +94,28 @@ class Reader {
     if (typeof name === "string" && name !== "") return name;
     if (name === undefined || name === null || name === "") {
       if (!Object.hasOwn(fields, "generateName")) this.report([], "the object has no `name`");
-    } else this.#notText(["name"], name);
+    } else this.#reportNotString(["name"], name);
     return "";
   }
 
   namespace(value: unknown, fallback: string): string {
     if (value === undefined || value === null || value === "") return fallback;
     if (typeof value === "string") return value;
-    this.#notText(["namespace"], value);
+    this.#reportNotString(["namespace"], value);
     return fallback;
   }
 
   labels(value: unknown): StringMap {
-    const labels = this.#texts("labels", value);
+    const labels = this.#stringMap("labels", value);
     for (const [key, text] of Object.entries(labels)) {
       if (!isQualifiedName(key)) {
-        this.report(["labels", key], `invalid label key ${quote(key)}`, KEY_FORM);
+        this.report(["labels", key], `invalid label key ${quote(key)}`, KEY_HINT);
       } else if (!isLabelValue(text)) {
-        const right = suggestLabelValue(text);
+        const suggestedValue = suggestLabelValue(text);
         this.report(
           ["labels", key],
           `invalid label value ${quote(text)}`,
-          right === undefined ? VALUE_FORM : `use ${right} (${VALUE_FORM})`,
+          suggestedValue === undefined ? VALUE_HINT : `use ${suggestedValue} (${VALUE_HINT})`,
         );
       }
     }
@@ -123,11 +123,11 @@ class Reader {
   }
 
   annotations(value: unknown): StringMap {
-    const { [LAST_APPLIED]: _, ...annotations } = this.#texts("annotations", value);
+    const { [LAST_APPLIED]: _, ...annotations } = this.#stringMap("annotations", value);
     for (const key of Object.keys(annotations)) {
       if (isQualifiedName(key)) continue;
       const message = `invalid annotation key ${quote(key)}`;
-      this.report(["annotations", key], message, KEY_FORM);
+      this.report(["annotations", key], message, KEY_HINT);
     }
     return annotations;
   }
@@ -143,21 +143,21 @@ class Reader {
     return time;
   }
 
-  #texts(key: string, value: unknown): StringMap {
+  #stringMap(key: string, value: unknown): StringMap {
     if (value === undefined || value === null) return {};
     if (!isMapping(value)) {
       this.report([key], `\`${key}\` must be a mapping, not ${describe(value)}`);
       return {};
     }
-    const texts: Record<string, string> = {};
+    const strings: Record<string, string> = {};
     for (const [name, text] of Object.entries(value)) {
-      if (typeof text === "string") texts[name] = text;
-      else this.#notText([key, name], text);
+      if (typeof text === "string") strings[name] = text;
+      else this.#reportNotString([key, name], text);
     }
-    return texts;
+    return strings;
   }
 
-  #notText(path: Path, value: unknown): void {
+  #reportNotString(path: Path, value: unknown): void {
     const quotable = typeof value === "number" || typeof value === "boolean";
     const hint = quotable
       ? "quote the value, or YAML reads it as another type (1.10 becomes 1.1)"
@@ -166,5 +166,5 @@ class Reader {
   }
 }
 
-const KEY_FORM = "at most 63 letters, digits, '-', '_' and '.', with an optional domain/ prefix";
-const VALUE_FORM = "at most 63 letters, digits, '-', '_' and '.'";
+const KEY_HINT = "at most 63 letters, digits, '-', '_' and '.', with an optional domain/ prefix";
+const VALUE_HINT = "at most 63 letters, digits, '-', '_' and '.'";

@@ -5,7 +5,7 @@
  * @module
  */
 import { isMapping } from "../../base/is_mapping.ts";
-import { saysWeightZero } from "../../model/weight_zero.ts";
+import { hasZeroWeight } from "../../model/weight_zero.ts";
 import type { KindName } from "../../wire/istio.ts";
 import type { Path, Problem } from "../rules/rule.ts";
 
@@ -13,12 +13,12 @@ import type { Path, Problem } from "../rules/rule.ts";
 export function zeroWeights(kind: KindName, spec: unknown): Problem[] {
   if (!isMapping(spec)) return [];
   if (kind === "WorkloadEntry") {
-    return saysWeightZero(spec) ? [problemAt(["weight"], "remove the entry")] : [];
+    return hasZeroWeight(spec) ? [problemAt(["weight"], "remove the entry")] : [];
   }
   const endpoints: unknown = spec["endpoints"];
   if (kind !== "ServiceEntry" || !Array.isArray(endpoints)) return [];
   const problems = endpoints.flatMap((endpoint, index) =>
-    saysWeightZero(endpoint)
+    hasZeroWeight(endpoint)
       ? [problemAt(["endpoints", index, "weight"], "remove the endpoint")]
       : []
   );

@@ -10,7 +10,7 @@ interface Exported {
   readonly exportTo: readonly string[];
 }
 
-const SOLE = [["*", "every namespace"], ["~", "no namespace"]] as const;
+const EXCLUSIVE_ENTRIES = [["*", "every namespace"], ["~", "no namespace"]] as const;
 
 /**
  * Returns the rule for `exportTo`. `none` allows `~` (no namespace), which only services may use.
@@ -24,11 +24,11 @@ export function exportToRule<Spec extends Exported>(
     check: ({ spec: { exportTo }, metadata: { namespace } }, report) => {
       const seen = exportedNamespaces(exportTo, namespace, { none }, report);
       if (exportTo.length < 2) return;
-      for (const [sign, meaning] of SOLE) {
-        if (!seen.has(sign)) continue;
+      for (const [symbol, meaning] of EXCLUSIVE_ENTRIES) {
+        if (!seen.has(symbol)) continue;
         report({
           path: ["exportTo"],
-          message: `"${sign}" means ${meaning} and cannot be combined with other entries`,
+          message: `"${symbol}" means ${meaning} and cannot be combined with other entries`,
           hint: "remove it, or remove the other entries",
         });
       }

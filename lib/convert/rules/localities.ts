@@ -8,7 +8,7 @@ import { quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";
 
 /** A locality and its path in the spec. */
-export interface PlacedLocality {
+export interface LocatedLocality {
   readonly path: Path;
   readonly locality: string;
 }
@@ -17,10 +17,10 @@ export interface PlacedLocality {
  * Reports localities that are malformed or overlap an earlier one. As in Istio, overlap detection
  * depends on order: `us/*` followed by `us/a` is rejected, but the reverse is accepted.
  */
-export function checkLocalities(localities: Iterable<PlacedLocality>, report: Report): void {
+export function checkLocalities(localities: Iterable<LocatedLocality>, report: Report): void {
   const seen = new SeenLocalities();
   for (const { path, locality } of localities) {
-    const problem = writtenWrong(locality);
+    const problem = syntaxProblem(locality);
     if (problem !== undefined) report({ path, ...problem });
     else if (!seen.add(locality)) {
       report({
@@ -42,7 +42,7 @@ export function widestFirst(localities: readonly string[]): string[] {
   return localities.toSorted((a, b) => depth(a) - depth(b));
 }
 
-function writtenWrong(locality: string): { message: string; hint: string } | undefined {
+function syntaxProblem(locality: string): { message: string; hint: string } | undefined {
   const stars = locality.split("*").length - 1;
   if (stars > 1 || (stars === 1 && !locality.endsWith("*"))) {
     return {
@@ -69,22 +69,22 @@ function partsOf(locality: string): string[] {
 
 class SeenLocalities {
   /** Every added locality and its ancestors. */
-  readonly #named = new Set<string>();
+  readonly #prefixes = new Set<string>();
   /** Localities that were added along with everything inside them. */
-  readonly #whole = new Set<string>();
+  readonly #covered = new Set<string>();
 
   /** Adds a locality. Returns false if it overlaps one added earlier. */
   add(locality: string): boolean {
     const parts = partsOf(locality);
     const keys = parts.map((_, index) => JSON.stringify(parts.slice(0, index + 1)));
-    const own = keys.at(-1)!;
-    if (this.#whole.has(EVERYWHERE) || keys.some((key) => this.#whole.has(key))) return false;
-    if (this.#named.has(own)) return false;
-    for (const key of keys) this.#named.add(key);
-    this.#whole.add(own);
-    if (parts.length > 1 && parts.at(-1) === "*") this.#whole.add(keys.at(-2)!);
+    const fullKey = keys.at(-1)!;
+    if (this.#covered.has(WILDCARD_KEY) || keys.some((key) => this.#covered.has(key))) return false;
+    if (this.#prefixes.has(fullKey)) return false;
+    for (const key of keys) this.#prefixes.add(key);
+    this.#covered.add(fullKey);
+    if (parts.length > 1 && parts.at(-1) === "*") this.#covered.add(keys.at(-2)!);
     return true;
   }
 }
 
-const EVERYWHERE = JSON.stringify(["*"]);
+const WILDCARD_KEY = JSON.stringify(["*"]);

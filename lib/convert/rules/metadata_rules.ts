@@ -15,7 +15,7 @@ import type { Rule } from "./rule.ts";
 const DRY_RUN = "istio.io/dry-run";
 
 /** Annotations that Istio sets on objects it generates and rejects on all others. */
-const INTERNAL = [
+const INTERNAL_ANNOTATIONS = [
   "internal.istio.io/webhook-always-reject",
   "internal.istio.io/parent-namespace",
   "internal.istio.io/parents",
@@ -40,7 +40,7 @@ const internalAnnotation: Rule<unknown> = {
   severity: "error",
   of: "metadata",
   check: ({ metadata: { annotations } }, report) => {
-    for (const key of INTERNAL) {
+    for (const key of INTERNAL_ANNOTATIONS) {
       if (!Object.hasOwn(annotations, key)) continue;
       report({
         path: ["annotations", key],

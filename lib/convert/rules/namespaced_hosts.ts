@@ -7,7 +7,7 @@ import { isAddress } from "./syntax/addresses.ts";
 import { isIstioLabel, isPartialWildcard, isWildcardDomain, quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";
 
-export interface HostUse {
+export interface HostContext {
   /** In a Gateway, the namespace is optional and the host may be an IP address. */
   readonly of: "gateway" | "sidecar";
   /**
@@ -18,7 +18,12 @@ export interface HostUse {
 }
 
 /** Reports a host that Istio rejects. */
-export function checkNamespacedHost(path: Path, text: string, use: HostUse, report: Report): void {
+export function checkNamespacedHost(
+  path: Path,
+  text: string,
+  use: HostContext,
+  report: Report,
+): void {
   const slash = text.indexOf("/");
   if (slash < 0 && use.of === "sidecar") {
     return report({
@@ -40,7 +45,7 @@ export function checkNamespacedHost(path: Path, text: string, use: HostUse, repo
   if (problem !== undefined) report({ path, ...problem });
 }
 
-function isNamespace(namespace: string, { of, none = false }: HostUse): boolean {
+function isNamespace(namespace: string, { of, none = false }: HostContext): boolean {
   if (of === "gateway") {
     return namespace === "*" || namespace === "." || (none && namespace === "~") ||
       isIstioLabel(namespace);
@@ -51,7 +56,10 @@ function isNamespace(namespace: string, { of, none = false }: HostUse): boolean 
   return name === "*" || name === "." || isIstioLabel(name);
 }
 
-function hostProblem(host: string, { of }: HostUse): { message: string; hint: string } | undefined {
+function hostProblem(
+  host: string,
+  { of }: HostContext,
+): { message: string; hint: string } | undefined {
   if (host === "*") return undefined;
   if (isPartialWildcard(host)) {
     return {

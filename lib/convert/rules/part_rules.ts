@@ -11,36 +11,36 @@ export interface PartRule<Part> extends RuleInfo {
 }
 
 /** A part and its path in the spec. */
-export type Placed<Part> = readonly [path: Path, part: Part];
+export type Located<Part> = readonly [path: Path, part: Part];
 
 /**
  * Turns part rules into rules for a kind, applied to every part that `partsOf` finds in the spec.
  */
 export function forParts<Spec, Part>(
   rules: readonly PartRule<Part>[],
-  partsOf: (spec: Spec) => Iterable<Placed<Part>>,
+  partsOf: (spec: Spec) => Iterable<Located<Part>>,
 ): Rule<Spec>[] {
   return rules.map(({ id, severity, check }): Rule<Spec> => ({
     id,
     severity,
     check: ({ spec, metadata }, report) => {
-      for (const [path, part] of partsOf(spec)) check(part, under(path, report), metadata);
+      for (const [path, part] of partsOf(spec)) check(part, withPathPrefix(path, report), metadata);
     },
   }));
 }
 
 /** Wraps `report` to prefix each problem's path with `path`. */
-export function under(path: Path, report: Report): Report {
+export function withPathPrefix(path: Path, report: Report): Report {
   return (problem) => report({ ...problem, path: [...path, ...problem.path] });
 }
 
 /** Yields the field `part` of each list item that has it, with its path. */
-export function* placed<Item, Part>(
+export function* locateParts<Item, Part>(
   path: Path,
   items: readonly Item[],
   part: string,
   partOf: (item: Item) => Part | undefined,
-): Iterable<Placed<Part>> {
+): Iterable<Located<Part>> {
   for (const [index, item] of items.entries()) {
     const found = partOf(item);
     if (found !== undefined) yield [[...path, index, part], found];

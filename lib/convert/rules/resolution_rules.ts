@@ -12,7 +12,7 @@ import { ENTRY_RULES, type EntryRule } from "./workload_entry_rules.ts";
 
 const USE_WAYPOINT = "istio.io/use-waypoint";
 
-const known: Rule<ServiceEntry> = {
+const knownResolution: Rule<ServiceEntry> = {
   id: "istio/resolution",
   severity: "error",
   check: ({ spec }, report) => {
@@ -206,7 +206,7 @@ const multipleHosts: Rule<ServiceEntry> = {
 };
 
 export const RESOLUTION_RULES: readonly Rule<ServiceEntry>[] = [
-  known,
+  knownResolution,
   noneEndpoints,
   noneSelector,
   dnsHosts,

@@ -61,28 +61,28 @@ export interface Roots {
 export const SERVICE_ROOTS: Roots = { spec: [], metadata: [] };
 
 /** Maximum findings per rule and object. One extra finding counts the rest. */
-export const FINDINGS_PER_RULE = 20;
+export const MAX_FINDINGS_PER_RULE = 20;
 
 /** Runs rules on an object. `limit` caps the findings of each rule. */
 export function runRules<Spec>(
   rules: readonly Rule<Spec>[],
   subject: Subject<Spec>,
-  { roots = SERVICE_ROOTS, limit = FINDINGS_PER_RULE }: { roots?: Roots; limit?: number } = {},
+  { roots = SERVICE_ROOTS, limit = MAX_FINDINGS_PER_RULE }: { roots?: Roots; limit?: number } = {},
 ): Finding[] {
   const findings: Finding[] = [];
-  const about = `${subject.metadata.namespace}/${subject.metadata.name}`;
+  const subjectName = `${subject.metadata.namespace}/${subject.metadata.name}`;
   let rule: Rule<Spec>;
   let count = 0;
   // Share one closure across rules: there are many, and most report nothing.
   const report: Report = (problem) => {
     if (++count > limit) return;
     const root = rule.of === "metadata" ? roots.metadata : roots.spec;
-    findings.push(toFinding(rule, about, root, problem));
+    findings.push(toFinding(rule, subjectName, root, problem));
   };
   for (rule of rules) {
     count = 0;
     rule.check(subject, report);
-    if (count > limit) findings.push(andMore(rule, about, count - limit));
+    if (count > limit) findings.push(overflowFinding(rule, subjectName, count - limit));
   }
   return findings;
 }
@@ -107,7 +107,7 @@ export function toFinding(rule: RuleInfo, subject: string, root: Path, problem: 
 }
 
 /** Returns the finding that summarizes the `count` findings over the limit. */
-export function andMore(rule: RuleInfo, subject: string, count: number): Finding {
+export function overflowFinding(rule: RuleInfo, subject: string, count: number): Finding {
   const message = `${count} more from this rule`;
   return { severity: rule.severity, rule: rule.id, message, subject, path: [] };
 }

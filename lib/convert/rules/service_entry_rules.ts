@@ -143,7 +143,7 @@ const tcpWithoutAddress: Rule<ServiceEntry> = {
   severity: "warning",
   check: (subject, report) => {
     const { spec } = subject;
-    if (spec.addresses.length > 0 || getsAddress(subject)) return;
+    if (spec.addresses.length > 0 || autoAllocatesAddress(subject)) return;
     spec.ports.forEach((port, index) => {
       if (port.protocol !== "" && port.protocol !== "TCP") return;
       report({
@@ -207,10 +207,10 @@ export const SERVICE_ENTRY_RULES: readonly Rule<ServiceEntry>[] = [
 ];
 
 /** Whether Istio would auto-allocate an address for the service under its default settings. */
-function getsAddress({ metadata, spec }: Subject<ServiceEntry>): boolean {
-  const wish = metadata.labels[AUTO_ALLOCATE];
+function autoAllocatesAddress({ metadata, spec }: Subject<ServiceEntry>): boolean {
+  const setting = metadata.labels[AUTO_ALLOCATE];
   return spec.resolution !== "NONE" && spec.addresses.length === 0 &&
-    !(wish !== undefined && isEqualFold(wish, "false"));
+    !(setting !== undefined && isEqualFold(setting, "false"));
 }
 
 function hostHint(host: string): string {

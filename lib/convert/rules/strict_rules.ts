@@ -6,7 +6,7 @@
  */
 import type { ServiceEntry } from "../../wire/messages.ts";
 import { isAddress } from "./syntax/addresses.ts";
-import { enumerate, isPartialWildcard, quote } from "./names.ts";
+import { formatNames, isPartialWildcard, quote } from "./names.ts";
 import type { Rule } from "./rule.ts";
 
 /** Ports of the sidecar's catch-all listeners. */
@@ -113,8 +113,8 @@ const endpointPorts: Rule<ServiceEntry> = {
       if (names.length === 0 || missing.length === 0) return;
       report({
         path: ["endpoints", index, "ports"],
-        message: `endpoint lists only ${enumerate(names)}, but Istio also uses it for ${
-          enumerate(missing.map(({ name }) => name))
+        message: `endpoint lists only ${formatNames(names)}, but Istio also uses it for ${
+          formatNames(missing.map(({ name }) => name))
         }`,
         hint: "list every port, or define a separate service for each",
       });

@@ -8,17 +8,17 @@ import { goRegexError } from "./syntax/go_regex.ts";
 import type { Path, Report } from "./rule.ts";
 
 /** Istio's limit on the regular expressions it passes to Envoy, in bytes. */
-const LONGEST = 1024;
+const MAX_REGEX_BYTES = 1024;
 
 /** Reports a regular expression that is too long or is not valid RE2. */
-export function checkExpression(path: Path, text: string, report: Report): void {
-  if (new TextEncoder().encode(text).length > LONGEST) {
-    return report({ path, message: `regular expression exceeds ${LONGEST} bytes` });
+export function checkRegex(path: Path, text: string, report: Report): void {
+  if (new TextEncoder().encode(text).length > MAX_REGEX_BYTES) {
+    return report({ path, message: `regular expression exceeds ${MAX_REGEX_BYTES} bytes` });
   }
-  const wrong = goRegexError(text);
-  if (wrong === undefined) return;
+  const error = goRegexError(text);
+  if (error === undefined) return;
   const hint = "use RE2 syntax, which has no lookahead or backreferences";
-  report({ path, message: `invalid regular expression: ${wrong}`, hint });
+  report({ path, message: `invalid regular expression: ${error}`, hint });
 }
 
 /** Reports an empty or invalid `regex`. Other match types are not checked. */
@@ -26,11 +26,11 @@ export function checkRegexMatch(path: Path, match: StringMatch | undefined, repo
   if (match?.regex === undefined) return;
   const at = [...path, "regex"];
   if (match.regex === "") report({ path: at, message: "regular expression must not be empty" });
-  else checkExpression(at, match.regex, report);
+  else checkRegex(at, match.regex, report);
 }
 
 /** Reports an empty `prefix`, or an empty or invalid `regex`. */
-export function checkTextMatch(path: Path, match: StringMatch | undefined, report: Report): void {
+export function checkStringMatch(path: Path, match: StringMatch | undefined, report: Report): void {
   if (match?.prefix === "") {
     report({
       path: [...path, "prefix"],

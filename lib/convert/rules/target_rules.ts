@@ -6,39 +6,39 @@
 import type { PolicyTargetReference, TypeWorkloadSelector } from "../../wire/istio.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import { quote } from "./names.ts";
-import { forParts, type PartRule, type Placed } from "./part_rules.ts";
+import { forParts, type Located, type PartRule } from "./part_rules.ts";
 import type { Rule } from "./rule.ts";
 import { type Selector, selectorRules } from "./selectors.ts";
 
 /** The targeting fields shared by policy kinds. */
-interface Attached {
+interface TargetedSpec {
   readonly selector?: TypeWorkloadSelector;
   readonly targetRef?: PolicyTargetReference;
   readonly targetRefs?: readonly PolicyTargetReference[];
 }
 
 /** Valid target kinds, as `group/kind`. */
-const KINDS: ReadonlySet<string> = new Set([
+const TARGET_KINDS: ReadonlySet<string> = new Set([
   "core/Service",
   "networking.istio.io/ServiceEntry",
   "gateway.networking.k8s.io/Gateway",
   "gateway.networking.k8s.io/GatewayClass",
 ]);
 
-const single: Rule<Attached> = {
+const single: Rule<TargetedSpec> = {
   id: "istio/target-single",
   severity: "error",
   check: ({ spec }, report) => {
     const targets = spec.targetRefs ?? [];
-    const ways = [
+    const fields = [
       ...(spec.selector === undefined ? [] : ["selector"]),
       ...(spec.targetRef === undefined ? [] : ["targetRef"]),
       ...(targets.length === 0 ? [] : ["targetRefs"]),
     ];
-    if (ways.length < 2) return;
+    if (fields.length < 2) return;
     report({
-      path: [ways.at(-1)!],
-      message: `only one of ${ways.join(", ")} may be set`,
+      path: [fields.at(-1)!],
+      message: `only one of ${fields.join(", ")} may be set`,
       hint: "create a separate object for each",
     });
   },
@@ -70,8 +70,10 @@ const kind: PartRule<PolicyTargetReference> = {
   id: "istio/target-kind",
   severity: "error",
   check: (target, report) => {
-    if (KINDS.has(`${target.group === "" ? "core" : target.group}/${target.kind}`)) return;
-    const group = [...KINDS].find((known) => known.endsWith(`/${target.kind}`))?.split("/")[0];
+    if (TARGET_KINDS.has(`${target.group === "" ? "core" : target.group}/${target.kind}`)) return;
+    const group = [...TARGET_KINDS].find((known) => known.endsWith(`/${target.kind}`))?.split(
+      "/",
+    )[0];
     report({
       path: group === undefined ? ["kind"] : ["group"],
       message: `unsupported target ${quote(`${target.group}/${target.kind}`)}`,
@@ -85,24 +87,24 @@ const kind: PartRule<PolicyTargetReference> = {
 };
 
 /** Returns the selector of a kind that uses `selector.matchLabels`. */
-export function selectorOf({ selector }: Attached): Selector | undefined {
+export function selectorOf({ selector }: TargetedSpec): Selector | undefined {
   return selector && { path: ["selector", "matchLabels"], labels: selector.matchLabels };
 }
 
 /** Metadata and selector rules for kinds that select workloads by label. */
-export const SELECTING_RULES: readonly Rule<Attached>[] = [
+export const SELECTOR_KIND_RULES: readonly Rule<TargetedSpec>[] = [
   ...METADATA_RULES,
   ...selectorRules(selectorOf),
 ];
 
 /** Rules for `selector`, `targetRef` and `targetRefs`. */
-export const TARGET_RULES: readonly Rule<Attached>[] = [
+export const TARGET_RULES: readonly Rule<TargetedSpec>[] = [
   single,
   ...selectorRules(selectorOf),
   ...forParts([name, namespace, kind], targetsOf),
 ];
 
-function* targetsOf(spec: Attached): Iterable<Placed<PolicyTargetReference>> {
+function* targetsOf(spec: TargetedSpec): Iterable<Located<PolicyTargetReference>> {
   if (spec.targetRef !== undefined) yield [["targetRef"], spec.targetRef];
   for (const [index, target] of (spec.targetRefs ?? []).entries()) {
     yield [["targetRefs", index], target];

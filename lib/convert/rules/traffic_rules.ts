@@ -5,9 +5,15 @@
  */
 import type { Finding } from "../../model/finding.ts";
 import type { Service } from "../../model/service.ts";
-import { scaledWeights, sortPorts, WHOLE } from "../traffic.ts";
+import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.ts";
 import { isIstioTagKey, isIstioTagValue, quote, suggestLabelValue } from "./names.ts";
-import { andMore, FINDINGS_PER_RULE, type Problem, type RuleInfo, toFinding } from "./rule.ts";
+import {
+  MAX_FINDINGS_PER_RULE,
+  overflowFinding,
+  type Problem,
+  type RuleInfo,
+  toFinding,
+} from "./rule.ts";
 
 type TrafficRule = RuleInfo & { readonly check: (service: Service) => readonly Problem[] };
 
@@ -56,12 +62,12 @@ const splitSum: TrafficRule = {
   check: ({ split }) => {
     const weights = split === undefined ? [] : scaledWeights(split).map(([, weight]) => weight);
     const sum = weights.reduce((total, weight) => total + weight, 0);
-    if (weights.length < 2 || sum === WHOLE) return [];
+    if (weights.length < 2 || sum === TOTAL_WEIGHT) return [];
     return [{
       path: ["split"],
-      message: `weights add up to ${sum} and cannot be scaled exactly to ${WHOLE}: ` +
+      message: `weights add up to ${sum} and cannot be scaled exactly to ${TOTAL_WEIGHT}: ` +
         "Istio 1.1 to 1.7 (MCP sinks) reject such a VirtualService",
-      hint: `if you serve one of those versions, choose weights that add up to ${WHOLE}`,
+      hint: `if you serve one of those versions, choose weights that add up to ${TOTAL_WEIGHT}`,
     }];
   },
 };
@@ -71,7 +77,7 @@ const splitPort: TrafficRule = {
   severity: "warning",
   check: ({ split, ports }) => {
     if (split === undefined) return [];
-    const { http, tls, tcp } = sortPorts(ports);
+    const { http, tls, tcp } = groupPortsByRouteType(ports);
     const routed = new Set([...http, ...tls, ...tcp]);
     return ports.flatMap((port, index) =>
       routed.has(port) ? [] : [{
@@ -91,13 +97,13 @@ export const TRAFFIC_RULES: readonly TrafficRule[] = [
 
 /** Validates a service's traffic settings. Finding paths are relative to the service. */
 export function checkTraffic(service: Service): Finding[] {
-  const about = `${service.namespace}/${service.name}`;
+  const subjectName = `${service.namespace}/${service.name}`;
   return TRAFFIC_RULES.flatMap((rule) => {
     const problems = rule.check(service);
-    const more = problems.length - FINDINGS_PER_RULE;
-    const shown = problems.slice(0, FINDINGS_PER_RULE).map((one) =>
-      toFinding(rule, about, [], one)
+    const more = problems.length - MAX_FINDINGS_PER_RULE;
+    const shown = problems.slice(0, MAX_FINDINGS_PER_RULE).map((problem) =>
+      toFinding(rule, subjectName, [], problem)
     );
-    return more > 0 ? [...shown, andMore(rule, about, more)] : shown;
+    return more > 0 ? [...shown, overflowFinding(rule, subjectName, more)] : shown;
   });
 }

@@ -6,14 +6,14 @@
 import type { WorkloadEntry } from "../../wire/messages.ts";
 import { isAddress } from "./syntax/addresses.ts";
 import { checkLabels } from "./labels.ts";
-import { enumerate, isDomain, quote } from "./names.ts";
+import { formatNames, isDomain, quote } from "./names.ts";
 import { checkPortName, checkPortNumber } from "./ports.ts";
 import { checkUnixPath, isUnix, unixPath } from "./syntax/unix_sockets.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import type { Report, Rule, RuleInfo } from "./rule.ts";
 
 /** Maximum length of a Unix socket path. Linux allows 108 bytes, including the terminating NUL. */
-const UNIX_PATH_LENGTH = 107;
+const MAX_UNIX_PATH_BYTES = 107;
 
 export interface EntryContext {
   /**
@@ -123,7 +123,7 @@ const portUndefined: EntryRule = {
         message: `the service has no port named ${quote(name)}`,
         hint: known.size === 0
           ? "the service defines no ports"
-          : `its ports are ${enumerate([...known])}`,
+          : `its ports are ${formatNames([...known])}`,
       });
     }
   },
@@ -166,11 +166,11 @@ const unixPathLength: EntryRule = {
   check: (entry, report) => {
     if (!isUnix(entry.address)) return;
     const length = new TextEncoder().encode(unixPath(entry.address)).length;
-    if (length <= UNIX_PATH_LENGTH) return;
+    if (length <= MAX_UNIX_PATH_BYTES) return;
     report({
       path: ["address"],
       message: `socket path is ${length} bytes long`,
-      hint: `use at most ${UNIX_PATH_LENGTH}, or Envoy rejects the whole cluster`,
+      hint: `use at most ${MAX_UNIX_PATH_BYTES}, or Envoy rejects the whole cluster`,
     });
   },
 };
@@ -189,7 +189,7 @@ const locality: EntryRule = {
   },
 };
 
-const ALONE: EntryContext = { use: "alone", servicePorts: () => undefined };
+const STANDALONE: EntryContext = { use: "alone", servicePorts: () => undefined };
 
 /** Rules shared by standalone entries and ServiceEntry endpoints. */
 export const ENTRY_RULES: readonly EntryRule[] = [
@@ -213,7 +213,7 @@ export const WORKLOAD_ENTRY_RULES: readonly Rule<WorkloadEntry>[] = [
   ...ENTRY_RULES.map(({ id, severity, check }): Rule<WorkloadEntry> => ({
     id,
     severity,
-    check: ({ spec }, report) => check(spec, report, ALONE),
+    check: ({ spec }, report) => check(spec, report, STANDALONE),
   })),
 ];
 

@@ -7,7 +7,7 @@ import type { ReadinessProbe, WorkloadGroup } from "../../wire/istio.ts";
 import { checkLabels } from "./labels.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import { quote } from "./names.ts";
-import { forParts, type PartRule, type Placed, under } from "./part_rules.ts";
+import { forParts, type Located, type PartRule, withPathPrefix } from "./part_rules.ts";
 import { checkPortNumber } from "./ports.ts";
 import type { Rule } from "./rule.ts";
 import { ENTRY_RULES } from "./workload_entry_rules.ts";
@@ -35,7 +35,7 @@ const labels: Rule<WorkloadGroup> = {
   },
 };
 
-const TIMES = [
+const NON_NEGATIVE_FIELDS = [
   "initialDelaySeconds",
   "timeoutSeconds",
   "periodSeconds",
@@ -47,7 +47,7 @@ const times: ProbeRule = {
   id: "istio/probe-times",
   severity: "error",
   check: (probe, report) => {
-    for (const name of TIMES) {
+    for (const name of NON_NEGATIVE_FIELDS) {
       if (probe[name] >= 0) continue;
       report({
         path: [name],
@@ -140,7 +140,7 @@ const address: Rule<WorkloadGroup> = {
  * Istio's WorkloadEntry rules that apply to every entry made from the template, whatever its
  * address.
  */
-const COPIED = ENTRY_RULES.filter(({ id }) =>
+const INHERITED_RULES = ENTRY_RULES.filter(({ id }) =>
   ["istio/endpoint-port-name", "istio/endpoint-port-number", "istio/endpoint-labels"].includes(id)
 );
 
@@ -149,13 +149,13 @@ const entry: Rule<WorkloadGroup> = {
   severity: "warning",
   check: ({ spec: { template } }, report) => {
     if (template === undefined) return;
-    const said = under(
+    const reportTemplate = withPathPrefix(
       ["template"],
       (problem) =>
         report({ ...problem, message: `${problem.message}: no workload will be able to register` }),
     );
     const context = { use: "dns", servicePorts: () => undefined } as const;
-    for (const { check } of COPIED) check(template, said, context);
+    for (const { check } of INHERITED_RULES) check(template, reportTemplate, context);
   },
 };
 
@@ -165,7 +165,7 @@ export const WORKLOAD_GROUP_RULES: readonly Rule<WorkloadGroup>[] = [
   labels,
   ...forParts([times, method, port, scheme, header, command], function* (
     { probe }: WorkloadGroup,
-  ): Iterable<Placed<ReadinessProbe>> {
+  ): Iterable<Located<ReadinessProbe>> {
     if (probe !== undefined) yield [["probe"], probe];
   }),
   address,

@@ -38,7 +38,7 @@ export interface ConfigFollowerOptions {
 }
 
 /** Used until the configuration provides its own values. */
-const FIRST_TIMES: WatchTimes = { quiet: 100, max: 1000, poll: 5000 };
+const INITIAL_WATCH_TIMES: WatchTimes = { quiet: 100, max: 1000, poll: 5000 };
 
 /**
  * Keeps the publisher in sync with the files, starting with the first load. Disposing it stops its
@@ -67,7 +67,7 @@ export class ConfigFollower implements AsyncDisposable {
       hostName,
       writes: () => this.#watcher.takeWrites(),
       onPositions: ({ id, findings }) => {
-        if (this.#reloader.place(id, findings)) this.#findings.say(findings);
+        if (this.#reloader.setPositions(id, findings)) this.#findings.logNow(findings);
       },
     });
     this.#reloader = new Reloader({
@@ -77,7 +77,7 @@ export class ConfigFollower implements AsyncDisposable {
       onLoaded: (result, state) => this.#loaded(result, state),
     });
     this.#watcher = new ConfigWatcher({
-      ...FIRST_TIMES,
+      ...INITIAL_WATCH_TIMES,
       onChange: (since) => this.reload(since),
       onHint: () => this.#loader.readAhead(),
       probe: () => this.#loader.probe(),
@@ -162,7 +162,7 @@ export class ConfigFollower implements AsyncDisposable {
       result.watch,
       push && watch && { quiet: push.quiet, max: push.max, poll: watch.poll },
     );
-    this.#findings.take(state.findings);
+    this.#findings.report(state.findings);
   }
 
   #worker(name: WorkerRole): Worker {

@@ -58,7 +58,7 @@ export class ConfigState implements AsyncDisposable {
   /** Whether a load has had content for every file, in this process or an earlier one. */
   #complete = false;
   /** The reason that responses are withheld. */
-  #lacking: string | undefined;
+  #withholdReason: string | undefined;
   #hasLoaded = false;
   readonly #since = monotonicClock.now();
   /** Id of the last load, if it used every file as read. */
@@ -101,7 +101,7 @@ export class ConfigState implements AsyncDisposable {
   alerts(): readonly Alert[] {
     const hasSinks = (this.#options.cache.current?.snapshot.settings.sinks.length ?? 0) > 0;
     const isPaused = this.#hasLoaded && hasSinks && !this.mayDial;
-    const message = this.#lacking ?? (isPaused ? OUTDATED : undefined);
+    const message = this.#withholdReason ?? (isPaused ? OUTDATED : undefined);
     return message === undefined ? [] : [{ kind: "configIncomplete", since: this.#since, message }];
   }
 
@@ -138,16 +138,17 @@ export class ConfigState implements AsyncDisposable {
     if (this.#complete) return void this.#updateFlags();
     const [first = "the configuration", ...others] = lacking ?? [];
     const what = others.length === 0 ? first : `${first} (and ${others.length} more)`;
-    this.#lacking = `${what} cannot be loaded and the store has no copy, so nothing is served or ` +
+    this.#withholdReason =
+      `${what} cannot be loaded and the store has no copy, so nothing is served or ` +
       "pushed; fix or remove it (`pinnace validate` shows the errors)";
-    this.#options.withhold(this.#lacking);
+    this.#options.withhold(this.#withholdReason);
   }
 
   /** Tracks the publisher's hold and save events. */
   observe(event: PublisherEvent): void {
-    const isOwnHold = (event.kind === "held" || event.kind === "released") && !event.part;
+    const isLocalHold = (event.kind === "held" || event.kind === "released") && !event.part;
     const isPending = event.kind === "saved" && this.#record.incomplete;
-    if (isOwnHold || isPending) queueMicrotask(() => void this.#updateFlags());
+    if (isLocalHold || isPending) queueMicrotask(() => void this.#updateFlags());
   }
 
   /** Records the last load immediately. */
@@ -173,7 +174,7 @@ export class ConfigState implements AsyncDisposable {
     const { held, published } = publisher.status();
     const isServed = complete && held === undefined;
     if (isServed) {
-      this.#lacking = undefined;
+      this.#withholdReason = undefined;
       withhold(undefined);
     }
     const isUpdated = this.#record.outdated && isClean && isServed;

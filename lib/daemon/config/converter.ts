@@ -9,7 +9,7 @@ import { conflicts } from "../../convert/conflicts.ts";
 import { convertService } from "../../convert/convert.ts";
 import { convertManifest } from "../../convert/manifest/manifest.ts";
 import { memoize } from "../../convert/memoize.ts";
-import { checkTogether } from "../../convert/together.ts";
+import { checkAcrossServices } from "../../convert/together.ts";
 
 /**
  * Returns a converter that turns services and manifests into validated Istio objects. It caches
@@ -24,7 +24,7 @@ export function istioConverter(): Converter {
       conflicts,
       (one) => "kind" in one ? [one.kind, one.name, one.hosts] : { ...one, endpoints: [] },
     ),
-    checkTogether: memoize(checkTogether, (one) => ({ ...one, endpoints: [] })),
+    checkAcrossServices: memoize(checkAcrossServices, (one) => ({ ...one, endpoints: [] })),
     analyse: (objects, context) => analysis.run(objects, context),
   };
 }

@@ -20,7 +20,7 @@ export interface ReloadState {
 
 export interface ReloaderOptions {
   readonly loader: Pick<ConfigLoader, "load">;
-  readonly publisher: Pick<Publisher, "taking">;
+  readonly publisher: Pick<Publisher, "takeInSlices">;
   /** Returns milliseconds since the epoch. */
   readonly now: () => number;
   /** Called after the publisher has applied each load. Must not throw. */
@@ -35,9 +35,9 @@ export class Reloader {
   /**
    * The latest findings with lines and columns. They may arrive before the result of their load.
    */
-  #placed: { readonly id: number; readonly findings: readonly Finding[] } | undefined;
+  #positioned: { readonly id: number; readonly findings: readonly Finding[] } | undefined;
   #running: Promise<void> | undefined;
-  #wanted: number | undefined;
+  #pendingSince: number | undefined;
 
   constructor(options: ReloaderOptions) {
     this.#options = options;
@@ -54,7 +54,7 @@ export class Reloader {
    * meantime.
    */
   reload(changedAt: number): Promise<void> {
-    this.#wanted = Math.min(changedAt, this.#wanted ?? changedAt);
+    this.#pendingSince = Math.min(changedAt, this.#pendingSince ?? changedAt);
     return this.#running ??= this.#run().finally(() => this.#running = undefined);
   }
 
@@ -62,40 +62,40 @@ export class Reloader {
    * Records a load's findings with lines and columns, and returns whether that load is the last one
    * applied. If it has not been applied yet, the findings become part of its state later.
    */
-  place(id: number, findings: readonly Finding[]): boolean {
-    this.#placed = { id, findings };
+  setPositions(id: number, findings: readonly Finding[]): boolean {
+    this.#positioned = { id, findings };
     if (id !== this.#lastId || this.#state === undefined) return false;
     this.#state = { ...this.#state, findings };
     return true;
   }
 
   async #run(): Promise<void> {
-    while (this.#wanted !== undefined) {
-      const changedAt = this.#wanted;
-      this.#wanted = undefined;
+    while (this.#pendingSince !== undefined) {
+      const changedAt = this.#pendingSince;
+      this.#pendingSince = undefined;
       const { loader } = this.#options;
       const result = await loader.load();
       try {
-        await this.#take(result, changedAt);
+        await this.#apply(result, changedAt);
       } catch (error) {
         // The changes do not apply to the publisher's state. A full load recovers whatever the
         // cause.
         if (!(error instanceof RangeError || error instanceof TypeError)) throw error;
-        await this.#take(await loader.load({ full: true }), changedAt);
+        await this.#apply(await loader.load({ full: true }), changedAt);
       }
     }
   }
 
-  async #take(result: LoadResult, changedAt: number): Promise<void> {
+  async #apply(result: LoadResult, changedAt: number): Promise<void> {
     const { publisher, now, onLoaded } = this.#options;
     const { full, causes } = result;
-    await systemSlices(0).finish(publisher.taking(result, { changedAt, full, causes }));
+    await systemSlices(0).finish(publisher.takeInSlices(result, { changedAt, full, causes }));
     this.#lastId = result.id;
     this.#state = {
       at: now(),
       ok: result.ok,
       durationMs: result.stats.totalMs,
-      findings: this.#placed?.id === result.id ? this.#placed.findings : result.findings,
+      findings: this.#positioned?.id === result.id ? this.#positioned.findings : result.findings,
     };
     onLoaded(result, this.#state);
   }

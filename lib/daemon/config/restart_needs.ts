@@ -9,7 +9,7 @@ import type { Settings } from "../../model/settings.ts";
 import { fixedPart } from "../../net/listen/live_access.ts";
 
 /** The settings that cannot change at run time. */
-const FROZEN = {
+const RESTART_ONLY = {
   instance: ({ instance }: Settings) => instance,
   listen: ({ listen }: Settings) => listen.map((port) => fixedPart(port)),
   receive: ({ receive }: Settings) => fixedPart(receive),
@@ -23,10 +23,10 @@ const FROZEN = {
 type Values = ReadonlyMap<string, string>;
 
 /** Tracks the values in effect and logs each change that needs a restart once. */
-export class RestartNeeds {
+export class RestartTracker {
   readonly #logger: Logger;
   #inEffect: Values | undefined;
-  #waiting: Values | undefined;
+  #configured: Values | undefined;
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -34,14 +34,14 @@ export class RestartNeeds {
 
   /** Records the settings that are in effect. */
   applied(settings: Settings): void {
-    this.#inEffect = this.#waiting = valuesOf(settings);
+    this.#inEffect = this.#configured = valuesOf(settings);
   }
 
   /** Records newly configured settings and logs the differences. */
   configured(settings: Settings): void {
-    const before = this.#waiting;
-    const now = this.#waiting = valuesOf(settings);
-    for (const [key, value] of now) {
+    const before = this.#configured;
+    const current = this.#configured = valuesOf(settings);
+    for (const [key, value] of current) {
       if (value === before?.get(key)) continue;
       if (value === this.#inEffect?.get(key)) {
         this.#logger.info(`\`${key}\` is back to its startup value; no restart is needed for it`);
@@ -52,6 +52,8 @@ export class RestartNeeds {
 
 function valuesOf(settings: Settings): Values {
   return new Map(
-    Object.entries(FROZEN).map(([key, of]) => [key, JSON.stringify(of(settings) ?? null)]),
+    Object.entries(RESTART_ONLY).map((
+      [key, select],
+    ) => [key, JSON.stringify(select(settings) ?? null)]),
   );
 }

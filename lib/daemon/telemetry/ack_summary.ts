@@ -26,7 +26,7 @@ export interface Summary {
 export interface SummaryOptions {
   readonly clock?: Clock;
   /** How long to wait for a response before reporting the others without it. Default 10 s. */
-  readonly patience?: number;
+  readonly timeout?: number;
   /**
    * How long to wait after the last response for further pushes of the same change. Default 50 ms.
    */
@@ -64,16 +64,16 @@ class Batch {
  * also earlier if one times out. Disposing the observer cancels its timers.
  */
 export function summariseAcks(
-  say: (summary: Summary) => void,
+  report: (summary: Summary) => void,
   options: SummaryOptions = {},
 ): SessionObserver & Disposable {
-  return new AckSummary(say, options);
+  return new AckSummary(report, options);
 }
 
 class AckSummary implements SessionObserver, Disposable {
-  readonly #say: (summary: Summary) => void;
+  readonly #report: (summary: Summary) => void;
   readonly #clock: Clock;
-  readonly #patience: number;
+  readonly #timeout: number;
   readonly #settle: number;
   readonly #end = new AbortController();
   #current = new Batch();
@@ -84,20 +84,20 @@ class AckSummary implements SessionObserver, Disposable {
   #watching = false;
   #settling = false;
 
-  constructor(say: (summary: Summary) => void, options: SummaryOptions) {
-    this.#say = say;
+  constructor(report: (summary: Summary) => void, options: SummaryOptions) {
+    this.#report = report;
     this.#clock = options.clock ?? monotonicClock;
-    this.#patience = options.patience ?? 10_000;
+    this.#timeout = options.timeout ?? 10_000;
     this.#settle = options.settle ?? 50;
   }
 
   opened(): void {}
 
-  cut(): void {}
+  stalled(): void {}
 
-  paced(): void {}
+  throttled(): void {}
 
-  overdue(): void {}
+  transitionOverdue(): void {}
 
   sent: SessionObserver["sent"] = ({ key }, { type }, { change }) => {
     if (!change) return;
@@ -131,7 +131,7 @@ class AckSummary implements SessionObserver, Disposable {
     if (push === undefined) return;
     if (this.#current.settle(push, add)) void this.#conclude();
     else if (this.#late.settle(push, add) && this.#late.outstanding.size === 0) {
-      this.#say({ ...this.#late.summary, late: true });
+      this.#report({ ...this.#late.summary, late: true });
       this.#late = new Batch();
     }
   }
@@ -145,7 +145,7 @@ class AckSummary implements SessionObserver, Disposable {
     const { outstanding, summary } = this.#current;
     if (this.#end.signal.aborted || outstanding.size > 0 || summary === NONE) return;
     this.#current = new Batch();
-    this.#say(summary);
+    this.#report(summary);
   }
 
   /** Enforces the timeout on outstanding pushes. */
@@ -155,18 +155,18 @@ class AckSummary implements SessionObserver, Disposable {
     const { signal } = this.#end;
     // Each push is appended when it is sent, so the first is the oldest.
     for (let [oldest] = this.#current.outstanding.values(); oldest !== undefined;) {
-      await this.#clock.sleep(oldest + this.#patience - this.#clock.now(), signal);
+      await this.#clock.sleep(oldest + this.#timeout - this.#clock.now(), signal);
       if (signal.aborted) break;
-      this.#setAside();
+      this.#moveTimedOut();
       [oldest] = this.#current.outstanding.values();
     }
     this.#watching = false;
   }
 
   /** Moves timed-out pushes to the late batch and reports the counts so far. */
-  #setAside(): void {
+  #moveTimedOut(): void {
     const { outstanding, summary } = this.#current;
-    const before = this.#clock.now() - this.#patience;
+    const before = this.#clock.now() - this.#timeout;
     const late = [...outstanding].filter(([, sentAt]) => sentAt <= before);
     if (late.length === 0) return;
     for (const [push, sentAt] of late) {
@@ -174,6 +174,6 @@ class AckSummary implements SessionObserver, Disposable {
       this.#late.outstanding.set(push, sentAt);
     }
     this.#current.summary = NONE;
-    this.#say({ ...summary, waiting: late.length });
+    this.#report({ ...summary, waiting: late.length });
   }
 }

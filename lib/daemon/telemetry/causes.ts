@@ -7,12 +7,12 @@ import type { Cause } from "../../model/cause.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 
 /** Maximum number of causes or resources to list by name. The rest are counted. */
-const NAMED = 3;
+const MAX_LISTED = 3;
 
 /** Lists the first few causes and counts the rest: `shop.yaml, edge-1 and 7 more`. */
-export function causesOf(causes: readonly Cause[]): string {
+export function formatCauses(causes: readonly Cause[]): string {
   const named = causes.filter((cause) => cause.kind !== "more");
-  const shown = named.slice(0, NAMED).map(wordsOf);
+  const shown = named.slice(0, MAX_LISTED).map(formatCause);
   const more = named.length - shown.length +
     causes.reduce((sum, cause) => sum + (cause.kind === "more" ? cause.count : 0), 0);
   return shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
@@ -23,7 +23,7 @@ export function causesOf(causes: readonly Cause[]): string {
  * shop/a, shop/b, shop/c`. Names have a kind prefix, except for ServiceEntries. Returns an empty
  * string if nothing changed.
  */
-export function changeOf(before: Snapshot, after: Snapshot): string {
+export function formatChange(before: Snapshot, after: Snapshot): string {
   const names: string[] = [];
   let [added, changed, removed] = [0, 0, 0];
   for (const [kind, collection] of after.collections) {
@@ -33,10 +33,12 @@ export function changeOf(before: Snapshot, after: Snapshot): string {
     for (const { name } of diff?.changed ?? collection) {
       if (diff?.adds(name) ?? true) added++;
       else changed++;
-      if (names.length < NAMED) names.push(nameOf(name));
+      if (names.length < MAX_LISTED) names.push(nameOf(name));
     }
     removed += diff?.removed.length ?? 0;
-    for (const name of diff?.removed.slice(0, NAMED - names.length) ?? []) names.push(nameOf(name));
+    for (const name of diff?.removed.slice(0, MAX_LISTED - names.length) ?? []) {
+      names.push(nameOf(name));
+    }
   }
   const all = added + changed + removed;
   if (all === 0) return "";
@@ -44,7 +46,7 @@ export function changeOf(before: Snapshot, after: Snapshot): string {
   return `+${added} ~${changed} -${removed}: ${names.join(", ")}${more}`;
 }
 
-function wordsOf(cause: Cause): string {
+function formatCause(cause: Cause): string {
   switch (cause.kind) {
     case "file":
       return cause.what === "changed" ? cause.name : `${cause.name} (${cause.what})`;

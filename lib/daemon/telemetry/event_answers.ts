@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { type Answer, type EventLog, EVENTS_KEPT } from "../../admin/events.ts";
+import { DEFAULT_EVENT_LIMIT, type EventLog, type PushOutcome } from "../../admin/events.ts";
 import { kindByCollection, kindByTypeUrl } from "../../model/kind.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 
 /** The pushes of one type to one peer. */
-interface Told {
+interface SentState {
   /** The newest event at the time of the last push. */
   seq: number;
   /** The events carried by unanswered pushes. */
@@ -17,36 +17,36 @@ interface Told {
 
 /** Returns an observer that counts the responses to pushes that carry changes. */
 export function recordAnswers(events: EventLog): SessionObserver {
-  const sessions = new Map<number, Map<string, Told>>();
-  const settle = (told: Told, answer: Answer) => {
-    if (told.waiting.length > 0) events.answered(told.waiting, answer);
-    told.waiting = [];
+  const sessions = new Map<number, Map<string, SentState>>();
+  const settle = (state: SentState, answer: PushOutcome) => {
+    if (state.waiting.length > 0) events.answered(state.waiting, answer);
+    state.waiting = [];
   };
   return {
     opened: () => {},
-    sent: ({ key, goal }, { type }, { change }) => {
-      const types = sessions.get(key) ?? new Map<string, Told>();
+    sent: ({ key, desired }, { type }, { change }) => {
+      const types = sessions.get(key) ?? new Map<string, SentState>();
       sessions.set(key, types);
-      const told = types.get(type);
-      const seq = events.seqOf(goal?.id); // A later wave may be behind the newest event.
-      const carried = change && told !== undefined
-        ? events.since(told.seq, kindOf(type)).filter((one) => one <= seq)
+      const state = types.get(type);
+      const seq = events.seqOf(desired?.id); // A later wave may be behind the newest event.
+      const carried = change && state !== undefined
+        ? events.since(state.seq, kindOf(type)).filter((one) => one <= seq)
         : [];
       events.sent(carried);
       // If a push supersedes an unanswered one, its response counts for both.
-      const waiting = [...told?.waiting ?? [], ...carried].slice(-EVENTS_KEPT);
+      const waiting = [...state?.waiting ?? [], ...carried].slice(-DEFAULT_EVENT_LIMIT);
       types.set(type, { seq, waiting });
     },
     event: ({ key }, event) => {
       if (event.kind !== "ack" && event.kind !== "nack") return;
-      const told = sessions.get(key)?.get(event.type);
-      if (told !== undefined) settle(told, event.kind);
+      const state = sessions.get(key)?.get(event.type);
+      if (state !== undefined) settle(state, event.kind);
     },
-    cut: () => {},
-    paced: () => {},
-    overdue: () => {},
+    stalled: () => {},
+    throttled: () => {},
+    transitionOverdue: () => {},
     closed: ({ key }) => {
-      for (const told of sessions.get(key)?.values() ?? []) settle(told, "lost");
+      for (const state of sessions.get(key)?.values() ?? []) settle(state, "lost");
       sessions.delete(key);
     },
   };

@@ -7,25 +7,25 @@ import { type Log, Throttle } from "../../log/log.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
 
 /** The throttling period in milliseconds. Each client and reason gets one line per period. */
-const QUIET = 10_000;
+const THROTTLE_PERIOD = 10_000;
 
 /**
  * Maximum lines per address, reason and period. Many clients may share an address, and one client
  * may use many names.
  */
-const PER_ADDRESS = 5;
+const MAX_LINES_PER_ADDRESS = 5;
 
 /** Maximum lines per reason and period. */
-const PER_REASON = 50;
+const MAX_LINES_PER_REASON = 50;
 
 /** Maximum number of clients to track. */
-const KEYS = 10_000;
+const MAX_KEYS = 10_000;
 
 /**
  * Number of leading characters of a detail that identify a client. A detail may contain all the
  * names in a certificate.
  */
-const TELLING = 300;
+const DETAIL_KEY_LENGTH = 300;
 
 /**
  * Returns hooks that log each client separately, so that one cannot hide another. Beyond the line
@@ -36,36 +36,39 @@ export function logListeners(
   { now = () => performance.now() }: { readonly now?: () => number } = {},
 ): ListenerHooks {
   const logger = log.logger("listener");
-  const each = new Throttle({ period: QUIET, keys: KEYS, now });
-  const others = new Throttle({ period: QUIET, now });
-  const budget = new Budget(now);
-  const say = (what: string, reason: string, address: string, detail?: string) =>
-    each.run(JSON.stringify([what, reason, address, detail?.slice(0, TELLING)]), (unsaid) => {
-      const more = (count: number) => count > 0 ? { unsaid: count } : {};
-      const fits = budget.take(`${reason} ${address}`, PER_ADDRESS) &&
-        budget.take(reason, PER_REASON);
-      if (fits) logger.warn(what, { reason, peer: address, detail, ...more(unsaid) });
-      else {
-        others.run(`${what} ${reason}`, (unsaid) => {
-          logger.warn(`${what}: too many to log individually`, { reason, ...more(unsaid) });
-        });
-      }
-    });
+  const perClient = new Throttle({ period: THROTTLE_PERIOD, keys: MAX_KEYS, now });
+  const overflow = new Throttle({ period: THROTTLE_PERIOD, now });
+  const budget = new LineBudget(now);
+  const warn = (what: string, reason: string, address: string, detail?: string) =>
+    perClient.run(
+      JSON.stringify([what, reason, address, detail?.slice(0, DETAIL_KEY_LENGTH)]),
+      (unsaid) => {
+        const more = (count: number) => count > 0 ? { unsaid: count } : {};
+        const withinBudget = budget.take(`${reason} ${address}`, MAX_LINES_PER_ADDRESS) &&
+          budget.take(reason, MAX_LINES_PER_REASON);
+        if (withinBudget) logger.warn(what, { reason, peer: address, detail, ...more(unsaid) });
+        else {
+          overflow.run(`${what} ${reason}`, (unsaid) => {
+            logger.warn(`${what}: too many to log individually`, { reason, ...more(unsaid) });
+          });
+        }
+      },
+    );
   return {
     refused: (reason, address, detail) => {
-      if (reason !== "deadline") say("connection refused", reason, address, detail);
+      if (reason !== "deadline") warn("connection refused", reason, address, detail);
     },
-    limited: (limit, address) => say("peer reached a limit", `limits.${limit}`, address),
+    limited: (limit, address) => warn("peer reached a limit", `limits.${limit}`, address),
     violation: ({ reason, detail }, address) => {
       // A client that does not speak HTTP/2 is usually a probe.
       if (reason === "preface") logger.debug("not HTTP/2", { peer: address });
-      else say("connection closed: peer violated the HTTP/2 protocol", reason, address, detail);
+      else warn("connection closed: peer violated the HTTP/2 protocol", reason, address, detail);
     },
   };
 }
 
 /** Limits the number of log lines per key in each 10 s period. */
-export class Budget {
+export class LineBudget {
   readonly #taken = new Map<string, number>();
   readonly #now: () => number;
   #since = -Infinity;
@@ -75,13 +78,13 @@ export class Budget {
   }
 
   /** Uses one line of the key's budget. Returns false if none is left. */
-  take(key: string, of: number): boolean {
-    if (this.#now() - this.#since >= QUIET) {
+  take(key: string, limit: number): boolean {
+    if (this.#now() - this.#since >= THROTTLE_PERIOD) {
       this.#taken.clear();
       this.#since = this.#now();
     }
     const taken = this.#taken.get(key) ?? 0;
-    if (taken >= of || this.#taken.size >= KEYS) return false;
+    if (taken >= limit || this.#taken.size >= MAX_KEYS) return false;
     this.#taken.set(key, taken + 1);
     return true;
   }

@@ -21,8 +21,8 @@ export function logLoad(log: Log, result: LoadResult, state: ReloadState, servin
   if (result.ok) return logger.info("loaded", fields);
   const { kept, unfinished, findings } = result;
   if (unfinished && !findings.some(({ severity }) => severity === "error")) return;
-  const held = kept.length === 0 ? {} : { kept: kept.join(" ") };
-  logger.warn(`loaded with errors; ${consequence(result, serving)}`, { ...fields, ...held });
+  const keptField = kept.length === 0 ? {} : { kept: kept.join(" ") };
+  logger.warn(`loaded with errors; ${consequence(result, serving)}`, { ...fields, ...keptField });
 }
 
 /** Logs the files that are not used yet because they may still be being written. */

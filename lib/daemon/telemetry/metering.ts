@@ -22,9 +22,9 @@ export function meterSessions(metrics: Metrics): SessionObserver {
       if (event.kind === "ack") metrics.acked(protocol, event.type, latency);
       else if (event.kind === "nack") metrics.nacked(protocol, event.type, peer?.id ?? "");
     },
-    cut: () => metrics.cut(),
-    paced: () => metrics.paced(),
-    overdue: () => metrics.overdue(),
+    stalled: () => metrics.streamStalled(),
+    throttled: () => metrics.throttled(),
+    transitionOverdue: () => metrics.transitionOverdue(),
     closed: () => {},
   };
 }
@@ -40,13 +40,13 @@ export function meterListeners(metrics: Metrics): ListenerHooks {
     refused: (reason) => {
       metrics.refused(reason);
       const limit = REFUSAL_LIMITS[reason];
-      if (limit !== undefined) metrics.limited(limit);
+      if (limit !== undefined) metrics.limitReached(limit);
     },
     violation: ({ reason, limit }) => {
-      metrics.violated(reason);
-      if (limit !== undefined) metrics.limited(limit);
+      metrics.protocolViolation(reason);
+      if (limit !== undefined) metrics.limitReached(limit);
     },
-    limited: (limit) => metrics.limited(limit),
+    limited: (limit) => metrics.limitReached(limit),
   };
 }
 
@@ -65,7 +65,7 @@ export function meterPublisher(metrics: Metrics): (event: PublisherEvent) => voi
 export function meterSources(metrics: Metrics): (event: SourceEvent) => void {
   return ({ kind, name }) => {
     if (kind === "pushed" || kind === "refused") metrics.sourcePushed(name);
-    if (kind === "refused") metrics.sourceRefused(name);
+    if (kind === "refused") metrics.sourceRejected(name);
     else if (kind === "saveFailed") metrics.sourceSaveFailed(name);
   };
 }

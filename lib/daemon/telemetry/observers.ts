@@ -11,39 +11,39 @@ import type { ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 /** Returns an observer that forwards sink connection events to `all`. */
 export function linkObservers(...all: readonly LinkObserver[]): LinkObserver {
   return {
-    up: (...told) => all.forEach((one) => one.up(...told)),
-    down: (...told) => all.forEach((one) => one.down(...told)),
+    up: (...args) => all.forEach((one) => one.up(...args)),
+    down: (...args) => all.forEach((one) => one.down(...args)),
   };
 }
 
 /** Returns hooks that forward listener events to `all`. */
 export function listenerHooks(...all: readonly ListenerHooks[]): ListenerHooks {
   return {
-    refused: (...told) => all.forEach((one) => one.refused?.(...told)),
-    violation: (...told) => all.forEach((one) => one.violation?.(...told)),
-    limited: (...told) => all.forEach((one) => one.limited?.(...told)),
-    dead: (...told) => all.forEach((one) => one.dead?.(...told)),
-    revived: (...told) => all.forEach((one) => one.revived?.(...told)),
+    refused: (...args) => all.forEach((one) => one.refused?.(...args)),
+    violation: (...args) => all.forEach((one) => one.violation?.(...args)),
+    limited: (...args) => all.forEach((one) => one.limited?.(...args)),
+    dead: (...args) => all.forEach((one) => one.dead?.(...args)),
+    revived: (...args) => all.forEach((one) => one.revived?.(...args)),
   };
 }
 
 /** Returns an observer that forwards receiver stream events to `all`. */
 export function receiverObservers(...all: readonly ReceiverObserver[]): ReceiverObserver {
   return {
-    opened: (...told) => all.forEach((one) => one.opened(...told)),
-    push: (...told) => all.forEach((one) => one.push(...told)),
-    acked: (...told) => all.forEach((one) => one.acked(...told)),
-    nacked: (...told) => all.forEach((one) => one.nacked(...told)),
-    closed: (...told) => all.forEach((one) => one.closed(...told)),
-    denied: (...told) => all.forEach((one) => one.denied(...told)),
+    opened: (...args) => all.forEach((one) => one.opened(...args)),
+    push: (...args) => all.forEach((one) => one.push(...args)),
+    acked: (...args) => all.forEach((one) => one.acked(...args)),
+    nacked: (...args) => all.forEach((one) => one.nacked(...args)),
+    closed: (...args) => all.forEach((one) => one.closed(...args)),
+    denied: (...args) => all.forEach((one) => one.denied(...args)),
   };
 }
 
 /** Returns an observer that forwards pull events to `all`. */
 export function pullObservers(...all: readonly PullObserver[]): PullObserver {
   return {
-    up: (...told) => all.forEach((one) => one.up(...told)),
-    down: (...told) => all.forEach((one) => one.down(...told)),
-    learned: (...told) => all.forEach((one) => one.learned?.(...told)),
+    up: (...args) => all.forEach((one) => one.up(...args)),
+    down: (...args) => all.forEach((one) => one.down(...args)),
+    learned: (...args) => all.forEach((one) => one.learned?.(...args)),
   };
 }

@@ -7,16 +7,16 @@ import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { Event, Push } from "../../protocol/stream.ts";
 import { type Fields, type Log, type Logger, Throttle } from "../../log/log.ts";
 import type { Summary } from "./ack_summary.ts";
-import { KnownDown } from "../../log/known_down.ts";
-import { Budget } from "./listener_log.ts";
+import { DownTargets } from "../../log/known_down.ts";
+import { LineBudget } from "./listener_log.ts";
 import { keptStream } from "../../server/session/duplicate_streams.ts";
 import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";
 
 /** Minimum milliseconds between repeats of a warning that a peer can trigger at will. */
-const QUIET = 10_000;
+const THROTTLE_PERIOD = 10_000;
 
 /** Maximum lines per category, address and period. A peer can choose any node id and types. */
-const PER_ADDRESS = 200;
+const MAX_LINES_PER_ADDRESS = 200;
 
 const OVERDUE =
   "client did not move to the new clusters in time; sending all remaining updates at once";
@@ -30,37 +30,37 @@ export function logSessions(
   { now = () => performance.now() }: { readonly now?: () => number } = {},
 ): SessionObserver {
   const logger = log.logger("peer");
-  const refusals = new Throttle({ period: QUIET, keys: 10_000, now });
-  const ends = new Throttle({ period: QUIET, keys: 10_000, now });
-  const late = new Throttle({ period: QUIET, keys: 10_000, now });
-  const fits = lineBudget(logger, now);
+  const nackThrottle = new Throttle({ period: THROTTLE_PERIOD, keys: 10_000, now });
+  const endThrottle = new Throttle({ period: THROTTLE_PERIOD, keys: 10_000, now });
+  const late = new Throttle({ period: THROTTLE_PERIOD, keys: 10_000, now });
+  const withinBudget = lineBudget(logger, now);
   return {
     opened: (session) => logger.debug("stream opened", fieldsOf(session)),
     sent: (session, push, { bytes }) => {
       if (logger.enabled("debug")) logger.debug("pushed", { ...pushFields(session, push), bytes });
     },
     event: (session, event, latency) => {
-      if (event.kind === "opened" && !fits("subscriptions", session)) return;
+      if (event.kind === "opened" && !withinBudget("subscriptions", session)) return;
       if (event.kind !== "nack") return logEvent(logger, session, event, latency);
       // A peer may NACK repeatedly, on one stream or many, usually for the same reason.
-      refusals.run(`${whoIs(session)} ${event.type}`, (unsaid) => {
-        if (fits("NACKs", session)) logRefusal(logger, session, event, unsaid);
+      nackThrottle.run(`${peerKey(session)} ${event.type}`, (unsaid) => {
+        if (withinBudget("NACKs", session)) logNack(logger, session, event, unsaid);
       });
     },
-    paced: (session) => logger.debug("request loop; delaying responses", fieldsOf(session)),
-    overdue: (session, phase) => {
-      late.run(whoIs(session), (unsaid) => {
+    throttled: (session) => logger.debug("request loop; delaying responses", fieldsOf(session)),
+    transitionOverdue: (session, phase) => {
+      late.run(peerKey(session), (unsaid) => {
         const fields = { ...fieldsOf(session), phase, ...(unsaid > 0 ? { unsaid } : {}) };
         logger.warn(OVERDUE, fields);
       });
     },
-    cut: (session) => logger.warn("stream ended: peer is not reading", fieldsOf(session)),
+    stalled: (session) => logger.warn("stream ended: peer is not reading", fieldsOf(session)),
     closed: (session, reason) => {
       const fields = fieldsOf(session);
       const standby = session.sink !== undefined && keptStream(reason ?? "") !== undefined;
       if (reason === undefined || standby) return logger.debug("stream closed", fields);
-      ends.run(whoIs(session), (unsaid) => {
-        if (!fits("ended streams", session)) return;
+      endThrottle.run(peerKey(session), (unsaid) => {
+        if (!withinBudget("ended streams", session)) return;
         logger.info("stream ended", { ...fields, reason, ...(unsaid > 0 ? { unsaid } : {}) });
       });
     },
@@ -72,13 +72,13 @@ export function logSessions(
  * periodically logs that a budget is exhausted.
  */
 function lineBudget(logger: Logger, now: () => number) {
-  const budget = new Budget(now);
-  const others = new Throttle({ period: QUIET, now });
-  return (sort: string, { address }: SessionInfo): boolean => {
+  const budget = new LineBudget(now);
+  const overflow = new Throttle({ period: THROTTLE_PERIOD, now });
+  return (category: string, { address }: SessionInfo): boolean => {
     const peer = address.replace(/:\d+$/, "");
-    if (budget.take(`${sort} ${peer}`, PER_ADDRESS)) return true;
-    others.run(sort, (unsaid) => {
-      logger[sort === "NACKs" ? "warn" : "info"](`${sort}: too many to log individually`, {
+    if (budget.take(`${category} ${peer}`, MAX_LINES_PER_ADDRESS)) return true;
+    overflow.run(category, (unsaid) => {
+      logger[category === "NACKs" ? "warn" : "info"](`${category}: too many to log individually`, {
         peer,
         ...(unsaid > 0 ? { unsaid } : {}),
       });
@@ -87,7 +87,7 @@ function lineBudget(logger: Logger, now: () => number) {
   };
 }
 
-function logRefusal(
+function logNack(
   logger: Logger,
   session: SessionInfo,
   event: Extract<Event, { kind: "nack" }>,
@@ -118,14 +118,14 @@ function logEvent(
  * Returns a key that is the same for all streams of a peer. It omits the port, which changes with
  * each connection.
  */
-function whoIs({ address, peer, sink }: SessionInfo): string {
+function peerKey({ address, peer, sink }: SessionInfo): string {
   return JSON.stringify([address.replace(/:\d+$/, ""), peer?.id, sink]);
 }
 
 function fieldsOf(session: SessionInfo): Fields {
-  const { address: peer, peer: introduction, protocol, sink, identity } = session;
+  const { address: peer, peer: node, protocol, sink, identity } = session;
   // The logger omits undefined fields.
-  return { peer, node: introduction?.id, identity, protocol, sink };
+  return { peer, node: node?.id, identity, protocol, sink };
 }
 
 function pushFields(session: SessionInfo, push: Push): Fields {
@@ -156,7 +156,7 @@ export function logSummaries(log: Log): (summary: Summary) => void {
  * Returns an observer that logs each change of a sink's connection state. Repeated failures are
  * logged at debug level.
  */
-export function logLinks(log: Log, down: KnownDown = new KnownDown()): LinkObserver {
+export function logLinks(log: Log, down: DownTargets = new DownTargets()): LinkObserver {
   const logger = log.logger("sink");
   return {
     up: (sink, address, standbyFor) => {

@@ -7,7 +7,7 @@ import type { Log } from "../../log/log.ts";
 import type { Exposure, PortObserver } from "../../net/listen/listeners.ts";
 
 /** Logged at every start, so that these settings are not forgotten. */
-const EXPOSED: Readonly<Record<Exposure, string>> = {
+const EXPOSURE_WARNINGS: Readonly<Record<Exposure, string>> = {
   plaintext:
     "plaintext on a non-loopback address (insecure: true); traffic can be read and modified",
   unproven: "source authentication is disabled (insecure: true); any source can claim any name",
@@ -17,17 +17,17 @@ const EXPOSED: Readonly<Record<Exposure, string>> = {
 export function logPorts(log: Log, use: "listen" | "receive" | "admin"): PortObserver {
   const tls = log.logger("tls");
   const logger = log.logger("listener");
-  const troubled = new Set<string>();
+  const withTlsProblem = new Set<string>();
   return {
     tlsProblem: (address, problem) => {
       const port = `${use} ${address}`;
       if (problem === undefined) {
-        if (troubled.delete(address)) {
+        if (withTlsProblem.delete(address)) {
           tls.info("TLS files are valid again", { use: port });
         }
         return;
       }
-      troubled.add(address);
+      withTlsProblem.add(address);
       const { severity, message, hint } = problem;
       tls[severity === "error" ? "error" : "warn"](message, { use: port, hint });
     },
@@ -39,13 +39,13 @@ export function logPorts(log: Log, use: "listen" | "receive" | "admin"): PortObs
       const until = new Date(notAfter);
       tls.info("reloaded TLS files", { use: `${use} ${address}`, subject, notAfter: until });
     },
-    exposed: (address, exposure) => logger.warn(EXPOSED[exposure], { [use]: address }),
+    exposed: (address, exposure) => logger.warn(EXPOSURE_WARNINGS[exposure], { [use]: address }),
     dead: (address) =>
       logger.error("port is not accepting connections; reopening it", {
         [use]: address,
       }),
     revived: (address) => logger.info("port is accepting connections again", { [use]: address }),
-    waits: (address, reason) =>
+    waiting: (address, reason) =>
       logger.error("cannot open port; retrying", {
         [use]: address,
         reason,

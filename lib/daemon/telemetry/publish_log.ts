@@ -7,25 +7,25 @@ import { explain, type Fields, type Log, type Logger, type Throttle } from "../.
 import type { Cause } from "../../model/cause.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../snapshot/snapshot.ts";
-import { causesOf, changeOf } from "./causes.ts";
+import { formatCauses, formatChange } from "./causes.ts";
 
 /** gRPC's default maximum message size in bytes, which old Pilot versions use. */
-const GRPC_DEFAULT = 4 * 1024 * 1024;
+const GRPC_DEFAULT_MAX_BYTES = 4 * 1024 * 1024;
 
 /**
  * Returns a function that warns once when a kind's full response nears the default message limit.
  */
-function warnOfSize(logger: Logger): (snapshot: Snapshot) => void {
+function sizeWarner(logger: Logger): (snapshot: Snapshot) => void {
   const large = new Set<string>();
   return (snapshot) => {
     for (const [kind, { byteLength }] of snapshot.collections) {
-      if (byteLength < 0.8 * GRPC_DEFAULT) large.delete(kind);
+      if (byteLength < 0.8 * GRPC_DEFAULT_MAX_BYTES) large.delete(kind);
       else if (!large.has(kind)) {
         large.add(kind);
         logger.warn("resources of this kind are near or above the default gRPC message limit", {
           kind,
           bytes: byteLength,
-          default: GRPC_DEFAULT,
+          default: GRPC_DEFAULT_MAX_BYTES,
           hint: "Pilot 1.7 and earlier reject larger messages",
         });
       }
@@ -39,20 +39,20 @@ function warnOfSize(logger: Logger): (snapshot: Snapshot) => void {
  */
 export function logPublisher(log: Log, changes: Throttle): (event: PublisherEvent) => void {
   const logger = log.logger("snapshot");
-  const lookAtSize = warnOfSize(logger);
+  const checkSize = sizeWarner(logger);
   return (event) => {
     switch (event.kind) {
       case "published":
-        lookAtSize(event.publication.snapshot);
-        return sayPublished(logger, event);
+        checkSize(event.publication.snapshot);
+        return logPublished(logger, event);
       case "restored":
         return logger.info("restored from the store", { id: event.stored.snapshot.id });
       case "restoreFailed":
         return logger.error("cannot read the store", { error: explain(event.error) });
       case "held":
       case "released":
-        if (event.part === undefined) return sayHeld(logger, event, 0);
-        return changes.run(`held ${event.part}`, (unsaid) => sayHeld(logger, event, unsaid));
+        if (event.part === undefined) return logHeld(logger, event, 0);
+        return changes.run(`held ${event.part}`, (unsaid) => logHeld(logger, event, unsaid));
       case "saved":
         return logger.debug("saved", { id: event.id, ...event.report, ms: Math.round(event.ms) });
       case "saveFailed":
@@ -67,9 +67,9 @@ export function logPublisher(log: Log, changes: Throttle): (event: PublisherEven
 
 type Published = Extract<PublisherEvent, { kind: "published" }>;
 
-function sayPublished(logger: Logger, { publication, before, save }: Published): void {
+function logPublished(logger: Logger, { publication, before, save }: Published): void {
   const { snapshot, causes = [] } = publication;
-  const change = before === undefined ? "" : changeOf(before, snapshot);
+  const change = before === undefined ? "" : formatChange(before, snapshot);
   logger.info("published", {
     id: snapshot.id,
     resources: resourceCount(snapshot),
@@ -80,9 +80,9 @@ function sayPublished(logger: Logger, { publication, before, save }: Published):
   });
 }
 
-type Guarded = Extract<PublisherEvent, { kind: "held" | "released" }>;
+type GuardEvent = Extract<PublisherEvent, { kind: "held" | "released" }>;
 
-function sayHeld(logger: Logger, event: Guarded, unsaid: number): void {
+function logHeld(logger: Logger, event: GuardEvent, unsaid: number): void {
   const { id, part: source } = event;
   const more = unsaid > 0 ? { unsaid } : {};
   if (event.kind === "released") {
@@ -97,8 +97,8 @@ function sayHeld(logger: Logger, event: Guarded, unsaid: number): void {
 /** Groups causes into log fields: files, sources and all others. */
 function causeFields(causes: readonly Cause[]): Fields {
   const of = (kinds: readonly Cause["kind"][]) => {
-    const some = causesOf(causes.filter(({ kind }) => kinds.includes(kind)));
-    return some === "" ? undefined : some;
+    const formatted = formatCauses(causes.filter(({ kind }) => kinds.includes(kind)));
+    return formatted === "" ? undefined : formatted;
   };
   return {
     files: of(["file"]),

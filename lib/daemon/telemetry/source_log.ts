@@ -8,10 +8,10 @@ import { explain, type Log, type Logger, Throttle } from "../../log/log.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { Withholding } from "../../server/session/withholding.ts";
-import { KnownDown } from "../../log/known_down.ts";
+import { DownTargets } from "../../log/known_down.ts";
 
 /** Minimum milliseconds between repeats of a warning that a source can trigger at will. */
-const QUIET = 10_000;
+const THROTTLE_PERIOD = 10_000;
 
 /**
  * Returns a function that logs source events: connections, and rejected, held and unsaved updates.
@@ -20,14 +20,14 @@ const QUIET = 10_000;
  */
 export function logSources(log: Log, changes: Throttle): (event: SourceEvent) => void {
   const logger = log.logger("source");
-  const throttle = new Throttle({ period: QUIET });
+  const throttle = new Throttle({ period: THROTTLE_PERIOD });
   return (event) => {
     const { name: source } = event;
     switch (event.kind) {
       case "connected":
       case "disconnected":
       case "forgotten":
-        return changes.run(`source ${source}`, (unsaid) => sayPresence(logger, event, unsaid));
+        return changes.run(`source ${source}`, (unsaid) => logPresence(logger, event, unsaid));
       case "synced":
         return logger.debug("source synced", { source });
       case "pushed": {
@@ -36,12 +36,17 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
         if (!event.held) return logger.debug("push accepted", fields);
         return throttle.run(`${source} ${type} held`, (unsaid) => {
           const what = "source update needs confirmation: it deletes too many resources";
-          logger.warn(what, { ...fields, ...counted(unsaid) });
+          logger.warn(what, { ...fields, ...suppressedField(unsaid) });
         });
       }
       case "refused":
         return throttle.run(`${source} ${event.type}`, (unsaid) => {
-          const fields = { source, type: event.type, reason: event.message, ...counted(unsaid) };
+          const fields = {
+            source,
+            type: event.type,
+            reason: event.message,
+            ...suppressedField(unsaid),
+          };
           logger.warn("rejected a push from the source (NACK)", fields);
         });
       case "recovered": {
@@ -53,7 +58,7 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
       }
       case "saveFailed":
         return throttle.run(`${source} save`, (unsaid) => {
-          const fields = { source, error: explain(event.error), ...counted(unsaid) };
+          const fields = { source, error: explain(event.error), ...suppressedField(unsaid) };
           logger.error("cannot save the source's resources; serving them anyway", fields);
         });
     }
@@ -62,9 +67,9 @@ export function logSources(log: Log, changes: Throttle): (event: SourceEvent) =>
 
 type Presence = Extract<SourceEvent, { kind: "connected" | "disconnected" | "forgotten" }>;
 
-function sayPresence(logger: Logger, event: Presence, unsaid: number): void {
+function logPresence(logger: Logger, event: Presence, unsaid: number): void {
   const { name: source } = event;
-  const more = counted(unsaid);
+  const more = suppressedField(unsaid);
   if (event.kind === "connected") {
     const { address, instance, namedBy } = event;
     logger.info("source connected", { source, address, instance, namedBy, ...more });
@@ -74,23 +79,23 @@ function sayPresence(logger: Logger, event: Presence, unsaid: number): void {
 }
 
 /** Returns the field that counts suppressed lines, or no field if there were none. */
-function counted(unsaid: number): { readonly unsaid?: number } {
+function suppressedField(unsaid: number): { readonly unsaid?: number } {
   return unsaid > 0 ? { unsaid } : {};
 }
 
 /** Returns an observer that logs receiver streams. {@link logSources} warns of rejected pushes. */
 export function logReceiver(log: Log): ReceiverObserver {
   const logger = log.logger("source");
-  const throttle = new Throttle({ period: QUIET });
+  const throttle = new Throttle({ period: THROTTLE_PERIOD });
   return {
     opened: (stream) => {
       const { source } = stream;
       logger.debug("stream opened", fieldsOf(stream));
-      const collections = notAsked(stream);
+      const collections = deferredCollections(stream);
       if (collections.length === 0) return;
       throttle.run(`not asked ${source}`, (unsaid) => {
         const what = "source closed earlier streams on these collections; retrying later";
-        logger.warn(what, { source, collections, ...counted(unsaid) });
+        logger.warn(what, { source, collections, ...suppressedField(unsaid) });
       });
     },
     push: (stream, { head, kind }, bytes) => {
@@ -110,19 +115,23 @@ export function logReceiver(log: Log): ReceiverObserver {
       if (reason === undefined) logger.debug("stream closed", fields);
       else {
         throttle.run(`ended ${stream.source}`, (unsaid) => {
-          logger.info("stream ended", { ...fields, reason, ...counted(unsaid) });
+          logger.info("stream ended", { ...fields, reason, ...suppressedField(unsaid) });
         });
       }
     },
     denied: (address, reason) =>
       // Throttle by address, because the client can influence the reason.
       throttle.run(`denied ${address.replace(/:\d+$/, "")}`, (unsaid) => {
-        logger.warn("access denied for source", { peer: address, reason, ...counted(unsaid) });
+        logger.warn("access denied for source", {
+          peer: address,
+          reason,
+          ...suppressedField(unsaid),
+        });
       }),
   };
 }
 
-function notAsked(stream: ReceivedStreamInfo): string[] {
+function deferredCollections(stream: ReceivedStreamInfo): string[] {
   return stream.collections().flatMap(({ collection, askedAgainAt }) =>
     askedAgainAt === undefined ? [] : [collection]
   );
@@ -136,9 +145,9 @@ function fieldsOf({ source, address: peer, instance }: ReceivedStreamInfo) {
  * Returns an observer that logs each change of a pull's connection state. Repeated failures are
  * logged at debug level.
  */
-export function logPulls(log: Log, down: KnownDown = new KnownDown()): PullObserver {
+export function logPulls(log: Log, down: DownTargets = new DownTargets()): PullObserver {
   const logger = log.logger("pull");
-  const throttle = new Throttle({ period: QUIET });
+  const throttle = new Throttle({ period: THROTTLE_PERIOD });
   return {
     up: (url, address, variant) => {
       down.up(url);
@@ -152,7 +161,7 @@ export function logPulls(log: Log, down: KnownDown = new KnownDown()): PullObser
     },
     learned: (url, address, reason) =>
       throttle.run(url, (unsaid) => {
-        const fields = { url, address, reason, ...counted(unsaid) };
+        const fields = { url, address, reason, ...suppressedField(unsaid) };
         logger.info("server does not support a request; reconnecting without it", fields);
       }),
   };

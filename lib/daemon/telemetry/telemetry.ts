@@ -5,7 +5,7 @@
  */
 import type { PullObserver } from "../../plugin/source.ts";
 import type { LinkObserver } from "../../plugin/plugin.ts";
-import { observers } from "../../server/session/session_info.ts";
+import { combineObservers } from "../../server/session/session_info.ts";
 import { EventLog } from "../../admin/events.ts";
 import type { Metrics } from "../../admin/metrics.ts";
 import { type Log, STATE_CHANGES, Throttle } from "../../log/log.ts";
@@ -49,16 +49,16 @@ export interface Telemetry extends Disposable {
  * Creates the observers. Call it before anything else subscribes to `cache`, because the event log
  * must record a change before it is pushed.
  */
-export function observe(log: Log, metrics: Metrics, cache: SnapshotCache): Telemetry {
+export function createTelemetry(log: Log, metrics: Metrics, cache: SnapshotCache): Telemetry {
   const events = new EventLog({ now: monotonicClock.now });
-  const following = cache.subscribe((publication) => void events.published(publication));
+  const subscription = cache.subscribe((publication) => void events.published(publication));
   const summaries = summariseAcks(logSummaries(log));
   const changes = new Throttle(STATE_CHANGES);
   const publisher = [logPublisher(log, changes), meterPublisher(metrics)];
   const sources = [logSources(log, changes), meterSources(metrics)];
   return {
     events,
-    sessions: observers(
+    sessions: combineObservers(
       meterSessions(metrics),
       recordAnswers(events),
       logSessions(log),
@@ -66,12 +66,12 @@ export function observe(log: Log, metrics: Metrics, cache: SnapshotCache): Telem
     ),
     links: linkObservers(meterLinks(metrics), logLinks(log)),
     listeners: listenerHooks(meterListeners(metrics), logListeners(log)),
-    publisher: (event) => publisher.forEach((tell) => tell(event)),
+    publisher: (event) => publisher.forEach((listener) => listener(event)),
     receiver: receiverObservers(meterReceiver(metrics), logReceiver(log)),
     pulls: pullObservers(meterPulls(metrics), logPulls(log)),
-    sources: (event) => sources.forEach((tell) => tell(event)),
+    sources: (event) => sources.forEach((listener) => listener(event)),
     [Symbol.dispose]() {
-      following[Symbol.dispose]();
+      subscription[Symbol.dispose]();
       summaries[Symbol.dispose]();
       changes[Symbol.dispose]();
     },

@@ -13,11 +13,14 @@ export function packSets({ set, held }: SourceState): SourceSet {
   if (held === undefined) return set;
   const pack = <T>(accepted: ReadonlyMap<string, T>, pending: ReadonlyMap<string, T>) =>
     new Map([...accepted, ...Array.from(pending, ([kind, one]) => [PREFIX + kind, one] as const)]);
-  return { collections: pack(set.collections, held.collections), told: pack(set.told, held.told) };
+  return {
+    collections: pack(set.collections, held.collections),
+    upstreamVersions: pack(set.upstreamVersions, held.upstreamVersions),
+  };
 }
 
 /** Reverses {@link packSets} for a source that has a held set. */
-export function unpackSets({ collections, told }: SourceSet): SourceState {
+export function unpackSets({ collections, upstreamVersions: told }: SourceSet): SourceState {
   const pick = <T>(all: ReadonlyMap<string, T>, isHeld: boolean) =>
     new Map(
       [...all].filter(([kind]) => kind.startsWith(PREFIX) === isHeld)
@@ -25,7 +28,7 @@ export function unpackSets({ collections, told }: SourceSet): SourceState {
     );
   const half = (isHeld: boolean) => ({
     collections: pick(collections, isHeld),
-    told: pick(told, isHeld),
+    upstreamVersions: pick(told, isHeld),
   });
   return { set: half(false), held: half(true) };
 }

@@ -37,19 +37,19 @@ export async function openSourceStore(
   folder: string,
   options: OpenSourceStoreOptions,
 ): Promise<OpenedSourceStore> {
-  let why: unknown = new StoreError("the store is in memory only");
+  let reason: unknown = new StoreError("the store is in memory only");
   if (options.durable) {
     try {
       return await FileSourceStore.open(folder, options);
     } catch (error) {
-      why = error;
+      reason = error;
     }
   }
   const finding: Finding = {
     severity: "warning",
     rule: "store/unwritable",
     message: "resources from other sources are kept in memory only and will be lost on restart: " +
-      errorMessage(why),
+      errorMessage(reason),
     hint: "make the folder writable; it is then used automatically",
     position: { file: folder },
   };

@@ -8,7 +8,7 @@ import type { Clock } from "../../base/clock.ts";
 import { Saver } from "../../store/saver.ts";
 import type { SourceState } from "../received.ts";
 
-const RETRY: Backoff = { first: 30_000, most: 30_000 };
+const RETRY: Backoff = { initial: 30_000, max: 30_000 };
 
 /** Longest time that the response to a push waits for a save, in milliseconds. */
 const SAVE_BUDGET = 2000;
@@ -50,7 +50,7 @@ export class SetSaver {
   }
 
   /** Returns whether this is the most recently saved state. */
-  holds(state: SourceState): boolean {
+  isSaved(state: SourceState): boolean {
     const { set, held, leaving, site } = this.#saved;
     return set === state.set && held === state.held && leaving === state.leaving &&
       site === state.site;
@@ -83,9 +83,9 @@ export class SetSaver {
     const saved = this.save(state).then(() => this.error);
     void saved.then(() => pause[Symbol.dispose]());
     void clock.sleep(PUBLISH_BUDGET, until).then(() => pause[Symbol.dispose]());
-    const late = clock.sleep(SAVE_BUDGET, until)
+    const timeout = clock.sleep(SAVE_BUDGET, until)
       .then(() => `the save did not finish within ${SAVE_BUDGET / 1000} s`);
-    const problem = await Promise.race([saved, late]);
+    const problem = await Promise.race([saved, timeout]);
     done.abort();
     return problem;
   }

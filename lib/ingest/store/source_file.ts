@@ -29,20 +29,20 @@ import {
   damaged,
   encodeSection,
   equalBytes,
-  indexOf,
   parseIndex,
   readFirstLine,
+  readOrDamaged,
   readRun,
   readSection,
-  readTrusting,
   type RunIndex,
-  runs,
+  runIndexOf,
+  splitRuns,
   withChecksum,
 } from "../../store/sections.ts";
 import { packSets, unpackSets } from "./held_set.ts";
 import type { StoredSource } from "../received.ts";
 import type { SourceDiff } from "./source_diff.ts";
-import { endOfSeal, isSealedBehind, joinRecord, recordAt, sealOf } from "./source_record.ts";
+import { endOfSeal, hasSealAfter, joinRecord, recordAt, sealOf } from "./source_record.ts";
 import { UpstreamVersions } from "../upstream_versions.ts";
 
 /** The highest format that is read and written. */
@@ -82,7 +82,7 @@ interface SetIndex extends RunIndex {
 }
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
-const UNTOLD = UpstreamVersions.of(new Map());
+const NO_VERSIONS = UpstreamVersions.of(new Map());
 
 /** Encodes a source file in chunks of bounded size. The last chunk is the checksum. */
 export function encodeSource(source: StoredSource): Generator<Uint8Array, void, void> {
@@ -90,9 +90,9 @@ export function encodeSource(source: StoredSource): Generator<Uint8Array, void, 
 }
 
 function* encodePieces(source: StoredSource): Generator<Uint8Array, void, void> {
-  const { collections, told } = packSets(source);
+  const { collections, upstreamVersions: told } = packSets(source);
   const all = [...collections].flatMap(([kind, collection]) =>
-    Array.from(runs(collection), (run) => ({ kind, run }))
+    Array.from(splitRuns(collection), (run) => ({ kind, run }))
   );
   yield new TextEncoder().encode(`${NAME} ${source.held ? SOURCE_FORMAT : PLAIN_FORMAT} -\n`);
   yield encodeSection(summarise(source, all.length), []);
@@ -121,9 +121,9 @@ function metadataOf({ name, firstSeen, namedBy, site, leaving }: Metadata): Meta
 function indexWith(
   kind: string,
   run: readonly Resource[],
-  told: ReadonlyMap<string, string> = UNTOLD,
+  told: ReadonlyMap<string, string> = NO_VERSIONS,
 ): SetIndex {
-  return { ...indexOf(kind, run), told: run.map(({ name }) => told.get(name) ?? "") };
+  return { ...runIndexOf(kind, run), told: run.map(({ name }) => told.get(name) ?? "") };
 }
 
 /**
@@ -135,9 +135,9 @@ export function encodeRecord(
   diff: SourceDiff,
   before: Uint8Array,
 ): { readonly bytes: Uint8Array; readonly checksum: Uint8Array } {
-  const { told } = packSets(source);
-  const sections = diff.kinds.flatMap(({ kind, changed, removed, retold }) => {
-    const all = changed.length === 0 ? [[]] : [...runs(changed)];
+  const { upstreamVersions: told } = packSets(source);
+  const sections = diff.kinds.flatMap(({ kind, changed, removed, versionChanges: retold }) => {
+    const all = changed.length === 0 ? [[]] : [...splitRuns(changed)];
     return all.map((run, at) =>
       encodeSection({
         ...indexWith(kind, run, told.get(kind)),
@@ -174,7 +174,7 @@ export interface SourceTail {
  * only one saved record is corrupt, because later records depend on it.
  */
 export function decodeSource(bytes: Uint8Array): DecodedSource {
-  return readTrusting(() => decode(bytes));
+  return readOrDamaged(() => decode(bytes));
 }
 
 function decode(bytes: Uint8Array): DecodedSource {
@@ -185,20 +185,20 @@ function decode(bytes: Uint8Array): DecodedSource {
   if (!equalBytes(checksumOf(bytes.subarray(0, end)), checksum)) {
     throw damaged("checksum mismatch: the file is truncated or modified");
   }
-  const reading = new Reading();
-  reading.read(bytes, start);
+  const builder = new SetBuilder();
+  builder.read(bytes, start);
   const seal = sealOf(checksum);
   let at = base;
   for (let record; (record = recordAt(bytes, at, checksum)) !== undefined;) {
-    reading.read(record.content, 0);
+    builder.read(record.content, 0);
     checksum = record.checksum;
     at = endOfSeal(bytes, record.end, seal);
   }
-  if (isSealedBehind(bytes, at, seal)) throw damaged("a saved journal record is corrupt");
+  if (hasSealAfter(bytes, at, seal)) throw damaged("a saved journal record is corrupt");
   const unfinished = bytes.length - at;
   const tail = { base, length: at - base, checksum: checksum.slice(), seal };
   const isAppendable = unfinished === 0 && format >= PLAIN_FORMAT;
-  return { source: reading.source(), unfinished, ...(isAppendable ? { tail } : {}) };
+  return { source: builder.source(), unfinished, ...(isAppendable ? { tail } : {}) };
 }
 
 /** Returns the offset of the base set's checksum. The bytes before it are not verified yet. */
@@ -212,10 +212,10 @@ function endOfBase(bytes: Uint8Array, start: number): number {
 }
 
 /** Builds a set in mutable maps, because hundreds of records may change it before it is used. */
-class Reading {
+class SetBuilder {
   #summary: Summary | undefined;
   readonly #resources = new Map<string, Map<string, Resource>>();
-  readonly #told = new Map<string, Map<string, string>>();
+  readonly #upstreamVersions = new Map<string, Map<string, string>>();
 
   /** Reads a summary and its runs, starting at offset `start`. */
   read(content: Uint8Array, start: number): void {
@@ -237,9 +237,9 @@ class Reading {
       throw damaged("an index is incomplete");
     }
     const resources = this.#resources.get(kind) ?? new Map<string, Resource>();
-    const told = this.#told.get(kind) ?? new Map<string, string>();
+    const told = this.#upstreamVersions.get(kind) ?? new Map<string, string>();
     this.#resources.set(kind, resources);
-    this.#told.set(kind, told);
+    this.#upstreamVersions.set(kind, told);
     for (const name of removed) {
       resources.delete(name);
       told.delete(name);
@@ -259,9 +259,9 @@ class Reading {
         throw damaged(`the ${kind} resources do not match the recorded version and size`);
       }
       collections.set(kind, collection);
-      told.set(kind, UpstreamVersions.of(this.#told.get(kind) ?? new Map()));
+      told.set(kind, UpstreamVersions.of(this.#upstreamVersions.get(kind) ?? new Map()));
     }
-    const set = { collections, told };
+    const set = { collections, upstreamVersions: told };
     return { ...metadataOf(this.#summary!), ...(held ? unpackSets(set) : { set }) };
   }
 }

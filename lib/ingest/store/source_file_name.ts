@@ -17,6 +17,6 @@ export function sourceFileName(source: string): string {
 
 /** Returns the role of a file, or undefined if the name does not belong to the source store. */
 export function sourceFileRole(name: string): SourceFileRole | undefined {
-  const [, whole, role] = NAME.exec(name) ?? [];
-  return (role ?? whole) as SourceFileRole | undefined;
+  const [, extension, role] = NAME.exec(name) ?? [];
+  return (role ?? extension) as SourceFileRole | undefined;
 }

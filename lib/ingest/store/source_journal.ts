@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { FileSystem, NewFile } from "../../store/file_system.ts";
+import type { FileSystem, WritableFile } from "../../store/file_system.ts";
 import type { StoreFolder } from "../../store/store_folder.ts";
 import type { StoredSource } from "../received.ts";
 import type { SourceDiff } from "./source_diff.ts";
@@ -11,7 +11,7 @@ import { encodeRecord, encodeSource, type SourceTail } from "./source_file.ts";
 import { sealOf } from "./source_record.ts";
 
 /** The journal may grow to half the size of the base set, or to this many bytes if that is more. */
-const LEAST_JOURNAL = 64 * 1024;
+const MIN_JOURNAL_BYTES = 64 * 1024;
 
 /** Writes the whole file of a source and returns its tail. Throws as `StoreFolder.write` does. */
 export async function writeSourceFile(
@@ -35,7 +35,7 @@ export async function writeSourceFile(
 export class SourceJournal implements AsyncDisposable {
   readonly #files: FileSystem;
   readonly #path: string;
-  #file: NewFile | undefined;
+  #file: WritableFile | undefined;
   #tail: SourceTail;
 
   /** Does not open the file. */
@@ -51,14 +51,14 @@ export class SourceJournal implements AsyncDisposable {
 
   /** Returns whether the diff fits in the journal. If not, the file should be rewritten. */
   fits({ size }: SourceDiff): boolean {
-    return this.#tail.length + size <= Math.max(LEAST_JOURNAL, this.#tail.base / 2);
+    return this.#tail.length + size <= Math.max(MIN_JOURNAL_BYTES, this.#tail.base / 2);
   }
 
   /**
    * Returns whether the file exists and has the expected size. Throws any file system error other
    * than NotFound.
    */
-  async isAsLeft(): Promise<boolean> {
+  async isIntact(): Promise<boolean> {
     try {
       const { base, length } = this.#tail;
       return await this.#files.size(this.#path) === base + length;
@@ -74,7 +74,7 @@ export class SourceJournal implements AsyncDisposable {
    */
   async open(): Promise<boolean> {
     // Check even if the file is open, because data appended to a deleted file is lost.
-    if (!await this.isAsLeft()) return false;
+    if (!await this.isIntact()) return false;
     this.#file ??= await this.#files.append(this.#path);
     return true;
   }

@@ -78,7 +78,7 @@ export function endOfSeal(bytes: Uint8Array, at: number, seal: Uint8Array): numb
 }
 
 /** Returns whether a seal occurs at or after offset `at`. */
-export function isSealedBehind(bytes: Uint8Array, at: number, seal: Uint8Array): boolean {
+export function hasSealAfter(bytes: Uint8Array, at: number, seal: Uint8Array): boolean {
   for (let next = at; (next = bytes.indexOf(seal[0]!, next)) >= 0; next++) {
     if (endOfSeal(bytes, next, seal) > next) return true;
   }

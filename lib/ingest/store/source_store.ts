@@ -43,7 +43,7 @@ export interface SourceStoreOptions {
 }
 
 /** The state of one source's file. */
-interface Held {
+interface FileState {
   /** The file's content. Undefined if it is unknown, which forces the next save to write. */
   source: StoredSource | undefined;
   /** Absent if the next change must rewrite the file. */
@@ -64,7 +64,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   readonly #options: SourceStoreOptions;
   readonly #folder: StoreFolder;
   /** By source name, least recently used first. */
-  readonly #held = new Map<string, Held>();
+  readonly #states = new Map<string, FileState>();
   /** Names of files that a newer release wrote. They are never overwritten. */
   readonly #newer = new Set<string>();
 
@@ -74,9 +74,9 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     this.#options = options;
     this.#folder = new StoreFolder(this.place, {
       files: options.files,
-      what: "the resource set",
-      isAside: (name) => sourceFileRole(name) === "damaged",
-      afterwards: "the source will resend its resources",
+      description: "the resource set",
+      isSetAside: (name) => sourceFileRole(name) === "damaged",
+      damagedHint: "the source will resend its resources",
       onNewer: (name) => this.#newer.add(name),
       onFinding: options.onFinding,
     });
@@ -123,16 +123,16 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     const sources: StoredSource[] = [];
     for (const [index, name] of names.entries()) {
       if (sources.length === MAX_SOURCES) {
-        const left = `ignoring ${names.length - index} more files`;
-        this.#folder.warn("store/too-many", name, `${left}: ${LIMIT}`, LIMIT_HINT);
+        const skipped = `ignoring ${names.length - index} more files`;
+        this.#folder.warn("store/too-many", name, `${skipped}: ${LIMIT_MESSAGE}`, LIMIT_HINT);
         break;
       }
       const read = await this.#folder.readOrSetAside(name, () => this.#read(name));
       if (read === undefined) continue;
       const { source, tail } = read;
-      const journal = tail && new SourceJournal(this.#files, this.#folder.at(name), tail);
+      const journal = tail && new SourceJournal(this.#files, this.#folder.pathOf(name), tail);
       sources.push(source);
-      this.#held.set(source.name, { source, journal });
+      this.#states.set(source.name, { source, journal });
     }
     return sources.sort((a, b) => a.firstSeen - b.firstSeen || (a.name < b.name ? -1 : 1));
   }
@@ -143,29 +143,31 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
    * last fsync failed.
    */
   async save(source: StoredSource): Promise<void> {
-    const known = this.#held.get(source.name);
+    const known = this.#states.get(source.name);
     await known?.turn;
-    const held: Held = known ?? { source: undefined };
-    if (known === undefined && this.#held.size >= MAX_SOURCES) {
-      throw new StoreError(`cannot save the resources of ${source.name}: ${LIMIT}; ${LIMIT_HINT}`);
+    const state: FileState = known ?? { source: undefined };
+    if (known === undefined && this.#states.size >= MAX_SOURCES) {
+      throw new StoreError(
+        `cannot save the resources of ${source.name}: ${LIMIT_MESSAGE}; ${LIMIT_HINT}`,
+      );
     }
-    const before = held.source;
+    const before = state.source;
     // Starting or ending a hold changes the file's format, which requires a rewrite.
     const isSameFormat = before !== undefined && !before.held === !source.held;
     const diff = isSameFormat ? diffSets(packSets(before), packSets(source)) : undefined;
-    if (diff?.kinds.length === 0 && isSameBesides(before!, source)) return;
-    this.#held.delete(source.name);
-    this.#held.set(source.name, held);
-    held.source = undefined; // unknown until the write succeeds
+    if (diff?.kinds.length === 0 && isSameMetadata(before!, source)) return;
+    this.#states.delete(source.name);
+    this.#states.set(source.name, state);
+    state.source = undefined; // unknown until the write succeeds
     try {
       await this.#options.mayWrite?.();
-      if (diff === undefined || !await this.#append(held, source, diff)) {
-        await this.#write(held, source);
+      if (diff === undefined || !await this.#append(state, source, diff)) {
+        await this.#write(state, source);
       }
-      held.source = source;
+      state.source = source;
     } catch (cause) {
-      await this.#drop(held);
-      if (known === undefined) this.#held.delete(source.name);
+      await this.#discardJournal(state);
+      if (known === undefined) this.#states.delete(source.name);
       throw storeError(`cannot save the resources of ${source.name} in ${this.place}`, cause);
     }
     await this.#closeOldest();
@@ -173,17 +175,17 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
 
   /** Removes a source. Throws `StoreError` if its file cannot be removed. */
   async remove(name: string): Promise<void> {
-    const held = this.#held.get(name);
-    if (held !== undefined) await this.#drop(held);
+    const state = this.#states.get(name);
+    if (state !== undefined) await this.#discardJournal(state);
     if (this.#newer.has(sourceFileName(name))) return; // leave a newer release's file alone
     try {
-      await this.#files.remove(this.#folder.at(sourceFileName(name)));
+      await this.#files.remove(this.#folder.pathOf(sourceFileName(name)));
     } catch (cause) {
       if (!(cause instanceof Deno.errors.NotFound)) {
         throw storeError(`cannot remove the saved resources of ${name}`, cause);
       }
     }
-    this.#held.delete(name);
+    this.#states.delete(name);
     try {
       await this.#files.syncFolder(this.place);
     } catch (cause) {
@@ -198,7 +200,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   async check(): Promise<boolean> {
     await probeFolder(this.place, this.#files);
     const names = new Set(await this.#files.list(this.place));
-    return [...this.#held.values()].every(({ source }) =>
+    return [...this.#states.values()].every(({ source }) =>
       source === undefined || names.has(sourceFileName(source.name))
     );
   }
@@ -206,13 +208,13 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   /** Rewrites missing files in a folder that was removed or unwritable. Throws `StoreError`. */
   async reopen({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     await this.#open();
-    for (const held of [...this.#held.values()]) {
+    for (const state of [...this.#states.values()]) {
       signal.throwIfAborted();
-      const { source } = held;
+      const { source } = state;
       if (source === undefined) continue; // a save is in progress
-      const made = this.#makeAnew(held, source);
-      held.turn = made.catch(() => {});
-      await made.finally(() => delete held.turn);
+      const recreated = this.#recreate(state, source);
+      state.turn = recreated.catch(() => {});
+      await recreated.finally(() => delete state.turn);
     }
   }
 
@@ -220,13 +222,13 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
    * Rewrites a source's file unless it is intact. Throws `StoreError`, in which case the store
    * watch retries.
    */
-  async #makeAnew(held: Held, source: StoredSource): Promise<void> {
-    await held.journal?.[Symbol.asyncDispose](); // the open file may have been deleted
+  async #recreate(state: FileState, source: StoredSource): Promise<void> {
+    await state.journal?.[Symbol.asyncDispose](); // the open file may have been deleted
     try {
-      if (await held.journal?.isAsLeft()) return;
-      await this.#write(held, source);
+      if (await state.journal?.isIntact()) return;
+      await this.#write(state, source);
     } catch (cause) {
-      await this.#drop(held);
+      await this.#discardJournal(state);
       throw storeError(`cannot rewrite the saved resources of ${source.name}`, cause);
     }
   }
@@ -236,40 +238,40 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const held of this.#held.values()) await this.#drop(held);
-    this.#held.clear();
+    for (const state of this.#states.values()) await this.#discardJournal(state);
+    this.#states.clear();
   }
 
   /** Appends the diff. Returns false if the file should be rewritten instead. */
-  async #append({ journal }: Held, source: StoredSource, diff: SourceDiff): Promise<boolean> {
+  async #append({ journal }: FileState, source: StoredSource, diff: SourceDiff): Promise<boolean> {
     if (journal === undefined || !journal.fits(diff) || !await journal.open()) return false;
     await journal.append(source, diff);
     return true;
   }
 
   /** Rewrites a source's file in full. */
-  async #write(held: Held, source: StoredSource): Promise<void> {
+  async #write(state: FileState, source: StoredSource): Promise<void> {
     const name = sourceFileName(source.name);
-    await this.#drop(held);
-    await this.#keepNewer(name);
+    await this.#discardJournal(state);
+    await this.#setNewerAside(name);
     const tail = await writeSourceFile(this.#folder, name, source);
-    held.journal = new SourceJournal(this.#files, this.#folder.at(name), tail);
+    state.journal = new SourceJournal(this.#files, this.#folder.pathOf(name), tail);
   }
 
   /**
    * Renames a newer release's file to `<name>.newer`, so that this release can write without
    * destroying it.
    */
-  async #keepNewer(name: string): Promise<void> {
+  async #setNewerAside(name: string): Promise<void> {
     if (!this.#newer.has(name)) return;
-    await this.#files.rename(this.#folder.at(name), this.#folder.at(`${name}.newer`));
+    await this.#files.rename(this.#folder.pathOf(name), this.#folder.pathOf(`${name}.newer`));
     this.#newer.delete(name);
   }
 
   /** Closes a source's file and discards its journal. */
-  async #drop(held: Held): Promise<void> {
-    const { journal } = held;
-    held.journal = undefined;
+  async #discardJournal(state: FileState): Promise<void> {
+    const { journal } = state;
+    state.journal = undefined;
     await journal?.[Symbol.asyncDispose]();
   }
 
@@ -277,7 +279,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
    * Closes the least recently used files in excess of {@link MAX_OPEN}, except those being written.
    */
   async #closeOldest(): Promise<void> {
-    const open = [...this.#held.values()].filter(({ journal }) => journal?.isOpen);
+    const open = [...this.#states.values()].filter(({ journal }) => journal?.isOpen);
     const idle = open.filter(({ source }) => source !== undefined);
     for (const { journal } of idle.slice(0, Math.max(0, open.length - MAX_OPEN))) {
       await journal?.[Symbol.asyncDispose]();
@@ -299,11 +301,11 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   }
 }
 
-const LIMIT = `the limit of ${MAX_SOURCES} sources is reached`;
+const LIMIT_MESSAGE = `the limit of ${MAX_SOURCES} sources is reached`;
 const LIMIT_HINT = "remove disconnected sources with `pinnace sources forget` or `receive.keep`";
 
 /** Returns whether everything other than the resource sets is equal. */
-function isSameBesides(before: StoredSource, source: StoredSource): boolean {
+function isSameMetadata(before: StoredSource, source: StoredSource): boolean {
   return source.firstSeen === before.firstSeen && source.namedBy === before.namedBy &&
     source.site === before.site && source.leaving === before.leaving;
 }

@@ -26,7 +26,7 @@ export class WarmupMarker implements WatchedStore {
   /** `place` is the store's directory. */
   constructor(place: string, options: SourceStoreOptions) {
     this.#options = options;
-    this.#folder = new StoreFolder(place, { ...options, what: "the warm-up marker" });
+    this.#folder = new StoreFolder(place, { ...options, description: "the warm-up marker" });
   }
 
   /** Returns the synced sources of an unfinished warm-up, or undefined if there is no marker. */
@@ -55,19 +55,19 @@ export class WarmupMarker implements WatchedStore {
 
   check(): Promise<boolean> {
     const isWanted = this.#synced !== undefined;
-    return this.#folder.inTurn(async () =>
+    return this.#folder.runExclusive(async () =>
       !this.#failed && (!isWanted || this.#synced === undefined || await this.#exists())
     );
   }
 
   reopen({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    return this.#folder.inTurn(async () => {
+    return this.#folder.runExclusive(async () => {
       try {
         if (this.#used) await this.#write(signal);
         this.#failed = false;
       } catch (cause) {
         this.#failed = true;
-        throw storeError(`cannot update ${this.#folder.at(FILE)}`, cause);
+        throw storeError(`cannot update ${this.#folder.pathOf(FILE)}`, cause);
       }
     });
   }
@@ -80,7 +80,7 @@ export class WarmupMarker implements WatchedStore {
     if (this.#synced !== undefined) {
       const pieces = encodeJsonFile(NAME, FORMAT, JSON.stringify({ synced: this.#synced }));
       await this.#folder.put(FILE, pieces, { signal, mayWrite });
-    } else if (names.includes(FILE)) await files.remove(this.#folder.at(FILE));
+    } else if (names.includes(FILE)) await files.remove(this.#folder.pathOf(FILE));
     await files.syncFolder(this.#folder.path);
   }
 

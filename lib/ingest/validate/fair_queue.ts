@@ -5,7 +5,7 @@
  * @module
  */
 
-interface Waiting<T> {
+interface QueueEntry<T> {
   readonly item: T;
   readonly queue: string | undefined;
   /** The virtual finish time. Larger items are due later. */
@@ -19,7 +19,7 @@ interface Waiting<T> {
  * in one queue.
  */
 export class FairQueue<T> {
-  #waiting: Waiting<T>[] = [];
+  #waiting: QueueEntry<T>[] = [];
   #now = 0;
 
   /** The number of waiting items. */
@@ -38,7 +38,7 @@ export class FairQueue<T> {
 
   /** Removes and returns the item that is due first. Ties go to the oldest. */
   take(): T | undefined {
-    let first: Waiting<T> | undefined;
+    let first: QueueEntry<T> | undefined;
     for (const one of this.#waiting) if (first === undefined || one.due < first.due) first = one;
     if (first === undefined) return undefined;
     this.#now = Math.max(this.#now, first.due);

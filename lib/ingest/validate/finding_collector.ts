@@ -13,7 +13,7 @@ export const MAX_FINDINGS = 20;
 export const MAX_MESSAGE = 2000;
 
 /** Characters reserved for the closing "and N more". */
-const ROOM_FOR_MORE = 80;
+const SUFFIX_RESERVE = 80;
 
 /** The maximum length of one finding in a message, in characters. */
 const MAX_PART = 600;
@@ -24,23 +24,23 @@ const MAX_KEY = 80;
 export class FindingCollector {
   readonly errors: Finding[] = [];
   readonly warnings: Finding[] = [];
-  #refused = 0;
+  #rejected = 0;
 
   /** Adds the findings of one resource. */
   add(findings: readonly Finding[]): void {
-    let isRefused = false;
+    let hasErrors = false;
     for (const finding of findings) {
       const isError = finding.severity === "error";
-      isRefused ||= isError;
+      hasErrors ||= isError;
       const list = isError ? this.errors : this.warnings;
-      if (list.length < MAX_FINDINGS) list.push(bounded(finding));
+      if (list.length < MAX_FINDINGS) list.push(truncatePath(finding));
     }
-    if (isRefused) this.#refused++;
+    if (hasErrors) this.#rejected++;
   }
 
   /** Whether any resource has an error. */
-  get isRefused(): boolean {
-    return this.#refused > 0;
+  get hasErrors(): boolean {
+    return this.#rejected > 0;
   }
 
   /**
@@ -48,29 +48,29 @@ export class FindingCollector {
    * rules, and the number of other invalid resources. At most {@link MAX_MESSAGE} characters.
    */
   message(count: number): string {
-    let text = `${this.#refused} of ${count} resources rejected`;
+    let text = `${this.#rejected} of ${count} resources rejected`;
     const named = new Set<string>();
     for (const finding of this.errors) {
       const part = `${named.size === 0 ? ": " : "; "}${describeFinding(finding)}`;
-      if (text.length + part.length > MAX_MESSAGE - ROOM_FOR_MORE) break;
+      if (text.length + part.length > MAX_MESSAGE - SUFFIX_RESERVE) break;
       text += part;
       named.add(finding.subject ?? "");
     }
-    const more = this.#refused - named.size;
+    const more = this.#rejected - named.size;
     return (more > 0 ? `${text}; and ${more} more` : text).toWellFormed();
   }
 }
 
 /** Formats a finding as `shop/billing endpoints[0].address: message; hint [rule]`. */
 export function describeFinding({ subject, path, message, hint, rule }: Finding): string {
-  const place = path === undefined || path.length === 0 ? "" : ` ${pathText(path)}`;
-  const text = `${subject}${place}: ${message}${hint === undefined ? "" : `; ${hint}`}`;
+  const location = path === undefined || path.length === 0 ? "" : ` ${formatPath(path)}`;
+  const text = `${subject}${location}: ${message}${hint === undefined ? "" : `; ${hint}`}`;
   const short = text.length > MAX_PART ? `${text.slice(0, MAX_PART - 1)}…` : text;
   return `${short} [${rule}]`;
 }
 
 /** Truncates long keys in the path, because the source controls map keys. */
-function bounded(finding: Finding): Finding {
+function truncatePath(finding: Finding): Finding {
   const { path } = finding;
   const isLong = (part: string | number) => typeof part === "string" && part.length > MAX_KEY;
   if (path === undefined || !path.some(isLong)) return finding;
@@ -78,7 +78,7 @@ function bounded(finding: Finding): Finding {
   return { ...finding, path: short };
 }
 
-function pathText(path: readonly (string | number)[]): string {
+function formatPath(path: readonly (string | number)[]): string {
   return path.map((part, index) =>
     typeof part === "number" ? `[${part}]` : index === 0 ? part : `.${part}`
   ).join("");

@@ -7,11 +7,11 @@
 import { errorMessage } from "../../base/error_message.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
 import { validatePush } from "./validate_push.ts";
-import { type JudgeAnswer, type JudgeRequest, unpackJudgement } from "./messages.ts";
-import type { JudgeOptions, PushValidator, ValidationResult } from "../received.ts";
+import { unpackResult, type ValidationRequest, type ValidationResponse } from "./messages.ts";
+import type { PushValidator, ValidationOptions, ValidationResult } from "../received.ts";
 import { FairQueue } from "./fair_queue.ts";
 
-export interface JudgeWorkerOptions {
+export interface ValidationWorkerOptions {
   /** Creates a worker that runs `startValidationWorker`. Called on demand. */
   readonly createWorker: () => Worker;
   /** A worker that takes longer than this to answer is replaced. Milliseconds; default 60 s. */
@@ -38,12 +38,12 @@ export class ValidationWorkerError extends Error {
 }
 
 /** A push that is waiting for the worker. */
-interface Asked {
+interface PendingPush {
   readonly bytes: Uint8Array;
-  readonly options: JudgeOptions;
+  readonly options: ValidationOptions;
   /** Aborted when the caller cancels or the validator is disposed. */
-  readonly over: AbortSignal;
-  readonly resolve: (judgement: ValidationResult) => void;
+  readonly cancelled: AbortSignal;
+  readonly resolve: (result: ValidationResult) => void;
   readonly reject: (reason: unknown) => void;
 }
 
@@ -55,17 +55,17 @@ interface Asked {
 export class ValidationWorker implements AsyncDisposable {
   readonly #client: WorkerClient;
   readonly #small: number;
-  readonly #turns = new FairQueue<Asked>();
+  readonly #queue = new FairQueue<PendingPush>();
   #busy = false;
 
-  constructor({ createWorker, deadline = DEADLINE, small = SMALL_PUSH }: JudgeWorkerOptions) {
+  constructor({ createWorker, deadline = DEADLINE, small = SMALL_PUSH }: ValidationWorkerOptions) {
     this.#client = new WorkerClient({ createWorker, deadline });
     this.#small = small;
   }
 
   /** The number of pushes that are queued or in progress. */
   get waiting(): number {
-    return this.#turns.size + (this.#busy ? 1 : 0);
+    return this.#queue.size + (this.#busy ? 1 : 0);
   }
 
   /**
@@ -73,20 +73,20 @@ export class ValidationWorker implements AsyncDisposable {
    * Rejects with {@link ValidationWorkerError} if the worker fails or times out, with the signal's
    * reason if it is aborted, and with an AbortError after disposal.
    */
-  readonly judge: PushValidator = async (bytes, options, signal) => {
-    const over = AbortSignal.any([this.#client.closed, signal]);
-    over.throwIfAborted();
-    if (bytes.length <= this.#small) return judgeHere(bytes, options);
+  readonly validate: PushValidator = async (bytes, options, signal) => {
+    const cancelled = AbortSignal.any([this.#client.closed, signal]);
+    cancelled.throwIfAborted();
+    if (bytes.length <= this.#small) return validateInline(bytes, options);
     const { promise, resolve, reject } = Promise.withResolvers<ValidationResult>();
-    const asked: Asked = { bytes, options, over, resolve, reject };
-    const giveUp = () => {
-      this.#turns.delete(asked);
-      reject(over.reason);
+    const pending: PendingPush = { bytes, options, cancelled, resolve, reject };
+    const cancel = () => {
+      this.#queue.delete(pending);
+      reject(cancelled.reason);
     };
-    over.addEventListener("abort", giveUp, { once: true });
-    this.#turns.add(asked, bytes.length, options.queue);
+    cancelled.addEventListener("abort", cancel, { once: true });
+    this.#queue.add(pending, bytes.length, options.queue);
     this.#next();
-    return await promise.finally(() => over.removeEventListener("abort", giveUp));
+    return await promise.finally(() => cancelled.removeEventListener("abort", cancel));
   };
 
   /** Terminates the worker. Pending calls reject with an AbortError. */
@@ -97,30 +97,30 @@ export class ValidationWorker implements AsyncDisposable {
 
   #next(): void {
     if (this.#busy) return;
-    const asked = this.#turns.take();
-    if (asked === undefined) return;
+    const pending = this.#queue.take();
+    if (pending === undefined) return;
     this.#busy = true;
     // The worker cannot be interrupted, so a cancelled push occupies it until it finishes.
-    this.#ask(asked).then(asked.resolve, asked.reject).finally(() => {
+    this.#send(pending).then(pending.resolve, pending.reject).finally(() => {
       this.#busy = false;
       this.#next();
     });
   }
 
-  async #ask({ bytes, options }: Asked): Promise<ValidationResult> {
+  async #send({ bytes, options }: PendingPush): Promise<ValidationResult> {
     // Transferring detaches the buffer, which the caller owns and may use for other data.
     const copy = bytes.slice();
-    const request: Omit<JudgeRequest, "id"> = { kind: "validate", bytes: copy, options };
+    const request: Omit<ValidationRequest, "id"> = { kind: "validate", bytes: copy, options };
     try {
-      const { judgement } = await this.#client.request<JudgeAnswer>(request, [copy.buffer]);
-      return unpackJudgement(judgement);
+      const { result } = await this.#client.request<ValidationResponse>(request, [copy.buffer]);
+      return unpackResult(result);
     } catch (error) {
       throw error instanceof WorkerError ? validationFailed(error) : error;
     }
   }
 }
 
-function judgeHere(bytes: Uint8Array, options: JudgeOptions): ValidationResult {
+function validateInline(bytes: Uint8Array, options: ValidationOptions): ValidationResult {
   try {
     return validatePush(bytes, options);
   } catch (cause) {

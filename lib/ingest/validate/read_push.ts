@@ -23,7 +23,7 @@ import {
   resourcesCodec,
 } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import type { JudgeOptions, PushHead } from "../received.ts";
+import type { PushHead, ValidationOptions } from "../received.ts";
 
 /** A resource of a push, or the reason why it cannot be decoded. */
 export interface PushItem {
@@ -33,7 +33,7 @@ export interface PushItem {
   /** The name in the enclosing message. Only for delta xDS. */
   readonly outerName?: string;
   /** The version that the source assigned. */
-  readonly told: string;
+  readonly upstreamVersion: string;
   /** The reason why `resource` is absent. */
   readonly problem?: string;
 }
@@ -55,15 +55,15 @@ export interface Push {
  * such fields, and its body's type URL alone has 40 bytes. So 16 MiB of minimal resources pass, but
  * 16 MiB of empty two-byte messages do not.
  */
-const BYTES_A_FIELD = 8;
+const BYTES_PER_FIELD = 8;
 
 /** The field limit for short pushes. */
-const LEAST_FIELDS = 10_000;
+const MIN_FIELD_LIMIT = 10_000;
 
 /** Decodes a push. Throws `WireError` if the bytes are not a valid message of the protocol. */
-export function readPush(bytes: Uint8Array, protocol: JudgeOptions["protocol"]): Push {
+export function readPush(bytes: Uint8Array, protocol: ValidationOptions["protocol"]): Push {
   if (protocol === "services") return readServices(bytes);
-  const fields = Math.max(LEAST_FIELDS, Math.ceil(bytes.length / BYTES_A_FIELD));
+  const fields = Math.max(MIN_FIELD_LIMIT, Math.ceil(bytes.length / BYTES_PER_FIELD));
   if (protocol === "mcp") return readMcp(bytes, fields);
   return protocol === "sotw" ? readSotw(bytes, fields) : readDelta(bytes, fields);
 }
@@ -76,12 +76,14 @@ function readServices(bytes: Uint8Array): Push {
     head: { type: kind.collection, nonce: "", version: "", incremental: false },
     kind,
     count: services.length,
-    items: lazily(services, (service, index) => {
+    items: mapLazily(services, (service, index) => {
       const { resource, findings } = convertService(service);
-      if (resource !== undefined) return ofResource(mcpResourceCodec.decode(resource.bytes), index);
+      if (resource !== undefined) {
+        return itemFromResource(mcpResourceCodec.decode(resource.bytes), index);
+      }
       const { message, rule } = findings.find(({ severity }) => severity === "error")!;
       const label = `${service.namespace}/${service.name}`;
-      return { label, told: "", problem: `${message} [${rule}]` };
+      return { label, upstreamVersion: "", problem: `${message} [${rule}]` };
     }),
     removed: [],
   };
@@ -94,7 +96,7 @@ function readMcp(bytes: Uint8Array, fields: number): Push {
     head: { type, nonce, version, incremental },
     kind: kindByCollection(type),
     count: message.resources.length,
-    items: lazily(message.resources, ofResource),
+    items: mapLazily(message.resources, itemFromResource),
     removed: incremental ? message.removedResources : [],
   };
 }
@@ -106,7 +108,7 @@ function readSotw(bytes: Uint8Array, fields: number): Push {
     head: { type, nonce, version, incremental: false },
     kind: kindByTypeUrl(type),
     count: message.resources.length,
-    items: lazily(message.resources, (any, index) => ofAny(any, index, fields)),
+    items: mapLazily(message.resources, (any, index) => itemFromAny(any, index, fields)),
     removed: [],
   };
 }
@@ -118,46 +120,46 @@ function readDelta(bytes: Uint8Array, fields: number): Push {
     head: { type, nonce, version, incremental: true },
     kind: kindByTypeUrl(type),
     count: message.resources.length,
-    items: lazily(message.resources, ({ resource, version, name }, index) => ({
-      ...ofAny(resource, index, fields),
+    items: mapLazily(message.resources, ({ resource, version, name }, index) => ({
+      ...itemFromAny(resource, index, fields),
       ...(name === "" ? {} : { label: name }),
-      told: version,
+      upstreamVersion: version,
       outerName: name,
     })),
     removed: message.removedResources,
   };
 }
 
-function* lazily<T>(
+function* mapLazily<T>(
   list: readonly T[],
   read: (item: T, index: number) => PushItem,
 ): Generator<PushItem, void, void> {
   for (const [index, item] of list.entries()) yield read(item, index);
 }
 
-function ofResource(resource: McpResource, index: number): PushItem {
+function itemFromResource(resource: McpResource, index: number): PushItem {
   const name = resource.metadata?.name ?? "";
   return {
     label: name === "" ? `resources[${index}]` : name,
     resource,
-    told: resource.metadata?.version ?? "",
+    upstreamVersion: resource.metadata?.version ?? "",
   };
 }
 
-function ofAny(any: Any | undefined, index: number, fields: number): PushItem {
-  const broken = (problem: string): PushItem => ({
+function itemFromAny(any: Any | undefined, index: number, fields: number): PushItem {
+  const invalid = (problem: string): PushItem => ({
     label: `resources[${index}]`,
-    told: "",
+    upstreamVersion: "",
     problem,
   });
-  if (any === undefined) return broken("the resource is missing");
+  if (any === undefined) return invalid("the resource is missing");
   if (any.typeUrl !== MCP_RESOURCE_TYPE_URL) {
-    return broken(`unexpected type ${quote(any.typeUrl)}; expected ${MCP_RESOURCE_TYPE_URL}`);
+    return invalid(`unexpected type ${quote(any.typeUrl)}; expected ${MCP_RESOURCE_TYPE_URL}`);
   }
   try {
-    return ofResource(mcpResourceCodec.decode(any.value, { fields }), index);
+    return itemFromResource(mcpResourceCodec.decode(any.value, { fields }), index);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    return broken(error.message);
+    return invalid(error.message);
   }
 }

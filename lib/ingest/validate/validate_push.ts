@@ -9,7 +9,7 @@ import { isTrigger } from "../../model/kind.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import { subjectOf, validateResource } from "./validate_resource.ts";
 import { type Push, readPush } from "./read_push.ts";
-import type { JudgeOptions, ReceivedResource, ValidationResult } from "../received.ts";
+import type { ReceivedResource, ValidationOptions, ValidationResult } from "../received.ts";
 import { describeFinding, FindingCollector } from "./finding_collector.ts";
 
 /**
@@ -34,7 +34,7 @@ export const RECEIVE_RULES: readonly RuleInfo[] = [
  * it by `head.type`, which is `$triggerCollection`, or empty for sources from before April 2019. A
  * push of an unknown type is accepted in the same way if it is empty, and rejected otherwise.
  */
-export function validatePush(bytes: Uint8Array, options: JudgeOptions): ValidationResult {
+export function validatePush(bytes: Uint8Array, options: ValidationOptions): ValidationResult {
   let push: Push;
   try {
     push = readPush(bytes, options.protocol);
@@ -43,18 +43,18 @@ export function validatePush(bytes: Uint8Array, options: JudgeOptions): Validati
     return { kind: "unreadable", message: error.message };
   }
   const { head, kind } = push;
-  if (kind === undefined) return judgeUnknown(push, options);
-  const verdict = new FindingCollector();
+  if (kind === undefined) return validateUnknownType(push, options);
+  const collector = new FindingCollector();
   const resources: ReceivedResource[] = [];
-  const names = new Names(push.removed);
+  const names = new DuplicateNames(push.removed);
   for (const item of push.items) {
     const { received, findings } = validateResource(item, { ...options, kind });
-    verdict.add([...findings, ...names.claim(item.resource?.metadata?.name)]);
+    collector.add([...findings, ...names.check(item.resource?.metadata?.name)]);
     if (received !== undefined) resources.push(received);
   }
-  if (verdict.isRefused) {
-    const message = verdict.message(push.count);
-    return { kind: "refused", head, findings: verdict.errors, message };
+  if (collector.hasErrors) {
+    const message = collector.message(push.count);
+    return { kind: "refused", head, findings: collector.errors, message };
   }
   const { removed } = push;
   return {
@@ -63,20 +63,20 @@ export function validatePush(bytes: Uint8Array, options: JudgeOptions): Validati
     kindName: kind.kind,
     resources,
     removed,
-    findings: verdict.warnings,
+    findings: collector.warnings,
   };
 }
 
 /** Validates a push of an unknown type. */
-function judgeUnknown(push: Push, { protocol }: JudgeOptions): ValidationResult {
+function validateUnknownType(push: Push, { protocol }: ValidationOptions): ValidationResult {
   const { head } = push;
-  const triggers = protocol === "mcp" && isTrigger(head.type);
-  if (push.count > 0 && !triggers) return refuseKind(push);
-  const nothing = { resources: [], removed: [], findings: [] };
-  return { kind: "accepted", head, kindName: undefined, ...nothing };
+  const isTriggerPush = protocol === "mcp" && isTrigger(head.type);
+  if (push.count > 0 && !isTriggerPush) return rejectUnknownType(push);
+  const empty = { resources: [], removed: [], findings: [] };
+  return { kind: "accepted", head, kindName: undefined, ...empty };
 }
 
-function refuseKind({ head, count }: Push): ValidationResult {
+function rejectUnknownType({ head, count }: Push): ValidationResult {
   const finding: Finding = {
     severity: "error",
     rule: "receive/kind",
@@ -89,26 +89,26 @@ function refuseKind({ head, count }: Push): ValidationResult {
 }
 
 /** Detects names that occur more than once in a push. */
-class Names {
+class DuplicateNames {
   readonly #removed: ReadonlySet<string>;
-  readonly #taken = new Set<string>();
+  readonly #seen = new Set<string>();
 
   constructor(removed: readonly string[]) {
     this.#removed = new Set(removed);
   }
 
-  claim(name: string | undefined): readonly Finding[] {
+  check(name: string | undefined): readonly Finding[] {
     if (name === undefined || name === "") return [];
-    const isTaken = this.#taken.has(name);
-    this.#taken.add(name);
-    if (!isTaken && !this.#removed.has(name)) return [];
+    const isDuplicate = this.#seen.has(name);
+    this.#seen.add(name);
+    if (!isDuplicate && !this.#removed.has(name)) return [];
     return [{
       severity: "error",
       rule: "receive/duplicate",
-      message: isTaken
+      message: isDuplicate
         ? "duplicate resource name in the push"
         : "the push both updates and removes the resource",
-      hint: isTaken ? "send each resource once" : "either send it or remove it",
+      hint: isDuplicate ? "send each resource once" : "either send it or remove it",
       subject: subjectOf(name),
     }];
   }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { CREATE_TIME, encodeResource, isOwnTime } from "../../convert/encode_resource.ts";
+import { CREATE_TIME, encodeResource, isExplicitTime } from "../../convert/encode_resource.ts";
 import { rulesOf } from "../../convert/rules/kind_rules.ts";
 import {
   isKubernetesLabel,
@@ -32,7 +32,7 @@ export interface ResourceContext {
 }
 
 /** The outcome for one resource. `received` is absent if there is an error. */
-export interface ResourceVerdict {
+export interface ResourceResult {
   readonly received?: ReceivedResource;
   readonly findings: readonly Finding[];
 }
@@ -41,29 +41,29 @@ export interface ResourceVerdict {
 const FINDINGS_PER_RULE = 3;
 
 /** The maximum length of a resource name in a finding, in characters. */
-const SUBJECT_LENGTH = 320;
+const MAX_SUBJECT_LENGTH = 320;
 
 /** The last second that a `google.protobuf.Timestamp` may have: 9999-12-31T23:59:59Z. */
-const LAST_SECOND = 253402300799;
+const MAX_TIMESTAMP_SECONDS = 253402300799;
 
 /** Matches the resource versions that Pinnace generates. */
-const OUR_VERSION = /^[0-9a-f]{16}$/;
+const PINNACE_VERSION_FORMAT = /^[0-9a-f]{16}$/;
 
 /** Validates and re-encodes one resource. Has no side effects. */
-export function validateResource(item: PushItem, context: ResourceContext): ResourceVerdict {
+export function validateResource(item: PushItem, context: ResourceContext): ResourceResult {
   const subject = subjectOf(item.label);
   const metadata = item.resource?.metadata;
   if (item.problem !== undefined || item.resource === undefined) {
-    return refused(subject, "receive/resource", item.problem ?? "the resource is missing");
+    return rejected(subject, "receive/resource", item.problem ?? "the resource is missing");
   }
   if (metadata === undefined || metadata.name === "") {
     const hint = "set metadata.name to namespace/name";
-    return refused(subject, "receive/name", "the resource has no name", hint);
+    return rejected(subject, "receive/name", "the resource has no name", hint);
   }
   const parts = splitName(metadata.name);
-  if ("problem" in parts) return refused(subject, "receive/name", parts.problem, parts.hint);
+  if ("problem" in parts) return rejected(subject, "receive/name", parts.problem, parts.hint);
   const problems = [
-    ...checkPlace(item, metadata.name, parts.namespace, context.namespaces),
+    ...checkNameAndNamespace(item, metadata.name, parts.namespace, context.namespaces),
     ...checkLabels(metadata),
   ].map((problem) => findingOf(subject, problem));
   const { labels, annotations } = metadata;
@@ -77,31 +77,33 @@ export function validateResource(item: PushItem, context: ResourceContext): Reso
 }
 
 function accept(
-  { told }: PushItem,
+  { upstreamVersion }: PushItem,
   { createTime, labels, annotations, version }: McpMetadata,
   parts: NameParts,
   value: Uint8Array,
   { message }: Kind,
   findings: readonly Finding[],
-): ResourceVerdict {
+): ResourceResult {
   const body = { typeUrl: `type.googleapis.com/${message}`, value };
   const metadata = { ...parts, labels, annotations };
-  const time = timeOf(createTime);
+  const time = validCreateTime(createTime);
   // An upstream Pinnace hashes a user-set creation time into the version. If that hash matches,
   // keep it, so that a change of the time propagates.
-  const timed = isOwnTime(time) && OUR_VERSION.test(version)
+  const timed = isExplicitTime(time) && PINNACE_VERSION_FORMAT.test(version)
     ? encodeResource(metadata, body, time, { timeCounts: true })
     : undefined;
   const resource = timed?.version === version ? timed : encodeResource(metadata, body, time);
-  return { received: { resource, told }, findings };
+  return { received: { resource, upstreamVersion }, findings };
 }
 
 /** Returns a creation time that every sink accepts. Without one, Pilot would do a full push. */
-function timeOf(time: Timestamp | undefined): Timestamp {
+function validCreateTime(time: Timestamp | undefined): Timestamp {
   if (time === undefined) return CREATE_TIME;
   const { seconds, nanos } = time;
   const isSet = seconds > 0 || (Number(seconds) === 0 && nanos > 0);
-  return isSet && seconds <= LAST_SECOND && nanos >= 0 && nanos < 1e9 ? time : CREATE_TIME;
+  return isSet && seconds <= MAX_TIMESTAMP_SECONDS && nanos >= 0 && nanos < 1e9
+    ? time
+    : CREATE_TIME;
 }
 
 interface NameParts {
@@ -119,10 +121,10 @@ function splitName(full: string): NameParts | { readonly problem: string; readon
   const [namespace, name, ...more] = full.split("/", 3);
   if (namespace === "") {
     const rest = full.slice(1);
-    const right = rest.includes("/") ? quote(rest) : "namespace/name";
+    const expected = rest.includes("/") ? quote(rest) : "namespace/name";
     return {
       problem: `name ${quote(full)} starts with a slash`,
-      hint: `use ${right}`,
+      hint: `use ${expected}`,
     };
   }
   if (namespace === undefined || name === undefined || more.length > 0) {
@@ -132,25 +134,25 @@ function splitName(full: string): NameParts | { readonly problem: string; readon
     };
   }
   if (!isKubernetesLabel(namespace)) {
-    const right = suggestLabel(namespace);
+    const expected = suggestLabel(namespace);
     return {
       problem: `invalid namespace ${quote(namespace)} in ${quote(full)}`,
-      hint: `${right === undefined ? "" : `use ${right}; `}allowed: a-z, 0-9 and '-', ` +
+      hint: `${expected === undefined ? "" : `use ${expected}; `}allowed: a-z, 0-9 and '-', ` +
         "at most 63 characters",
     };
   }
   if (!isKubernetesSubdomain(name)) {
-    const right = suggestName(name);
+    const expected = suggestName(name);
     return {
       problem: `invalid object name ${quote(name)} in ${quote(full)}`,
-      hint: `${right === undefined ? "" : `use ${right}; `}allowed: a-z, 0-9, '-' and '.', ` +
+      hint: `${expected === undefined ? "" : `use ${expected}; `}allowed: a-z, 0-9, '-' and '.', ` +
         "at most 253 characters",
     };
   }
   return { namespace, name };
 }
 
-function checkPlace(
+function checkNameAndNamespace(
   { outerName }: PushItem,
   name: string,
   namespace: string,
@@ -180,39 +182,42 @@ function checkLabels({ labels }: McpMetadata): Problem[] {
   for (const [key, value] of Object.entries(labels)) {
     if (isQualifiedName(key) && isLabelValue(value)) continue;
     if (problems.length === FINDINGS_PER_RULE) break;
-    const right = isQualifiedName(key) ? suggestLabelValue(value) : undefined;
+    const expected = isQualifiedName(key) ? suggestLabelValue(value) : undefined;
     problems.push({
       rule: "receive/label",
       message: isQualifiedName(key)
         ? `invalid label value ${quote(value)} for key ${quote(key)}`
         : `invalid label key ${quote(key)}`,
-      hint: `${right === undefined ? "" : `use ${right}; `}` +
+      hint: `${expected === undefined ? "" : `use ${expected}; `}` +
         "allowed: at most 63 letters, digits, '-', '_' and '.'",
     });
   }
   return problems;
 }
 
-interface BodyVerdict {
+interface BodyResult {
   /** Absent if the body cannot be decoded. */
   readonly value?: Uint8Array;
   readonly findings: readonly Finding[];
 }
 
-function checkBody(body: Any | undefined, metadata: Metadata, kind: Kind): BodyVerdict {
-  const wrong = (message: string, hint?: string): BodyVerdict => ({
+function checkBody(body: Any | undefined, metadata: Metadata, kind: Kind): BodyResult {
+  const invalid = (message: string, hint?: string): BodyResult => ({
     findings: [findingOf("", { rule: "receive/body", message, ...(hint && { hint }) })],
   });
-  if (body === undefined) return wrong("the resource has no body");
+  if (body === undefined) return invalid("the resource has no body");
   if (!isMessageOf(kind, body.typeUrl)) {
-    const right = `type.googleapis.com/${kind.message}`;
-    return wrong(`body type ${quote(body.typeUrl)} is not ${kind.kind}`, `use type URL ${right}`);
+    const expected = `type.googleapis.com/${kind.message}`;
+    return invalid(
+      `body type ${quote(body.typeUrl)} is not ${kind.kind}`,
+      `use type URL ${expected}`,
+    );
   }
   try {
     return { value: body.value, findings: checkContent(body.value, metadata, kind) };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    return wrong(error.message);
+    return invalid(error.message);
   }
 }
 
@@ -250,7 +255,7 @@ function run<T>(
   );
 }
 
-function refused(subject: string, rule: string, message: string, hint?: string): ResourceVerdict {
+function rejected(subject: string, rule: string, message: string, hint?: string): ResourceResult {
   return { findings: [findingOf(subject, { rule, message, ...(hint && { hint }) })] };
 }
 
@@ -260,7 +265,7 @@ function findingOf(subject: string, problem: Problem): Finding {
 
 /** Returns the subject of a finding: the resource name, truncated if longer than any valid name. */
 export function subjectOf(label: string): string {
-  return label.length > SUBJECT_LENGTH ? `${label.slice(0, SUBJECT_LENGTH - 1)}…` : label;
+  return label.length > MAX_SUBJECT_LENGTH ? `${label.slice(0, MAX_SUBJECT_LENGTH - 1)}…` : label;
 }
 
 function isError({ severity }: Finding): boolean {

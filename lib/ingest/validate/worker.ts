@@ -4,28 +4,28 @@
  * @module
  */
 import { validatePush } from "./validate_push.ts";
-import { buffersOf, type JudgeReply, type JudgeRequest, packJudgement } from "./messages.ts";
+import { buffersOf, packResult, type ValidationReply, type ValidationRequest } from "./messages.ts";
 
 /** The subset of a worker's global scope that is used here. */
-export interface JudgeScope {
+export interface ValidationScope {
   addEventListener(type: "message", listener: (event: MessageEvent) => void): void;
-  postMessage(message: JudgeReply, transfer: Transferable[]): void;
+  postMessage(message: ValidationReply, transfer: Transferable[]): void;
 }
 
 /**
  * Answers each {@link ValidationRequest} sent to this worker and ignores other messages. Call it
  * once, when the worker starts.
  */
-export function startValidationWorker(scope: JudgeScope): void {
+export function startValidationWorker(scope: ValidationScope): void {
   scope.addEventListener("message", ({ data }: MessageEvent<{ readonly kind: string }>) => {
-    if (data.kind === "validate") answer(scope, data as JudgeRequest);
+    if (data.kind === "validate") handleRequest(scope, data as ValidationRequest);
   });
 }
 
-function answer(scope: JudgeScope, { id, bytes, options }: JudgeRequest): void {
+function handleRequest(scope: ValidationScope, { id, bytes, options }: ValidationRequest): void {
   try {
-    const judgement = packJudgement(validatePush(bytes, options));
-    scope.postMessage({ kind: "validated", id, judgement }, buffersOf(judgement));
+    const result = packResult(validatePush(bytes, options));
+    scope.postMessage({ kind: "validated", id, result }, buffersOf(result));
   } catch (error) {
     const message = error instanceof Error ? error.stack ?? error.message : String(error);
     scope.postMessage({ kind: "failed", id, message }, []);

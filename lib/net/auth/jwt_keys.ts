@@ -28,16 +28,16 @@ const ALGORITHMS = [
 ];
 
 /** Allowed clock skew of the issuer, in seconds. */
-const SKEW = 60;
+const CLOCK_SKEW = 60;
 
 /** Maximum size of the JWKS file, in bytes. */
-const LARGEST = 256 * 1024;
+const MAX_FILE_SIZE = 256 * 1024;
 
 /**
  * Consecutive polls after which a missing or empty file revokes its keys. Replacing a file may take
  * a moment.
  */
-const LOOKS_GONE = 2;
+const REVOKE_AFTER_POLLS = 2;
 
 /** Verifies the JWTs of one issuer. Disposing it stops watching the file. */
 export class JwtKeys implements AsyncDisposable {
@@ -46,12 +46,12 @@ export class JwtKeys implements AsyncDisposable {
   readonly #watch: ContentWatch;
   #inUse: { readonly text: string; readonly keys: KeySet } | undefined;
   #problem: string | undefined;
-  #gone = 0;
+  #missingPolls = 0;
 
   private constructor(settings: JwtSettings, options: JwtKeysOptions) {
     this.#settings = settings;
     this.#options = options;
-    this.#watch = new ContentWatch({ poll: options.poll ?? 2000, look: () => this.#look() });
+    this.#watch = new ContentWatch({ poll: options.poll ?? 2000, check: () => this.#poll() });
   }
 
   /**
@@ -59,7 +59,7 @@ export class JwtKeys implements AsyncDisposable {
    */
   static async open(settings: JwtSettings, options: JwtKeysOptions): Promise<JwtKeys> {
     const keys = new JwtKeys(settings, options);
-    await keys.#watch.look();
+    await keys.#watch.check();
     return keys;
   }
 
@@ -70,16 +70,16 @@ export class JwtKeys implements AsyncDisposable {
     if (this.#inUse === undefined) return denial("cannot be verified: no keys are loaded");
     const { issuer, audience } = this.#settings;
     try {
-      const { sub } = await verifyByAny(token, this.#inUse.keys, {
+      const { sub } = await verifyWithAnyKey(token, this.#inUse.keys, {
         ...{ issuer, audience, algorithms: ALGORITHMS, requiredClaims: ["exp", "sub"] },
-        ...{ currentDate: new Date(now), clockTolerance: SKEW },
+        ...{ currentDate: new Date(now), clockTolerance: CLOCK_SKEW },
       });
       if (typeof sub === "string" && /^[\x21-\x7e]{1,500}$/.test(sub)) {
         return { by: "jwt", name: sub };
       }
       return denial("needs a `sub` of at most 500 printable ASCII characters without spaces");
     } catch (error) {
-      return denial(faultOf(error));
+      return denial(describeJwtError(error));
     }
   }
 
@@ -87,13 +87,15 @@ export class JwtKeys implements AsyncDisposable {
     await this.#watch[Symbol.asyncDispose]();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const before = this.#inUse;
     const { jwks } = this.#settings;
-    const file = await readSmallFile(jwks, LARGEST);
-    this.#gone = (file.ok ? file.text.trim() === "" : file.missing) ? this.#gone + 1 : 0;
-    if (this.#gone >= LOOKS_GONE) this.#inUse = undefined;
-    const fault = file.ok ? this.#take(file.text) : file.reason;
+    const file = await readSmallFile(jwks, MAX_FILE_SIZE);
+    this.#missingPolls = (file.ok ? file.text.trim() === "" : file.missing)
+      ? this.#missingPolls + 1
+      : 0;
+    if (this.#missingPolls >= REVOKE_AFTER_POLLS) this.#inUse = undefined;
+    const fault = file.ok ? this.#load(file.text) : file.reason;
     const effect = this.#inUse === undefined
       ? "all JWTs are rejected"
       : "the last good keys stay in use";
@@ -106,7 +108,7 @@ export class JwtKeys implements AsyncDisposable {
    * Loads the keys, or returns why they are invalid. Parser errors are hidden because they quote
    * the file.
    */
-  #take(text: string): string | undefined {
+  #load(text: string): string | undefined {
     if (text === this.#inUse?.text) return undefined;
     try {
       const set = JSON.parse(text);
@@ -123,27 +125,27 @@ export class JwtKeys implements AsyncDisposable {
 }
 
 /** Tries every matching key, because a token without `kid` may be signed by any key of its type. */
-async function verifyByAny(
+async function verifyWithAnyKey(
   token: string,
   keys: KeySet,
   options: JWTVerifyOptions,
 ): Promise<JWTPayload> {
   try {
     return (await jwtVerify(token, keys, options)).payload;
-  } catch (several) {
-    if (!(several instanceof errors.JWKSMultipleMatchingKeys)) throw several;
-    for await (const key of several) {
+  } catch (verifyError) {
+    if (!(verifyError instanceof errors.JWKSMultipleMatchingKeys)) throw verifyError;
+    for await (const key of verifyError) {
       try {
         return (await jwtVerify(token, key, options)).payload;
       } catch (error) {
         if (!(error instanceof errors.JWSSignatureVerificationFailed)) throw error;
       }
     }
-    throw several;
+    throw verifyError;
   }
 }
 
-function faultOf(error: unknown): string {
+function describeJwtError(error: unknown): string {
   if (error instanceof errors.JWTExpired) return "has expired";
   if (error instanceof errors.JWTClaimValidationFailed) {
     if (error.reason === "missing") return `has no \`${error.claim}\``;

@@ -5,6 +5,7 @@
  */
 import { expandFile } from "../../config/settings/expand_files.ts";
 import {
+  acceptsBearerTokens,
   type Access,
   type Bearer,
   type BearerSettings,
@@ -12,7 +13,6 @@ import {
   decide,
   type Denial,
   type Grant,
-  takesBearers,
 } from "../../model/access.ts";
 import type { PeerIdentity } from "../http2/filter.ts";
 import { JwtKeys } from "./jwt_keys.ts";
@@ -40,7 +40,7 @@ export interface Credentials {
   readonly authorization: string | undefined;
 }
 
-const UNKNOWN: Denial = {
+const UNKNOWN_TOKEN: Denial = {
   code: "UNAUTHENTICATED",
   message: "unknown token; it may have been replaced or revoked",
 };
@@ -78,10 +78,10 @@ export class Keyring implements AsyncDisposable {
   async identify(authorization: string | undefined): Promise<Bearer | Denial | undefined> {
     await this.#reading;
     const token = bearerToken(authorization);
-    if (token === undefined || !takesBearers(this.#settings)) return undefined;
+    if (token === undefined || !acceptsBearerTokens(this.#settings)) return undefined;
     const name = this.tokens.ownerOf(token);
     if (name !== undefined) return { by: "token", name };
-    if (this.#jwts === undefined || token.split(".").length !== 3) return UNKNOWN;
+    if (this.#jwts === undefined || token.split(".").length !== 3) return UNKNOWN_TOKEN;
     return await this.#jwts.verify(token, Date.now());
   }
 

@@ -10,7 +10,7 @@ import { readAcceptedTokens } from "../../base/token_file.ts";
 import { TokenIndex } from "./token_index.ts";
 
 /** Default poll interval in milliseconds. */
-const POLL = 2000;
+const POLL_INTERVAL = 2000;
 
 /**
  * Called when a source's token file becomes unusable, and with undefined when it is usable again.
@@ -22,7 +22,7 @@ export type TokenProblem = (source: string, message: string | undefined) => void
  * Consecutive polls after which a missing or empty file revokes its tokens. Replacing a file may
  * take a moment.
  */
-const LOOKS_GONE = 2;
+const REVOKE_AFTER_POLLS = 2;
 
 export interface SourceTokensOptions {
   /** Poll interval in milliseconds. Default: 2000. */
@@ -35,11 +35,11 @@ export class SourceTokens implements AsyncDisposable {
   readonly #onProblem: TokenProblem;
   readonly #problems = new Map<string, string>();
   /** Consecutive polls in which each source's file was missing or empty. */
-  readonly #gone = new Map<string, number>();
+  readonly #missingPolls = new Map<string, number>();
   #tokens: ReadonlyMap<string, readonly string[]> = new Map();
   #index = new TokenIndex([]);
   #watch: ContentWatch | undefined;
-  #changed: () => void = () => {};
+  #onChange: () => void = () => {};
 
   private constructor(paths: ReadonlyMap<string, string>, onProblem: TokenProblem) {
     this.#paths = paths;
@@ -53,11 +53,11 @@ export class SourceTokens implements AsyncDisposable {
   static async open(
     paths: ReadonlyMap<string, string>,
     onProblem: TokenProblem,
-    { poll = POLL }: SourceTokensOptions = {},
+    { poll = POLL_INTERVAL }: SourceTokensOptions = {},
   ): Promise<SourceTokens> {
     const tokens = new SourceTokens(paths, onProblem);
     await tokens.#read();
-    if (paths.size > 0) tokens.#watch = new ContentWatch({ poll, look: () => tokens.#read() });
+    if (paths.size > 0) tokens.#watch = new ContentWatch({ poll, check: () => tokens.#read() });
     return tokens;
   }
 
@@ -71,7 +71,7 @@ export class SourceTokens implements AsyncDisposable {
 
   /** Sets the only callback for token changes. It must not throw. */
   onChange(changed: () => void): void {
-    this.#changed = changed;
+    this.#onChange = changed;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -85,29 +85,34 @@ export class SourceTokens implements AsyncDisposable {
     for (const one of found) {
       const { source } = one;
       const tokens = this.#tokensOf(one);
-      const twin = tokens.map((token) => owners.get(token)).find((owner) => owner !== undefined);
-      const own = tokens.filter((token) => !owners.has(token));
-      for (const token of own) owners.set(token, source);
-      kept.set(source, own);
-      this.#say(source, twin === undefined ? this.#problemOf(one) : sameToken(twin, source));
+      const otherOwner = tokens.map((token) => owners.get(token)).find((owner) =>
+        owner !== undefined
+      );
+      const unique = tokens.filter((token) => !owners.has(token));
+      for (const token of unique) owners.set(token, source);
+      kept.set(source, unique);
+      this.#reportProblem(
+        source,
+        otherOwner === undefined ? this.#problemOf(one) : duplicateTokenMessage(otherOwner, source),
+      );
     }
     this.#replace(kept);
   }
 
-  #tokensOf({ source, tokens, gone }: Read): readonly string[] {
-    if (!gone) this.#gone.delete(source);
-    else this.#gone.set(source, (this.#gone.get(source) ?? 0) + 1);
+  #tokensOf({ source, tokens, gone }: TokenFileResult): readonly string[] {
+    if (!gone) this.#missingPolls.delete(source);
+    else this.#missingPolls.set(source, (this.#missingPolls.get(source) ?? 0) + 1);
     if (this.#isGone(source)) return [];
     return tokens ?? this.#tokens.get(source) ?? [];
   }
 
-  #problemOf({ source, problem }: Read): string | undefined {
+  #problemOf({ source, problem }: TokenFileResult): string | undefined {
     if (problem === undefined || !this.#isGone(source)) return problem;
     return `${problem}: no caller can authenticate as this source`;
   }
 
   #isGone(source: string): boolean {
-    return (this.#gone.get(source) ?? 0) >= LOOKS_GONE;
+    return (this.#missingPolls.get(source) ?? 0) >= REVOKE_AFTER_POLLS;
   }
 
   #replace(tokens: ReadonlyMap<string, readonly string[]>): void {
@@ -116,10 +121,10 @@ export class SourceTokens implements AsyncDisposable {
     if (same && !this.#index.isEmpty) return;
     const pairs = [...tokens].flatMap(([name, all]) => all.map((one) => [name, one] as const));
     this.#index = new TokenIndex(pairs, this.#paths.keys());
-    this.#changed();
+    this.#onChange();
   }
 
-  #say(source: string, message: string | undefined): void {
+  #reportProblem(source: string, message: string | undefined): void {
     if (this.#problems.get(source) === message) return;
     if (message === undefined) this.#problems.delete(source);
     else this.#problems.set(source, message);
@@ -127,7 +132,7 @@ export class SourceTokens implements AsyncDisposable {
   }
 }
 
-interface Read {
+interface TokenFileResult {
   readonly source: string;
   readonly tokens?: readonly string[];
   readonly problem?: string;
@@ -135,7 +140,7 @@ interface Read {
   readonly gone: boolean;
 }
 
-async function read(source: string, path: string): Promise<Read> {
+async function read(source: string, path: string): Promise<TokenFileResult> {
   try {
     return { source, tokens: await readAcceptedTokens(path), gone: false };
   } catch (error) {
@@ -145,13 +150,13 @@ async function read(source: string, path: string): Promise<Read> {
 }
 
 async function isGone(path: string): Promise<boolean> {
-  const file = await readSmallFile(path, LARGEST_BLANK);
+  const file = await readSmallFile(path, MAX_BLANK_SIZE);
   return file.ok ? file.text.trim() === "" : file.missing;
 }
 
 /** A larger file does not count as empty, even if it holds only whitespace. In bytes. */
-const LARGEST_BLANK = 8192;
+const MAX_BLANK_SIZE = 8192;
 
-function sameToken(first: string, second: string): string {
+function duplicateTokenMessage(first: string, second: string): string {
   return `sources ${first} and ${second} have the same token; it authenticates as ${first}`;
 }

@@ -3,21 +3,21 @@
  *
  * @module
  */
-import { type Denial, type Grant, rightsKey } from "../../model/access.ts";
+import { type Denial, type Grant, scopeKey } from "../../model/access.ts";
 import type { Clock } from "../../base/clock.ts";
 import { inBatches } from "../../base/slices.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 
 /** Interval for rechecking streams and connections, because credentials expire. In milliseconds. */
-export const RECHECK_EVERY = 300_000;
+export const RECHECK_INTERVAL = 300_000;
 
 /** Number of streams or connections to recheck before yielding to the event loop. */
-export const RECHECKS_AT_ONCE = 64;
+export const RECHECK_BATCH_SIZE = 64;
 
 /** Health checks are exempt, because Kubernetes and load balancer probes send no token. */
-const HEALTH = "/grpc.health.v1.Health/";
+const HEALTH_PREFIX = "/grpc.health.v1.Health/";
 
-export interface WardenOptions {
+export interface StreamAuthorizerOptions {
   /** Authorizes a stream under the current rules and credentials. A rejection ends the stream. */
   readonly decide: (stream: PushStream) => Promise<Grant | Denial>;
   /** Called for each stream that is denied or loses access. Must not throw. */
@@ -30,22 +30,22 @@ export interface WardenOptions {
  * leaves the streams open.
  */
 export class StreamAuthorizer implements Disposable {
-  readonly #options: WardenOptions;
+  readonly #options: StreamAuthorizerOptions;
   readonly #live = new Map<PushStream, Grant>();
   readonly #closing = new AbortController();
   #pause = new AbortController();
   #changes = 0;
 
-  constructor(options: WardenOptions) {
+  constructor(options: StreamAuthorizerOptions) {
     this.#options = options;
-    void this.#patrol();
+    void this.#recheckLoop();
   }
 
   /**
    * Implements `PushServerOptions.admit`. Returns the grant, or undefined if the stream has ended.
    */
   readonly admit = async (stream: PushStream): Promise<Grant | undefined> => {
-    if (stream.path.startsWith(HEALTH)) return {};
+    if (stream.path.startsWith(HEALTH_PREFIX)) return {};
     let changes, grant;
     do { // a decision under outdated rules would otherwise last until the next recheck
       changes = this.#changes;
@@ -68,14 +68,14 @@ export class StreamAuthorizer implements Disposable {
     this.#pause.abort();
   }
 
-  async #patrol(): Promise<void> {
+  async #recheckLoop(): Promise<void> {
     const { clock } = this.#options;
     const { signal } = this.#closing;
     while (!signal.aborted) {
-      await clock.sleep(RECHECK_EVERY, this.#pause.signal);
+      await clock.sleep(RECHECK_INTERVAL, this.#pause.signal);
       this.#pause = new AbortController();
       const newestFirst = [...this.#live].reverse();
-      for await (const batch of inBatches(newestFirst, RECHECKS_AT_ONCE, clock, signal)) {
+      for await (const batch of inBatches(newestFirst, RECHECK_BATCH_SIZE, clock, signal)) {
         await Promise.all(batch.map((one) => this.#recheck(...one)));
       }
     }
@@ -87,13 +87,13 @@ export class StreamAuthorizer implements Disposable {
    */
   async #recheck(stream: PushStream, before: Grant): Promise<void> {
     const now = await this.#check(stream);
-    if (now === undefined || rightsKey(now.rule) === rightsKey(before.rule)) return;
+    if (now === undefined || scopeKey(now.rule) === scopeKey(before.rule)) return;
     stream.end({ code: "UNAVAILABLE", message: "your permissions have changed; reconnect" });
   }
 
   async #check(stream: PushStream): Promise<Grant | undefined> {
     const { decide, denied } = this.#options;
-    const decision = await decide(stream).catch(() => UNDECIDED);
+    const decision = await decide(stream).catch(() => CHECK_FAILED);
     if (!("code" in decision)) return decision;
     if (!stream.signal.aborted) denied(stream, decision.message);
     stream.end(decision);
@@ -102,4 +102,4 @@ export class StreamAuthorizer implements Disposable {
 }
 
 /** Omits the error's message, which might quote a token. */
-const UNDECIDED = { code: "INTERNAL", message: "the credentials could not be checked" } as const;
+const CHECK_FAILED = { code: "INTERNAL", message: "the credentials could not be checked" } as const;

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { formatHostPort } from "../../base/host_port.ts";
-import { presentable } from "../grpc/grpc_bytes.ts";
+import { sanitizeStatusMessage } from "../grpc/grpc_bytes.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
 export interface Proxy {
@@ -23,7 +23,7 @@ export class ProxyError extends Error {
 }
 
 /** Maximum size of the response headers, in bytes. */
-const LARGEST_HEAD = 8192;
+const MAX_HEADER_SIZE = 8192;
 
 /** Returns the `Proxy-Authorization` value for Basic authentication. */
 export function basicAuthorization(user: string, password: string): string {
@@ -51,7 +51,7 @@ export async function connectThrough(
   socket.write(`${lines.join("\r\n")}\r\n\r\n`);
   try {
     const { head, rest } = await untilAborted(readHead(socket), signal);
-    judge(head, authorization !== undefined);
+    checkResponse(head, authorization !== undefined);
     if (rest.length > 0) socket.unshift(rest);
   } catch (error) {
     socket.destroy();
@@ -64,44 +64,49 @@ function readHead(socket: Socket): Promise<{ head: string; rest: Buffer }> {
   return new Promise((resolve, reject) => {
     let seen: Buffer | undefined;
     const settle = (act: () => void) => {
-      socket.off("data", take).off("end", over).off("close", over).off("error", fail);
+      socket.off("data", onData).off("end", onClosed).off("close", onClosed).off("error", fail);
       socket.pause();
       act();
     };
-    const take = (chunk: Buffer) => {
+    const onData = (chunk: Buffer) => {
       seen = seen === undefined ? chunk : Buffer.concat([seen, chunk]);
       const end = seen.indexOf("\r\n\r\n");
-      if (end >= 0 && end <= LARGEST_HEAD) {
+      if (end >= 0 && end <= MAX_HEADER_SIZE) {
         const [head, rest] = [seen.toString("latin1", 0, end), seen.subarray(end + 4)];
         return settle(() => resolve({ head, rest }));
       }
       if (!couldBeHttp(seen)) settle(() => reject(notHttp()));
-      else if (seen.length > LARGEST_HEAD) {
-        const message = `the proxy's response headers exceed ${LARGEST_HEAD} bytes`;
+      else if (seen.length > MAX_HEADER_SIZE) {
+        const message = `the proxy's response headers exceed ${MAX_HEADER_SIZE} bytes`;
         settle(() => reject(new ProxyError(message)));
       }
     };
-    const over = () =>
+    const onClosed = () =>
       settle(() => reject(new ProxyError("the proxy closed the connection without a response")));
     const fail = (error: Error) =>
       settle(() => reject(new ProxyError(`the connection to the proxy failed: ${error.message}`)));
-    socket.on("data", take).once("end", over).once("close", over).once("error", fail);
+    socket.on("data", onData).once("end", onClosed).once("close", onClosed).once("error", fail);
     socket.resume();
   });
 }
 
-function judge(head: string, named: boolean): void {
+function checkResponse(head: string, hasCredentials: boolean): void {
   const status = /^HTTP\/1\.[01] (\d{3})(?: (.*))?$/.exec(head.split("\r\n", 1)[0]!);
   if (status === null) throw notHttp();
   const [, code, reason = ""] = status;
   if (code!.startsWith("2")) return;
-  const refusal = `the proxy refused: ${presentable(`${code} ${reason}`.trim())}`;
-  throw new ProxyError(code === "407" ? `${refusal}; ${named ? WRONG : NOBODY}` : refusal);
+  const refusal = `the proxy refused: ${sanitizeStatusMessage(`${code} ${reason}`.trim())}`;
+  throw new ProxyError(
+    code === "407"
+      ? `${refusal}; ${hasCredentials ? BAD_CREDENTIALS_HINT : NO_CREDENTIALS_HINT}`
+      : refusal,
+  );
 }
 
-const NOBODY = "add credentials to the proxy URL: http://USER:PASSWORD@PROXY";
+const NO_CREDENTIALS_HINT = "add credentials to the proxy URL: http://USER:PASSWORD@PROXY";
 
-const WRONG = "the user or password is wrong, or the proxy does not support Basic authentication";
+const BAD_CREDENTIALS_HINT =
+  "the user or password is wrong, or the proxy does not support Basic authentication";
 
 function couldBeHttp(seen: Buffer): boolean {
   const start = "HTTP/1.";

@@ -13,7 +13,7 @@ import { Http2Filter } from "../http2/filter.ts";
 /** Callbacks for a channel's connections. They must not throw. */
 export interface ChannelHooks {
   /** Called when a connection is established, before HTTP/2 starts. */
-  connected?(gate: Http2Filter): void;
+  connected?(filter: Http2Filter): void;
   /** Called when a connection fails before HTTP/2 starts. grpc-js may then try another address. */
   failed?(error: unknown): void;
   /** Called on GOAWAY. The connection is closed, and grpc-js opens another for the next call. */
@@ -22,7 +22,7 @@ export interface ChannelHooks {
   violation?(violation: Violation): void;
 }
 
-export interface GatedCredentialsOptions {
+export interface FilteredCredentialsOptions {
   /** Monotonic clock in milliseconds. */
   readonly now: () => number;
   readonly limits?: FrameLimits;
@@ -36,14 +36,14 @@ export interface GatedCredentialsOptions {
 type ConnectorOf = grpc.ChannelCredentials["_createSecureConnector"];
 
 /** Returns channel credentials: `new grpc.Client(address, filteredCredentials({ now }))`. */
-export function filteredCredentials(options: GatedCredentialsOptions): grpc.ChannelCredentials {
-  return new GatedCredentials(options);
+export function filteredCredentials(options: FilteredCredentialsOptions): grpc.ChannelCredentials {
+  return new FilteredCredentials(options);
 }
 
-class GatedCredentials extends grpc.ChannelCredentials {
-  readonly #options: GatedCredentialsOptions;
+class FilteredCredentials extends grpc.ChannelCredentials {
+  readonly #options: FilteredCredentialsOptions;
 
-  constructor(options: GatedCredentialsOptions) {
+  constructor(options: FilteredCredentialsOptions) {
     super();
     this.#options = options;
   }
@@ -67,9 +67,9 @@ class GatedCredentials extends grpc.ChannelCredentials {
     const { secure = false } = this.#options;
     return {
       connect: async (socket) => {
-        const gate = this.#filter(await this.#prepare(socket));
+        const filter = this.#filter(await this.#prepare(socket));
         // grpc-js declares a net.Socket but uses only Duplex methods.
-        return { socket: gate as unknown as Socket, secure };
+        return { socket: filter as unknown as Socket, secure };
       },
       waitForReady: () => Promise.resolve(),
       getCallCredentials: () => callCredentials ?? grpc.credentials.createEmpty(),
@@ -89,7 +89,7 @@ class GatedCredentials extends grpc.ChannelCredentials {
 
   #filter(socket: Socket): Http2Filter {
     const { now, limits, hooks } = this.#options;
-    const gate = new Http2Filter(socket, {
+    const filter = new Http2Filter(socket, {
       side: "client",
       now,
       ...(limits === undefined ? {} : { limits }),
@@ -98,7 +98,7 @@ class GatedCredentials extends grpc.ChannelCredentials {
         violation: (violation) => hooks?.violation?.(violation),
       },
     });
-    hooks?.connected?.(gate);
-    return gate;
+    hooks?.connected?.(filter);
+    return filter;
   }
 }

@@ -15,7 +15,7 @@ import type { FrameLimits } from "../http2/frame_rules.ts";
 import { RECEIVE_WINDOW } from "../http2/frames.ts";
 import type { Http2Filter } from "../http2/filter.ts";
 import { asBuffer, readMetadata, writeMetadata } from "../grpc/grpc_bytes.ts";
-import { ClientWire, CLOSING } from "./dial_wire.ts";
+import { ClientWire, CLOSE_TIMEOUT } from "./dial_wire.ts";
 import { keepAlive, type Ping } from "../http2/keepalive.ts";
 import { PieceStream } from "../grpc/piece_stream.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
@@ -91,13 +91,13 @@ class DialledCall {
   readonly #ending = new AbortController();
   readonly #client: grpc.Client;
   readonly #call: grpc.ClientDuplexStream<Uint8Array, Uint8Array>;
-  readonly #closed: (() => void)[] = [];
+  readonly #closeCallbacks: (() => void)[] = [];
   readonly #opening = Promise.withResolvers<PushStream>();
   #stream: PieceStream | undefined;
   #filter: Http2Filter | undefined;
   #reason: string | undefined;
   #contentType: string | undefined;
-  #over = false;
+  #ended = false;
   /** Whether a TCP connection was ever established. */
   #reached = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -106,7 +106,7 @@ class DialledCall {
     this.#address = address;
     this.#options = options;
     this.opened = this.#opening.promise;
-    const metadata = readableMetadata(options.metadata);
+    const metadata = requestMetadata(options.metadata);
     const { host, port } = options.proxy ?? address;
     const authority = options.authority ?? address;
     const connect = (address: NetConnectOpts) => connectTcp(address, this.#ending.signal);
@@ -129,13 +129,13 @@ class DialledCall {
   }
 
   whenClosed(callback: () => void): void {
-    if (this.#over) callback();
-    else this.#closed.push(callback);
+    if (this.#ended) callback();
+    else this.#closeCallbacks.push(callback);
   }
 
   abort(reason: unknown): void {
     this.#opening.reject(reason);
-    if (this.#stream === undefined) this.#shut(undefined);
+    if (this.#stream === undefined) this.#close(undefined);
     else {
       const message = reason instanceof Error ? reason.message : "cancelled locally";
       this.#stream.end({ code: "CANCELLED", message });
@@ -150,9 +150,9 @@ class DialledCall {
       prepare: (socket) => this.#prepare(socket),
       secure: tls !== undefined,
       hooks: {
-        connected: (gate) => {
-          this.#filter = gate;
-          gate.traffic.of(STREAM_ID);
+        connected: (filter) => {
+          this.#filter = filter;
+          filter.traffic.of(STREAM_ID);
           this.#reason = undefined; // discard the failure of an earlier address
         },
         failed: (error) => {
@@ -188,29 +188,29 @@ class DialledCall {
 
   #awaitReady(path: string): void {
     const channel = this.#client.getChannel();
-    const look = () => {
-      if (this.#over) return;
+    const checkState = () => {
+      if (this.#ended) return;
       const state = channel.getConnectivityState(true);
       if (state === grpc.connectivityState.READY) return this.#open(path);
-      channel.watchConnectivityState(state, Infinity, look);
+      channel.watchConnectivityState(state, Infinity, checkState);
     };
-    look();
+    checkState();
   }
 
   #open(path: string): void {
     const { host, port } = this.#address;
-    const gate = this.#filter!;
-    this.#keepAlive(gate);
+    const filter = this.#filter!;
+    this.#keepAlive(filter);
     const wire = new ClientWire(this.#call, {
-      over: () => this.#over,
-      whenRoom: (callback) => gate.whenRoom(callback),
-      shut: (after) => this.#shutAfter(after),
+      isEnded: () => this.#ended,
+      whenWritable: (callback) => filter.whenWritable(callback),
+      close: (after) => this.#closeAfter(after),
     });
     this.#stream = new PieceStream(wire, {
       path,
-      peer: { address: this.#options.proxy ? host : gate.remoteAddress ?? host, port },
+      peer: { address: this.#options.proxy ? host : filter.remoteAddress ?? host, port },
       metadata: readMetadata(writeMetadata(this.#options.metadata)),
-      traffic: gate.traffic.of(STREAM_ID),
+      traffic: filter.traffic.of(STREAM_ID),
       peerReports: true,
       now: this.#options.now,
     });
@@ -221,7 +221,7 @@ class DialledCall {
     const failure = this.#wrongProtocol() ?? this.#reason ?? this.#refusedAfterTls() ??
       this.#failureOf(status);
     this.#opening.reject(new DialError(failure ?? "the peer ended the stream immediately"));
-    this.#shut(failure);
+    this.#close(failure);
   }
 
   #failureOf(status: grpc.StatusObject): string | undefined {
@@ -236,10 +236,10 @@ class DialledCall {
     return failure !== undefined && unreached ? `cannot connect to the proxy: ${failure}` : failure;
   }
 
-  #keepAlive(gate: Http2Filter): void {
+  #keepAlive(filter: Http2Filter): void {
     const { ping = PING } = this.#options;
-    keepAlive(gate, ping, () => {
-      this.#shut(`the server did not answer a keepalive within ${ping.within / 1000} s`);
+    keepAlive(filter, ping, () => {
+      this.#close(`the server did not answer a keepalive within ${ping.within / 1000} s`);
     });
   }
 
@@ -263,29 +263,29 @@ class DialledCall {
       : `${closed}; it may have rejected the client certificate`;
   }
 
-  #shutAfter(ms: number): void {
-    if (ms === 0) this.#shut(undefined);
-    else if (!this.#over) this.#timer = setTimeout(() => this.#shut(undefined), ms);
+  #closeAfter(ms: number): void {
+    if (ms === 0) this.#close(undefined);
+    else if (!this.#ended) this.#timer = setTimeout(() => this.#close(undefined), ms);
   }
 
-  #shut(failure: string | undefined): void {
-    if (this.#over) return;
-    this.#over = true;
+  #close(failure: string | undefined): void {
+    if (this.#ended) return;
+    this.#ended = true;
     this.#ending.abort(new Error("the call has ended"));
     clearTimeout(this.#timer);
     this.#stream?.closed(failure);
     this.#call.cancel();
     this.#client.close();
-    const gate = this.#filter;
-    if (gate !== undefined && !gate.destroyed) {
-      const timer = setTimeout(() => gate.destroy(), CLOSING);
-      gate.once("close", () => clearTimeout(timer));
+    const filter = this.#filter;
+    if (filter !== undefined && !filter.destroyed) {
+      const timer = setTimeout(() => filter.destroy(), CLOSE_TIMEOUT);
+      filter.once("close", () => clearTimeout(timer));
     }
-    for (const callback of this.#closed) callback();
+    for (const callback of this.#closeCallbacks) callback();
   }
 }
 
-function readableMetadata(values: Readonly<Record<string, string>>): grpc.Metadata {
+function requestMetadata(values: Readonly<Record<string, string>>): grpc.Metadata {
   try {
     return writeMetadata(values);
   } catch (cause) {

@@ -6,15 +6,15 @@
 import * as grpc from "@grpc/grpc-js";
 import type { Violation } from "../http2/frame_rules.ts";
 import type { DrainNotice } from "../http2/frame_scanner.ts";
-import { presentable } from "../grpc/grpc_bytes.ts";
+import { sanitizeStatusMessage } from "../grpc/grpc_bytes.ts";
 
 /** Describes a call's final status. Returns undefined for OK. */
 export function failureOf({ code, details }: grpc.StatusObject): string | undefined {
   if (code === grpc.status.OK) return undefined;
   // grpc-js wraps the system error in its own message.
   const system = /Last error: (?:Error: )?(.*?)(?: \([\d-]+T[\d:.]+Z\))?\.? Resolution note:/;
-  const said = system.exec(details)?.[1];
-  if (said !== undefined) return said;
+  const cause = system.exec(details)?.[1];
+  if (cause !== undefined) return cause;
   const unresolved = /^Name resolution failed for target (?:dns:)?(.+?)(?::\d+)?$/.exec(details)
     ?.[1];
   if (unresolved !== undefined) return `the name ${unresolved} does not resolve`;
@@ -53,8 +53,8 @@ export function wrongProtocol(greeting: string): string | undefined {
 
 /** Describes a GOAWAY. */
 export function drainReason({ code, debug }: DrainNotice): string {
-  const said = debug === "" ? "" : `: ${presentable(debug)}`;
-  return `the peer is going away (GOAWAY, code ${code}${said})`;
+  const cause = debug === "" ? "" : `: ${sanitizeStatusMessage(debug)}`;
+  return `the peer is going away (GOAWAY, code ${code}${cause})`;
 }
 
 /** Describes the server's HTTP/2 violation. */

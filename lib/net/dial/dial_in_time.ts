@@ -7,7 +7,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
-export interface DialInTimeOptions {
+export interface DialTimeoutOptions {
   /** Timeout in milliseconds. */
   readonly deadline: number;
   readonly clock: Clock;
@@ -20,17 +20,17 @@ export interface DialInTimeOptions {
  * not open yet, and whenever `signal` aborts. Rejects with the error of `dial`, the signal's reason
  * or a timeout error. A stream that opens after that is cancelled.
  */
-export async function dialInTime(
+export async function dialWithTimeout(
   dial: (signal: AbortSignal) => Promise<PushStream>,
-  { deadline, clock, signal }: DialInTimeOptions,
+  { deadline, clock, signal }: DialTimeoutOptions,
 ): Promise<PushStream> {
-  const late = new AbortController();
-  const inTime = new AbortController();
-  clock.sleep(deadline, inTime.signal).then(() => {
-    if (inTime.signal.aborted) return;
-    late.abort(new Error(`no connection within ${deadline / 1000} s`));
+  const timeout = new AbortController();
+  const cancelTimer = new AbortController();
+  clock.sleep(deadline, cancelTimer.signal).then(() => {
+    if (cancelTimer.signal.aborted) return;
+    timeout.abort(new Error(`no connection within ${deadline / 1000} s`));
   });
-  const either = AbortSignal.any([signal, late.signal]);
+  const either = AbortSignal.any([signal, timeout.signal]);
   try {
     const dialled = dial(either);
     dialled.then((stream) => {
@@ -38,6 +38,6 @@ export async function dialInTime(
     }, () => {});
     return await untilAborted(dialled, either);
   } finally {
-    inTime.abort(); // otherwise the deadline would end a stream that opened in time
+    cancelTimer.abort(); // otherwise the deadline would end a stream that opened in time
   }
 }

@@ -52,7 +52,7 @@ export async function dialTarget(
   signal.throwIfAborted();
   const { tls, tokenFile, proxy, headers } = target;
   try {
-    const [secrets, token] = await Promise.all([
+    const [tlsMaterial, token] = await Promise.all([
       tls === undefined ? undefined : readClientTls(tls, target.host, signal),
       tokenFile === undefined ? undefined : readToken(tokenFile),
     ]);
@@ -62,7 +62,7 @@ export async function dialTarget(
       signal,
       metadata: token === undefined ? headers : { ...headers, authorization: `Bearer ${token}` },
       authority: { host: target.host, port: target.port },
-      ...(secrets === undefined ? {} : { tls: secrets }),
+      ...(tlsMaterial === undefined ? {} : { tls: tlsMaterial }),
       ...(proxy === undefined ? {} : { proxy }),
     });
   } catch (error) {

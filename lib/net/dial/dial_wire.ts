@@ -10,29 +10,29 @@ import { grpcWrites } from "../grpc/pieces.ts";
 import type { EndStatus } from "../grpc/push_stream.ts";
 
 /** Time for a channel to close gracefully, in milliseconds. */
-export const CLOSING = 500;
+export const CLOSE_TIMEOUT = 500;
 
 /** The operations that a wire needs from the owner of its call. */
-export interface CallEnds {
-  over(): boolean;
+export interface CallControl {
+  isEnded(): boolean;
   /** Calls back when the connection can accept more data. */
-  whenRoom(callback: () => void): void;
+  whenWritable(callback: () => void): void;
   /** Closes the call and its channel after `after` milliseconds. */
-  shut(after: number): void;
+  close(after: number): void;
 }
 
 /** Writes to a call made by an unframed client. */
 export class ClientWire implements Wire {
   readonly #call: grpc.ClientDuplexStream<Uint8Array, Uint8Array>;
-  readonly #ends: CallEnds;
+  readonly #control: CallControl;
 
-  constructor(call: grpc.ClientDuplexStream<Uint8Array, Uint8Array>, ends: CallEnds) {
+  constructor(call: grpc.ClientDuplexStream<Uint8Array, Uint8Array>, control: CallControl) {
     this.#call = call;
-    this.#ends = ends;
+    this.#control = control;
   }
 
   get writable(): boolean {
-    return !this.#ends.over();
+    return !this.#control.isEnded();
   }
 
   write(message: Message, taken: (bytes: number) => void, lost: () => void): void {
@@ -41,7 +41,7 @@ export class ClientWire implements Wire {
       const { value: piece } = pieces.next();
       if (piece === undefined) return;
       if (!this.writable) return lost();
-      this.#ends.whenRoom(() => {
+      this.#control.whenWritable(() => {
         if (!this.writable) return;
         this.#call.write(piece, (error?: Error | null) => {
           if (error) return lost(); // the error only means that the stream is closed
@@ -63,14 +63,14 @@ export class ClientWire implements Wire {
    */
   end(status: EndStatus | undefined): void {
     if (status === undefined) this.#call.end();
-    this.#ends.shut(status === undefined ? CLOSING : 0);
+    this.#control.close(status === undefined ? CLOSE_TIMEOUT : 0);
   }
 
-  breaksOff(status: EndStatus | undefined): boolean {
+  abortsWrite(status: EndStatus | undefined): boolean {
     return status !== undefined;
   }
 
   cut(): void {
-    this.#ends.shut(0);
+    this.#control.close(0);
   }
 }

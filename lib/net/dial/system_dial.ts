@@ -5,14 +5,14 @@
  */
 import type { LimitSettings } from "../../model/settings.ts";
 import { type Dial, dialTarget } from "./dial_target.ts";
-import { systemLookUps } from "../dns/shared_lookups.ts";
+import { systemLookups } from "../dns/shared_lookups.ts";
 
 /**
  * Resolves a name with the system resolver, and returns an IP address as is. Rejects if there is no
  * address.
  */
 export function resolveHost(host: string): Promise<readonly string[]> {
-  return systemLookUps.find(host);
+  return systemLookups.find(host);
 }
 
 /** Returns a `Dial` that reads the current `limits` on each attempt. */

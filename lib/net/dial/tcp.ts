@@ -4,10 +4,10 @@
  * @module
  */
 import net from "node:net";
-import { systemLookUps } from "../dns/shared_lookups.ts";
+import { systemLookups } from "../dns/shared_lookups.ts";
 
 /** Idle time before the first TCP keepalive probe, in milliseconds. */
-const SILENT = 30_000;
+const KEEPALIVE_DELAY = 30_000;
 
 /**
  * Connects and enables TCP keepalive, without which an idle connection over a broken path would
@@ -27,7 +27,7 @@ export function connectTcp(address: net.NetConnectOpts, signal: AbortSignal): Pr
     socket.once("close", () => reject(new Error("the connection closed immediately")));
     socket.once("connect", () => {
       signal.removeEventListener("abort", abort);
-      socket.setKeepAlive(true, SILENT);
+      socket.setKeepAlive(true, KEEPALIVE_DELAY);
       resolve(socket);
     });
     socket.once("close", () => signal.removeEventListener("abort", abort));
@@ -44,5 +44,5 @@ const lookup: net.LookupFunction = (host, { all, family }, callback) => {
     else if (all) callback(null, addresses);
     else callback(null, first.address, first.family);
   };
-  systemLookUps.find(host).then(answer, (error) => callback(error, "", 0));
+  systemLookups.find(host).then(answer, (error) => callback(error, "", 0));
 };

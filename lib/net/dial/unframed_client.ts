@@ -59,7 +59,7 @@ export function unframedClient(
   try {
     const internals = client.getChannel() as unknown as Internals;
     writeUnframed(internals);
-    connectBy(internals, connect);
+    overrideConnect(internals, connect);
   } catch (error) {
     client.close();
     throw error;
@@ -73,10 +73,10 @@ function writeUnframed({ internalChannel }: Internals): void {
     throw new GrpcInternalsError("grpc-js does not frame messages as expected");
   }
   const create = factories[0]!.createFilter.bind(factories[0]);
-  factories[0]!.createFilter = () => Object.assign(create(), { sendMessage: asItIs });
+  factories[0]!.createFilter = () => Object.assign(create(), { sendMessage: passThrough });
 }
 
-function connectBy({ internalChannel }: Internals, connect: Connect): void {
+function overrideConnect({ internalChannel }: Internals, connect: Connect): void {
   const pool = internalChannel?.subchannelPool;
   const create = pool?.getOrCreateSubchannel?.bind(pool);
   if (pool === undefined || create === undefined) {
@@ -93,6 +93,6 @@ function connectBy({ internalChannel }: Internals, connect: Connect): void {
   };
 }
 
-function asItIs(message: Promise<unknown>): Promise<unknown> {
+function passThrough(message: Promise<unknown>): Promise<unknown> {
   return message;
 }

@@ -37,33 +37,33 @@ export interface NameStatus {
 }
 
 /** Refresh interval in milliseconds. A jitter of ±10% is applied. */
-const EVERY = 30_000;
+const REFRESH_INTERVAL = 30_000;
 
 /** Retry delays after a failed lookup. */
-const AFTER_FAILURE: Backoff = { first: 1000, most: EVERY };
+const RETRY_BACKOFF: Backoff = { initial: 1000, max: REFRESH_INTERVAL };
 
 /** Window for batching change notifications and due lookups, in milliseconds. */
-const TOGETHER = 250;
+const BATCH_WINDOW = 250;
 
 /** Maximum concurrent lookups. Leaves capacity for other users of the resolver. */
-const AT_ONCE = 8;
+const MAX_CONCURRENT = 8;
 
 /** A lookup that takes longer counts as hung. In milliseconds. */
-const HANGS_AFTER = 2000;
+const HUNG_AFTER = 2000;
 
 /**
  * Hung lookups allowed on top of the concurrency limit, so that a few names cannot block the rest.
  */
-const MOST_HANGING = 64;
+const MAX_HUNG = 64;
 
 /** Maximum addresses kept per name. */
-const MOST_ADDRESSES = 256;
+const MAX_ADDRESSES = 256;
 
 /**
  * A name stops being pending if its first lookup takes longer. A late result is still used. In
  * milliseconds.
  */
-const FIRST_TRY = 5000;
+const FIRST_LOOKUP_TIMEOUT = 5000;
 
 interface Entry {
   readonly host: string;
@@ -89,16 +89,16 @@ export class DnsCache implements Addresses, AsyncDisposable {
   /** Entries that are due, oldest first. */
   readonly #waiting = new Set<Entry>();
   /** Running lookups and their start times. */
-  readonly #looking = new Map<Entry, number>();
+  readonly #running = new Map<Entry, number>();
   /** Names whose change has not been reported yet. */
   readonly #changed = new Set<string>();
   /** Entries that await their first result. */
   readonly #pending = new Set<Entry>();
   /** Whether an entry has stopped being pending since the last notification. */
   #tried = false;
-  readonly #over = new AbortController();
+  readonly #closing = new AbortController();
   readonly #loop: Promise<void>;
-  #woken = new AbortController();
+  #wakeup = new AbortController();
 
   constructor(options: DnsCacheOptions) {
     this.#options = options;
@@ -136,22 +136,22 @@ export class DnsCache implements Addresses, AsyncDisposable {
    * Replaces the set of tracked names and returns how many exceed the limit. Names that are already
    * tracked take precedence, followed by new names in the given order.
    */
-  want(names: Iterable<string>): number {
+  setNames(names: Iterable<string>): number {
     const { most = 10_000, clock } = this.#options;
     const wanted = new Set(names);
     for (const [host, entry] of this.#entries) if (!wanted.has(host)) this.#forget(entry);
-    let leftOut = 0;
+    let omitted = 0;
     for (const host of wanted) {
       if (this.#entries.has(host)) continue;
-      if (this.#entries.size >= most) leftOut++;
+      if (this.#entries.size >= most) omitted++;
       else this.#add(host, clock.now());
     }
-    this.#woken.abort();
-    return leftOut;
+    this.#wakeup.abort();
+    return omitted;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#over.abort();
+    this.#closing.abort();
     await this.#loop;
   }
 
@@ -170,29 +170,32 @@ export class DnsCache implements Addresses, AsyncDisposable {
 
   async #run(): Promise<void> {
     const { clock } = this.#options;
-    const { signal } = this.#over;
+    const { signal } = this.#closing;
     while (!signal.aborted) {
-      this.#woken = new AbortController();
-      const next = this.#collect();
+      this.#wakeup = new AbortController();
+      const next = this.#queueDue();
       this.#start();
-      this.#hurry();
-      this.#tell();
-      const busy = this.#waiting.size + this.#looking.size > 0;
-      const pause = busy ? TOGETHER : Math.max(TOGETHER, next - clock.now());
-      await clock.sleep(Math.min(pause, EVERY), AbortSignal.any([signal, this.#woken.signal]));
+      this.#expirePending();
+      this.#notify();
+      const busy = this.#waiting.size + this.#running.size > 0;
+      const pause = busy ? BATCH_WINDOW : Math.max(BATCH_WINDOW, next - clock.now());
+      await clock.sleep(
+        Math.min(pause, REFRESH_INTERVAL),
+        AbortSignal.any([signal, this.#wakeup.signal]),
+      );
     }
   }
 
   /** Stops waiting for names whose first lookup has timed out. `#pending` is ordered by age. */
-  #hurry(): void {
-    const until = this.#options.clock.now() - FIRST_TRY;
+  #expirePending(): void {
+    const until = this.#options.clock.now() - FIRST_LOOKUP_TIMEOUT;
     for (const entry of this.#pending) {
       if (entry.since > until) return;
-      this.#took(entry);
+      this.#markTried(entry);
     }
   }
 
-  #took(entry: Entry): void {
+  #markTried(entry: Entry): void {
     if (entry.tried) return;
     entry.tried = true;
     this.#pending.delete(entry);
@@ -200,7 +203,7 @@ export class DnsCache implements Addresses, AsyncDisposable {
   }
 
   /** Queues the names that are due and returns when the next one is due. */
-  #collect(): number {
+  #queueDue(): number {
     const now = this.#options.clock.now();
     const due: Entry[] = [];
     let next = Infinity;
@@ -217,18 +220,18 @@ export class DnsCache implements Addresses, AsyncDisposable {
 
   #start(): void {
     for (const entry of this.#waiting) {
-      if (this.#over.signal.aborted || !this.#hasRoom()) return;
+      if (this.#closing.signal.aborted || !this.#hasCapacity()) return;
       this.#waiting.delete(entry);
-      this.#looking.set(entry, this.#options.clock.now());
+      this.#running.set(entry, this.#options.clock.now());
       void this.#lookUp(entry);
     }
   }
 
-  #hasRoom(): boolean {
-    if (this.#looking.size >= AT_ONCE + MOST_HANGING) return false;
-    const hanging = this.#options.clock.now() - HANGS_AFTER;
-    const young = [...this.#looking.values()].filter((began) => began > hanging);
-    return young.length < AT_ONCE;
+  #hasCapacity(): boolean {
+    if (this.#running.size >= MAX_CONCURRENT + MAX_HUNG) return false;
+    const hanging = this.#options.clock.now() - HUNG_AFTER;
+    const recent = [...this.#running.values()].filter((began) => began > hanging);
+    return recent.length < MAX_CONCURRENT;
   }
 
   async #lookUp(entry: Entry): Promise<void> {
@@ -240,32 +243,32 @@ export class DnsCache implements Addresses, AsyncDisposable {
     } catch (error) {
       failure = errorMessage(error);
     }
-    this.#looking.delete(entry);
+    this.#running.delete(entry);
     if (this.#entries.get(entry.host) === entry) this.#settle(entry, found, failure);
     this.#start();
-    if (this.#waiting.size + this.#looking.size === 0) this.#tell();
+    if (this.#waiting.size + this.#running.size === 0) this.#notify();
   }
 
   #settle(entry: Entry, found: readonly string[], failure: string | undefined): void {
     const { clock, random } = this.#options;
-    this.#took(entry);
+    this.#markTried(entry);
     if (failure !== undefined) {
       entry.failure = failure;
-      entry.due = clock.now() + backoffDelay(++entry.failures, random(), AFTER_FAILURE);
+      entry.due = clock.now() + backoffDelay(++entry.failures, random(), RETRY_BACKOFF);
       if (entry.failures === 1) this.#options.onFailure?.(entry.host);
       return;
     }
     delete entry.failure;
     entry.failures = 0;
-    entry.due = clock.now() + EVERY * (0.9 + random() / 5);
+    entry.due = clock.now() + REFRESH_INTERVAL * (0.9 + random() / 5);
     if (sameList(found, entry.addresses)) return;
     entry.addresses = found;
     this.#changed.add(entry.host);
   }
 
   /** Reports the batched changes, unless the cache is disposed. */
-  #tell(): void {
-    if (this.#over.signal.aborted) return;
+  #notify(): void {
+    if (this.#closing.signal.aborted) return;
     const names = [...this.#changed];
     const tried = this.#tried;
     this.#changed.clear();
@@ -280,8 +283,8 @@ export class DnsCache implements Addresses, AsyncDisposable {
  * other hosts cannot dial.
  */
 function usable(addresses: readonly string[]): readonly string[] {
-  const dialled = addresses.filter((one) => isIP(one) !== 0 && !one.includes("%"));
-  return [...new Set(dialled)].sort().slice(0, MOST_ADDRESSES);
+  const dialable = addresses.filter((one) => isIP(one) !== 0 && !one.includes("%"));
+  return [...new Set(dialable)].sort().slice(0, MAX_ADDRESSES);
 }
 
 function sameList(a: readonly string[], b: readonly string[] | undefined): boolean {

@@ -8,10 +8,10 @@ import type { Clock } from "../../base/clock.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
 /** Lookup timeout in milliseconds. */
-const DEADLINE = 10_000;
+const TIMEOUT = 10_000;
 
 /** Resolves one name, with at most one lookup in flight. */
-export class NameLookUp {
+export class NameLookup {
   readonly #resolve: () => Promise<readonly string[]>;
   readonly #clock: Clock;
   #pending: Promise<readonly string[]> | undefined;
@@ -28,12 +28,14 @@ export class NameLookUp {
   async find(signal: AbortSignal): Promise<readonly string[]> {
     const pending = this.#pending ??= this.#start();
     const waiting = new AbortController();
-    const late = this.#clock.sleep(DEADLINE, AbortSignal.any([signal, waiting.signal])).then(() => {
-      throw new Error(`DNS lookup timed out after ${DEADLINE / 1000} s`);
-    });
-    late.catch(() => {}); // no longer awaited once the lookup finishes
+    const timeout = this.#clock.sleep(TIMEOUT, AbortSignal.any([signal, waiting.signal])).then(
+      () => {
+        throw new Error(`DNS lookup timed out after ${TIMEOUT / 1000} s`);
+      },
+    );
+    timeout.catch(() => {}); // no longer awaited once the lookup finishes
     try {
-      const found = await untilAborted(Promise.race([pending, late]), signal);
+      const found = await untilAborted(Promise.race([pending, timeout]), signal);
       if (found.length === 0) throw new Error("the name resolves to no address");
       return [...new Set(found)];
     } finally {

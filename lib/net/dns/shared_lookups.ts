@@ -14,35 +14,35 @@ import { type Clock, monotonicClock } from "../../base/clock.ts";
  * covers new names in a domain where another name hung. The runtime has 32 threads for all blocking
  * work.
  */
-const MOST = { answered: 8, unknown: 6, hung: 4 } as const;
+const MAX_RUNNING = { answered: 8, unknown: 6, hung: 4 } as const;
 
 /** Scheduling priority, highest first. */
-const ORDER = ["answered", "unknown", "hung"] as const;
+const PRIORITY = ["answered", "unknown", "hung"] as const;
 
 /** A lookup that takes longer counts as hung. In milliseconds. */
-const HANGS_AFTER = 2000;
+const HUNG_AFTER = 2000;
 
 /** Maximum number of names, and of domains, whose history is kept. */
-const MOST_KNOWN = 4096;
+const MAX_HISTORY = 4096;
 
 /** The outcome of a name's last lookup. */
-type Past = keyof typeof MOST;
+type Outcome = keyof typeof MAX_RUNNING;
 
 /** A queued or running lookup. */
-interface LookUp {
+interface Lookup {
   readonly host: string;
   readonly found: PromiseWithResolvers<readonly string[]>;
 }
 
 /** Resolves names a few at a time. Concurrent callers share one lookup per name. */
-export class SharedLookUps {
+export class SharedLookups {
   readonly #resolve: (host: string) => Promise<readonly string[]>;
   readonly #clock: Pick<Clock, "now">;
-  readonly #past = new Map<string, Past>();
+  readonly #history = new Map<string, Outcome>();
   /** Domains in which a name hung and none has answered since. */
-  readonly #silent = new Map<string, true>();
-  readonly #asked = new Map<string, LookUp>();
-  readonly #waiting = new Set<LookUp>();
+  readonly #hungDomains = new Map<string, true>();
+  readonly #active = new Map<string, Lookup>();
+  readonly #waiting = new Set<Lookup>();
   #running = 0;
 
   /** `resolve` resolves one name and may hang. */
@@ -57,31 +57,31 @@ export class SharedLookUps {
    */
   find(host: string): Promise<readonly string[]> {
     if (isIP(host) !== 0) return Promise.resolve([host]);
-    const asked = this.#asked.get(host);
-    if (asked !== undefined) return asked.found.promise;
+    const active = this.#active.get(host);
+    if (active !== undefined) return active.found.promise;
     const lookUp = { host, found: Promise.withResolvers<readonly string[]>() };
-    this.#asked.set(host, lookUp);
+    this.#active.set(host, lookUp);
     this.#waiting.add(lookUp);
     this.#startNext();
     return lookUp.found.promise;
   }
 
   #startNext(): void {
-    for (const past of ORDER) {
+    for (const outcome of PRIORITY) {
       for (const lookUp of this.#waiting) {
-        if (this.#running >= MOST[past]) return; // later classes have lower limits
-        if (this.#pastOf(lookUp.host) !== past) continue;
+        if (this.#running >= MAX_RUNNING[outcome]) return; // later classes have lower limits
+        if (this.#lastOutcome(lookUp.host) !== outcome) continue;
         this.#waiting.delete(lookUp);
         void this.#run(lookUp);
       }
     }
   }
 
-  #pastOf(host: string): Past {
-    return this.#past.get(host) ?? (this.#silent.has(domainOf(host)) ? "hung" : "unknown");
+  #lastOutcome(host: string): Outcome {
+    return this.#history.get(host) ?? (this.#hungDomains.has(domainOf(host)) ? "hung" : "unknown");
   }
 
-  async #run({ host, found }: LookUp): Promise<void> {
+  async #run({ host, found }: Lookup): Promise<void> {
     const began = this.#clock.now();
     this.#running++;
     try {
@@ -90,15 +90,15 @@ export class SharedLookUps {
       found.reject(error);
     }
     this.#running--;
-    this.#asked.delete(host);
-    this.#remember(host, this.#clock.now() - began > HANGS_AFTER ? "hung" : "answered");
+    this.#active.delete(host);
+    this.#remember(host, this.#clock.now() - began > HUNG_AFTER ? "hung" : "answered");
     this.#startNext();
   }
 
-  #remember(host: string, past: Past): void {
-    remember(this.#past, host, past);
-    if (past === "answered") this.#silent.delete(domainOf(host));
-    else remember(this.#silent, domainOf(host), true);
+  #remember(host: string, outcome: Outcome): void {
+    remember(this.#history, host, outcome);
+    if (outcome === "answered") this.#hungDomains.delete(domainOf(host));
+    else remember(this.#hungDomains, domainOf(host), true);
   }
 }
 
@@ -111,13 +111,13 @@ function domainOf(host: string): string {
 function remember<T>(known: Map<string, T>, key: string, value: T): void {
   known.delete(key);
   known.set(key, value);
-  if (known.size <= MOST_KNOWN) return;
+  if (known.size <= MAX_HISTORY) return;
   const [oldest] = known.keys();
   known.delete(oldest!);
 }
 
 /** The process-wide instance for the system resolver, whose threads the whole process shares. */
-export const systemLookUps: SharedLookUps = new SharedLookUps(
+export const systemLookups: SharedLookups = new SharedLookups(
   async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
   monotonicClock,
 );

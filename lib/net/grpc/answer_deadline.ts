@@ -8,7 +8,7 @@ import { DEFAULT_MAX_FRAME_SIZE } from "../http2/frames.ts";
 import type { Traffic } from "../http2/traffic.ts";
 
 /** Poll interval once the deadline is extended, in milliseconds. */
-const POLL = 1000;
+const POLL_INTERVAL = 1000;
 
 /**
  * Waits `ms` milliseconds, and then for as long as a message is in transit in either direction and
@@ -20,7 +20,7 @@ export async function answerDeadline(
   ms: number,
 ): Promise<void> {
   await clock.sleep(ms, signal);
-  while (!signal.aborted && isTransferring(traffic, ms)) await clock.sleep(POLL, signal);
+  while (!signal.aborted && isTransferring(traffic, ms)) await clock.sleep(POLL_INTERVAL, signal);
 }
 
 function isTransferring(traffic: Traffic, within: number): boolean {

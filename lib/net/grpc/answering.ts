@@ -7,7 +7,7 @@ import { type StreamHandler, tooLarge } from "./one_request.ts";
 import type { EndStatus, PushStream } from "./push_stream.ts";
 import type { Attachment, Sender } from "./sender.ts";
 
-export interface AnsweringOptions {
+export interface RequestResponseOptions {
   /** Schedules the responses along with all other writes of the process, within its budget. */
   readonly sender: Sender;
   /**
@@ -16,7 +16,7 @@ export interface AnsweringOptions {
    */
   readonly answer: (request: Uint8Array, stream: PushStream) => Uint8Array | EndStatus;
   /** Maximum request size in bytes. */
-  readonly largest: number;
+  readonly maxRequestBytes: number;
   /** Maximum number of unanswered requests. Default: 100. */
   readonly most?: number;
 }
@@ -25,8 +25,8 @@ export interface AnsweringOptions {
  * Returns a handler for one stream. After a half-close, it answers the queued requests and ends the
  * stream.
  */
-export function answering(options: AnsweringOptions): StreamHandler {
-  const { sender, answer, largest, most = 100 } = options;
+export function requestResponseHandler(options: RequestResponseOptions): StreamHandler {
+  const { sender, answer, maxRequestBytes, most = 100 } = options;
   const waiting: Uint8Array[] = [];
   let finishing = false;
   const next = (stream: PushStream) => {
@@ -41,18 +41,20 @@ export function answering(options: AnsweringOptions): StreamHandler {
   };
   return {
     opened: (stream) => {
-      const place: Attachment = sender.attach(stream, () => next(stream), {
+      const attachment: Attachment = sender.attach(stream, () => next(stream), {
         onSent: () => finish(stream),
       });
       stream.onRequest((request) => {
-        if (request.length > largest) return stream.end(tooLarge(request.length, largest));
-        if (waiting.length >= most) return stream.end(tooMany(most));
+        if (request.length > maxRequestBytes) {
+          return stream.end(tooLarge(request.length, maxRequestBytes));
+        }
+        if (waiting.length >= most) return stream.end(tooManyPending(most));
         waiting.push(request);
-        place.wake();
+        attachment.wake();
       });
       stream.signal.addEventListener("abort", () => {
         waiting.length = 0;
-        place[Symbol.dispose]();
+        attachment[Symbol.dispose]();
       }, { once: true });
     },
     halfClosed: (stream) => {
@@ -62,7 +64,7 @@ export function answering(options: AnsweringOptions): StreamHandler {
   };
 }
 
-function tooMany(most: number): EndStatus {
+function tooManyPending(most: number): EndStatus {
   return {
     code: "RESOURCE_EXHAUSTED",
     message: `more than ${most} pending requests on one stream; read the earlier responses first`,

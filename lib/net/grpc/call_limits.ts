@@ -12,19 +12,19 @@ import { type EndStatus, type PushStream, STATUS_CODES } from "./push_stream.ts"
 import { StreamTraffic } from "../http2/traffic.ts";
 
 /** Burst size, in seconds of the request rate. A client sends many requests at startup. */
-const BURST = 10;
+const BURST_SECONDS = 10;
 
 /** How long reading pauses after a connection exceeds the request rate, in milliseconds. */
-const REST = 1000;
+const READ_PAUSE = 1000;
 
 /** How long a rate-limited address is remembered (milliseconds), and how many addresses are. */
-const [REMEMBERED_FOR, REMEMBERED] = [10_000, 10_000];
+const [RATE_LIMITED_TTL, MAX_RATE_LIMITED] = [10_000, 10_000];
 
 /**
  * Initial tokens for a new connection from a rate-limited address. Enough for a well-behaved client
  * that shares the address.
  */
-const SMALL_START = 100;
+const REDUCED_BURST = 100;
 
 /**
  * A first message that arrives at least this fast may outlast `firstRequest`. In bytes per
@@ -46,11 +46,11 @@ export interface CallLimitsOptions {
    * When each address last exceeded the request rate, oldest first. Prevents a client from getting
    * a new burst by reconnecting.
    */
-  readonly hasty: Map<string, number>;
+  readonly rateLimitedAt: Map<string, number>;
 }
 
 /** A call that has not sent a message yet. */
-interface Silent {
+interface SilentCall {
   timer: ReturnType<typeof setTimeout>;
   stream?: PushStream;
 }
@@ -61,26 +61,27 @@ export class CallLimits {
   readonly #address: string;
   readonly #options: CallLimitsOptions;
   readonly #requests: TokenBucket;
-  readonly #unused: ReturnType<typeof setTimeout>;
-  readonly #silent = new Map<ServerHttp2Stream, Silent>();
+  readonly #firstStreamTimer: ReturnType<typeof setTimeout>;
+  readonly #silent = new Map<ServerHttp2Stream, SilentCall>();
   readonly #refused = new Set<ServerHttp2Stream>();
-  #release: ReturnType<typeof setTimeout> | undefined;
+  #releaseTimer: ReturnType<typeof setTimeout> | undefined;
   #streams = 0;
 
-  constructor(gate: Http2Filter, options: CallLimitsOptions) {
-    const { bounds: { requests, firstRequest }, hasty, now } = this.#options = options;
-    this.#filter = gate;
-    this.#address = gate.remoteAddress ?? "";
-    const rate = { perSecond: requests, burst: BURST * requests };
-    const known = now() - (hasty.get(this.#address) ?? -Infinity) < REMEMBERED_FOR;
-    this.#requests = new TokenBucket(rate, known ? SMALL_START : rate.burst);
-    this.#unused = setTimeout(() => {
-      this.reached("firstRequest");
-      gate.dismiss(this.#late().message);
+  constructor(filter: Http2Filter, options: CallLimitsOptions) {
+    const { bounds: { requests, firstRequest }, rateLimitedAt, now } = this.#options = options;
+    this.#filter = filter;
+    this.#address = filter.remoteAddress ?? "";
+    const rate = { perSecond: requests, burst: BURST_SECONDS * requests };
+    const wasRateLimited =
+      now() - (rateLimitedAt.get(this.#address) ?? -Infinity) < RATE_LIMITED_TTL;
+    this.#requests = new TokenBucket(rate, wasRateLimited ? REDUCED_BURST : rate.burst);
+    this.#firstStreamTimer = setTimeout(() => {
+      this.reportLimit("firstRequest");
+      filter.closeWithGoAway(this.#firstRequestTimeout().message);
     }, firstRequest);
-    gate.once("close", () => {
-      clearTimeout(this.#unused);
-      clearTimeout(this.#release);
+    filter.once("close", () => {
+      clearTimeout(this.#firstStreamTimer);
+      clearTimeout(this.#releaseTimer);
       for (const { timer } of this.#silent.values()) clearTimeout(timer);
     });
   }
@@ -90,8 +91,8 @@ export class CallLimits {
    * status.
    */
   admit(http2: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean {
-    clearTimeout(this.#unused);
-    const refusal = this.#spend() ?? this.#tooMuch(headers);
+    clearTimeout(this.#firstStreamTimer);
+    const refusal = this.#spend() ?? this.#checkStreamLimits(headers);
     if (refusal !== undefined) {
       this.#refuse(http2, refusal);
       return false;
@@ -103,7 +104,7 @@ export class CallLimits {
     http2.once("close", () => {
       this.#filter.traffic.forget(id);
       this.#streams--;
-      this.excuse(http2);
+      this.cancelFirstRequestDeadline(http2);
     });
     return true;
   }
@@ -117,13 +118,13 @@ export class CallLimits {
   }
 
   /** Registers the stream to end if no first message arrives. */
-  expect(http2: ServerHttp2Stream, stream: PushStream): void {
+  expectFirstRequest(http2: ServerHttp2Stream, stream: PushStream): void {
     const silent = this.#silent.get(http2);
     if (silent !== undefined) silent.stream = stream;
   }
 
   /** Cancels the deadline for the stream's first message. */
-  excuse(http2: ServerHttp2Stream): void {
+  cancelFirstRequestDeadline(http2: ServerHttp2Stream): void {
     const silent = this.#silent.get(http2);
     if (silent === undefined) return;
     clearTimeout(silent.timer);
@@ -132,7 +133,7 @@ export class CallLimits {
 
   /** Counts a message by its decompressed size. Returns a status if the stream must end. */
   message(http2: ServerHttp2Stream, bytes: number): EndStatus | undefined {
-    this.excuse(http2);
+    this.cancelFirstRequestDeadline(http2);
     this.#filter.charge(bytes);
     return this.#spend();
   }
@@ -143,21 +144,23 @@ export class CallLimits {
   }
 
   /** Reports that this connection hit a limit. */
-  reached(limit: LimitName): void {
+  reportLimit(limit: LimitName): void {
     this.#options.limited(limit, this.#address);
   }
 
   #spend(): Refusal | undefined {
-    const { now, hasty, bounds } = this.#options;
+    const { now, rateLimitedAt, bounds } = this.#options;
     if (this.#requests.spend(now())) return undefined;
-    hasty.delete(this.#address);
-    hasty.set(this.#address, now());
-    if (hasty.size > REMEMBERED) hasty.delete(hasty.keys().next().value!);
-    this.#filter.rest(REST); // rejecting requests also costs CPU time
+    rateLimitedAt.delete(this.#address);
+    rateLimitedAt.set(this.#address, now());
+    if (rateLimitedAt.size > MAX_RATE_LIMITED) {
+      rateLimitedAt.delete(rateLimitedAt.keys().next().value!);
+    }
+    this.#filter.pauseReading(READ_PAUSE); // rejecting requests also costs CPU time
     return exhausted("requests", `more than ${bounds.requests} requests per second`);
   }
 
-  #tooMuch(headers: IncomingHttpHeaders): Refusal | undefined {
+  #checkStreamLimits(headers: IncomingHttpHeaders): Refusal | undefined {
     const { bounds } = this.#options;
     if (this.#streams >= bounds.streams) {
       return exhausted("streams", `more than ${bounds.streams} streams on one connection`);
@@ -169,7 +172,7 @@ export class CallLimits {
     return exhausted("headers", `headers of ${size} bytes exceed the limit of ${bounds.headers}`);
   }
 
-  #late(): Refusal {
+  #firstRequestTimeout(): Refusal {
     const seconds = this.#options.bounds.firstRequest / 1000;
     const message = `no request within ${seconds} s (limits.firstRequest)`;
     return { code: "DEADLINE_EXCEEDED", message, limit: "firstRequest" };
@@ -188,14 +191,14 @@ export class CallLimits {
   #expire(http2: ServerHttp2Stream): void {
     const stream = this.#silent.get(http2)?.stream;
     this.#silent.delete(http2);
-    if (stream !== undefined) return stream.end(this.#late());
+    if (stream !== undefined) return stream.end(this.#firstRequestTimeout());
     if (http2.destroyed || http2.readableEnded) return;
-    this.reached("firstRequest");
+    this.reportLimit("firstRequest");
     http2.close(constants.NGHTTP2_CANCEL); // grpc-js owns this call and its status
   }
 
   #refuse(http2: ServerHttp2Stream, { code, message, limit }: Refusal): void {
-    this.reached(limit);
+    this.reportLimit(limit);
     if (http2.destroyed || http2.closed) return;
     http2.respond({
       ":status": 200,
@@ -204,8 +207,8 @@ export class CallLimits {
       "grpc-message": encodeURI(message),
     }, { endStream: true });
     this.#refused.add(http2.resume().once("close", () => this.#refused.delete(http2)));
-    clearTimeout(this.#release);
-    this.#release = setTimeout(() => {
+    clearTimeout(this.#releaseTimer);
+    this.#releaseTimer = setTimeout(() => {
       for (const one of this.#refused) if (!one.destroyed) one.close(constants.NGHTTP2_NO_ERROR);
     }, RELEASE_AFTER);
   }

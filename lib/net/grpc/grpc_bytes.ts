@@ -57,6 +57,6 @@ export function writeMetadata(values: Readonly<Record<string, string>>): grpc.Me
  * Makes a status message safe for a header: truncates it and replaces lone surrogates, which cannot
  * be encoded.
  */
-export function presentable(message: string): string {
+export function sanitizeStatusMessage(message: string): string {
   return message.slice(0, 1000).toWellFormed();
 }

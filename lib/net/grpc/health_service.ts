@@ -9,7 +9,7 @@ import {
   healthListResponseCodec,
   type ServingStatus,
 } from "../../wire/side_messages.ts";
-import { answer } from "./one_request.ts";
+import { respond } from "./one_request.ts";
 import type { PushStream } from "./push_stream.ts";
 import type { PushServer } from "./server.ts";
 import type { ServingState } from "./serving_state.ts";
@@ -18,10 +18,10 @@ import { readRequest, serviceNames } from "./side_request.ts";
 const SERVICE = "/grpc.health.v1.Health";
 
 /** Maximum request size in bytes. A request holds only a service name. */
-const LARGEST = 10_000;
+const MAX_REQUEST_SIZE = 10_000;
 
 /** The service name that stands for the whole server. */
-const WHOLE = "";
+const WHOLE_SERVER = "";
 
 /**
  * Adds the health service, which reports on the whole server and on each service by name. `Check`
@@ -29,7 +29,7 @@ const WHOLE = "";
  */
 export function addHealth(server: PushServer, state: ServingState): void {
   const statusOf = (service: string): ServingStatus => {
-    const known = service === WHOLE || serviceNames(server).includes(service);
+    const known = service === WHOLE_SERVER || serviceNames(server).includes(service);
     if (!known) return "SERVICE_UNKNOWN";
     return state.serving ? "SERVING" : "NOT_SERVING";
   };
@@ -37,22 +37,22 @@ export function addHealth(server: PushServer, state: ServingState): void {
     const request = readRequest(bytes, healthCheckRequestCodec);
     if ("refused" in request) return stream.end(request.refused);
     check(stream, request.read.service, statusOf(request.read.service));
-  }, { whileDraining: true, largest: LARGEST });
+  }, { whileDraining: true, maxRequestBytes: MAX_REQUEST_SIZE });
   server.addCall(`${SERVICE}/List`, (stream) => {
-    const names = [WHOLE, ...serviceNames(server)];
+    const names = [WHOLE_SERVER, ...serviceNames(server)];
     const statuses = Object.fromEntries(names.map((name) => [name, { status: statusOf(name) }]));
-    answer(stream, healthListResponseCodec.encode({ statuses }));
-  }, { whileDraining: true, largest: LARGEST });
+    respond(stream, healthListResponseCodec.encode({ statuses }));
+  }, { whileDraining: true, maxRequestBytes: MAX_REQUEST_SIZE });
   server.addCall(`${SERVICE}/Watch`, (stream, bytes) => {
     const request = readRequest(bytes, healthCheckRequestCodec);
     if ("refused" in request) return stream.end(request.refused);
     watch(stream, state, () => statusOf(request.read.service));
-  }, { largest: LARGEST });
+  }, { maxRequestBytes: MAX_REQUEST_SIZE });
 }
 
 function check(stream: PushStream, service: string, status: ServingStatus): void {
   if (status !== "SERVICE_UNKNOWN") {
-    return answer(stream, healthCheckResponseCodec.encode({ status }));
+    return respond(stream, healthCheckResponseCodec.encode({ status }));
   }
   const shown = service.slice(0, 200);
   stream.end({

@@ -10,18 +10,18 @@ import * as grpc from "@grpc/grpc-js";
 import type { DataWriter } from "../http2/data_writer.ts";
 import { RECEIVE_WINDOW } from "../http2/frames.ts";
 import type { Http2Filter } from "../http2/filter.ts";
-import { tidyHeaders } from "./tidy_headers.ts";
+import { patchHeaders } from "./tidy_headers.ts";
 
 /** The HTTP/2 stream and the connection that carry a call. */
-export interface Below {
+export interface CallTransport {
   readonly stream: ServerHttp2Stream;
-  readonly gate: Http2Filter;
+  readonly filter: Http2Filter;
 }
 
 /**
  * Decides whether a new stream reaches grpc-js. If it returns false, it must respond to the stream.
  */
-export type Admit = (below: Below, headers: IncomingHttpHeaders) => boolean;
+export type Admit = (transport: CallTransport, headers: IncomingHttpHeaders) => boolean;
 
 /** The internals of grpc-js differ from those that this version of Pinnace relies on. */
 export class GrpcInternalsError extends Error {
@@ -32,7 +32,7 @@ export class GrpcInternalsError extends Error {
 export class HookedServer {
   readonly server: grpc.Server;
   readonly #injector: grpc.ConnectionInjector;
-  readonly #gates = new WeakMap<Http2Session, Http2Filter>();
+  readonly #filters = new WeakMap<Http2Session, Http2Filter>();
   readonly #admit: Admit;
   #injecting: Http2Filter | undefined;
   #opening: ServerHttp2Stream | undefined;
@@ -57,10 +57,10 @@ export class HookedServer {
   }
 
   /** Starts an HTTP/2 session on a connection whose preface is complete. */
-  inject(gate: Http2Filter): void {
-    this.#injecting = gate;
+  inject(filter: Http2Filter): void {
+    this.#injecting = filter;
     try {
-      this.#injector.injectConnection(gate);
+      this.#injector.injectConnection(filter);
     } finally {
       this.#injecting = undefined;
     }
@@ -69,13 +69,13 @@ export class HookedServer {
   /**
    * Returns the transport of the call being opened. Must be called synchronously from its handler.
    */
-  below(): Below {
+  transport(): CallTransport {
     const stream = this.#opening;
-    const gate = stream?.session && this.#gates.get(stream.session);
-    if (stream === undefined || gate === undefined) {
+    const filter = stream?.session && this.#filters.get(stream.session);
+    if (stream === undefined || filter === undefined) {
       throw new GrpcInternalsError("grpc-js does not open calls as expected");
     }
-    return { stream, gate };
+    return { stream, filter };
   }
 
   /** Shuts down the server. The connections must be closed first. */
@@ -90,21 +90,21 @@ export class HookedServer {
   #hook(server: Http2Server): Http2Server {
     server.updateSettings({ initialWindowSize: RECEIVE_WINDOW });
     server.prependListener("session", (session) => {
-      const gate = this.#injecting;
-      if (gate === undefined) return;
-      this.#gates.set(session, gate);
+      const filter = this.#injecting;
+      if (filter === undefined) return;
+      this.#filters.set(session, filter);
       session.setLocalWindowSize(RECEIVE_WINDOW);
       // The runtime does not always end a session whose transport has closed.
-      gate.once("close", () => session.destroy());
+      filter.once("close", () => session.destroy());
     });
     const handlers = server.listeners("stream");
     server.removeAllListeners("stream");
     server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
-      tidyHeaders(stream);
+      patchHeaders(stream);
       stream.on("error", () => {}); // "close" follows
-      const gate = stream.session && this.#gates.get(stream.session);
-      if (gate?.data !== undefined) divert(stream, gate.data);
-      if (gate !== undefined && !this.#admit({ stream, gate }, headers)) return;
+      const filter = stream.session && this.#filters.get(stream.session);
+      if (filter?.data !== undefined) redirectWrites(stream, filter.data);
+      if (filter !== undefined && !this.#admit({ stream, filter }, headers)) return;
       this.#opening = stream;
       for (const handler of handlers) Reflect.apply(handler, server, [stream, headers]);
       this.#opening = undefined;
@@ -117,7 +117,7 @@ export class HookedServer {
  * Routes the writes of grpc-js through the `DataWriter`, because two writers cannot share one
  * flow-control window.
  */
-function divert(stream: ServerHttp2Stream, data: DataWriter): void {
+function redirectWrites(stream: ServerHttp2Stream, data: DataWriter): void {
   const id = stream.id!;
   stream.once("close", () => data.frames.close(id));
   stream._writev = (chunks: readonly { chunk: Uint8Array }[], done) => {

@@ -17,7 +17,7 @@ export interface StreamHandler {
   /** Whether new streams are accepted while the server drains. Default: false. */
   readonly whileDraining?: boolean;
   /** Whether the server sends the requests, so that the peer may stay silent. Default: false. */
-  readonly weAsk?: boolean;
+  readonly outbound?: boolean;
 }
 
 /** Options for a method with one request. */
@@ -25,11 +25,11 @@ export interface CallOptions {
   /** Whether new calls are accepted while the server drains. Default: false. */
   readonly whileDraining?: boolean;
   /** Maximum request size in bytes. Default: 4 MiB. */
-  readonly largest?: number;
+  readonly maxRequestBytes?: number;
 }
 
 /** Default maximum request size in bytes, the same as gRPC's. */
-const LARGEST = 4 * 1024 * 1024;
+const DEFAULT_MAX_REQUEST_SIZE = 4 * 1024 * 1024;
 
 /**
  * Returns a handler that requires exactly one request within the size limit, and passes it to the
@@ -37,27 +37,29 @@ const LARGEST = 4 * 1024 * 1024;
  */
 export function oneRequest(
   path: string,
-  called: (stream: PushStream, request: Uint8Array) => void,
-  largest: number = LARGEST,
+  onRequest: (stream: PushStream, request: Uint8Array) => void,
+  maxRequestBytes: number = DEFAULT_MAX_REQUEST_SIZE,
 ): StreamHandler {
   // gRPC specifies UNIMPLEMENTED for a wrong number of requests.
-  const wrong = (many: string): EndStatus => ({
+  const wrongCount = (count: string): EndStatus => ({
     code: "UNIMPLEMENTED",
-    message: `${path} takes exactly one request, but received ${many}`,
+    message: `${path} takes exactly one request, but received ${count}`,
   });
   let request: Uint8Array | undefined;
   return {
     opened: (stream) =>
       stream.onRequest((bytes) => {
-        if (bytes.length > largest) return stream.end(tooLarge(bytes.length, largest));
-        if (request !== undefined) return stream.end(wrong("more than one"));
+        if (bytes.length > maxRequestBytes) {
+          return stream.end(tooLarge(bytes.length, maxRequestBytes));
+        }
+        if (request !== undefined) return stream.end(wrongCount("more than one"));
         request = bytes;
       }),
     halfClosed: (stream) => {
       if (stream.signal.aborted) return;
-      if (request === undefined) return stream.end(wrong("none"));
+      if (request === undefined) return stream.end(wrongCount("none"));
       try {
-        called(stream, request);
+        onRequest(stream, request);
       } catch (error) { // ends one call, not the process
         const why = errorMessage(error);
         stream.end({ code: "INTERNAL", message: `cannot handle the request: ${why}` });
@@ -67,15 +69,15 @@ export function oneRequest(
 }
 
 /** Returns the status for a request that exceeds the size limit. Sizes are in bytes. */
-export function tooLarge(length: number, largest: number): EndStatus {
+export function tooLarge(length: number, maxRequestBytes: number): EndStatus {
   return {
     code: "RESOURCE_EXHAUSTED",
-    message: `request of ${length} bytes exceeds the limit of ${largest}`,
+    message: `request of ${length} bytes exceeds the limit of ${maxRequestBytes}`,
   };
 }
 
 /** Sends the only response of a call and ends the call. */
-export function answer(stream: PushStream, response: Uint8Array): void {
+export function respond(stream: PushStream, response: Uint8Array): void {
   stream.write({ pieces: [response], length: response.length }).catch(() => {}); // client is gone
   stream.end();
 }
@@ -85,15 +87,15 @@ export function answer(stream: PushStream, response: Uint8Array): void {
  * response can be written, and may return a status to end the call with instead. If it returns
  * undefined, it runs again after the returned attachment is woken.
  */
-export function answerInTurn(
+export function respondViaSender(
   stream: PushStream,
   sender: Sender,
   make: () => Message | EndStatus | undefined,
 ): Attachment {
   const next = () => {
-    const made = make();
-    if (made === undefined || "pieces" in made) return made;
-    stream.end(made);
+    const response = make();
+    if (response === undefined || "pieces" in response) return response;
+    stream.end(response);
     return undefined;
   };
   const attachment = sender.attach(stream, next, { onSent: () => stream.end() });

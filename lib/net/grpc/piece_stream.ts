@@ -6,7 +6,7 @@
  */
 import { errorMessage } from "../../base/error_message.ts";
 import type { Message } from "../../wire/compose.ts";
-import { GRPC_HEAD } from "./pieces.ts";
+import { GRPC_PREFIX_LENGTH } from "./pieces.ts";
 import {
   type EndStatus,
   type Peer,
@@ -38,13 +38,13 @@ export interface Wire {
   /** Ends the call gracefully. */
   end(status: EndStatus | undefined): void;
   /** Whether ending with this status aborts the current write instead of letting it finish. */
-  breaksOff(status: EndStatus | undefined): boolean;
+  abortsWrite(status: EndStatus | undefined): boolean;
   /** Aborts the call immediately. */
   cut(): void;
 }
 
 /** The properties of a stream that are known when it opens. */
-export interface StreamFacts {
+export interface StreamInfo {
   readonly path: string;
   readonly peer: Peer;
   readonly metadata: Readonly<Record<string, readonly string[]>>;
@@ -84,17 +84,17 @@ export class PieceStream implements PushStream {
   #closed = false;
   #failure: string | undefined;
   #taken = 0;
-  #at: number;
+  #progressedAt: number;
 
-  constructor(wire: Wire, facts: StreamFacts) {
+  constructor(wire: Wire, info: StreamInfo) {
     this.#wire = wire;
-    this.path = facts.path;
-    this.peer = facts.peer;
-    this.metadata = facts.metadata;
-    this.traffic = facts.traffic;
-    this.#peerReports = facts.peerReports ?? false;
-    this.#now = facts.now;
-    this.#at = facts.now();
+    this.path = info.path;
+    this.peer = info.peer;
+    this.metadata = info.metadata;
+    this.traffic = info.traffic;
+    this.#peerReports = info.peerReports ?? false;
+    this.#now = info.now;
+    this.#progressedAt = info.now();
   }
 
   get signal(): AbortSignal {
@@ -108,12 +108,12 @@ export class PieceStream implements PushStream {
   get progress(): Progress {
     const { sendIdle, receiveIdle } = this.traffic;
     const idle = this.#peerReports ? Math.min(sendIdle, receiveIdle) : sendIdle;
-    return { taken: this.#taken, at: Math.max(this.#at, this.#now() - idle) };
+    return { taken: this.#taken, at: Math.max(this.#progressedAt, this.#now() - idle) };
   }
 
   onRequest(callback: (bytes: Uint8Array) => void): void {
     this.#wire.receive((bytes) => {
-      this.traffic.consume(GRPC_HEAD + bytes.length);
+      this.traffic.consume(GRPC_PREFIX_LENGTH + bytes.length);
       if (this.signal.aborted) return;
       const refusal = this.#wire.count?.(bytes.length);
       if (refusal !== undefined) return this.end(refusal);
@@ -135,13 +135,18 @@ export class PieceStream implements PushStream {
   }
 
   write(message: Message, taken?: (bytes: number) => void): Promise<void> {
-    if (this.signal.aborted) return Promise.reject(this.#overError());
+    if (this.signal.aborted) return Promise.reject(this.#endedError());
     if (this.#write !== undefined) {
       return Promise.reject(new TypeError("the previous write has not finished"));
     }
     return new Promise((resolve, reject) => {
-      const write = this.#write = { left: GRPC_HEAD + message.length, taken, resolve, reject };
-      this.#at = this.#now();
+      const write = this.#write = {
+        left: GRPC_PREFIX_LENGTH + message.length,
+        taken,
+        resolve,
+        reject,
+      };
+      this.#progressedAt = this.#now();
       if (!this.#wire.writable) return this.closed();
       this.#wire.write(message, (bytes) => this.#advance(write, bytes), () => this.closed());
     });
@@ -150,8 +155,8 @@ export class PieceStream implements PushStream {
   end(status?: EndStatus): void {
     if (this.#end !== undefined || this.#closed) return;
     this.#end = { status };
-    this.#leave(status?.message);
-    if (this.#write === undefined || this.#wire.breaksOff(status)) this.#wire.end(status);
+    this.#markEnded(status?.message);
+    if (this.#write === undefined || this.#wire.abortsWrite(status)) this.#wire.end(status);
   }
 
   cut(reason: string): void {
@@ -165,25 +170,25 @@ export class PieceStream implements PushStream {
   closed(failure?: string): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#leave(failure);
+    this.#markEnded(failure);
     const write = this.#write;
     this.#write = undefined;
-    write?.reject(this.#overError());
+    write?.reject(this.#endedError());
   }
 
-  #leave(failure: string | undefined): void {
+  #markEnded(failure: string | undefined): void {
     if (failure !== undefined) this.#failure ??= failure;
     this.#abort.abort();
   }
 
-  #overError(): StreamOverError {
+  #endedError(): StreamOverError {
     return new StreamOverError(`the stream has ended: ${this.#failure ?? "the peer disconnected"}`);
   }
 
   #advance(write: Write, bytes: number): void {
     if (this.#write !== write) return;
     this.#taken += bytes;
-    this.#at = this.#now();
+    this.#progressedAt = this.#now();
     write.taken?.(bytes);
     write.left -= bytes;
     if (this.#write === write && write.left === 0) this.#finish(write);

@@ -9,33 +9,33 @@ import type { Message } from "../../wire/compose.ts";
 import { writeUint32 } from "../http2/frames.ts";
 
 /** Maximum size of one write, in bytes. */
-export const LARGEST_WRITE = 65_536;
+export const MAX_WRITE_SIZE = 65_536;
 
 /** A piece of at least this many bytes is written directly instead of being coalesced. */
-const WORTH_ITS_OWN_WRITE = 16_384;
+const DIRECT_WRITE_SIZE = 16_384;
 
 /** Length of the gRPC message prefix (compression flag and length), in bytes. */
-export const GRPC_HEAD = 5;
+export const GRPC_PREFIX_LENGTH = 5;
 
 /** Returns the gRPC prefix for a message. */
-export function grpcHead({ length }: Message): Uint8Array {
-  const head = new Uint8Array(GRPC_HEAD);
-  writeUint32(length, head, 1);
-  return head;
+export function grpcPrefix({ length }: Message): Uint8Array {
+  const prefix = new Uint8Array(GRPC_PREFIX_LENGTH);
+  writeUint32(length, prefix, 1);
+  return prefix;
 }
 
-/** Yields a message with its gRPC prefix, in writes of at most {@link LARGEST_WRITE} bytes. */
+/** Yields a message with its gRPC prefix, in writes of at most {@link MAX_WRITE_SIZE} bytes. */
 export function* grpcWrites(message: Message): Generator<Uint8Array, void> {
-  let small: Uint8Array[] = [grpcHead(message)];
-  let size = GRPC_HEAD;
+  let small: Uint8Array[] = [grpcPrefix(message)];
+  let size = GRPC_PREFIX_LENGTH;
   for (const piece of message.pieces) {
-    for (let at = 0; at < piece.length; at += LARGEST_WRITE) {
-      const part = piece.subarray(at, at + LARGEST_WRITE);
-      if (size + part.length > LARGEST_WRITE || part.length >= WORTH_ITS_OWN_WRITE) {
+    for (let at = 0; at < piece.length; at += MAX_WRITE_SIZE) {
+      const part = piece.subarray(at, at + MAX_WRITE_SIZE);
+      if (size + part.length > MAX_WRITE_SIZE || part.length >= DIRECT_WRITE_SIZE) {
         if (size > 0) yield join(small, size);
         [small, size] = [[], 0];
       }
-      if (part.length >= WORTH_ITS_OWN_WRITE) yield part;
+      if (part.length >= DIRECT_WRITE_SIZE) yield part;
       else {
         small.push(part);
         size += part.length;

@@ -17,12 +17,12 @@ export interface ReflectionOptions {
 }
 
 /** Maximum number of characters of a name to quote in an error. */
-const SHOWN = 200;
+const MAX_QUOTED_LENGTH = 200;
 
 type Answer = Omit<ServerReflectionResponse, "validHost" | "originalRequest">;
 
 /** Answers the requests of one stream. Each dependency is sent only once, as clients expect. */
-export class ReflectionAnswers {
+export class ReflectionResponder {
   readonly #options: ReflectionOptions;
   readonly #sent = new Set<string>();
 
@@ -40,26 +40,26 @@ export class ReflectionAnswers {
       return { listServicesResponse: { service: services().map((name) => ({ name })) } };
     }
     if (request.fileByFilename !== undefined) {
-      return this.#give(files.file(request.fileByFilename), "file", request.fileByFilename);
+      return this.#fileResponse(files.file(request.fileByFilename), "file", request.fileByFilename);
     }
     if (request.fileContainingSymbol !== undefined) {
       const symbol = request.fileContainingSymbol;
-      return this.#give(files.defining(symbol), "symbol", symbol);
+      return this.#fileResponse(files.defining(symbol), "symbol", symbol);
     }
     const { allExtensionNumbersOfType: type, fileContainingExtension: extension } = request;
     if (type !== undefined) {
-      if (!files.isMessage(type)) return missing("message", type);
+      if (!files.isMessage(type)) return notFound("message", type);
       return { allExtensionNumbersResponse: { baseTypeName: type, extensionNumber: [] } };
     }
     if (extension !== undefined) {
       const { containingType, extensionNumber } = extension;
-      return missing("extension", `${containingType} ${extensionNumber}`);
+      return notFound("extension", `${containingType} ${extensionNumber}`);
     }
     return failed("INVALID_ARGUMENT", "unsupported reflection request");
   }
 
-  #give(file: DescribedFile | undefined, what: string, name: string): Answer {
-    if (file === undefined) return missing(what, name);
+  #fileResponse(file: DescribedFile | undefined, kind: string, name: string): Answer {
+    if (file === undefined) return notFound(kind, name);
     // Always send the requested file, but only those imports that have not been sent yet.
     this.#sent.delete(file.path);
     return { fileDescriptorResponse: { fileDescriptorProto: this.#unsent(file) } };
@@ -79,8 +79,8 @@ export class ReflectionAnswers {
   }
 }
 
-function missing(what: string, name: string): Answer {
-  return failed("NOT_FOUND", `${what} ${name.slice(0, SHOWN)} not found`);
+function notFound(kind: string, name: string): Answer {
+  return failed("NOT_FOUND", `${kind} ${name.slice(0, MAX_QUOTED_LENGTH)} not found`);
 }
 
 function failed(code: StatusName, message: string): Answer {

@@ -11,15 +11,15 @@ import {
   reflectionResponseCodec,
   type ReflectionVersion,
 } from "../../wire/side_messages.ts";
-import { answering } from "./answering.ts";
+import { requestResponseHandler } from "./answering.ts";
 import type { EndStatus } from "./push_stream.ts";
-import { ReflectionAnswers } from "./reflection_answers.ts";
+import { ReflectionResponder } from "./reflection_answers.ts";
 import type { Sender } from "./sender.ts";
 import type { PushServer } from "./server.ts";
 import { readRequest, serviceNames } from "./side_request.ts";
 
 /** Maximum request size in bytes. A request holds only a name or two. */
-const LARGEST = 10_000;
+const MAX_REQUEST_SIZE = 10_000;
 
 /** Adds both versions of the reflection service to a server. */
 export function addReflection(server: PushServer, sender: Sender): void {
@@ -27,20 +27,22 @@ export function addReflection(server: PushServer, sender: Sender): void {
   for (const version of REFLECTION_VERSIONS) {
     const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
     server.addHandler(path, () => {
-      const answer = answerer(version, new ReflectionAnswers(options));
-      return answering({ sender, answer, largest: LARGEST });
+      const answer = withCodecs(version, new ReflectionResponder(options));
+      return requestResponseHandler({ sender, answer, maxRequestBytes: MAX_REQUEST_SIZE });
     });
   }
 }
 
-function answerer(
+function withCodecs(
   version: ReflectionVersion,
-  answers: ReflectionAnswers,
+  responder: ReflectionResponder,
 ): (request: Uint8Array) => Uint8Array | EndStatus {
   const requests = reflectionRequestCodec(version);
   const responses = reflectionResponseCodec(version);
   return (bytes) => {
     const request = readRequest(bytes, requests);
-    return "refused" in request ? request.refused : responses.encode(answers.answer(request.read));
+    return "refused" in request
+      ? request.refused
+      : responses.encode(responder.answer(request.read));
   };
 }

@@ -26,9 +26,9 @@ export interface SenderOptions {
    * A write stops counting against the budget after this long, so that a slow peer does not delay
    * others. Default: 1 s.
    */
-  readonly patience?: number;
+  readonly slowAfter?: number;
   /** Runs a callback every `ms` milliseconds until disposed. Default: `setInterval`. */
-  readonly every?: (ms: number, look: () => void) => Disposable;
+  readonly every?: (ms: number, check: () => void) => Disposable;
 }
 
 /** Callbacks for the writes of one stream. They must not throw. */
@@ -48,14 +48,14 @@ export interface Attachment extends Disposable {
 }
 
 /** Interval for checking writes in progress, in milliseconds. */
-const LOOK_EVERY = 1000;
+const CHECK_INTERVAL = 1000;
 
 /**
  * Time spent starting writes per event loop turn, in milliseconds. A longer slice lets a push to
  * thousands of peers block everything else. A shorter one makes the last peers wait while the ACKs
  * of the first are read.
  */
-export const TURN = 200;
+export const TIME_SLICE = 200;
 
 /** Maximum bytes charged for a slow peer's write, which will not complete soon. */
 const SLOW_CHARGE = 65_536;
@@ -65,23 +65,23 @@ export class Sender implements Disposable {
   readonly #now: () => number;
   readonly #budget: number;
   #cutAfter: number;
-  readonly #patience: number;
-  readonly #waiting = new Set<Place>(); // in FIFO order
-  readonly #writing = new Set<Place>();
-  readonly #every: (ms: number, look: () => void) => Disposable;
+  readonly #slowAfter: number;
+  readonly #waiting = new Set<StreamSlot>(); // in FIFO order
+  readonly #writing = new Set<StreamSlot>();
+  readonly #every: (ms: number, check: () => void) => Disposable;
   #inFlight = 0;
   #progressedAt: number;
   #scheduled = false;
   #stopped = false;
-  #looking: Disposable | undefined; // runs while any write is in progress
+  #checkTimer: Disposable | undefined; // runs while any write is in progress
 
   constructor(options: SenderOptions) {
     this.#now = options.now;
     this.#progressedAt = options.now();
     this.#budget = options.budget ?? 64 * 1024 * 1024;
     this.#cutAfter = options.cutAfter ?? DEFAULT_BOUNDS.stalled;
-    this.#patience = options.patience ?? 1000;
-    this.#every = options.every ?? everySystem;
+    this.#slowAfter = options.slowAfter ?? 1000;
+    this.#every = options.every ?? systemInterval;
   }
 
   /**
@@ -104,12 +104,12 @@ export class Sender implements Disposable {
 
   /** Registers a stream. `next` is called only when its result can be written immediately. */
   attach(stream: PushStream, next: () => Message | undefined, hooks: SendHooks = {}): Attachment {
-    const place = new Place(stream, next, hooks);
+    const slot = new StreamSlot(stream, next, hooks);
     return {
-      wake: () => this.#wake(place),
+      wake: () => this.#wake(slot),
       [Symbol.dispose]: () => {
-        place.gone = true;
-        this.#waiting.delete(place);
+        slot.detached = true;
+        this.#waiting.delete(slot);
       },
     };
   }
@@ -117,14 +117,14 @@ export class Sender implements Disposable {
   [Symbol.dispose](): void {
     this.#stopped = true;
     this.#waiting.clear();
-    this.#stopLooking();
+    this.#stopChecking();
   }
 
-  #wake(place: Place): void {
-    if (place.gone || this.#stopped || place.stream.signal.aborted) return;
-    if (place.write !== undefined) return; // woken again when the write completes
+  #wake(slot: StreamSlot): void {
+    if (slot.detached || this.#stopped || slot.stream.signal.aborted) return;
+    if (slot.write !== undefined) return; // woken again when the write completes
     if (this.#waiting.size === 0) this.#progressedAt = this.#now(); // the queue was idle until now
-    this.#waiting.add(place);
+    this.#waiting.add(slot);
     this.#schedule();
   }
 
@@ -138,61 +138,61 @@ export class Sender implements Disposable {
   }
 
   #pump(): void {
-    const until = this.#now() + TURN;
-    for (const place of this.#waiting) {
+    const until = this.#now() + TIME_SLICE;
+    for (const slot of this.#waiting) {
       if (this.#inFlight >= this.#budget) return; // resumes when bytes are released
       if (this.#now() >= until) return this.#schedule();
-      this.#waiting.delete(place);
-      if (place.gone || place.stream.signal.aborted) continue;
-      const message = this.#ask(place);
-      if (message !== undefined) this.#begin(place, message);
+      this.#waiting.delete(slot);
+      if (slot.detached || slot.stream.signal.aborted) continue;
+      const message = this.#nextMessage(slot);
+      if (message !== undefined) this.#begin(slot, message);
     }
   }
 
   /** Builds the next message. An exception ends only that stream, not the process. */
-  #ask(place: Place): Message | undefined {
+  #nextMessage(slot: StreamSlot): Message | undefined {
     try {
-      return place.next();
+      return slot.next();
     } catch (error) {
       const why = errorMessage(error);
-      place.stream.end({ code: "INTERNAL", message: `cannot build the response: ${why}` });
+      slot.stream.end({ code: "INTERNAL", message: `cannot build the response: ${why}` });
       return undefined;
     }
   }
 
-  #begin(place: Place, message: Message): void {
+  #begin(slot: StreamSlot, message: Message): void {
     const now = this.#progressedAt = this.#now();
-    const charge = place.slow ? Math.min(message.length, SLOW_CHARGE) : message.length;
+    const charge = slot.slow ? Math.min(message.length, SLOW_CHARGE) : message.length;
     const write: Write = { charge, began: now, progressed: now, late: false };
-    place.write = write;
+    slot.write = write;
     this.#inFlight += charge;
-    this.#writing.add(place);
-    this.#looking ??= this.#every(LOOK_EVERY, () => this.#look());
-    place.stream.write(message, (bytes) => {
+    this.#writing.add(slot);
+    this.#checkTimer ??= this.#every(CHECK_INTERVAL, () => this.#checkWrites());
+    slot.stream.write(message, (bytes) => {
       write.progressed = this.#progressedAt = this.#now();
       this.#release(write, bytes);
     }).then(
       () => {
-        place.slow = write.late;
-        this.#settle(place, write);
-        place.hooks.onSent?.(message.length);
-        this.#wake(place); // it may have more to send, so requeue it
+        slot.slow = write.late;
+        this.#settle(slot, write);
+        slot.hooks.onSent?.(message.length);
+        this.#wake(slot); // it may have more to send, so requeue it
       },
-      () => this.#settle(place, write), // the owner learns of the end from the stream
+      () => this.#settle(slot, write), // the owner learns of the end from the stream
     );
   }
 
-  #settle(place: Place, write: Write): void {
-    if (place.write !== write) return;
-    place.write = undefined;
-    this.#writing.delete(place);
+  #settle(slot: StreamSlot, write: Write): void {
+    if (slot.write !== write) return;
+    slot.write = undefined;
+    this.#writing.delete(slot);
     this.#release(write, write.charge);
-    if (this.#writing.size === 0) this.#stopLooking();
+    if (this.#writing.size === 0) this.#stopChecking();
   }
 
-  #stopLooking(): void {
-    this.#looking?.[Symbol.dispose]();
-    this.#looking = undefined;
+  #stopChecking(): void {
+    this.#checkTimer?.[Symbol.dispose]();
+    this.#checkTimer = undefined;
   }
 
   #release(write: Write, bytes: number): void {
@@ -202,29 +202,29 @@ export class Sender implements Disposable {
     if (!this.#stopped && this.#inFlight < this.#budget) this.#schedule();
   }
 
-  #look(): void {
+  #checkWrites(): void {
     const now = this.#now();
-    for (const place of [...this.#writing]) {
-      const write = place.write!;
-      const progressed = Math.max(write.progressed, place.stream.progress.at);
-      if (now - progressed >= this.#cutAfter) this.#cut(place, write);
-      else if (now - write.began >= this.#patience) {
+    for (const slot of [...this.#writing]) {
+      const write = slot.write!;
+      const progressed = Math.max(write.progressed, slot.stream.progress.at);
+      if (now - progressed >= this.#cutAfter) this.#cut(slot, write);
+      else if (now - write.began >= this.#slowAfter) {
         write.late = true;
         this.#release(write, write.charge);
       }
     }
   }
 
-  #cut(place: Place, write: Write): void {
+  #cut(slot: StreamSlot, write: Write): void {
     const reason = `the peer accepted no data for ${this.#cutAfter / 1000} s`;
-    this.#settle(place, write);
-    place.hooks.onCut?.(reason);
-    place.stream.cut(reason);
+    this.#settle(slot, write);
+    slot.hooks.onCut?.(reason);
+    slot.stream.cut(reason);
   }
 }
 
-function everySystem(ms: number, look: () => void): Disposable {
-  const timer = setInterval(look, ms);
+function systemInterval(ms: number, check: () => void): Disposable {
+  const timer = setInterval(check, ms);
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
@@ -238,13 +238,13 @@ interface Write {
 }
 
 /** The sender's state for one attached stream. */
-class Place {
+class StreamSlot {
   readonly stream: PushStream;
   readonly next: () => Message | undefined;
   readonly hooks: SendHooks;
   write: Write | undefined;
   slow = false;
-  gone = false;
+  detached = false;
 
   constructor(stream: PushStream, next: () => Message | undefined, hooks: SendHooks) {
     this.stream = stream;

@@ -11,7 +11,7 @@ import type { Grant } from "../../model/access.ts";
 import { type Bounds, boundsOf } from "../../model/bounds.ts";
 import { CallLimits, type CallLimitsOptions, RELEASE_AFTER } from "./call_limits.ts";
 import type { Http2Filter } from "../http2/filter.ts";
-import { presentable, rawMethod, readMetadata } from "./grpc_bytes.ts";
+import { rawMethod, readMetadata, sanitizeStatusMessage } from "./grpc_bytes.ts";
 import { HookedServer } from "./hooked_server.ts";
 import { keepAlive, type Ping } from "../http2/keepalive.ts";
 import { type CallOptions, oneRequest, type StreamHandler } from "./one_request.ts";
@@ -67,9 +67,9 @@ export class CallError extends Error {
 export class PushServer implements AsyncDisposable {
   readonly #hooked: HookedServer;
   readonly #now: () => number;
-  readonly #gates = new Map<Http2Filter, Set<PieceStream>>();
+  readonly #connections = new Map<Http2Filter, Set<PieceStream>>();
   readonly #limits = new WeakMap<Http2Filter, CallLimits>();
-  readonly #limiting: CallLimitsOptions;
+  readonly #limitOptions: CallLimitsOptions;
   readonly #paths = new Set<string>();
   readonly #admit: PushServerOptions["admit"];
   readonly #ping: Ping;
@@ -84,21 +84,21 @@ export class PushServer implements AsyncDisposable {
     };
     const { now, limited = () => {} } = options;
     const bounds = boundsOf(options.bounds);
-    this.#limiting = { bounds, now, limited, hasty: new Map() };
+    this.#limitOptions = { bounds, now, limited, rateLimitedAt: new Map() };
     this.#hooked = new HookedServer(
       {
         "grpc.enable_channelz": 0,
         "grpc.max_receive_message_length": options.maxReceive ?? 16 * 1024 * 1024,
         "grpc.max_concurrent_streams": bounds.streams + SPARE_STREAMS,
       },
-      ({ gate, stream }, headers) =>
-        !gate.destroyed && this.#limits.get(gate)!.admit(stream, headers),
+      ({ filter, stream }, headers) =>
+        !filter.destroyed && this.#limits.get(filter)!.admit(stream, headers),
     );
   }
 
   /** Number of connections. */
   get connections(): number {
-    return this.#gates.size;
+    return this.#connections.size;
   }
 
   /** The sorted paths (`/package.Service/Method`) of the served methods. */
@@ -109,7 +109,7 @@ export class PushServer implements AsyncDisposable {
   /** Number of open streams. */
   get streams(): number {
     let count = 0;
-    for (const streams of this.#gates.values()) count += streams.size;
+    for (const streams of this.#connections.values()) count += streams.size;
     return count;
   }
 
@@ -117,8 +117,8 @@ export class PushServer implements AsyncDisposable {
    * Serves a bidirectional streaming method (`/package.Service/Method`) with raw messages. A stream
    * ends when the peer half-closes.
    */
-  addStream(path: string, opened: (stream: PushStream) => void, { weAsk = false } = {}): void {
-    this.addHandler(path, () => ({ opened, weAsk, halfClosed: (stream) => stream.end() }));
+  addStream(path: string, opened: (stream: PushStream) => void, { outbound = false } = {}): void {
+    this.addHandler(path, () => ({ opened, outbound, halfClosed: (stream) => stream.end() }));
   }
 
   /** Serves a method, creating a handler for each stream. */
@@ -135,10 +135,13 @@ export class PushServer implements AsyncDisposable {
    */
   addCall(
     path: string,
-    called: (stream: PushStream, request: Uint8Array) => void,
-    { whileDraining = false, largest }: CallOptions = {},
+    onRequest: (stream: PushStream, request: Uint8Array) => void,
+    { whileDraining = false, maxRequestBytes }: CallOptions = {},
   ): void {
-    this.addHandler(path, () => ({ ...oneRequest(path, called, largest), whileDraining }));
+    this.addHandler(
+      path,
+      () => ({ ...oneRequest(path, onRequest, maxRequestBytes), whileDraining }),
+    );
   }
 
   /**
@@ -167,16 +170,16 @@ export class PushServer implements AsyncDisposable {
   }
 
   /** Takes over a connection whose preface is complete. */
-  inject(gate: Http2Filter): void {
+  inject(filter: Http2Filter): void {
     if (this.#draining) {
-      gate.destroy();
+      filter.destroy();
       return;
     }
-    this.#gates.set(gate, new Set());
-    this.#limits.set(gate, new CallLimits(gate, this.#limiting));
-    gate.once("close", () => this.#lost(gate));
-    keepAlive(gate, this.#ping, () => gate.destroy());
-    this.#hooked.inject(gate);
+    this.#connections.set(filter, new Set());
+    this.#limits.set(filter, new CallLimits(filter, this.#limitOptions));
+    filter.once("close", () => this.#onConnectionClosed(filter));
+    keepAlive(filter, this.#ping, () => filter.destroy());
+    this.#hooked.inject(filter);
   }
 
   /**
@@ -190,58 +193,58 @@ export class PushServer implements AsyncDisposable {
     for (const stream of this.#live()) stream.end(status);
     const until = this.#now() + deadline;
     while (this.streams > 0 && this.#now() < until) await pause(10);
-    for (const gate of this.#gates.keys()) gate.end();
-    while (this.#gates.size > 0 && this.#now() < until) await pause(10);
+    for (const filter of this.#connections.keys()) filter.end();
+    while (this.#connections.size > 0 && this.#now() < until) await pause(10);
     await this[Symbol.asyncDispose]();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     this.#draining = true;
     for (const stream of this.#live()) stream.closed("shutting down");
-    for (const gate of this.#gates.keys()) gate.destroy();
+    for (const filter of this.#connections.keys()) filter.destroy();
     this.#hooked.close();
     return Promise.resolve();
   }
 
   #live(): PieceStream[] {
-    return [...this.#gates.values()].flatMap((streams) => [...streams]);
+    return [...this.#connections.values()].flatMap((streams) => [...streams]);
   }
 
   /** Closes the streams of a lost connection, which the runtime does not always do. */
-  #lost(gate: Http2Filter): void {
-    for (const stream of this.#gates.get(gate) ?? []) stream.closed();
-    this.#gates.delete(gate);
+  #onConnectionClosed(filter: Http2Filter): void {
+    for (const stream of this.#connections.get(filter) ?? []) stream.closed();
+    this.#connections.delete(filter);
   }
 
   #open(
     path: string,
     call: Call,
-    { opened, halfClosed, whileDraining = false, weAsk = false }: StreamHandler,
+    { opened, halfClosed, whileDraining = false, outbound = false }: StreamHandler,
   ): void {
-    const { stream: http2, gate } = this.#hooked.below();
-    const siblings = this.#gates.get(gate);
+    const { stream: http2, filter } = this.#hooked.transport();
+    const siblings = this.#connections.get(filter);
     if (siblings === undefined) return void http2.close(constants.NGHTTP2_CANCEL); // disconnected
-    const limits = this.#limits.get(gate)!;
-    const wire = new ServerWire(call, http2, gate, limits);
+    const limits = this.#limits.get(filter)!;
+    const wire = new ServerWire(call, http2, filter, limits);
     const stream = new PieceStream(wire, {
       path,
-      peer: peerOf(gate),
+      peer: peerOf(filter),
       metadata: readMetadata(call.metadata),
       traffic: limits.trafficOf(http2),
       now: this.#now,
     });
     siblings.add(stream);
-    if (weAsk) limits.excuse(http2);
-    else limits.expect(http2, stream);
+    if (outbound) limits.cancelFirstRequestDeadline(http2);
+    else limits.expectFirstRequest(http2, stream);
     let release: ReturnType<typeof setTimeout> | undefined;
     http2.once("close", () => {
       clearTimeout(release);
       siblings.delete(stream);
-      stream.closed(refusalOf(http2));
+      stream.closed(sentErrorMessage(http2));
     });
     call.once("cancelled", () => { // also fires after the trailers are sent
-      stream.closed(refusalOf(http2));
-      if (isTooLarge(stream.failure)) limits.reached("message");
+      stream.closed(sentErrorMessage(http2));
+      if (isTooLarge(stream.failure)) limits.reportLimit("message");
       if (!http2.closed) release = setTimeout(() => wire.release(), RELEASE_AFTER);
     });
     call.once("end", () => halfClosed(stream));
@@ -277,8 +280,8 @@ function openGranted(
   }
 }
 
-function peerOf(gate: Http2Filter): Peer {
-  const { remoteAddress = "", remotePort = 0, identity, listener } = gate;
+function peerOf(filter: Http2Filter): Peer {
+  const { remoteAddress = "", remotePort = 0, identity, listener } = filter;
   return {
     address: remoteAddress,
     port: remotePort,
@@ -291,7 +294,7 @@ function peerOf(gate: Http2Filter): Peer {
  * Returns the error message if grpc-js itself ended the call, as it does for an oversized or
  * malformed message.
  */
-function refusalOf({ sentTrailers, sentHeaders }: ServerHttp2Stream): string | undefined {
+function sentErrorMessage({ sentTrailers, sentHeaders }: ServerHttp2Stream): string | undefined {
   const sent = sentTrailers ?? sentHeaders ?? {};
   if (Number(sent["grpc-status"] ?? 0) === 0) return undefined;
   return decodeURI(String(sent["grpc-message"] ?? ""));
@@ -299,7 +302,7 @@ function refusalOf({ sentTrailers, sentHeaders }: ServerHttp2Stream): string | u
 
 function unaryError(error: unknown): Partial<grpc.StatusObject> {
   if (error instanceof CallError) {
-    return { code: STATUS_CODES[error.code], details: presentable(error.message) };
+    return { code: STATUS_CODES[error.code], details: sanitizeStatusMessage(error.message) };
   }
   return { code: grpc.status.INTERNAL, details: "internal error" };
 }

@@ -8,9 +8,9 @@ import * as grpc from "@grpc/grpc-js";
 import type { Message } from "../../wire/compose.ts";
 import type { CallLimits } from "./call_limits.ts";
 import type { Http2Filter } from "../http2/filter.ts";
-import { presentable, writeMetadata } from "./grpc_bytes.ts";
+import { sanitizeStatusMessage, writeMetadata } from "./grpc_bytes.ts";
 import type { Wire } from "./piece_stream.ts";
-import { GRPC_HEAD, grpcHead } from "./pieces.ts";
+import { GRPC_PREFIX_LENGTH, grpcPrefix } from "./pieces.ts";
 import { type EndStatus, STATUS_CODES } from "./push_stream.ts";
 
 /** A grpc-js call with raw messages. */
@@ -26,10 +26,10 @@ export class ServerWire implements Wire {
   readonly #filter: Http2Filter;
   readonly #limits: CallLimits;
 
-  constructor(call: Call, http2: ServerHttp2Stream, gate: Http2Filter, limits: CallLimits) {
+  constructor(call: Call, http2: ServerHttp2Stream, filter: Http2Filter, limits: CallLimits) {
     this.#call = call;
     this.#http2 = http2;
-    this.#filter = gate;
+    this.#filter = filter;
     this.#limits = limits;
   }
 
@@ -40,8 +40,12 @@ export class ServerWire implements Wire {
 
   write(message: Message, taken: (bytes: number) => void): void {
     if (!this.#http2.headersSent) this.#call.sendMetadata(new grpc.Metadata());
-    const pieces = [grpcHead(message), ...message.pieces];
-    this.#filter.data!.send(this.#http2.id!, { pieces, length: GRPC_HEAD + message.length, taken });
+    const pieces = [grpcPrefix(message), ...message.pieces];
+    this.#filter.data!.send(this.#http2.id!, {
+      pieces,
+      length: GRPC_PREFIX_LENGTH + message.length,
+      taken,
+    });
   }
 
   sendHeaders(headers: Readonly<Record<string, string>>): void {
@@ -61,17 +65,17 @@ export class ServerWire implements Wire {
   }
 
   end(status: EndStatus | undefined): void {
-    if (status?.limit !== undefined) this.#limits.reached(status.limit);
+    if (status?.limit !== undefined) this.#limits.reportLimit(status.limit);
     if (status === undefined) this.#call.end();
     else {
       this.#call.emit("error", {
         code: STATUS_CODES[status.code],
-        details: presentable(status.message),
+        details: sanitizeStatusMessage(status.message),
       });
     }
   }
 
-  breaksOff(): boolean {
+  abortsWrite(): boolean {
     return false; // the status follows the message
   }
 
@@ -82,7 +86,7 @@ export class ServerWire implements Wire {
 
   /** Destroys the whole connection if it is blocked, because a stream reset would never be sent. */
   cut(): void {
-    this.#limits.reached("stalled");
+    this.#limits.reportLimit("stalled");
     if (this.#filter.blocked) this.#filter.destroy();
     else if (!this.#http2.destroyed) this.#http2.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
   }

@@ -9,7 +9,7 @@ import type { EndStatus } from "./push_stream.ts";
 import type { PushServer } from "./server.ts";
 
 /** Maximum number of fields in a request. These services receive only a few names. */
-const MOST_FIELDS = 10_000;
+const MAX_FIELDS = 10_000;
 
 /** A decoded request, or the status to reject it with. */
 export type ReadRequest<T> = { readonly read: T } | { readonly refused: EndStatus };
@@ -17,7 +17,7 @@ export type ReadRequest<T> = { readonly read: T } | { readonly refused: EndStatu
 /** Decodes a request. Malformed input yields an INVALID_ARGUMENT status. */
 export function readRequest<T>(bytes: Uint8Array, codec: MessageCodec<T>): ReadRequest<T> {
   try {
-    return { read: codec.decode(bytes, { fields: MOST_FIELDS }) };
+    return { read: codec.decode(bytes, { fields: MAX_FIELDS }) };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const message = `invalid request: ${error.message}`;

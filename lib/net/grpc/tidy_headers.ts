@@ -12,27 +12,27 @@ import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
  * peer resets a stream right after opening it, the stream may be destroyed before grpc-js sees it.
  * grpc-js responds anyway, and the uncaught exception from `respond` would end the process.
  */
-export function tidyHeaders(stream: ServerHttp2Stream): void {
+export function patchHeaders(stream: ServerHttp2Stream): void {
   const sendTrailers = stream.sendTrailers.bind(stream);
   stream.sendTrailers = (trailers) => {
-    if (!stream.destroyed) sendTrailers(tidied(trailers));
+    if (!stream.destroyed) sendTrailers(fixHeaders(trailers));
   };
   const respond = stream.respond.bind(stream);
   stream.respond = (headers, options) => {
     if (stream.destroyed) return;
-    respond(headers === undefined ? headers : tidied(headers as OutgoingHttpHeaders), options);
+    respond(headers === undefined ? headers : fixHeaders(headers as OutgoingHttpHeaders), options);
   };
 }
 
 /** The status that grpc-js intends for a request that is not gRPC. */
-const NO_GRPC = 415;
+const UNSUPPORTED_MEDIA_TYPE = 415;
 
 /** Returns a copy with no `grpc-message` for OK, unpadded base64 and the intended `:status`. */
-export function tidied(headers: OutgoingHttpHeaders): OutgoingHttpHeaders {
+export function fixHeaders(headers: OutgoingHttpHeaders): OutgoingHttpHeaders {
   const out: OutgoingHttpHeaders = {};
   for (const [name, value] of Object.entries(headers)) {
     if (name === "grpc-message" && Number(headers["grpc-status"]) === 0) continue;
-    if (name === ":status" && value === undefined) out[name] = NO_GRPC;
+    if (name === ":status" && value === undefined) out[name] = UNSUPPORTED_MEDIA_TYPE;
     else out[name] = name.endsWith("-bin") ? unpadded(value) : value;
   }
   return out;

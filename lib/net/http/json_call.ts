@@ -31,7 +31,7 @@ export class HttpCallError extends Error {
 }
 
 /** Call timeout in milliseconds. */
-const DEADLINE = 10_000;
+const TIMEOUT = 10_000;
 
 /** Posts JSON and ignores the response body. Rejects with an {@link HttpCallError}. */
 export function postJson(target: HttpTarget, value: unknown, signal: AbortSignal): Promise<void> {
@@ -49,7 +49,7 @@ async function call<T>(
   read: (response: HttpResponse) => T | Promise<T>,
 ): Promise<T> {
   const { url, tokenFile } = target;
-  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(DEADLINE)]);
+  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(TIMEOUT)]);
   try {
     const token = tokenFile === undefined ? {} : { token: await readToken(tokenFile) };
     using response = await sendRequest(target, { ...request, ...token, signal });
@@ -58,12 +58,12 @@ async function call<T>(
   } catch (error) {
     if (error instanceof HttpCallError) throw error;
     if (error instanceof TokenFileError) throw new HttpCallError(error.message);
-    throw new HttpCallError(`${url.origin}: ${whyNot(error)}`);
+    throw new HttpCallError(`${url.origin}: ${describeError(error)}`);
   }
 }
 
-function whyNot(error: unknown): string {
+function describeError(error: unknown): string {
   if (!(error instanceof Error)) return "the request failed";
-  if (error.name === "TimeoutError") return `no response within ${DEADLINE / 1000} s`;
+  if (error.name === "TimeoutError") return `no response within ${TIMEOUT / 1000} s`;
   return error.message;
 }

@@ -14,7 +14,7 @@ import {
   secureClient,
 } from "../tls/client_tls.ts";
 import { basicAuthorization, connectThrough, ProxyError } from "../dial/connect_proxy.ts";
-import { extraAuthorities, systemAuthorities } from "../tls/system_roots.ts";
+import { readExtraCas, readSystemCas } from "../tls/system_roots.ts";
 import { connectTcp } from "../dial/tcp.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 
@@ -79,7 +79,7 @@ async function readTls(
  * disable the rest.
  */
 async function allDefaultCas(): Promise<DefaultCas> {
-  const results = await Promise.allSettled([systemAuthorities(), extraAuthorities()]);
+  const results = await Promise.allSettled([readSystemCas(), readExtraCas()]);
   const system = results.map((one) => one.status === "fulfilled" ? one.value : "").join("\n");
   const failed = results.find((one) => one.status === "rejected");
   return { system, runtimeRoots: true, ...(failed && { systemProblem: failed.reason.message }) };

@@ -5,7 +5,7 @@
  */
 import { requestProxy } from "../../config/settings/environment_proxy.ts";
 import { expandTls } from "../../config/settings/expand_dial.ts";
-import { expandFile, type Unexpandable } from "../../config/settings/expand_files.ts";
+import { expandFile, type ExpansionFailure } from "../../config/settings/expand_files.ts";
 import { expandUrl } from "../../config/settings/expand_url.ts";
 import type { HttpSettings } from "../../model/settings.ts";
 import { HttpCallError, type HttpTarget } from "./json_call.ts";
@@ -26,7 +26,7 @@ export function httpTarget(settings: HttpSettings, folder: string): HttpTarget {
   };
 }
 
-function orThrow<T extends { readonly ok: true } | Unexpandable>(
+function orThrow<T extends { readonly ok: true } | ExpansionFailure>(
   result: T,
 ): Extract<T, { ok: true }> {
   if (result.ok) return result as Extract<T, { ok: true }>;

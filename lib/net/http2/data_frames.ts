@@ -40,27 +40,27 @@ class Window {
   /** Bytes that the peer granted beyond the initial window, minus bytes sent. */
   balance = 0;
   /** Bytes sent and not yet granted again. The runtime overestimates the window by this amount. */
-  #hidden = 0;
+  #unreported = 0;
 
   spend(bytes: number): void {
     this.balance -= bytes;
-    this.#hidden += bytes;
+    this.#unreported += bytes;
   }
 
   /**
    * Returns the part of a grant to forward to the runtime, so that it can still detect an overflow.
    */
   grant(bytes: number): number {
-    const repaid = Math.min(bytes, this.#hidden);
+    const repaid = Math.min(bytes, this.#unreported);
     this.balance += bytes;
-    this.#hidden -= repaid;
+    this.#unreported -= repaid;
     return bytes - repaid;
   }
 }
 
 class Stream extends Window {
   /** Whether the response HEADERS have been written. */
-  begun = false;
+  headersSent = false;
   outgoing: Outgoing | undefined;
   left = 0;
   #piece = 0;
@@ -77,7 +77,7 @@ class Stream extends Window {
   }
 
   /** Copies the next `length` bytes into `to` and deducts them from the window. */
-  move(to: Uint8Array, at: number, length: number): void {
+  copyTo(to: Uint8Array, at: number, length: number): void {
     for (const end = at + length; at < end;) {
       const piece = this.outgoing!.pieces[this.#piece]!;
       const count = Math.min(piece.length - this.#offset, end - at);
@@ -113,7 +113,7 @@ export class DataFrames {
 
   /** Whether {@link fill} has anything to write. No frame may interrupt a header block. */
   get ready(): boolean {
-    return this.#ready.size > 0 && this.#limiter > 0 && !this.#inHeaders;
+    return this.#ready.size > 0 && this.#connectionWindow > 0 && !this.#inHeaders;
   }
 
   /** Records an inbound frame. */
@@ -139,9 +139,9 @@ export class DataFrames {
     const stream = this.#streams.get(id);
     // The runtime may still keep a window for a stream that we ended, and it must not overflow.
     if (stream === undefined) return id > this.#lastStream ? bytes : 0;
-    const news = stream.grant(bytes);
-    this.#place(stream);
-    return news;
+    const increment = stream.grant(bytes);
+    this.#updateReady(stream);
+    return increment;
   }
 
   /** Records a frame that the runtime sent. */
@@ -149,7 +149,7 @@ export class DataFrames {
     const { headers, continuation, data, rstStream, settings } = FrameType;
     if (type === settings && (flags & FrameFlag.ack) !== 0) {
       this.#initial = this.#unacked.shift() ?? this.#initial;
-      for (const stream of this.#streams.values()) this.#place(stream);
+      for (const stream of this.#streams.values()) this.#updateReady(stream);
     }
     if (type === headers || type === continuation) {
       this.#inHeaders = (flags & FrameFlag.endHeaders) === 0;
@@ -158,8 +158,8 @@ export class DataFrames {
     if (ends || type === rstStream) return this.close(id);
     const stream = type === headers ? this.#streams.get(id) : undefined;
     if (stream === undefined) return;
-    stream.begun = true;
-    this.#place(stream);
+    stream.headersSent = true;
+    this.#updateReady(stream);
   }
 
   /**
@@ -169,7 +169,7 @@ export class DataFrames {
     const stream = this.#streams.get(id);
     if (stream === undefined) return outgoing.dropped?.();
     stream.take(outgoing);
-    this.#place(stream);
+    this.#updateReady(stream);
   }
 
   /** Stops sending on a stream and drops its unsent bytes. */
@@ -186,31 +186,31 @@ export class DataFrames {
     let at = 0;
     // A requeued stream is visited again in this loop, after the others.
     for (const stream of this.#ready) {
-      const room = Math.min(buffer.length - at - FRAME_HEADER_LENGTH, this.#limiter);
-      if (room <= 0) break;
+      const available = Math.min(buffer.length - at - FRAME_HEADER_LENGTH, this.#connectionWindow);
+      if (available <= 0) break;
       const length = Math.min(
-        room,
+        available,
         stream.left,
         this.#initial + stream.balance,
         DEFAULT_MAX_FRAME_SIZE,
       );
       shares.set(stream.outgoing!, (shares.get(stream.outgoing!) ?? 0) + length);
       writeHeader({ length, type: FrameType.data, flags: 0, stream: stream.id }, buffer, at);
-      stream.move(buffer, at + FRAME_HEADER_LENGTH, length);
+      stream.copyTo(buffer, at + FRAME_HEADER_LENGTH, length);
       at += FRAME_HEADER_LENGTH + length;
       this.#connection.spend(length);
       this.#ready.delete(stream);
-      this.#place(stream);
+      this.#updateReady(stream);
     }
     return { length: at, shares };
   }
 
-  get #limiter(): number {
+  get #connectionWindow(): number {
     return INITIAL_WINDOW + this.#connection.balance;
   }
 
-  #place(stream: Stream): void {
-    const isReady = stream.begun && stream.left > 0 && this.#initial + stream.balance > 0;
+  #updateReady(stream: Stream): void {
+    const isReady = stream.headersSent && stream.left > 0 && this.#initial + stream.balance > 0;
     if (isReady) this.#ready.add(stream);
     else this.#ready.delete(stream);
   }

@@ -11,13 +11,13 @@ import { DataFrames, type Outgoing } from "./data_frames.ts";
 import { PING_FRAME } from "./frames.ts";
 
 /** Maximum size of one socket write, in bytes. */
-const BATCH = 262_144;
+const MAX_BATCH = 262_144;
 
 /**
  * A batch of up to this many bytes is copied, so that a slow socket does not retain the large
  * buffer.
  */
-const SMALL = 32_768;
+const COPY_THRESHOLD = 32_768;
 
 /** The shared buffer, if no socket is holding it. */
 let spare: Buffer | undefined;
@@ -64,14 +64,14 @@ export class DataWriter {
   flush(): void {
     const socket = this.#socket;
     if (this.#busy || !this.frames.ready || !socket.writable || !this.#hooks.mayWrite()) return;
-    const buffer = spare ??= Buffer.allocUnsafe(BATCH);
+    const buffer = spare ??= Buffer.allocUnsafe(MAX_BATCH);
     const marked = this.#hooks.takeMarker();
     if (marked) buffer.set(PING_FRAME);
     const afterMarker = (bytes: Buffer) => marked ? bytes.subarray(PING_FRAME.length) : bytes;
     const { length: filled, shares } = this.frames.fill(afterMarker(buffer));
     const length = marked ? PING_FRAME.length + filled : filled;
-    const batch = length > SMALL ? buffer.subarray(0, length) : Buffer.allocUnsafe(length);
-    if (length <= SMALL) buffer.copy(batch, 0, 0, length);
+    const batch = length > COPY_THRESHOLD ? buffer.subarray(0, length) : Buffer.allocUnsafe(length);
+    if (length <= COPY_THRESHOLD) buffer.copy(batch, 0, 0, length);
     this.#hooks.writing(afterMarker(batch));
     this.#busy = true;
     let kept: Buffer | undefined;
@@ -82,6 +82,6 @@ export class DataWriter {
       this.#busy = false;
       this.flush();
     });
-    if (length > SMALL && socket.writableLength > 0) [kept, spare] = [buffer, undefined];
+    if (length > COPY_THRESHOLD && socket.writableLength > 0) [kept, spare] = [buffer, undefined];
   }
 }

@@ -10,7 +10,7 @@ import { setImmediate } from "node:timers";
 import type { Socket } from "node:net";
 import { TokenBucket } from "../../base/token_bucket.ts";
 import { DataWriter } from "./data_writer.ts";
-import { ENHANCE_YOUR_CALM, goaway, PATIENCE } from "./goaway.ts";
+import { CLOSE_GRACE, ENHANCE_YOUR_CALM, goaway } from "./goaway.ts";
 import { type FrameLimits, type Side, type Violation, violation } from "./frame_rules.ts";
 import { type DrainNotice, FrameScanner } from "./frame_scanner.ts";
 import { PING_FRAME } from "./frames.ts";
@@ -24,9 +24,9 @@ export interface PeerIdentity {
 }
 
 /** The callbacks must not throw. */
-export interface GateHooks {
+export interface Http2FilterHooks {
   /** Server only. Called when the preface is complete; the callee must create the session now. */
-  preface?(gate: Http2Filter): void;
+  preface?(filter: Http2Filter): void;
   /** Client only. Called when the server sends GOAWAY; the filter then closes the connection. */
   drain?(notice: DrainNotice): void;
   /** Called on a protocol or limit violation; the filter then destroys the connection. */
@@ -49,7 +49,7 @@ export interface Http2FilterOptions {
    * Server only. Whether {@link Http2Filter.data} sends all DATA; the runtime must then send none.
    */
   readonly sendsData?: boolean;
-  readonly hooks?: GateHooks;
+  readonly hooks?: Http2FilterHooks;
 }
 
 /**
@@ -68,27 +68,27 @@ export class Http2Filter extends Duplex {
   readonly #socket: Socket;
   readonly #scanner: FrameScanner;
   readonly #now: () => number;
-  readonly #hooks: GateHooks;
+  readonly #hooks: Http2FilterHooks;
   readonly #waiting: (() => void)[] = []; // callbacks of writers that wait for buffer space
-  #written: ((error?: Error | null) => void) | undefined; // completes a write that is blocked
+  #writeCallback: ((error?: Error | null) => void) | undefined; // completes a write that is blocked
   readonly #side: Side;
   readonly #inbound: TokenBucket | undefined;
-  #resting: ReturnType<typeof setTimeout> | undefined;
-  #dismissed = false;
+  #pauseTimer: ReturnType<typeof setTimeout> | undefined;
+  #goAwaySent = false;
   #drained = false;
-  #gathering = false;
+  #corked = false;
   #pingDue = false;
   #activeAt: number;
   #blockedAt = 0;
   #greeting = "";
 
   constructor(socket: Socket, options: Http2FilterOptions) {
-    super({ allowHalfOpen: false, writableHighWaterMark: ROOM });
+    super({ allowHalfOpen: false, writableHighWaterMark: HIGH_WATER_MARK });
     this.#socket = socket;
     this.#activeAt = options.now();
     this.traffic = new ConnectionTraffic(options.now);
     this.data = options.sendsData !== true ? undefined : new DataWriter(socket, {
-      mayWrite: () => !this.#gathering && this.#scanner.sentWhole,
+      mayWrite: () => !this.#corked && this.#scanner.atFrameBoundary,
       takeMarker: () => this.traffic.takeMarker(),
       writing: (frames) => this.#scanner.outbound(frames),
     });
@@ -96,13 +96,13 @@ export class Http2Filter extends Duplex {
     this.#side = options.side;
     const { inbound: perSecond } = options;
     if (perSecond !== undefined) {
-      this.#inbound = new TokenBucket({ perSecond, burst: BURST * perSecond });
+      this.#inbound = new TokenBucket({ perSecond, burst: BURST_SECONDS * perSecond });
     }
     this.#now = options.now;
     this.#hooks = options.hooks ?? {};
     this.identity = options.identity;
     this.listener = options.listener;
-    this.on("drain", () => this.#giveRoom());
+    this.on("drain", () => this.#resumeWriters());
     this.on("close", () => {
       for (const callback of this.#waiting.splice(0)) callback();
     });
@@ -136,7 +136,7 @@ export class Http2Filter extends Duplex {
 
   /** Sends a PING at the next frame boundary. The runtime sees neither the PING nor its ACK. */
   ping(): void {
-    this.#pingDue = !this.#scanner.sentWhole;
+    this.#pingDue = !this.#scanner.atFrameBoundary;
     if (this.#pingDue || !this.#socket.writable) return;
     this.traffic.pinged();
     this.#socket.write(PING_FRAME);
@@ -144,7 +144,7 @@ export class Http2Filter extends Duplex {
 
   /** Whether a write is blocked because the peer is not reading. */
   get blocked(): boolean {
-    return this.#written !== undefined || this.data?.blocked === true;
+    return this.#writeCallback !== undefined || this.data?.blocked === true;
   }
 
   /**
@@ -152,7 +152,7 @@ export class Http2Filter extends Duplex {
    * so. The runtime's HTTP/2 ignores backpressure from its transport, so a bulk writer must call
    * this before each piece. Waiting writers are served one at a time, in order.
    */
-  whenRoom(callback: () => void): void {
+  whenWritable(callback: () => void): void {
     if (this.#waiting.length === 0 && !this.writableNeedDrain) return callback();
     if (this.destroyed) return callback();
     this.#waiting.push(callback);
@@ -162,20 +162,20 @@ export class Http2Filter extends Duplex {
    * Charges the peer for work, measured in bytes. Pauses reading while the peer is over `inbound`.
    */
   charge(bytes: number): void {
-    const owed = this.#inbound?.borrow(bytes, this.#now()) ?? 0;
-    if (owed === 0 || this.#resting !== undefined) return;
+    const delay = this.#inbound?.borrow(bytes, this.#now()) ?? 0;
+    if (delay === 0 || this.#pauseTimer !== undefined) return;
     this.#hooks.slowed?.();
-    this.rest(Math.min(owed, LONGEST_REST));
+    this.pauseReading(Math.min(delay, MAX_READ_PAUSE));
   }
 
   /**
    * Pauses reading for `ms` milliseconds, unless it is already paused this way. Writes continue.
    */
-  rest(ms: number): void {
-    if (this.#resting !== undefined || this.destroyed) return;
+  pauseReading(ms: number): void {
+    if (this.#pauseTimer !== undefined || this.destroyed) return;
     this.#socket.pause();
-    this.#resting = setTimeout(() => {
-      this.#resting = undefined;
+    this.#pauseTimer = setTimeout(() => {
+      this.#pauseTimer = undefined;
       this._read();
     }, ms);
   }
@@ -185,13 +185,13 @@ export class Http2Filter extends Duplex {
    * socket stays open briefly, because closing it with unread bytes would reset it and lose the
    * GOAWAY.
    */
-  dismiss(message: string): void {
+  closeWithGoAway(message: string): void {
     const socket = this.#socket;
-    if (!this.destroyed && !this.blocked && socket.writable && this.#scanner.sentWhole) {
-      this.#dismissed = true;
+    if (!this.destroyed && !this.blocked && socket.writable && this.#scanner.atFrameBoundary) {
+      this.#goAwaySent = true;
       socket.pause();
       socket.end(goaway(ENHANCE_YOUR_CALM, ANY_STREAM, message));
-      const timer = setTimeout(() => socket.destroy(), PATIENCE);
+      const timer = setTimeout(() => socket.destroy(), CLOSE_GRACE);
       socket.once("close", () => clearTimeout(timer));
     }
     this.destroy();
@@ -235,7 +235,9 @@ export class Http2Filter extends Duplex {
   }
 
   override _read(): void {
-    if (!this.#drained && !this.#dismissed && this.#resting === undefined) this.#socket.resume();
+    if (!this.#drained && !this.#goAwaySent && this.#pauseTimer === undefined) {
+      this.#socket.resume();
+    }
   }
 
   override _write(
@@ -244,11 +246,11 @@ export class Http2Filter extends Duplex {
     callback: (error?: Error | null) => void,
   ): void {
     this.#scanner.outbound(chunk);
-    this.#gather();
-    const room = this.#socket.destroyed || this.#socket.write(chunk);
+    this.#coalesceWrites();
+    const hasCapacity = this.#socket.destroyed || this.#socket.write(chunk);
     if (this.#pingDue) this.ping();
-    if (room) return callback();
-    this.#written = callback;
+    if (hasCapacity) return callback();
+    this.#writeCallback = callback;
     this.#blockedAt = this.#now();
   }
 
@@ -258,18 +260,18 @@ export class Http2Filter extends Duplex {
 
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
     this.#settleWrite();
-    clearTimeout(this.#resting);
-    if (!this.#dismissed) this.#socket.destroy();
+    clearTimeout(this.#pauseTimer);
+    if (!this.#goAwaySent) this.#socket.destroy();
     callback(error);
   }
 
   /** Coalesces the runtime's frame-by-frame writes of one tick into a single socket write. */
-  #gather(): void {
-    if (this.#gathering) return;
-    this.#gathering = true;
+  #coalesceWrites(): void {
+    if (this.#corked) return;
+    this.#corked = true;
     this.#socket.cork();
     queueMicrotask(() => {
-      this.#gathering = false;
+      this.#corked = false;
       this.#socket.uncork();
       this.data?.flush();
     });
@@ -278,29 +280,31 @@ export class Http2Filter extends Duplex {
   #receive(chunk: Uint8Array): void {
     if (this.destroyed) return;
     this.#activeAt = this.#now();
-    const missing = GREETING - this.#greeting.length;
+    const missing = GREETING_LENGTH - this.#greeting.length;
     if (missing > 0) this.#greeting += String.fromCharCode(...chunk.subarray(0, missing));
-    if (this.writableLength > MOST_UNREAD) {
-      return this.#expel(violation("unread", `${this.writableLength} bytes of responses unread`));
+    if (this.writableLength > MAX_UNREAD) {
+      return this.#handleViolation(
+        violation("unread", `${this.writableLength} bytes of responses unread`),
+      );
     }
     const { awaitsPreface: before, frames } = this.#scanner;
     const { pass, drain, violation: wrong } = this.#scanner.inbound(chunk, this.#activeAt);
-    if (wrong !== undefined) return this.#expel(wrong);
+    if (wrong !== undefined) return this.#handleViolation(wrong);
     if (before && !this.#scanner.awaitsPreface) this.#hooks.preface?.(this);
     this.charge((this.#scanner.frames - frames) * FRAME_COST);
-    let room = true;
-    for (const piece of pass) room = this.push(piece);
+    let hasCapacity = true;
+    for (const piece of pass) hasCapacity = this.push(piece);
     this.data?.flush();
     if (drain !== undefined) this.#drain(drain);
-    else if (!room) this.#socket.pause();
+    else if (!hasCapacity) this.#socket.pause();
   }
 
-  #expel(violation: Violation): void {
+  #handleViolation(violation: Violation): void {
     this.#hooks.violation?.(violation);
     const { limit, detail } = violation;
     if (limit === undefined || this.#side === "client") return void this.destroy();
     // This exact string makes gRPC clients ping less often (gRFC A8).
-    this.dismiss(limit === "pings" ? "too_many_pings" : `${detail} (limits.${limit})`);
+    this.closeWithGoAway(limit === "pings" ? "too_many_pings" : `${detail} (limits.${limit})`);
   }
 
   #drain(notice: DrainNotice): void {
@@ -317,14 +321,14 @@ export class Http2Filter extends Duplex {
   /**
    * Resumes one writer per event loop turn, because its write reaches the filter asynchronously.
    */
-  #giveRoom(): void {
+  #resumeWriters(): void {
     if (this.writableNeedDrain) return; // "drain" will fire again
     this.#waiting.shift()?.();
-    if (this.#waiting.length > 0) setImmediate(() => this.#giveRoom());
+    if (this.#waiting.length > 0) setImmediate(() => this.#resumeWriters());
   }
 
   #socketDrained(): void {
-    if (this.#written !== undefined && this.#now() - this.#blockedAt >= MIN_BLOCKED) {
+    if (this.#writeCallback !== undefined && this.#now() - this.#blockedAt >= MIN_BLOCKED) {
       this.#activeAt = this.#now();
       this.traffic.drained();
     }
@@ -332,8 +336,8 @@ export class Http2Filter extends Duplex {
   }
 
   #settleWrite(): void {
-    const callback = this.#written;
-    this.#written = undefined;
+    const callback = this.#writeCallback;
+    this.#writeCallback = undefined;
     callback?.();
   }
 }
@@ -342,13 +346,13 @@ export class Http2Filter extends Duplex {
 const MIN_BLOCKED = 100;
 
 /** Length of {@link Http2Filter.greeting}, in bytes. */
-const GREETING = 8;
+const GREETING_LENGTH = 8;
 
 /** Buffered bytes above which writers must wait. */
-const ROOM = 262_144;
+const HIGH_WATER_MARK = 262_144;
 
 /** A peer that keeps sending while this many bytes are queued for it is disconnected. */
-const MOST_UNREAD = 16_777_216;
+const MAX_UNREAD = 16_777_216;
 
 /** Time for the frames ahead of a GOAWAY to reach their streams, in milliseconds. */
 const DRAIN_GRACE = 5;
@@ -357,10 +361,10 @@ const DRAIN_GRACE = 5;
 const FRAME_COST = 128;
 
 /** Burst size, in seconds of `inbound`. */
-const BURST = 8;
+const BURST_SECONDS = 8;
 
 /** Longest pause in reading, in milliseconds. Must stay well below the keepalive timeout. */
-const LONGEST_REST = 5000;
+const MAX_READ_PAUSE = 5000;
 
 /** The last stream ID for a GOAWAY that means any stream may have been processed. */
 const ANY_STREAM = 0x7fff_ffff;

@@ -68,7 +68,7 @@ export interface Violation {
 /**
  * `drop` discards the frame. `goaway` also withholds it from the runtime, but parses its payload.
  */
-export type Verdict = "pass" | "drop" | "goaway" | Violation;
+export type FrameAction = "pass" | "drop" | "goaway" | Violation;
 
 const { data, headers, priority, rstStream, settings, pushPromise, ping, goaway } = FrameType;
 const { windowUpdate, continuation } = FrameType;
@@ -92,7 +92,7 @@ const FIXED_LENGTHS: ReadonlyMap<number, number> = new Map([
  * Maximum length of a GOAWAY as a server's first frame, in bytes. Other protocols rarely look like
  * such a frame.
  */
-const MOST_FAREWELL = 4096;
+const MAX_INITIAL_GOAWAY = 4096;
 
 /** Checks the inbound frames of one connection, in order. */
 export class FrameRules {
@@ -102,18 +102,18 @@ export class FrameRules {
   readonly #settings: TokenBucket;
   readonly #pings: TokenBucket;
   readonly #idle: TokenBucket;
-  #begun: boolean;
+  #sawFirstFrame: boolean;
   #block: { stream: number; size: number; continuations: number } | undefined;
   #maxFrame = DEFAULT_MAX_FRAME_SIZE;
   readonly #unanswered = { pings: 0, settings: 0 };
-  readonly #gatePingAnswered: () => boolean;
+  readonly #claimPingAck: () => boolean;
 
   /** The callback claims the ACK of a PING that the filter sent without the runtime's knowledge. */
-  constructor(side: Side, limits: FrameLimits, gatePingAnswered = () => false) {
-    this.#gatePingAnswered = gatePingAnswered;
+  constructor(side: Side, limits: FrameLimits, claimPingAck = () => false) {
+    this.#claimPingAck = claimPingAck;
     this.#side = side;
     this.#limits = limits;
-    this.#begun = side === "server";
+    this.#sawFirstFrame = side === "server";
     this.#resets = new TokenBucket(limits.resets);
     this.#settings = new TokenBucket(limits.settings);
     this.#pings = new TokenBucket(limits.pings);
@@ -135,24 +135,25 @@ export class FrameRules {
   }
 
   /** Decides how to handle the frame with this header. */
-  judge(header: FrameHeader, now: number): Verdict {
-    return this.#beginning(header) ?? this.#shape(header) ?? this.#sequence(header) ??
-      this.#meaning(header, now);
+  check(header: FrameHeader, now: number): FrameAction {
+    return this.#checkFirstFrame(header) ?? this.#checkShape(header) ??
+      this.#checkHeaderBlock(header) ??
+      this.#checkByType(header, now);
   }
 
   /**
    * Requires a server's first frame to be SETTINGS (RFC 9113, section 3.4), or a GOAWAY that
    * rejects the connection. The runtime checks a client's first frame.
    */
-  #beginning({ length, type, flags }: FrameHeader): Violation | undefined {
-    if (this.#begun) return undefined;
-    this.#begun = true;
-    if (type === goaway && flags === 0 && length <= MOST_FAREWELL) return undefined;
+  #checkFirstFrame({ length, type, flags }: FrameHeader): Violation | undefined {
+    if (this.#sawFirstFrame) return undefined;
+    this.#sawFirstFrame = true;
+    if (type === goaway && flags === 0 && length <= MAX_INITIAL_GOAWAY) return undefined;
     if (type === settings && (flags & FrameFlag.ack) === 0) return undefined;
     return violation("preface", "the peer does not speak HTTP/2");
   }
 
-  #shape({ length, type, flags, stream }: FrameHeader): Violation | undefined {
+  #checkShape({ length, type, flags, stream }: FrameHeader): Violation | undefined {
     if (length > this.#maxFrame) {
       return violation("frame_size", `frame size ${length} exceeds ${this.#maxFrame} bytes`);
     }
@@ -172,7 +173,7 @@ export class FrameRules {
   }
 
   /** Checks that a header block is contiguous (RFC 9113, section 6.10) and within the limits. */
-  #sequence({ length, type, flags, stream }: FrameHeader): Violation | undefined {
+  #checkHeaderBlock({ length, type, flags, stream }: FrameHeader): Violation | undefined {
     const block = this.#block;
     if ((block !== undefined) !== (type === continuation)) {
       return violation("protocol", `frame type ${type} breaks the header block sequence`);
@@ -197,7 +198,7 @@ export class FrameRules {
     return undefined;
   }
 
-  #meaning(header: FrameHeader, now: number): Verdict {
+  #checkByType(header: FrameHeader, now: number): FrameAction {
     const ack = (header.flags & FrameFlag.ack) !== 0;
     switch (header.type) {
       case headers:
@@ -206,44 +207,44 @@ export class FrameRules {
         return "pass";
       case data: {
         const empty = header.length === 0 && (header.flags & FrameFlag.endStream) === 0;
-        return empty ? this.#idling(now, "pass") : "pass";
+        return empty ? this.#countIdle(now, "pass") : "pass";
       }
       case rstStream:
         return this.#resets.spend(now)
           ? "pass"
           : violation("reset_flood", "too many resets", "resets");
       case priority:
-        return this.#idling(now, "pass");
+        return this.#countIdle(now, "pass");
       case settings:
-        if (ack) return this.#answers("settings") ? "pass" : this.#idling(now, "drop");
+        if (ack) return this.#consumeAck("settings") ? "pass" : this.#countIdle(now, "drop");
         return this.#settings.spend(now)
           ? "pass"
           : violation("settings_flood", "too many SETTINGS", "settings");
       case ping:
-        if (ack && this.#answers("pings")) return "pass";
-        if (ack) return this.#gatePingAnswered() ? "drop" : this.#idling(now, "drop");
+        if (ack && this.#consumeAck("pings")) return "pass";
+        if (ack) return this.#claimPingAck() ? "drop" : this.#countIdle(now, "drop");
         return this.#pings.spend(now) ? "pass" : violation("ping_flood", "too many PINGs", "pings");
       case goaway:
-        return this.#side === "client" ? "goaway" : this.#idling(now, "drop");
+        return this.#side === "client" ? "goaway" : this.#countIdle(now, "drop");
       case pushPromise:
         return violation("push_promise", "PUSH_PROMISE");
       default:
-        return this.#idling(now, "drop"); // unknown types must be ignored (section 5.5)
+        return this.#countIdle(now, "drop"); // unknown types must be ignored (section 5.5)
     }
   }
 
   /**
    * Consumes an expected ACK, or returns false. An unsolicited ACK crashes the runtime's HTTP/2.
    */
-  #answers(kind: "pings" | "settings"): boolean {
+  #consumeAck(kind: "pings" | "settings"): boolean {
     if (this.#unanswered[kind] === 0) return false;
     this.#unanswered[kind]--;
     return true;
   }
 
-  #idling(now: number, verdict: "pass" | "drop"): Verdict {
+  #countIdle(now: number, action: "pass" | "drop"): FrameAction {
     return this.#idle.spend(now)
-      ? verdict
+      ? action
       : violation("idle_flood", "too many idle frames", "emptyFrames");
   }
 }

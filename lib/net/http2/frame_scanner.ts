@@ -40,7 +40,7 @@ export interface DrainNotice {
 }
 
 /** The result of scanning an inbound chunk. */
-export interface Scanned {
+export interface ScanResult {
   /** The bytes to forward, in order. */
   readonly pass: readonly Uint8Array[];
   /** Number of dropped frames. */
@@ -69,7 +69,7 @@ export class FrameScanner {
   #frames = 0;
   #mode: "pass" | "drop" | "goaway" = "pass";
   #goaway: number[] = [];
-  #over: Pick<Scanned, "drain" | "violation"> | undefined;
+  #terminal: Pick<ScanResult, "drain" | "violation"> | undefined;
 
   /** Pass `data` if it sends this connection's DATA in place of the runtime. */
   constructor(
@@ -101,8 +101,8 @@ export class FrameScanner {
   }
 
   /** Whether the output is at a frame boundary outside a header block, so any frame may follow. */
-  get sentWhole(): boolean {
-    return this.#outbound.whole;
+  get atFrameBoundary(): boolean {
+    return this.#outbound.atFrameBoundary;
   }
 
   /** Records outbound bytes. */
@@ -111,13 +111,13 @@ export class FrameScanner {
   }
 
   /** Filters inbound bytes. `now` is in milliseconds. Returns views of `chunk` if possible. */
-  inbound(chunk: Uint8Array, now: number): Scanned {
-    const out = new Passing(chunk);
-    if (this.#over === undefined) this.#read(chunk, now, out);
-    return { pass: out.pieces, dropped: out.dropped, ...(this.#over ?? {}) };
+  inbound(chunk: Uint8Array, now: number): ScanResult {
+    const out = new ForwardedBytes(chunk);
+    if (this.#terminal === undefined) this.#read(chunk, now, out);
+    return { pass: out.pieces, dropped: out.dropped, ...(this.#terminal ?? {}) };
   }
 
-  #read(chunk: Uint8Array, now: number, out: Passing): void {
+  #read(chunk: Uint8Array, now: number, out: ForwardedBytes): void {
     let at = 0;
     if (this.#preface > 0) {
       at = this.#readPreface(chunk);
@@ -134,7 +134,7 @@ export class FrameScanner {
         at += this.#header.take(chunk, at);
         this.#readHeader(now, start, at, out);
       }
-      if (this.#over !== undefined) return;
+      if (this.#terminal !== undefined) return;
     }
     if (this.#header.held === 0) out.passUntil(at);
   }
@@ -143,7 +143,7 @@ export class FrameScanner {
     const count = Math.min(this.#preface, chunk.length);
     const start = PREFACE.length - this.#preface;
     if (!chunk.subarray(0, count).every((byte, i) => byte === PREFACE[start + i])) {
-      this.#over = { violation: violation("preface", "no HTTP/2 preface") };
+      this.#terminal = { violation: violation("preface", "no HTTP/2 preface") };
       return 0;
     }
     this.#preface -= count;
@@ -160,29 +160,29 @@ export class FrameScanner {
     if (this.#mode === "goaway") {
       const missing = 8 + DEBUG_BYTES - this.#goaway.length;
       this.#goaway.push(...chunk.subarray(at, at + Math.min(count, missing)));
-      if (this.#payload === 0) this.#over = { drain: readGoaway(this.#goaway) };
+      if (this.#payload === 0) this.#terminal = { drain: readGoaway(this.#goaway) };
     }
     return count;
   }
 
   /** Handles a frame header. The bytes from `start` to `end` are its part in this chunk. */
-  #readHeader(now: number, start: number, end: number, out: Passing): void {
+  #readHeader(now: number, start: number, end: number, out: ForwardedBytes): void {
     const header = this.#header.read();
     if (header === undefined) { // withhold a partial header until it is complete
       out.passUntil(start);
       return;
     }
     this.#frames++;
-    const verdict = this.#rules.judge(header, now);
-    if (typeof verdict === "object") {
+    const action = this.#rules.check(header, now);
+    if (typeof action === "object") {
       out.passUntil(start);
-      this.#over = { violation: verdict };
+      this.#terminal = { violation: action };
       return;
     }
-    if (this.#data !== undefined) this.#follow(header, this.#data);
+    if (this.#data !== undefined) this.#trackFlowControl(header, this.#data);
     if (header.type === FrameType.data) this.#traffic?.received(header.stream, header.length);
     if (header.type === FrameType.windowUpdate) this.#update = { header, bytes: [] };
-    this.#mode = this.#update === undefined || this.#data === undefined ? verdict : "drop";
+    this.#mode = this.#update === undefined || this.#data === undefined ? action : "drop";
     this.#payload = header.length;
     if (this.#mode !== "pass") {
       out.passUntil(start);
@@ -192,7 +192,7 @@ export class FrameScanner {
     }
   }
 
-  #follow(header: FrameHeader, data: DataFrames): void {
+  #trackFlowControl(header: FrameHeader, data: DataFrames): void {
     data.received(header);
     this.#settings = header.type === FrameType.settings
       ? settingReader(INITIAL_WINDOW_SETTING, (bytes) => data.initialWindow(bytes))
@@ -203,23 +203,23 @@ export class FrameScanner {
    * Forwards the part of a WINDOW_UPDATE that the runtime needs. A zero increment is also
    * forwarded, because it is a protocol error that the runtime must handle.
    */
-  #passUpdate(end: number, out: Passing): void {
+  #passUpdate(end: number, out: ForwardedBytes): void {
     const { header, bytes } = this.#update!;
     this.#update = undefined;
     const granted = uint32(bytes, 0) & 0x7fff_ffff;
     this.#traffic?.credit(header.stream, granted);
     if (this.#data === undefined) return; // the frame passes unchanged
-    const news = this.#data.granted(header.stream, granted);
-    if (news === 0 && granted > 0) return;
+    const increment = this.#data.granted(header.stream, granted);
+    if (increment === 0 && granted > 0) return;
     const frame = new Uint8Array(FRAME_HEADER_LENGTH + 4);
     writeHeader(header, frame, 0);
-    writeUint32(news, frame, FRAME_HEADER_LENGTH);
+    writeUint32(increment, frame, FRAME_HEADER_LENGTH);
     out.insert(frame, end);
   }
 }
 
 /** Collects the parts of a chunk to forward, in as few pieces as possible. */
-class Passing {
+class ForwardedBytes {
   readonly pieces: Uint8Array[] = [];
   dropped = 0;
   readonly #chunk: Uint8Array;
@@ -267,7 +267,7 @@ class OutboundScanner {
     this.#skip = preface;
   }
 
-  get whole(): boolean {
+  get atFrameBoundary(): boolean {
     return this.#skip === 0 && this.#header.held === 0 && !this.#inHeaders;
   }
 

@@ -71,13 +71,13 @@ export function uint32(bytes: readonly number[], at: number): number {
 /** Returns an incremental parser for a SETTINGS payload that reports each value of setting `id`. */
 export function settingReader(
   id: number,
-  tell: (value: number) => void,
+  onValue: (value: number) => void,
 ): (bytes: Uint8Array) => void {
   const entry: number[] = [];
   return (bytes) => {
     for (const byte of bytes) {
       if (entry.push(byte) < 6) continue;
-      if (((entry[0]! << 8) | entry[1]!) === id) tell(uint32(entry, 2));
+      if (((entry[0]! << 8) | entry[1]!) === id) onValue(uint32(entry, 2));
       entry.length = 0;
     }
   };

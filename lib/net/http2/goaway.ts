@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { FRAME_HEADER_LENGTH, FrameType, writeHeader, writeUint32 } from "./frames.ts";
-import { presentable } from "../grpc/grpc_bytes.ts";
+import { sanitizeStatusMessage } from "../grpc/grpc_bytes.ts";
 
 /** INADEQUATE_SECURITY (RFC 9113, section 7). */
 const INADEQUATE_SECURITY = 0xc;
@@ -15,7 +15,7 @@ const INADEQUATE_SECURITY = 0xc;
 export const ENHANCE_YOUR_CALM = 0xb;
 
 /** Time for the client to read the rejection and disconnect, in milliseconds. */
-export const PATIENCE = 500;
+export const CLOSE_GRACE = 500;
 
 /**
  * Sends a GOAWAY with the message as debug data, half-closes the socket and waits briefly for the
@@ -29,7 +29,7 @@ export async function sendGoAway(
   message: string,
   code: number = INADEQUATE_SECURITY,
 ): Promise<void> {
-  await lastWords(socket, goaway(code, 0, message));
+  await endAndWait(socket, goaway(code, 0, message));
 }
 
 /** The HTTP/1.1 equivalent of {@link sendGoAway}: responds with status 403. */
@@ -39,20 +39,20 @@ export async function sendHttp1Rejection(socket: Socket, error: string): Promise
   const head = "HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-type: application/json\r\n" +
     `content-length: ${encoder.encode(body).length}\r\n\r\n`;
   // Clients treat a response that precedes their request as a connection error.
-  await once(socket, "data", { signal: AbortSignal.timeout(4 * PATIENCE) }).catch(() => {});
-  await lastWords(socket, encoder.encode(head + body));
+  await once(socket, "data", { signal: AbortSignal.timeout(4 * CLOSE_GRACE) }).catch(() => {});
+  await endAndWait(socket, encoder.encode(head + body));
 }
 
-async function lastWords(socket: Socket, words: Uint8Array): Promise<void> {
+async function endAndWait(socket: Socket, bytes: Uint8Array): Promise<void> {
   await new Promise<void>((resolve) => {
-    const timer = setTimeout(resolve, PATIENCE);
-    const left = () => {
+    const timer = setTimeout(resolve, CLOSE_GRACE);
+    const onClosed = () => {
       clearTimeout(timer);
       resolve();
     };
-    socket.once("close", left).once("end", left);
+    socket.once("close", onClosed).once("end", onClosed);
     socket.resume();
-    socket.end(words);
+    socket.end(bytes);
   });
 }
 
@@ -60,7 +60,7 @@ async function lastWords(socket: Socket, words: Uint8Array): Promise<void> {
  * Encodes a GOAWAY with the message as debug data. Streams above `lastStream` were not processed.
  */
 export function goaway(code: number, lastStream: number, message: string): Uint8Array {
-  const debug = new TextEncoder().encode(presentable(message));
+  const debug = new TextEncoder().encode(sanitizeStatusMessage(message));
   const length = 8 + debug.length;
   const frame = new Uint8Array(FRAME_HEADER_LENGTH + length);
   writeHeader({ length, type: FrameType.goaway, flags: 0, stream: 0 }, frame, 0);

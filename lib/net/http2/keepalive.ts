@@ -15,22 +15,22 @@ export interface Ping {
 }
 
 /** Watches a connection until it closes. Calls `dead` at most once. */
-export function keepAlive(gate: Http2Filter, { every, within }: Ping, dead: () => void): void {
+export function keepAlive(filter: Http2Filter, { every, within }: Ping, onDead: () => void): void {
   let timer = setTimeout(check, every);
-  gate.once("close", () => clearTimeout(timer));
+  filter.once("close", () => clearTimeout(timer));
 
   function check(): void {
-    const { idle, activeAt } = gate;
+    const { idle, activeAt } = filter;
     if (idle < every) timer = setTimeout(check, every - idle);
     else {
-      gate.ping();
+      filter.ping();
       awaitAnswer(activeAt, within);
     }
   }
 
   function awaitAnswer(activeAt: number, left: number): void {
-    if (gate.activeAt !== activeAt) return check();
-    if (left <= 0) return dead();
+    if (filter.activeAt !== activeAt) return check();
+    if (left <= 0) return onDead();
     const step = Math.min(every, left);
     timer = setTimeout(() => awaitAnswer(activeAt, left - step), step);
   }

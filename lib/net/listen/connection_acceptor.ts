@@ -5,10 +5,15 @@
  * @module
  */
 import type { Socket } from "node:net";
-import type { ConnectionTaker, ListenOptions, RefusalReason, Secured } from "./listen_options.ts";
+import type {
+  ConnectionHandler,
+  ListenOptions,
+  RefusalReason,
+  SecuredSocket,
+} from "./listen_options.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { DEFAULT_BOUNDS, type LimitName } from "../../model/bounds.ts";
-import { ConnectionLimiter, type PortRoom } from "./connection_limiter.ts";
+import { ConnectionLimiter, type PortQuota } from "./connection_limiter.ts";
 import { ENHANCE_YOUR_CALM, sendGoAway } from "../http2/goaway.ts";
 import { Http2Filter } from "../http2/filter.ts";
 import { ClientLeftError, HandshakeError } from "../tls/server_handshake.ts";
@@ -17,14 +22,14 @@ import { ClientLeftError, HandshakeError } from "../tls/server_handshake.ts";
 interface Unfinished {
   readonly address: string;
   /** Refuses the connection to free its slot. */
-  giveWay(): void;
+  evict(): void;
 }
 
 /**
  * When a limit is reached, an address that holds more than this fraction of the handshake slots
  * loses one. This stops a client that leaves connections unfinished from locking others out.
  */
-const SHARE = 1 / 20;
+const ADDRESS_SHARE = 1 / 20;
 
 /** The key of `limits` for each refusal reason that has one. */
 export const REFUSAL_LIMITS: Readonly<Partial<Record<RefusalReason, LimitName>>> = {
@@ -38,24 +43,24 @@ export const REFUSAL_LIMITS: Readonly<Partial<Record<RefusalReason, LimitName>>>
  * Maximum refused connections that are being sent a GOAWAY at once. Each holds a file descriptor
  * beyond the connection limit.
  */
-const MOST_LEAVING = 16;
+const MAX_REJECTING = 16;
 
 /**
  * Enforces connection limits and hands over the connections that complete their preface in time.
  */
 export class ConnectionAcceptor {
-  readonly #taker: ConnectionTaker;
+  readonly #handler: ConnectionHandler;
   readonly #options: ListenOptions;
   /** Oldest first. */
   readonly #unfinished = new Map<Socket, Unfinished>();
   readonly #perAddress = new Map<string, number>();
-  readonly #leaving = new Set<Socket>();
-  readonly #limiter: PortRoom;
+  readonly #rejecting = new Set<Socket>();
+  readonly #limiter: PortQuota;
 
-  constructor(taker: ConnectionTaker, options: ListenOptions) {
-    this.#taker = taker;
+  constructor(handler: ConnectionHandler, options: ListenOptions) {
+    this.#handler = handler;
     this.#options = options;
-    this.#limiter = (options.room ?? new ConnectionLimiter()).port();
+    this.#limiter = (options.limiter ?? new ConnectionLimiter()).port();
   }
 
   /** Handles a newly accepted socket. */
@@ -63,9 +68,9 @@ export class ConnectionAcceptor {
     socket.on("error", () => {}); // "close" follows
     const address = socket.remoteAddress;
     if (address === undefined) return void socket.destroy(); // already disconnected
-    const full = this.#full(address);
+    const full = this.#reserveSlot(address);
     if (full !== undefined) return this.#refuse(socket, full, address);
-    const leave = this.#count(socket, address);
+    const release = this.#count(socket, address);
     const { prefaceDeadline = DEFAULT_BOUNDS.handshakeTime, secure } = this.#options;
     const settled = () => {
       clearTimeout(timer);
@@ -75,14 +80,14 @@ export class ConnectionAcceptor {
       if (settled()) this.#refuse(socket, reason, address, detail);
     };
     const timer = setTimeout(() => refuse("deadline"), prefaceDeadline);
-    const giveWay = () => {
+    const evict = () => {
       refuse("unfinished");
-      leave();
+      release();
     };
-    this.#unfinished.set(socket, { address, giveWay });
+    this.#unfinished.set(socket, { address, evict });
     if (secure === undefined) {
       socket.once("close", settled);
-      return this.#filter({ socket }, address, settled);
+      return this.#attachFilter({ socket }, address, settled);
     }
     // A failed handshake closes the socket itself, so the result of `secure` settles the
     // connection.
@@ -90,11 +95,14 @@ export class ConnectionAcceptor {
       (secured) => {
         if (socket.destroyed) return void settled();
         socket.once("close", settled);
-        this.#filter(secured, address, settled);
+        this.#attachFilter(secured, address, settled);
       },
       (error) => {
         if (error instanceof ClientLeftError) settled(); // a health probe, for example
-        else refuse(error instanceof HandshakeError ? error.reason : "handshake", said(error));
+        else {refuse(
+            error instanceof HandshakeError ? error.reason : "handshake",
+            describeError(error),
+          );}
       },
     );
   }
@@ -102,10 +110,14 @@ export class ConnectionAcceptor {
   /** Stops admitting connections and drops those that have not been handed over. */
   close(): void {
     this.#limiter.close();
-    for (const socket of [...this.#unfinished.keys(), ...this.#leaving]) socket.destroy();
+    for (const socket of [...this.#unfinished.keys(), ...this.#rejecting]) socket.destroy();
   }
 
-  #filter({ socket, identity }: Secured, address: string, settled: () => boolean): void {
+  #attachFilter(
+    { socket, identity }: SecuredSocket,
+    address: string,
+    settled: () => boolean,
+  ): void {
     const { now, limits, inbound, hooks, name } = this.#options;
     new Http2Filter(socket, {
       side: "server",
@@ -116,9 +128,9 @@ export class ConnectionAcceptor {
       ...(identity === undefined ? {} : { identity }),
       ...(name === undefined ? {} : { listener: name }),
       hooks: {
-        preface: (gate) => {
-          if (settled()) this.#taker.inject(gate);
-          else gate.destroy(); // refused in the meantime
+        preface: (filter) => {
+          if (settled()) this.#handler.inject(filter);
+          else filter.destroy(); // refused in the meantime
         },
         violation: (violation) => hooks?.violation?.(violation, address),
         slowed: () => hooks?.limited?.("inbound", address),
@@ -127,31 +139,33 @@ export class ConnectionAcceptor {
   }
 
   /** Reserves a connection slot, or returns why none is available. */
-  #full(address: string): RefusalReason | undefined {
+  #reserveSlot(address: string): RefusalReason | undefined {
     const {
       maxUnfinished = DEFAULT_BOUNDS.handshakes,
       maxPerAddress = DEFAULT_BOUNDS.connectionsPerAddress,
     } = this.#options;
     if ((this.#perAddress.get(address) ?? 0) >= maxPerAddress) return "address";
-    const share = Math.max(1, Math.ceil(maxUnfinished * SHARE));
+    const share = Math.max(1, Math.ceil(maxUnfinished * ADDRESS_SHARE));
     const full = this.#unfinished.size >= maxUnfinished;
-    if (full && !this.#makeRoom(address, share)) return "unfinished";
+    if (full && !this.#evictUnfinished(address, share)) return "unfinished";
     if (this.#limiter.take()) return undefined;
-    return this.#makeRoom(address, share) && this.#limiter.take() ? undefined : "connections";
+    return this.#evictUnfinished(address, share) && this.#limiter.take()
+      ? undefined
+      : "connections";
   }
 
   /**
    * Evicts the oldest unfinished connection of the address with the most, if that address is over
    * its share and the new connection's address is under it. Returns whether a slot was freed.
    */
-  #makeRoom(address: string, share: number): boolean {
+  #evictUnfinished(address: string, share: number): boolean {
     const counts = new Map<string, number>();
     for (const { address } of this.#unfinished.values()) {
       counts.set(address, (counts.get(address) ?? 0) + 1);
     }
-    const [most, count] = [...counts].reduce((a, b) => b[1] > a[1] ? b : a, ["", 0]);
+    const [busiest, count] = [...counts].reduce((a, b) => b[1] > a[1] ? b : a, ["", 0]);
     if (count <= share || (counts.get(address) ?? 0) >= share) return false;
-    this.#unfinished.values().find((one) => one.address === most)?.giveWay();
+    this.#unfinished.values().find((one) => one.address === busiest)?.evict();
     return true;
   }
 
@@ -159,34 +173,34 @@ export class ConnectionAcceptor {
   #count(socket: Socket, address: string): () => void {
     this.#perAddress.set(address, (this.#perAddress.get(address) ?? 0) + 1);
     let counted = true;
-    const leave = () => {
+    const release = () => {
       if (!counted) return;
       counted = false;
-      this.#limiter.give();
+      this.#limiter.release();
       const left = this.#perAddress.get(address)! - 1;
       if (left > 0) this.#perAddress.set(address, left);
       else this.#perAddress.delete(address);
     };
-    socket.once("close", leave);
-    return leave;
+    socket.once("close", release);
+    return release;
   }
 
   #refuse(socket: Socket, reason: RefusalReason, address: string, detail?: string): void {
     this.#options.hooks?.refused?.(reason, address, detail);
     const limit = REFUSAL_LIMITS[reason];
     // With TLS, sending a reason would need the handshake for which there is no capacity or time.
-    const mute = this.#options.secure !== undefined || this.#leaving.size >= MOST_LEAVING;
-    if (limit === undefined || mute) return void socket.destroy();
-    this.#leaving.add(socket);
+    const skipGoAway = this.#options.secure !== undefined || this.#rejecting.size >= MAX_REJECTING;
+    if (limit === undefined || skipGoAway) return void socket.destroy();
+    this.#rejecting.add(socket);
     sendGoAway(socket, `connection refused (limits.${limit})`, ENHANCE_YOUR_CALM).then(
       () => {
-        this.#leaving.delete(socket);
+        this.#rejecting.delete(socket);
         socket.destroy();
       },
     );
   }
 }
 
-function said(error: unknown): string {
+function describeError(error: unknown): string {
   return errorMessage(error);
 }

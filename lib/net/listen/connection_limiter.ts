@@ -5,20 +5,20 @@
  * @module
  */
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
-import { connectionsThatFit } from "./open_files.ts";
+import { maxConnectionsForFileLimit } from "./open_files.ts";
 
 /**
  * The fraction of an equal share that is reserved for each port, so that a busy port cannot starve
  * the others.
  */
-const KEPT = 0.25;
+const RESERVED_SHARE = 0.25;
 
 /** One port's handle on the shared limit. */
-export interface PortRoom {
+export interface PortQuota {
   /** Takes a connection slot. Returns false if none is free. */
   take(): boolean;
   /** Releases a connection slot. */
-  give(): void;
+  release(): void;
   /**
    * Stops taking slots and ends this port's reservation. Slots in use stay taken until released.
    */
@@ -31,13 +31,13 @@ interface Port {
 
 /** The connection limit shared by all ports. */
 export class ConnectionLimiter {
-  #most: number;
+  #max: number;
   readonly #open = new Set<Port>();
   #taken = 0;
 
   /** Takes the maximum total number of connections, or Infinity for no limit. */
-  constructor(most: number = Math.min(DEFAULT_BOUNDS.connections, connectionsThatFit())) {
-    this.#most = most;
+  constructor(max: number = Math.min(DEFAULT_BOUNDS.connections, maxConnectionsForFileLimit())) {
+    this.#max = max;
   }
 
   /** Number of connections across all ports. */
@@ -46,17 +46,17 @@ export class ConnectionLimiter {
   }
 
   /** Sets the limit, capped by the open file limit. Existing connections stay open. */
-  resize(most: number): void {
-    this.#most = Math.min(most, connectionsThatFit());
+  resize(max: number): void {
+    this.#max = Math.min(max, maxConnectionsForFileLimit());
   }
 
   /** Registers a port. */
-  port(): PortRoom {
+  port(): PortQuota {
     const port: Port = { taken: 0 };
     this.#open.add(port);
     return {
       take: () => this.#open.has(port) && this.#take(port),
-      give: () => {
+      release: () => {
         port.taken--;
         this.#taken--;
       },
@@ -65,20 +65,20 @@ export class ConnectionLimiter {
   }
 
   #take(port: Port): boolean {
-    if (this.#taken + this.#keptFrom(port) >= this.#most) return false;
+    if (this.#taken + this.#reservedForOthers(port) >= this.#max) return false;
     port.taken++;
     this.#taken++;
     return true;
   }
 
   /** Returns the number of free slots that are reserved for the other ports. */
-  #keptFrom(port: Port): number {
-    if (this.#most === Infinity) return 0;
-    const each = Math.floor(this.#most * KEPT / this.#open.size);
-    let kept = 0;
+  #reservedForOthers(port: Port): number {
+    if (this.#max === Infinity) return 0;
+    const each = Math.floor(this.#max * RESERVED_SHARE / this.#open.size);
+    let reserved = 0;
     for (const other of this.#open) {
-      if (other !== port) kept += Math.max(0, each - other.taken);
+      if (other !== port) reserved += Math.max(0, each - other.taken);
     }
-    return kept;
+    return reserved;
   }
 }

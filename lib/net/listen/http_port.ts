@@ -7,7 +7,7 @@
 import http from "node:http";
 import net from "node:net";
 import { getRequestListener } from "@hono/node-server";
-import type { ListenerHooks, Secured } from "./listen_options.ts";
+import type { ListenerHooks, SecuredSocket } from "./listen_options.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { systemClock } from "../../base/clock.ts";
 import { type ListenAddress, listenError } from "./listener.ts";
@@ -19,7 +19,7 @@ export type Caller = Pick<Peer, "address" | "identity">;
 
 export interface HttpPortOptions {
   /** Performs the TLS handshake. Absent for plaintext. */
-  readonly secure?: ((socket: net.Socket) => Promise<Secured>) | undefined;
+  readonly secure?: ((socket: net.Socket) => Promise<SecuredSocket>) | undefined;
   /** Returns the current `limits.adminConnections`. */
   readonly connections: () => number;
   readonly answer: (request: Request, caller: Caller) => Response | Promise<Response>;
@@ -27,17 +27,17 @@ export interface HttpPortOptions {
 }
 
 /** The fraction of the connection limit that one address may use. */
-const SHARE = 0.25;
+const ADDRESS_SHARE = 0.25;
 
-const FULL = JSON.stringify({ error: "too many connections (limits.adminConnections)" });
+const REFUSAL_BODY = JSON.stringify({ error: "too many connections (limits.adminConnections)" });
 const REFUSAL = "HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\nretry-after: 1\r\n" +
-  `content-type: application/json\r\ncontent-length: ${FULL.length}\r\n\r\n${FULL}`;
+  `content-type: application/json\r\ncontent-length: ${REFUSAL_BODY.length}\r\n\r\n${REFUSAL_BODY}`;
 
 /** Timeouts for receiving the request and for sending the response, in milliseconds. */
-const DEADLINE = { request: 10_000, answer: 70_000 };
+const TIMEOUTS = { request: 10_000, answer: 70_000 };
 
 /** Time for responses in progress to finish when the port closes, in milliseconds. */
-const DRAIN = 1000;
+const DRAIN_TIMEOUT = 1000;
 
 interface Connection {
   readonly address: string;
@@ -77,7 +77,7 @@ export class HttpPort implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const empty = new AbortController();
     this.#server.close(() => empty.abort());
-    await systemClock.sleep(DRAIN, empty.signal);
+    await systemClock.sleep(DRAIN_TIMEOUT, empty.signal);
     for (const raw of this.#open.keys()) this.#close(raw);
   }
 
@@ -85,8 +85,8 @@ export class HttpPort implements AsyncDisposable {
     const { secure, hooks } = this.#options;
     raw.on("error", () => {}); // "close" follows
     const address = raw.remoteAddress ?? "";
-    if (!this.#makeRoom(address)) return this.#refuse(raw, address);
-    this.#open.set(raw, { address, timer: setTimeout(() => this.#close(raw), DEADLINE.request) });
+    if (!this.#ensureSlot(address)) return this.#refuse(raw, address);
+    this.#open.set(raw, { address, timer: setTimeout(() => this.#close(raw), TIMEOUTS.request) });
     raw.once("close", () => this.#close(raw));
     try {
       this.#serve(raw, secure === undefined ? { socket: raw } : await secure(raw));
@@ -100,17 +100,19 @@ export class HttpPort implements AsyncDisposable {
    * Returns whether a new connection fits. At the limit, it evicts one that has sent no request, so
    * that idle connections cannot lock out health probes.
    */
-  #makeRoom(address: string): boolean {
-    const most = this.#options.connections();
+  #ensureSlot(address: string): boolean {
+    const max = this.#options.connections();
     const byAddress = Map.groupBy(this.#open, ([, one]) => one.address);
-    const own = byAddress.get(address) ?? [];
-    const hasShare = own.length >= most * SHARE;
-    if (!hasShare && this.#open.size < most) return true;
-    const others = hasShare ? [] : [...byAddress.values()].filter((all) => all.length > own.length);
-    const silent = [...others.sort((a, b) => b.length - a.length), own].flat()
+    const fromAddress = byAddress.get(address) ?? [];
+    const atShare = fromAddress.length >= max * ADDRESS_SHARE;
+    if (!atShare && this.#open.size < max) return true;
+    const others = atShare
+      ? []
+      : [...byAddress.values()].filter((all) => all.length > fromAddress.length);
+    const idle = [...others.sort((a, b) => b.length - a.length), fromAddress].flat()
       .find(([, one]) => !one.asked);
-    if (silent !== undefined) this.#refuse(silent[0], silent[1].address);
-    return silent !== undefined;
+    if (idle !== undefined) this.#refuse(idle[0], idle[1].address);
+    return idle !== undefined;
   }
 
   #refuse(raw: net.Socket, address: string): void {
@@ -121,7 +123,7 @@ export class HttpPort implements AsyncDisposable {
     raw.write(REFUSAL, () => raw.destroy()); // a socket's first write never blocks
   }
 
-  #serve(raw: net.Socket, { socket, identity }: Secured): void {
+  #serve(raw: net.Socket, { socket, identity }: SecuredSocket): void {
     const connection = this.#open.get(raw);
     if (connection === undefined) return void socket.destroy();
     connection.secured = socket;
@@ -136,7 +138,7 @@ export class HttpPort implements AsyncDisposable {
       if (connection.asked) return this.#close(raw); // pipelined requests would queue without bound
       connection.asked = true;
       clearTimeout(connection.timer);
-      connection.timer = setTimeout(() => this.#close(raw), DEADLINE.answer);
+      connection.timer = setTimeout(() => this.#close(raw), TIMEOUTS.answer);
       response.setHeader("connection", "close");
       listener(request, response).catch(() => this.#close(raw));
     }).emit("connection", socket);

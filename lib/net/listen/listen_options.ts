@@ -10,9 +10,9 @@ import type { FrameLimits, Violation } from "../http2/frame_rules.ts";
 import type { ConnectionLimiter } from "./connection_limiter.ts";
 
 /** Receives established connections. Implemented by {@link PushServer}. */
-export interface ConnectionTaker {
+export interface ConnectionHandler {
   /** Takes over a connection whose preface is complete. */
-  inject(gate: Http2Filter): void;
+  inject(filter: Http2Filter): void;
 }
 
 /** Why a connection was refused before it reached a server. Used as a metric label. */
@@ -45,7 +45,7 @@ export interface ListenerHooks {
 }
 
 /** The result of a TLS handshake: the socket to use from then on, and the peer's identity. */
-export interface Secured {
+export interface SecuredSocket {
   readonly socket: Socket;
   readonly identity?: PeerIdentity;
 }
@@ -62,7 +62,7 @@ export interface ListenOptions {
    * The connection limit shared with other ports. Default: a separate limit of 20,000, or less if
    * the process's open file limit is known and lower.
    */
-  readonly room?: ConnectionLimiter;
+  readonly limiter?: ConnectionLimiter;
   /** Maximum connections per IP address, or Infinity for no limit. Default: 10,000. */
   readonly maxPerAddress?: number;
   readonly limits?: FrameLimits;
@@ -77,5 +77,5 @@ export interface ListenOptions {
    * Performs the TLS handshake. Absent for plaintext. Rejects with a HandshakeError that gives the
    * reason, or with a ClientLeftError, which is not reported as a refusal.
    */
-  readonly secure?: (socket: Socket) => Promise<Secured>;
+  readonly secure?: (socket: Socket) => Promise<SecuredSocket>;
 }

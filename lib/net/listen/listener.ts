@@ -9,7 +9,7 @@ import type { Bounds } from "../../model/bounds.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { ConnectionAcceptor } from "./connection_acceptor.ts";
 import { frameLimitsOf } from "../http2/frame_rules.ts";
-import type { ConnectionTaker, ListenOptions } from "./listen_options.ts";
+import type { ConnectionHandler, ListenOptions } from "./listen_options.ts";
 import { PortWatch } from "./port_watch.ts";
 
 export type { ListenerHooks, ListenOptions } from "./listen_options.ts";
@@ -50,29 +50,29 @@ export interface Listener extends AsyncDisposable {
 /** Starts listening. Rejects with a {@link ListenError} that explains the failure. */
 export async function listen(
   at: ListenAddress,
-  taker: ConnectionTaker,
+  handler: ConnectionHandler,
   options: ListenOptions,
 ): Promise<Listener> {
   const host = at.host.replace(/^\[(.*)\]$/, "$1");
-  const port = new OpenPort(taker, options);
+  const port = new TcpListener(handler, options);
   await port.open(host, at.port);
   return port;
 }
 
 /** Default interval for checking that the port still accepts, in milliseconds. */
-const WATCH_EVERY = 10_000;
+const WATCH_INTERVAL = 10_000;
 
-class OpenPort implements Listener {
+class TcpListener implements Listener {
   readonly #options: ListenOptions;
-  readonly #doorkeeper: ConnectionAcceptor;
+  readonly #acceptor: ConnectionAcceptor;
   #server: net.Server | undefined;
   #watch: PortWatch | undefined;
   #bound: net.AddressInfo | undefined;
   #closed = false;
 
-  constructor(taker: ConnectionTaker, options: ListenOptions) {
+  constructor(handler: ConnectionHandler, options: ListenOptions) {
     this.#options = options;
-    this.#doorkeeper = new ConnectionAcceptor(taker, options);
+    this.#acceptor = new ConnectionAcceptor(handler, options);
   }
 
   get address(): { readonly host: string; readonly port: number } {
@@ -86,10 +86,10 @@ class OpenPort implements Listener {
 
   async open(host: string, port: number): Promise<void> {
     this.#bound = await this.#listen(host, port);
-    const { hooks, watchEvery = WATCH_EVERY } = this.#options;
+    const { hooks, watchEvery = WATCH_INTERVAL } = this.#options;
     this.#watch = new PortWatch({
       address: this.address,
-      admit: (socket) => this.#doorkeeper.admit(socket),
+      admit: (socket) => this.#acceptor.admit(socket),
       reopen: () => this.#reopen(),
       dead: () => hooks?.dead?.(),
       revived: () => hooks?.revived?.(),
@@ -100,14 +100,14 @@ class OpenPort implements Listener {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
     this.#server?.close();
-    this.#doorkeeper.close();
+    this.#acceptor.close();
     await this.#watch?.[Symbol.asyncDispose]();
     this.#server?.close(); // the watch may have just reopened it
   }
 
   async #listen(host: string, port: number): Promise<net.AddressInfo> {
     const server = net.createServer({ allowHalfOpen: false, noDelay: true }, (socket) => {
-      if (this.#watch === undefined) this.#doorkeeper.admit(socket);
+      if (this.#watch === undefined) this.#acceptor.admit(socket);
       else this.#watch.take(socket);
     });
     await new Promise<void>((resolve, reject) => {

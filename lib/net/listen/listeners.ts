@@ -20,9 +20,9 @@ import {
   portLimitsOf,
 } from "./listener.ts";
 import type { PushServer } from "../grpc/server.ts";
-import { type OwnCertificate, TlsFilesError } from "../tls/tls_files.ts";
+import { type LocalCertificate, TlsFilesError } from "../tls/tls_files.ts";
 import { type TlsProblem, TlsServer, type TlsServerStatus } from "../tls/tls_server.ts";
-import { NotYetError, WaitingPort } from "./waiting_port.ts";
+import { PortNotReadyError, WaitingPort } from "./waiting_port.ts";
 
 /** A port to listen on, as configured. */
 export interface Port {
@@ -52,7 +52,7 @@ export interface ListenersOptions {
   readonly folder: string;
   readonly ports: PortObserver;
   /** The connection limit shared with other ports. Default: a separate limit for these ports. */
-  readonly room?: ConnectionLimiter;
+  readonly limiter?: ConnectionLimiter;
   /** Per-connection limits. Default: the defaults of `limits`. */
   readonly bounds?: Partial<Bounds>;
   /** Retry interval for a port with unusable TLS files, in milliseconds. Default: 2 s. */
@@ -70,7 +70,7 @@ export interface PortObserver {
    */
   keyProblem?(address: string, setting: string, message: string | undefined): void;
   /** Called when new TLS files are in use. */
-  rotated(address: string, certificate: OwnCertificate): void;
+  rotated(address: string, certificate: LocalCertificate): void;
   /** Called when a port opens without a protection, as its settings allow. */
   exposed(address: string, exposure: Exposure): void;
   /** Called when a port stops accepting connections. It is reopened until it accepts again. */
@@ -78,13 +78,13 @@ export interface PortObserver {
   /** Called when a port accepts connections again. */
   revived(address: string): void;
   /** Called when a port cannot open yet, and again if the reason changes. Opening is retried. */
-  waits(address: string, reason: string): void;
+  waiting(address: string, reason: string): void;
   /** Called when a port that was waiting has opened. */
   opened(address: string): void;
 }
 
 /** The status of a port that is open or waiting to open. */
-export interface OpenPort {
+export interface ListenerStatus {
   /** The configured address. */
   readonly configured: string;
   /** The bound `host:port`, or the configured address while the port is waiting. */
@@ -94,11 +94,11 @@ export interface OpenPort {
   /** Whether the port accepts connections. */
   readonly alive: boolean;
   /** Why the port is not open yet. Absent once it has opened. */
-  readonly waits?: string;
+  readonly waitingReason?: string;
 }
 
-interface Held extends AsyncDisposable {
-  status(): OpenPort;
+interface PortHandle extends AsyncDisposable {
+  status(): ListenerStatus;
   /** Returns the TLS server, if the port is open and uses TLS. */
   secure(): TlsServer | undefined;
 }
@@ -109,7 +109,7 @@ interface Held extends AsyncDisposable {
 export class Listeners implements AsyncDisposable {
   readonly #options: ListenersOptions;
   readonly #limiter: ConnectionLimiter;
-  #open = new Map<string, Held>();
+  #open = new Map<string, PortHandle>();
   /** The current access rules, by port key. */
   #allowed = new Map<string, Port>();
   /** The last TLS problem reported for each address. */
@@ -117,11 +117,11 @@ export class Listeners implements AsyncDisposable {
 
   constructor(options: ListenersOptions) {
     this.#options = options;
-    this.#limiter = options.room ?? new ConnectionLimiter();
+    this.#limiter = options.limiter ?? new ConnectionLimiter();
   }
 
   /** The ports that are open or waiting for their TLS files. */
-  get ports(): readonly OpenPort[] {
+  get ports(): readonly ListenerStatus[] {
     return [...this.#open.values()].map((port) => port.status());
   }
 
@@ -131,8 +131,8 @@ export class Listeners implements AsyncDisposable {
    * ports open.
    */
   async configure(ports: readonly Port[]): Promise<void> {
-    const next = new Map<string, Held>();
-    const opened: Held[] = [];
+    const next = new Map<string, PortHandle>();
+    const opened: PortHandle[] = [];
     this.allow(ports);
     try {
       for (const port of ports) {
@@ -161,38 +161,38 @@ export class Listeners implements AsyncDisposable {
     await this.configure([]);
   }
 
-  async #openOrWait(port: Port): Promise<Held> {
+  async #openOrWait(port: Port): Promise<PortHandle> {
     try {
       return await this.#listen(port);
     } catch (error) {
-      if (!(error instanceof NotYetError)) throw error;
+      if (!(error instanceof PortNotReadyError)) throw error;
       return this.#wait(port, error);
     }
   }
 
-  #wait(port: Port, error: NotYetError): Held {
+  #wait(port: Port, error: PortNotReadyError): PortHandle {
     const { ports, retry } = this.#options;
     const { address } = port;
-    ports.waits(address, error.message);
+    ports.waiting(address, error.message);
     const waiting = new WaitingPort({
       error,
       open: () => this.#listen(this.#allowed.get(keyOf(port)) ?? port),
       onChange: (reason) => {
         if (reason === undefined) ports.opened(address);
-        else ports.waits(address, reason);
+        else ports.waiting(address, reason);
       },
       ...(retry === undefined ? {} : { every: retry }),
     });
     return {
       status: () =>
         waiting.opened?.status() ??
-          { configured: address, address, alive: false, waits: waiting.reason },
+          { configured: address, address, alive: false, waitingReason: waiting.reason },
       secure: () => waiting.opened?.secure(),
       [Symbol.asyncDispose]: () => waiting[Symbol.asyncDispose](),
     };
   }
 
-  async #listen(port: Port): Promise<Held> {
+  async #listen(port: Port): Promise<PortHandle> {
     const { server, hooks, ports } = this.#options;
     const { address } = port;
     const at = expandAddress(address);
@@ -205,12 +205,12 @@ export class Listeners implements AsyncDisposable {
         hooks: { ...hooks, dead: () => ports.dead(address), revived: () => ports.revived(address) },
         ...portLimitsOf(boundsOf(this.#options.bounds)),
         name: address,
-        room: this.#limiter,
+        limiter: this.#limiter,
         ...(secure === undefined ? {} : { secure: secure.secure }),
       });
       for (const exposure of exposures) ports.exposed(address, exposure);
       secure?.allow(this.#allowed.get(keyOf(port)) ?? port); // it may have changed while opening
-      return held(address, listener, secure);
+      return portHandle(address, listener, secure);
     } catch (error) {
       await secure?.[Symbol.asyncDispose]();
       throw error;
@@ -218,32 +218,32 @@ export class Listeners implements AsyncDisposable {
   }
 
   /** Reports each TLS problem once, although the files are read again on every attempt to open. */
-  #tell(address: string, problem: TlsProblem | undefined): void {
-    const said = problem && JSON.stringify(problem);
-    if (this.#problems.get(address) === said) return;
-    if (said === undefined) this.#problems.delete(address);
-    else this.#problems.set(address, said);
+  #reportTlsProblem(address: string, problem: TlsProblem | undefined): void {
+    const serialized = problem && JSON.stringify(problem);
+    if (this.#problems.get(address) === serialized) return;
+    if (serialized === undefined) this.#problems.delete(address);
+    else this.#problems.set(address, serialized);
     this.#options.ports.tlsProblem(address, problem);
   }
 
   async #secure({ address, certificate, allow }: Port, tls: TlsFiles): Promise<TlsServer> {
     const { folder, ports, hooks } = this.#options;
     const expanded = expandTlsFiles(tls, { folder });
-    const cannot = (message: string, hint: string, cause?: unknown) =>
-      new NotYetError(`cannot listen on ${address} with TLS: ${message}; ${hint}`, { cause });
-    if (!expanded.ok) throw cannot(expanded.message, expanded.hint);
+    const notReady = (message: string, hint: string, cause?: unknown) =>
+      new PortNotReadyError(`cannot listen on ${address} with TLS: ${message}; ${hint}`, { cause });
+    if (!expanded.ok) throw notReady(expanded.message, expanded.hint);
     try {
       return await TlsServer.open({
         files: expanded.files,
         certificate,
         allow,
-        onProblem: (problem) => this.#tell(address, problem),
-        onPutOut: (peer, why) => hooks.refused?.("allow", peer, `recheck failed: ${why}`),
+        onProblem: (problem) => this.#reportTlsProblem(address, problem),
+        onEvicted: (peer, why) => hooks.refused?.("allow", peer, `recheck failed: ${why}`),
         onRotated: (certificate) => ports.rotated(address, certificate),
       });
     } catch (error) {
       if (!(error instanceof TlsFilesError)) throw error;
-      throw cannot(error.message, error.hint, error);
+      throw notReady(error.message, error.hint, error);
     }
   }
 }
@@ -272,7 +272,11 @@ function keyOf({ address, tls, insecure, unproven }: Port): string {
   return JSON.stringify([address, tls, insecure, unproven]);
 }
 
-function held(configured: string, listener: Listener, secure: TlsServer | undefined): Held {
+function portHandle(
+  configured: string,
+  listener: Listener,
+  secure: TlsServer | undefined,
+): PortHandle {
   return {
     secure: () => secure,
     status: () => ({
@@ -288,6 +292,6 @@ function held(configured: string, listener: Listener, secure: TlsServer | undefi
   };
 }
 
-async function closeAll(ports: readonly Held[]): Promise<void> {
+async function closeAll(ports: readonly PortHandle[]): Promise<void> {
   await Promise.all(ports.map((port) => port[Symbol.asyncDispose]()));
 }

@@ -9,11 +9,20 @@ import type { ReceiveSettings, Settings } from "../../model/settings.ts";
 /** The settings of all ports, and the limits on their peers. */
 export type Ports = Pick<Settings, "listen" | "receive" | "admin" | "adminAccess" | "limits">;
 
-const LIVE: ReadonlySet<string> = new Set(["allow", "from", "tokens", "jwt", "expect", "warmup"]);
+const LIVE_KEYS: ReadonlySet<string> = new Set([
+  "allow",
+  "from",
+  "tokens",
+  "jwt",
+  "expect",
+  "warmup",
+]);
 
 /** Serializes the settings of a port that need a restart, for comparison. */
 export function fixedPart(port: object = {}): string {
-  return canonicalJson(Object.fromEntries(Object.entries(port).filter(([key]) => !LIVE.has(key))));
+  return canonicalJson(
+    Object.fromEntries(Object.entries(port).filter(([key]) => !LIVE_KEYS.has(key))),
+  );
 }
 
 /** Extracts the port settings. */
@@ -44,7 +53,7 @@ export function withPorts(settings: Settings, ports: Ports): Settings {
  */
 export function withAccess(open: Ports, wanted: Ports): Ports {
   const listen = open.listen.map((port) => wanted.listen.find((one) => isSame(port, one)) ?? port);
-  const receive = open.receive && receiveUnder(open.receive, wanted.receive);
+  const receive = open.receive && withReceiveAccess(open.receive, wanted.receive);
   const sameAdmin = open.admin === wanted.admin && isSame(open.adminAccess, wanted.adminAccess);
   const { admin, adminAccess } = sameAdmin ? wanted : open;
   return portsOf({ listen, receive, admin, adminAccess, limits: wanted.limits });
@@ -54,9 +63,16 @@ export function withAccess(open: Ports, wanted: Ports): Ports {
  * Applies the receiver's access rules, even if its merge, retention or request settings changed.
  * Those need a restart.
  */
-function receiveUnder(open: ReceiveSettings, wanted: ReceiveSettings | undefined): ReceiveSettings {
-  const door = ({ address, tls, insecure }: ReceiveSettings) => ({ address, insecure, ...tls });
-  if (wanted === undefined || !isSame(door(open), door(wanted))) return open;
+function withReceiveAccess(
+  open: ReceiveSettings,
+  wanted: ReceiveSettings | undefined,
+): ReceiveSettings {
+  const socketSettings = ({ address, tls, insecure }: ReceiveSettings) => ({
+    address,
+    insecure,
+    ...tls,
+  });
+  if (wanted === undefined || !isSame(socketSettings(open), socketSettings(wanted))) return open;
   const { jwt: _jwt, expect: _expect, warmup: _warmup, ...rest } = open;
   const { from, tokens, jwt, expect, warmup } = wanted;
   return {

@@ -8,22 +8,25 @@
  * File descriptors reserved for everything but peer connections: a fraction of the limit, and a
  * minimum. The runtime accepts up to 128 connections before any of them can be refused.
  */
-const [RESERVE, LEAST_RESERVE] = [0.1, 128 + 64];
+const [RESERVED_SHARE, MIN_RESERVED] = [0.1, 128 + 64];
 
 /** The lowest connection limit, regardless of the open file limit. */
-const LEAST_CAP = 16;
+const MIN_CONNECTIONS = 16;
 
 /**
  * Returns how many connections the process can accept without running out of file descriptors.
  * Returns Infinity if the limit is unknown: reading it requires Linux and all Deno permissions.
  */
-export function connectionsThatFit(limits: () => string = readLimits): number {
-  const limit = openFiles(limits);
+export function maxConnectionsForFileLimit(limits: () => string = readLimits): number {
+  const limit = openFileLimit(limits);
   if (limit === Infinity) return Infinity;
-  return Math.max(LEAST_CAP, Math.floor(limit - Math.max(LEAST_RESERVE, limit * RESERVE)));
+  return Math.max(
+    MIN_CONNECTIONS,
+    Math.floor(limit - Math.max(MIN_RESERVED, limit * RESERVED_SHARE)),
+  );
 }
 
-function openFiles(limits: () => string): number {
+function openFileLimit(limits: () => string): number {
   let text: string;
   try {
     text = limits();

@@ -27,7 +27,7 @@ export interface PortWatchOptions {
 }
 
 /** Consecutive missed probes after which the port is reopened. */
-const MOST_MISSED = 2;
+const MAX_MISSED = 2;
 
 /** A test connection to the watched port. */
 interface Probe {
@@ -46,7 +46,7 @@ export class PortWatch implements AsyncDisposable {
   #accepted = 0;
   #isDead = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #turn: Promise<void> | undefined;
+  #checking: Promise<void> | undefined;
   #closed = false;
 
   constructor(options: PortWatchOptions) {
@@ -64,26 +64,27 @@ export class PortWatch implements AsyncDisposable {
     this.#accepted++;
     const probe = this.#probe;
     if (probe === undefined) return this.#options.admit(socket);
-    if (probe.socket.localPort !== undefined && !probe.socket.connecting) this.#tell(probe, socket);
-    else probe.held.push(socket.on("error", () => {})); // held briefly: loopback connects fast
+    if (probe.socket.localPort !== undefined && !probe.socket.connecting) {
+      this.#dispatch(probe, socket);
+    } else probe.held.push(socket.on("error", () => {})); // held briefly: loopback connects fast
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
     clearTimeout(this.#timer);
     this.#probe?.socket.destroy();
-    await this.#turn;
+    await this.#checking;
   }
 
   #schedule(): void {
     if (this.#closed || this.#options.every === Infinity) return;
     this.#timer = setTimeout(async () => {
-      await (this.#turn = this.#look());
+      await (this.#checking = this.#check());
       this.#schedule();
     }, this.#options.every);
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const before = this.#accepted;
     const result = await this.#dial();
     if (this.#closed || result === "unknown") return;
@@ -93,7 +94,7 @@ export class PortWatch implements AsyncDisposable {
       this.#isDead = false;
       return this.#options.revived?.();
     }
-    if (++this.#missed < MOST_MISSED) return;
+    if (++this.#missed < MAX_MISSED) return;
     if (!this.#isDead) this.#options.dead?.();
     this.#isDead = true;
     await this.#reopen();
@@ -126,22 +127,22 @@ export class PortWatch implements AsyncDisposable {
       result.resolve(code === "ECONNREFUSED" || code === "ECONNRESET" ? "missed" : "unknown");
     });
     socket.on("close", () => result.resolve("missed"));
-    socket.on("connect", () => this.#sort(probe));
+    socket.on("connect", () => this.#dispatchHeld(probe));
     const timer = setTimeout(() => result.resolve("missed"), deadline);
     const found = await result.promise;
     clearTimeout(timer);
     this.#probe = undefined;
     socket.destroy();
-    this.#sort(probe);
+    this.#dispatchHeld(probe);
     return found;
   }
 
-  #sort(probe: Probe): void {
-    for (const socket of probe.held.splice(0)) this.#tell(probe, socket);
+  #dispatchHeld(probe: Probe): void {
+    for (const socket of probe.held.splice(0)) this.#dispatch(probe, socket);
   }
 
-  #tell(probe: Probe, socket: net.Socket): void {
-    if (socket.remotePort === probe.socket.localPort && isOurs(socket)) {
+  #dispatch(probe: Probe, socket: net.Socket): void {
+    if (socket.remotePort === probe.socket.localPort && isLocal(socket)) {
       socket.on("error", () => {}).destroy();
       probe.seen();
     } else this.#options.admit(socket);
@@ -149,7 +150,7 @@ export class PortWatch implements AsyncDisposable {
 }
 
 /** Whether a connection comes from this machine, in which case both ends have the same address. */
-function isOurs({ remoteAddress, localAddress }: net.Socket): boolean {
+function isLocal({ remoteAddress, localAddress }: net.Socket): boolean {
   return remoteAddress === localAddress;
 }
 

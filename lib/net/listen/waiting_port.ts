@@ -9,33 +9,41 @@ import { systemClock } from "../../base/clock.ts";
 import { ListenError } from "./listener.ts";
 
 /** A port cannot open until its files are fixed. Other ports are not affected. */
-export class NotYetError extends ListenError {}
+export class PortNotReadyError extends ListenError {}
 
 /**
  * Throws a ListenError if the process would do nothing: every port is waiting, and there are no
  * sinks or pull sources. `listen` and `receive` are the ports of those settings.
  */
-export function refuseIdle(
-  { listen, receive }: { readonly listen: readonly Waits[]; readonly receive: readonly Waits[] },
+export function throwIfIdle(
+  { listen, receive }: {
+    readonly listen: readonly WaitState[];
+    readonly receive: readonly WaitState[];
+  },
   { sinks, pull }: Pick<Settings, "sinks" | "pull">,
 ): void {
   const [first, ...others] = [...listen, ...receive];
-  if (first?.waits === undefined || others.some(({ waits }) => waits === undefined)) return;
+  if (
+    first?.waitingReason === undefined ||
+    others.some(({ waitingReason }) => waitingReason === undefined)
+  ) return;
   if (sinks.length + pull.length > 0) return;
   const setting = listen.length > 0 ? "listen" : "receive";
-  throw new ListenError(`${first.waits}; check \`${setting}\` in the configuration`);
+  throw new ListenError(`${first.waitingReason}; check \`${setting}\` in the configuration`);
 }
 
 /** `waits` is the reason why a port is not open, and is absent if it is open. */
-interface Waits {
-  readonly waits?: string;
+interface WaitState {
+  readonly waitingReason?: string;
 }
 
 /** Returns the addresses of the ports that are open. */
-export function openOnes(
-  ports: readonly (Waits & { readonly address: string })[],
+export function openAddresses(
+  ports: readonly (WaitState & { readonly address: string })[],
 ): readonly string[] {
-  return ports.filter(({ waits }) => waits === undefined).map(({ address }) => address);
+  return ports.filter(({ waitingReason }) => waitingReason === undefined).map(({ address }) =>
+    address
+  );
 }
 
 export interface WaitingOptions<T> {
@@ -51,7 +59,7 @@ export interface WaitingOptions<T> {
   readonly every?: number;
 }
 
-const EVERY = 2000;
+const RETRY_INTERVAL = 2000;
 
 /** Retries until the port opens. Disposing it stops the retries, or closes the opened port. */
 export class WaitingPort<T extends AsyncDisposable> implements AsyncDisposable {
@@ -84,7 +92,7 @@ export class WaitingPort<T extends AsyncDisposable> implements AsyncDisposable {
   }
 
   async #wait(): Promise<void> {
-    const { every = EVERY, onChange } = this.#options;
+    const { every = RETRY_INTERVAL, onChange } = this.#options;
     const { signal } = this.#closing;
     while (this.#opened === undefined) {
       await systemClock.sleep(every, signal);

@@ -7,18 +7,18 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { systemClock } from "../../base/clock.ts";
-import { type ClientPolicy, judgeAgain } from "./server_handshake.ts";
-import { RECHECK_EVERY, RECHECKS_AT_ONCE } from "../auth/stream_authorizer.ts";
+import { type ClientPolicy, reverifyClient } from "./server_handshake.ts";
+import { RECHECK_BATCH_SIZE, RECHECK_INTERVAL } from "../auth/stream_authorizer.ts";
 
 /** The criteria for verifying a client. */
-export interface Terms {
+export interface ClientCriteria {
   /** The trusted CAs as PEM. Undefined if client certificates are not requested. */
   readonly ca: string | undefined;
   /** Compared by identity, so it must stay the same object while its content is unchanged. */
   readonly policy: ClientPolicy;
 }
 
-interface Client extends Terms {
+interface Client extends ClientCriteria {
   readonly secured: TLSSocket;
   /** When the client was last verified, in milliseconds since the epoch. */
   readonly at: number;
@@ -27,17 +27,17 @@ interface Client extends Terms {
 /** Tracks admitted connections until they close. */
 export class AdmittedClients {
   readonly #clients = new Map<Socket, Client>();
-  readonly #onPutOut: (address: string, why: string) => void;
+  readonly #onEvicted: (address: string, reason: string) => void;
 
   /** The callback is called for each connection that fails reverification. It must not throw. */
-  constructor(onPutOut: (address: string, why: string) => void) {
-    this.#onPutOut = onPutOut;
+  constructor(onEvicted: (address: string, reason: string) => void) {
+    this.#onEvicted = onEvicted;
   }
 
   /** Tracks a connection that was verified against these criteria. */
-  add(raw: Socket, secured: TLSSocket, terms: Terms): void {
+  add(raw: Socket, secured: TLSSocket, criteria: ClientCriteria): void {
     if (raw.destroyed) return;
-    this.#clients.set(raw, { ...terms, secured, at: terms.policy.now() });
+    this.#clients.set(raw, { ...criteria, secured, at: criteria.policy.now() });
     raw.once("close", () => this.#clients.delete(raw));
   }
 
@@ -46,22 +46,22 @@ export class AdmittedClients {
    * that fails loses its whole connection, because it can present a renewed certificate only on a
    * new one.
    */
-  async review({ ca, policy }: Terms, signal: AbortSignal): Promise<void> {
+  async reverify({ ca, policy }: ClientCriteria, signal: AbortSignal): Promise<void> {
     if (ca === undefined) return;
     const now = policy.now();
-    let judged = 0;
+    let checked = 0;
     for (const [raw, client] of this.#clients) {
       const { secured, at } = client;
-      const fresh = Math.abs(now - at) < RECHECK_EVERY; // the clock may have been set back
+      const fresh = Math.abs(now - at) < RECHECK_INTERVAL; // the clock may have been set back
       if (secured.destroyed || (fresh && client.ca === ca && client.policy === policy)) continue;
-      const why = await judgeAgain(secured, ca, policy);
-      if (why === undefined) this.#clients.set(raw, { secured, ca, policy, at: now });
+      const reason = await reverifyClient(secured, ca, policy);
+      if (reason === undefined) this.#clients.set(raw, { secured, ca, policy, at: now });
       else {
-        this.#onPutOut(raw.remoteAddress ?? "", why);
+        this.#onEvicted(raw.remoteAddress ?? "", reason);
         secured.destroy();
         raw.destroy();
       }
-      if (++judged % RECHECKS_AT_ONCE === 0) await systemClock.sleep(0, signal);
+      if (++checked % RECHECK_BATCH_SIZE === 0) await systemClock.sleep(0, signal);
       if (signal.aborted) return;
     }
   }

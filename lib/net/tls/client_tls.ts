@@ -7,14 +7,14 @@
 import net, { type Socket } from "node:net";
 import tls from "node:tls";
 import type { ClientTlsSettings, TlsFiles } from "../../model/settings.ts";
-import { dateOf } from "./date_of.ts";
+import { formatCertDate } from "./date_of.ts";
 import { loadX509 } from "./load_x509.ts";
-import { holdBack, peerChain } from "./runtime_handle.ts";
-import { systemAuthorities } from "./system_roots.ts";
+import { peerChain, propagateBackpressure } from "./runtime_handle.ts";
+import { readSystemCas } from "./system_roots.ts";
 import {
-  checkAuthorities,
+  checkCas,
   checkPair,
-  type OwnCertificate,
+  type LocalCertificate,
   readTlsFiles,
   TlsFilesError,
   type TlsMaterial,
@@ -48,10 +48,10 @@ export class ClientTlsError extends Error {
 const ATTEMPTS = 3;
 
 /** Delay between attempts, in milliseconds. */
-const APART = 50;
+const RETRY_DELAY = 50;
 
 /** Maximum number of a certificate's names to list in an error. */
-const MOST_NAMES = 8;
+const MAX_LISTED_NAMES = 8;
 
 /**
  * Reads the files (absolute paths) for a handshake with `host`. Rejects with a
@@ -66,7 +66,9 @@ export async function readClientTls(
 ): Promise<ClientTlsMaterial> {
   const { material, own } = await readClientFiles(files, signal);
   if (own !== undefined && own.notAfter < Date.now()) {
-    const message = `the client certificate ${own.subject} expired on ${dateOf(own.notAfter)}`;
+    const message = `the client certificate ${own.subject} expired on ${
+      formatCertDate(own.notAfter)
+    }`;
     throw new TlsFilesError(message, "renew it");
   }
   await loadX509(); // before connecting, so that no socket event is missed while it loads
@@ -75,7 +77,7 @@ export async function readClientTls(
 
 async function systemUnlessCa({ ca }: TlsMaterial): Promise<DefaultCas> {
   if (ca !== undefined) return { runtimeRoots: false };
-  const system = await systemAuthorities();
+  const system = await readSystemCas();
   return system === undefined ? { runtimeRoots: true } : { system, runtimeRoots: false };
 }
 
@@ -87,16 +89,16 @@ async function systemUnlessCa({ ca }: TlsMaterial): Promise<DefaultCas> {
 export async function readClientFiles(
   files: TlsFiles,
   signal: AbortSignal,
-): Promise<{ readonly material: TlsMaterial; readonly own: OwnCertificate | undefined }> {
+): Promise<{ readonly material: TlsMaterial; readonly own: LocalCertificate | undefined }> {
   for (let attempt = 1;; attempt++) {
     try {
       const material = await readTlsFiles(files);
       const own = await checkPair(material, files);
-      await checkAuthorities(material, files);
+      await checkCas(material, files);
       return { material, own };
     } catch (error) {
       if (attempt === ATTEMPTS) throw error;
-      await untilAborted(new Promise((resolve) => setTimeout(resolve, APART)), signal);
+      await untilAborted(new Promise((resolve) => setTimeout(resolve, RETRY_DELAY)), signal);
     }
   }
 }
@@ -128,7 +130,7 @@ export async function secureClient(
     await untilAborted(handshake(secured), signal);
     const fault = await serverFault(secured, material);
     if (fault !== undefined) throw new ClientTlsError(`the server's certificate ${fault}`);
-    holdBack(secured, socket);
+    propagateBackpressure(secured, socket);
     return secured;
   } catch (error) {
     secured.destroy();
@@ -168,7 +170,7 @@ function isReset(error: unknown): boolean {
 }
 
 function explainAlert(alert: string, { cert, serverName, protocol }: ClientTlsMaterial): string {
-  const ownShown = cert !== undefined;
+  const hasClientCert = cert !== undefined;
   switch (alert) {
     case "CertificateRequired":
     case "BadCertificate":
@@ -178,11 +180,11 @@ function explainAlert(alert: string, { cert, serverName, protocol }: ClientTlsMa
     case "UnknownCA":
     case "UnsupportedCertificate":
     case "AccessDenied":
-      return ownShown
+      return hasClientCert
         ? `the server rejected the client certificate (${alert})`
         : "the server requires a client certificate, but none is configured";
     case "HandshakeFailure":
-      return ownShown
+      return hasClientCert
         ? "the server refused the TLS handshake; its key type may be unsupported"
         : "the server refused the TLS handshake; it may require a client certificate, or its key " +
           "type may be unsupported";
@@ -241,7 +243,7 @@ async function serverFault(
   }
   const names = certificateNames(chain[0]!);
   if (namesHost(names, serverName)) return undefined;
-  const listed = [...names.dnsNames, ...names.addresses, ...names.uris].slice(0, MOST_NAMES);
+  const listed = [...names.dnsNames, ...names.addresses, ...names.uris].slice(0, MAX_LISTED_NAMES);
   if (listed.length > 0) return `is for ${listed.join(", ")}, not for ${serverName}`;
   const name = `${net.isIP(serverName) === 0 ? "DNS" : "IP"}:${serverName}`;
   return `has no usable subject alternative name, and its common name is ignored; reissue it with subjectAltName=${name}`;

@@ -5,6 +5,6 @@
  */
 
 /** Formats milliseconds since the epoch as RFC 3339, to the second. */
-export function dateOf(milliseconds: number): string {
+export function formatCertDate(milliseconds: number): string {
   return new Date(milliseconds).toISOString().replace(/\.\d+Z$/, "Z");
 }

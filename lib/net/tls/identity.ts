@@ -52,7 +52,7 @@ export function certificateSubject(certificate: Uint8Array): string {
 /**
  * Returns false only if a DER certificate has a readable extended key usage that excludes the role.
  */
-export function isFor(certificate: Uint8Array, role: Role): boolean {
+export function isValidForRole(certificate: Uint8Array, role: Role): boolean {
   const parsed = parseCertificate(certificate);
   if (typeof parsed === "string") return true;
   return allowsRole(parsed, role) || parsed.extendedKeyUsage!.includes(ANY_PURPOSE);
@@ -67,7 +67,7 @@ const ANY_PURPOSE = "2.5.29.37.0";
  * Whether the names match a host, which is an IP address or a DNS name. The first label of a
  * certificate's DNS name may be `*` (RFC 9525, section 6.3).
  */
-export function namesHost({ dnsNames, addresses }: CertificateNames, host: string): boolean {
+export function matchesHostname({ dnsNames, addresses }: CertificateNames, host: string): boolean {
   const address = canonicalAddress(host);
   if (address !== undefined) return addresses.includes(address);
   const wanted = host.toLowerCase().replace(/\.$/, "");

@@ -20,7 +20,7 @@ interface TlsHandle {
  * Makes pausing and resuming `secured` also apply to `raw`, its underlying connection. Otherwise
  * the runtime keeps reading without limit while a TLS socket is paused (Deno 2.9.6).
  */
-export function holdBack(secured: TLSSocket, raw: Socket): void {
+export function propagateBackpressure(secured: TLSSocket, raw: Socket): void {
   const handle = () => (raw as { readonly _handle?: TcpHandle | null })._handle; // null once closed
   const [pause, resume] = [secured.pause.bind(secured), secured.resume.bind(secured)];
   let stopped = false;

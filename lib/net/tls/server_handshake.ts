@@ -5,12 +5,12 @@
  */
 import type { Socket } from "node:net";
 import tls from "node:tls";
-import type { Secured } from "../listen/listen_options.ts";
-import { fitsIdentity } from "../../model/identity_pattern.ts";
+import type { SecuredSocket } from "../listen/listen_options.ts";
+import { matchesIdentityPattern } from "../../model/identity_pattern.ts";
 import { sendGoAway, sendHttp1Rejection } from "../http2/goaway.ts";
 import type { PeerIdentity } from "../http2/filter.ts";
 import { loadX509 } from "./load_x509.ts";
-import { holdBack, peerChain } from "./runtime_handle.ts";
+import { peerChain, propagateBackpressure } from "./runtime_handle.ts";
 import type { TlsMaterial } from "./tls_files.ts";
 
 /** The rules for accepting clients. */
@@ -18,7 +18,7 @@ export interface ClientPolicy {
   /** Applies only if a `ca` is configured. */
   readonly certificate: "require" | "request";
   /**
-   * URI and DNS name patterns for {@link fitsIdentity}. If empty, any certificate that `ca` signed
+   * URI and DNS name patterns for {@link matchesIdentityPattern}. If empty, any certificate that `ca` signed
    * is allowed.
    */
   readonly allow: readonly string[];
@@ -45,12 +45,12 @@ export class ClientLeftError extends Error {
 }
 
 /** The rejection of a client that completed the TLS handshake. */
-interface Verdict {
+interface Rejection {
   readonly reason: "handshake" | "allow";
   /** The message for the log, which includes the client's names. */
   readonly message: string;
   /** The message for the client. */
-  readonly said: string;
+  readonly clientMessage: string;
 }
 
 /**
@@ -59,29 +59,29 @@ interface Verdict {
  * certificate gets the reason in a GOAWAY or an HTTP/1.1 response, because TLS alerts carry no
  * message.
  */
-export async function shakeHands(
+export async function secureServer(
   socket: Socket,
   material: TlsMaterial,
   policy: ClientPolicy,
-): Promise<Secured & { readonly socket: tls.TLSSocket }> {
+): Promise<SecuredSocket & { readonly socket: tls.TLSSocket }> {
   const { protocol = "h2" } = policy;
   const secured = await handshake(socket, material, protocol);
-  const verdict = material.ca === undefined ? {} : await judge(secured, material.ca, policy);
-  if (!("reason" in verdict)) return { socket: secured, ...verdict };
-  await (protocol === "h2" ? sendGoAway : sendHttp1Rejection)(secured, verdict.said);
+  const result = material.ca === undefined ? {} : await verifyClient(secured, material.ca, policy);
+  if (!("reason" in result)) return { socket: secured, ...result };
+  await (protocol === "h2" ? sendGoAway : sendHttp1Rejection)(secured, result.clientMessage);
   secured.destroy();
   socket.destroy();
-  throw new HandshakeError(verdict.reason, verdict.message);
+  throw new HandshakeError(result.reason, result.message);
 }
 
 /** Returns why an open connection no longer passes verification, if it does not. */
-export async function judgeAgain(
+export async function reverifyClient(
   secured: tls.TLSSocket,
   ca: string,
   policy: ClientPolicy,
 ): Promise<string | undefined> {
-  const verdict = await judge(secured, ca, policy);
-  return "reason" in verdict ? verdict.message : undefined;
+  const result = await verifyClient(secured, ca, policy);
+  return "reason" in result ? result.message : undefined;
 }
 
 function handshake(
@@ -107,7 +107,7 @@ function handshake(
     };
     server.once("secureConnection", (secured) => {
       secured.on("error", () => {}); // "close" follows; an unhandled error would end the process
-      holdBack(secured, socket);
+      propagateBackpressure(secured, socket);
       resolve(secured);
     });
     server.on("tlsClientError", (error, secured) => {
@@ -120,42 +120,44 @@ function handshake(
 }
 
 /** Verifies the whole chain each time, so a resumed session gets the result of a full handshake. */
-async function judge(
+async function verifyClient(
   secured: tls.TLSSocket,
   ca: string,
   policy: ClientPolicy,
-): Promise<Verdict | { readonly identity?: PeerIdentity }> {
+): Promise<Rejection | { readonly identity?: PeerIdentity }> {
   const chain = peerChain(secured);
   const [leaf] = chain;
   if (leaf === undefined) return withoutCertificate(policy);
   const { certificateNames, certificateSubject, verifyChain } = await loadX509();
   const { uris, dnsNames } = certificateNames(leaf);
-  const who = [...uris, ...dnsNames].join(", ") || certificateSubject(leaf);
+  const clientName = [...uris, ...dnsNames].join(", ") || certificateSubject(leaf);
   const refusal = verifyChain(chain, { ca, role: "client", now: policy.now() });
   if (refusal !== undefined) {
     const fault = refusal.kind === "untrusted"
       ? `is not signed by a trusted CA ${refusal.detail}`
       : refusal.detail;
-    const message = `the client's certificate (${who}) ${fault}`;
-    return { reason: "handshake", message, said: `your certificate ${fault}` };
+    const message = `the client's certificate (${clientName}) ${fault}`;
+    return { reason: "handshake", message, clientMessage: `your certificate ${fault}` };
   }
   const allowed = [...uris, ...dnsNames].some((name) =>
-    policy.allow.some((pattern) => fitsIdentity(pattern, name))
+    policy.allow.some((pattern) => matchesIdentityPattern(pattern, name))
   );
   if (policy.allow.length > 0 && !allowed) {
     return {
       reason: "allow",
-      message: `${who} is not in the allow list`,
-      said: "none of your certificate's names is allowed to connect",
+      message: `${clientName} is not in the allow list`,
+      clientMessage: "none of your certificate's names is allowed to connect",
     };
   }
   return { identity: { uris, dnsNames } };
 }
 
-function withoutCertificate({ certificate, allow }: ClientPolicy): Verdict | Record<never, never> {
+function withoutCertificate(
+  { certificate, allow }: ClientPolicy,
+): Rejection | Record<never, never> {
   if (certificate === "request" && allow.length === 0) return {};
-  const said = "a client certificate is required"; // the admin client matches this prefix
-  return { reason: "handshake", message: "the client presented no certificate", said };
+  const clientMessage = "a client certificate is required"; // the admin client matches this prefix
+  return { reason: "handshake", message: "the client presented no certificate", clientMessage };
 }
 
 function explain(error: NodeJS.ErrnoException): string {

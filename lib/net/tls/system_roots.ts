@@ -17,14 +17,14 @@ const BUNDLES = [
 ];
 
 /** Maximum size of a bundle, in bytes. */
-const LARGEST = 8 * 1024 * 1024;
+const MAX_FILE_SIZE = 8 * 1024 * 1024;
 
 /**
  * Returns the CAs in `SSL_CERT_FILE`, or else in the system bundle, as PEM. Returns undefined if no
  * bundle is found, in which case the runtime's roots apply. Rejects with a {@link TlsFilesError} if
  * `SSL_CERT_FILE` is unreadable.
  */
-export async function systemAuthorities(
+export async function readSystemCas(
   environment: (name: string) => string | undefined = Deno.env.get,
 ): Promise<string | undefined> {
   const named = environment("SSL_CERT_FILE");
@@ -43,39 +43,39 @@ export async function systemAuthorities(
  * Returns the CAs that `DENO_CERT` adds to the runtime's, as PEM. Rejects with a
  * {@link TlsFilesError}.
  */
-export async function extraAuthorities(): Promise<string | undefined> {
+export async function readExtraCas(): Promise<string | undefined> {
   const path = Deno.env.get("DENO_CERT");
   if (!path) return undefined;
-  const read = await readSmallFile(path, LARGEST);
+  const read = await readSmallFile(path, MAX_FILE_SIZE);
   if (read.ok) return read.text;
   throw new TlsFilesError(`DENO_CERT: ${path} ${read.reason}`, "unset it, or set it to a PEM file");
 }
 
-interface Known {
+interface CachedBundle {
   /** Identifies the file's version. The content is assumed unchanged while this is equal. */
-  readonly mark: string;
+  readonly version: string;
   readonly read: SmallFile;
 }
 
 /** Caches the last bundle, which is large, rarely changes and is needed for every dial attempt. */
-let last: Known | undefined;
+let cached: CachedBundle | undefined;
 
 /** A file modified within this many milliseconds may change again without a new mtime. */
-const FRESH = 2000;
+const MTIME_RESOLUTION = 2000;
 
 async function readBundle(path: string): Promise<SmallFile> {
-  const before = await markOf(path);
-  if (before !== undefined && before === last?.mark) return last.read;
-  const read = await readSmallFile(path, LARGEST);
-  if (read.ok) last = before === undefined ? undefined : { mark: before, read };
+  const before = await fileVersion(path);
+  if (before !== undefined && before === cached?.version) return cached.read;
+  const read = await readSmallFile(path, MAX_FILE_SIZE);
+  if (read.ok) cached = before === undefined ? undefined : { version: before, read };
   return read;
 }
 
 /** Returns a key that changes when the file does, or undefined if there is no reliable one. */
-async function markOf(path: string): Promise<string | undefined> {
+async function fileVersion(path: string): Promise<string | undefined> {
   try {
     const { ino, size, mtime } = await Deno.stat(path);
-    if (mtime === null || Date.now() - mtime.getTime() < FRESH) return undefined;
+    if (mtime === null || Date.now() - mtime.getTime() < MTIME_RESOLUTION) return undefined;
     return JSON.stringify([path, ino, size, mtime.getTime()]);
   } catch {
     return undefined; // reading the file will report the error

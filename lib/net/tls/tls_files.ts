@@ -9,7 +9,7 @@ import { join } from "node:path";
 import tls from "node:tls";
 import { errorMessage } from "../../base/error_message.ts";
 import type { TlsFiles } from "../../model/settings.ts";
-import { dateOf } from "./date_of.ts";
+import { formatCertDate } from "./date_of.ts";
 import { loadX509 } from "./load_x509.ts";
 import { pemBlocks } from "./pem.ts";
 import { readSmallFile } from "../../base/small_file.ts";
@@ -33,7 +33,7 @@ export class TlsFilesError extends Error {
 }
 
 /** Maximum size of a file, in bytes. */
-const LARGEST = 1024 * 1024;
+const MAX_FILE_SIZE = 1024 * 1024;
 
 /** Returns the file paths. A folder uses the file names of Kubernetes and cert-manager. */
 export function tlsPaths(files: TlsFiles): { cert?: string; key?: string; ca?: string } {
@@ -59,9 +59,9 @@ export function tlsPaths(files: TlsFiles): { cert?: string; key?: string; ca?: s
  */
 export async function readTlsFiles(files: TlsFiles): Promise<TlsMaterial> {
   const material: { cert?: string; key?: string; ca?: string } = {};
-  if (files.kind === "folder") await needFolder(files.folder);
+  if (files.kind === "folder") await requireFolder(files.folder);
   for (const [name, path] of Object.entries(tlsPaths(files)) as ["cert" | "key" | "ca", string][]) {
-    const read = await readSmallFile(path, LARGEST);
+    const read = await readSmallFile(path, MAX_FILE_SIZE);
     if (read.ok) material[name] = read.text;
     else if (!read.missing || files.kind === "files") {
       throw new TlsFilesError(`${path} ${read.reason}`, "it must be a readable PEM file");
@@ -70,7 +70,7 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsMaterial> {
   return material;
 }
 
-async function needFolder(folder: string): Promise<void> {
+async function requireFolder(folder: string): Promise<void> {
   let why = "is not a folder";
   try {
     if ((await Deno.stat(folder)).isDirectory) return;
@@ -81,7 +81,7 @@ async function needFolder(folder: string): Promise<void> {
 }
 
 /** A summary of the certificate that this process presents. */
-export interface OwnCertificate {
+export interface LocalCertificate {
   readonly subject: string;
   /** Milliseconds since the epoch. */
   readonly notBefore: number;
@@ -95,11 +95,11 @@ export interface OwnCertificate {
 export async function checkPair(
   { cert, key }: TlsMaterial,
   files: TlsFiles,
-): Promise<OwnCertificate | undefined> {
+): Promise<LocalCertificate | undefined> {
   if (cert === undefined && key === undefined) return undefined;
   const paths = tlsPaths(files);
-  if (cert === undefined) throw onlyOne(`the key ${paths.key}`, "certificate");
-  if (key === undefined) throw onlyOne(`the certificate ${paths.cert}`, "key");
+  if (cert === undefined) throw incompletePairError(`the key ${paths.key}`, "certificate");
+  if (key === undefined) throw incompletePairError(`the certificate ${paths.cert}`, "key");
   const certificate = certificatesOf(cert, paths.cert!)[0]!;
   const privateKey = privateKeyOf(key, paths.key!);
   if (!certificate.checkPrivateKey(privateKey)) {
@@ -117,7 +117,7 @@ export async function checkPair(
 }
 
 /** Minimum RSA key size for TLS, in bits. */
-const SMALLEST_RSA = 2048;
+const MIN_RSA_BITS = 2048;
 
 /**
  * Checks that the runtime accepts the pair. Otherwise the error would appear only at the first
@@ -128,9 +128,9 @@ function checkStrength(
   pair: Required<Pick<TlsMaterial, "cert" | "key">>,
   path: string,
 ): void {
-  const bits = asymmetricKeyDetails?.modulusLength ?? SMALLEST_RSA;
-  if (asymmetricKeyType === "rsa" && bits < SMALLEST_RSA) {
-    const hint = `use RSA of ${SMALLEST_RSA} bits or more, or EC P-256`;
+  const bits = asymmetricKeyDetails?.modulusLength ?? MIN_RSA_BITS;
+  if (asymmetricKeyType === "rsa" && bits < MIN_RSA_BITS) {
+    const hint = `use RSA of ${MIN_RSA_BITS} bits or more, or EC P-256`;
     throw new TlsFilesError(`the key ${path} is too weak: ${bits}-bit RSA`, hint);
   }
   try {
@@ -154,7 +154,7 @@ export async function checkServerUse({ cert }: TlsMaterial, files: TlsFiles): Pr
 }
 
 /** Rejects with a {@link TlsFilesError} unless `ca` contains a CA or a self-signed certificate. */
-export async function checkAuthorities({ ca }: TlsMaterial, files: TlsFiles): Promise<void> {
+export async function checkCas({ ca }: TlsMaterial, files: TlsFiles): Promise<void> {
   if (ca === undefined) return;
   const path = tlsPaths(files).ca!;
   const certificates = certificatesOf(ca, path);
@@ -169,14 +169,14 @@ export async function checkAuthorities({ ca }: TlsMaterial, files: TlsFiles): Pr
  * Returns why no CA is valid at `now`, as a phrase that follows the file name. Returns undefined if
  * at least one is valid.
  */
-export function authoritiesFault({ ca = "" }: TlsMaterial, now: number): string | undefined {
+export function caDatesFault({ ca = "" }: TlsMaterial, now: number): string | undefined {
   let fault: string | undefined;
   for (const { validFrom, validTo } of pemCertificates(ca)) {
     const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
     if (from <= now && now <= to) return undefined;
     fault = to < now
-      ? `contains no valid CA; one expired on ${dateOf(to)}`
-      : `contains no valid CA; one becomes valid on ${dateOf(from)}`;
+      ? `contains no valid CA; one expired on ${formatCertDate(to)}`
+      : `contains no valid CA; one becomes valid on ${formatCertDate(from)}`;
   }
   return fault;
 }
@@ -195,8 +195,8 @@ export function missingIssuer({ cert = "", ca }: TlsMaterial): string | undefine
   return known ? undefined : last.issuer.replaceAll("\n", ", ");
 }
 
-function onlyOne(there: string, missing: string): TlsFilesError {
-  return new TlsFilesError(`found ${there}, but no ${missing}`, `add the ${missing}`);
+function incompletePairError(present: string, missing: string): TlsFilesError {
+  return new TlsFilesError(`found ${present}, but no ${missing}`, `add the ${missing}`);
 }
 
 /** Parses the certificates in a PEM string, skipping other content. Throws if one is malformed. */

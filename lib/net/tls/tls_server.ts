@@ -6,21 +6,21 @@
  * @module
  */
 import type { Socket } from "node:net";
-import type { Secured } from "../listen/listen_options.ts";
+import type { SecuredSocket } from "../listen/listen_options.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";
-import { AdmittedClients, type Terms } from "./admitted_clients.ts";
+import { AdmittedClients, type ClientCriteria } from "./admitted_clients.ts";
 import { ContentWatch } from "../../base/content_watch.ts";
-import { dateOf } from "./date_of.ts";
-import { type ClientPolicy, shakeHands } from "./server_handshake.ts";
+import { formatCertDate } from "./date_of.ts";
+import { type ClientPolicy, secureServer } from "./server_handshake.ts";
 import {
-  authoritiesFault,
-  checkAuthorities,
+  caDatesFault,
+  checkCas,
   checkPair,
   checkServerUse,
+  type LocalCertificate,
   missingIssuer,
-  type OwnCertificate,
   readTlsFiles,
   TlsFilesError,
   type TlsMaterial,
@@ -55,7 +55,7 @@ export interface TlsServerOptions {
   /**
    * Called when a connection is closed because its client failed reverification. Must not throw.
    */
-  readonly onPutOut?: (address: string, why: string) => void;
+  readonly onEvicted?: (address: string, why: string) => void;
   /** Poll interval in milliseconds. Default: 2 s. */
   readonly poll?: number;
   /**
@@ -69,29 +69,29 @@ export interface TlsServerOptions {
    */
   readonly onProblem?: (problem: TlsProblem | undefined) => void;
   /** Called when new files are in use. Must not throw. */
-  readonly onRotated?: (certificate: OwnCertificate) => void;
+  readonly onRotated?: (certificate: LocalCertificate) => void;
   /** Returns milliseconds since the epoch. Default: `Date.now`. */
   readonly wallClock?: () => number;
 }
 
 /** The certificate that a listener presents, and its TLS state. */
-export interface TlsServerStatus extends OwnCertificate {
+export interface TlsServerStatus extends LocalCertificate {
   /** Whether client certificates are requested or required. */
   readonly clients: "none" | "request" | "require";
   readonly problem?: TlsProblem;
 }
 
 /** The files that new handshakes use. */
-interface InUse {
+interface LoadedFiles {
   readonly material: Required<Pick<TlsMaterial, "cert" | "key">> & TlsMaterial;
-  readonly own: OwnCertificate;
+  readonly local: LocalCertificate;
 }
 
 /** Default poll interval in milliseconds. */
-const POLL = 2000;
+const POLL_INTERVAL = 2000;
 
 /** Default for `settle`, in milliseconds. */
-const SETTLE = 1000;
+const SETTLE_TIME = 1000;
 
 /** A certificate that expires within this time causes a warning. In milliseconds. */
 const EXPIRES_SOON = 7 * 24 * 3_600_000;
@@ -105,20 +105,20 @@ export class TlsServer implements AsyncDisposable {
   #policy: ClientPolicy;
   readonly #clients: AdmittedClients;
   readonly #watch: ContentWatch;
-  #inUse: InUse;
+  #inUse: LoadedFiles;
   readonly #closing = new AbortController();
-  #broken: TlsProblem | undefined;
+  #loadProblem: TlsProblem | undefined;
   #problem: TlsProblem | undefined;
 
-  private constructor(options: TlsServerOptions, inUse: InUse) {
+  private constructor(options: TlsServerOptions, inUse: LoadedFiles) {
     this.#options = options;
     this.#inUse = inUse;
     this.#policy = this.#makePolicy();
-    this.#clients = new AdmittedClients((address, why) => options.onPutOut?.(address, why));
-    this.#tell();
+    this.#clients = new AdmittedClients((address, why) => options.onEvicted?.(address, why));
+    this.#reportProblem();
     this.#watch = new ContentWatch({
-      poll: options.poll ?? POLL,
-      look: () => this.#look(),
+      poll: options.poll ?? POLL_INTERVAL,
+      check: () => this.#poll(),
     });
   }
 
@@ -128,7 +128,7 @@ export class TlsServer implements AsyncDisposable {
    */
   static async open(options: TlsServerOptions): Promise<TlsServer> {
     const material = await readTlsFiles(options.files);
-    const inUse = await usable(material, options);
+    const inUse = await validateFiles(material, options);
     return new TlsServer(options, inUse);
   }
 
@@ -136,10 +136,10 @@ export class TlsServer implements AsyncDisposable {
    * Implements `ListenOptions.secure`. Rejects with a HandshakeError that names the client and the
    * reason.
    */
-  readonly secure = async (socket: Socket): Promise<Secured> => {
-    const terms = this.#terms;
-    const secured = await shakeHands(socket, this.#inUse.material, terms.policy);
-    this.#clients.add(socket, secured.socket, terms);
+  readonly secure = async (socket: Socket): Promise<SecuredSocket> => {
+    const criteria = this.#criteria;
+    const secured = await secureServer(socket, this.#inUse.material, criteria.policy);
+    this.#clients.add(socket, secured.socket, criteria);
     return secured;
   };
 
@@ -156,14 +156,18 @@ export class TlsServer implements AsyncDisposable {
    * problem.
    */
   reload(): Promise<void> {
-    return this.#watch.look();
+    return this.#watch.check();
   }
 
   /** Returns the certificate in use and any problem with the files. */
   status(): TlsServerStatus {
-    const { own, material } = this.#inUse;
+    const { local, material } = this.#inUse;
     const clients = material.ca === undefined ? "none" : this.#options.certificate ?? "require";
-    return { ...own, clients, ...(this.#problem === undefined ? {} : { problem: this.#problem }) };
+    return {
+      ...local,
+      clients,
+      ...(this.#problem === undefined ? {} : { problem: this.#problem }),
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -181,7 +185,7 @@ export class TlsServer implements AsyncDisposable {
     return { certificate, allow, protocol, now: this.#now };
   }
 
-  get #terms(): Terms {
+  get #criteria(): ClientCriteria {
     return { ca: this.#inUse.material.ca, policy: this.#policy };
   }
 
@@ -193,34 +197,34 @@ export class TlsServer implements AsyncDisposable {
    * Applies valid changes. Rereads invalid files after a pause, because a rotation may be in
    * progress.
    */
-  async #look(): Promise<void> {
-    const known = this.#broken;
-    this.#broken = await this.#refresh();
-    if (this.#broken !== undefined && known === undefined) {
-      await this.#pause(this.#options.settle ?? SETTLE);
-      this.#broken = await this.#refresh();
+  async #poll(): Promise<void> {
+    const known = this.#loadProblem;
+    this.#loadProblem = await this.#refresh();
+    if (this.#loadProblem !== undefined && known === undefined) {
+      await this.#pause(this.#options.settle ?? SETTLE_TIME);
+      this.#loadProblem = await this.#refresh();
     }
-    this.#tell();
-    await this.#clients.review(this.#terms, this.#closing.signal);
+    this.#reportProblem();
+    await this.#clients.reverify(this.#criteria, this.#closing.signal);
   }
 
   /** Loads the files if they changed. Returns the problem if they are unusable. */
   async #refresh(): Promise<TlsProblem | undefined> {
     try {
       const material = await readTlsFiles(this.#options.files);
-      if (!same(material, this.#inUse.material)) await this.#take(material);
+      if (!sameMaterial(material, this.#inUse.material)) await this.#apply(material);
       return undefined;
     } catch (error) {
       return asProblem(error);
     }
   }
 
-  async #take(material: TlsMaterial): Promise<void> {
-    const next = await usable(material, this.#options);
-    const { own } = next;
+  async #apply(material: TlsMaterial): Promise<void> {
+    const next = await validateFiles(material, this.#options);
+    const { local } = next;
     const fault = this.#datesFault(next);
     if (fault !== undefined && this.#datesFault(this.#inUse) === undefined) {
-      throw new TlsFilesError(`ignoring the new files: ${fault}`, KEPT);
+      throw new TlsFilesError(`ignoring the new files: ${fault}`, KEPT_HINT);
     }
     if (material.ca === undefined && this.#inUse.material.ca !== undefined) {
       throw new TlsFilesError(
@@ -231,12 +235,12 @@ export class TlsServer implements AsyncDisposable {
       );
     }
     this.#inUse = next;
-    this.#options.onRotated?.(own);
+    this.#options.onRotated?.(local);
   }
 
   /** Reports the current problem if it has changed. */
-  #tell(): void {
-    const problem = this.#broken ?? this.#aging();
+  #reportProblem(): void {
+    const problem = this.#loadProblem ?? this.#validityProblem();
     if (JSON.stringify(problem) === JSON.stringify(this.#problem)) return;
     this.#problem = problem;
     this.#options.onProblem?.(problem);
@@ -245,26 +249,28 @@ export class TlsServer implements AsyncDisposable {
   /**
    * Returns why the validity dates of these files prevent clients from connecting now, if they do.
    */
-  #datesFault({ material, own: { subject, notBefore, notAfter } }: InUse): string | undefined {
+  #datesFault(
+    { material, local: { subject, notBefore, notAfter } }: LoadedFiles,
+  ): string | undefined {
     const now = this.#now();
-    if (notAfter < now) return `the certificate ${subject} expired on ${dateOf(notAfter)}`;
+    if (notAfter < now) return `the certificate ${subject} expired on ${formatCertDate(notAfter)}`;
     if (notBefore > now) {
-      return `the certificate ${subject} is not valid before ${dateOf(notBefore)}`;
+      return `the certificate ${subject} is not valid before ${formatCertDate(notBefore)}`;
     }
-    const fault = authoritiesFault(material, now);
+    const fault = caDatesFault(material, now);
     return fault === undefined ? undefined : `${tlsPaths(this.#options.files).ca} ${fault}`;
   }
 
-  #aging(): TlsProblem | undefined {
-    const { material, own: { subject, notAfter } } = this.#inUse;
+  #validityProblem(): TlsProblem | undefined {
+    const { material, local: { subject, notAfter } } = this.#inUse;
     const fault = this.#datesFault(this.#inUse);
     if (fault !== undefined) {
-      const hint = `${RENEW}; if the dates are correct, check the system clock`;
+      const hint = `${RENEW_HINT}; if the dates are correct, check the system clock`;
       return { severity: "error", message: fault, hint };
     }
     if (notAfter - this.#now() <= EXPIRES_SOON) {
-      const message = `the certificate ${subject} expires on ${dateOf(notAfter)}`;
-      return { severity: "warning", message, hint: RENEW };
+      const message = `the certificate ${subject} expires on ${formatCertDate(notAfter)}`;
+      return { severity: "warning", message, hint: RENEW_HINT };
     }
     const missing = missingIssuer(material);
     if (missing === undefined) return undefined;
@@ -278,19 +284,19 @@ export class TlsServer implements AsyncDisposable {
   }
 }
 
-const RENEW = "renew it; the files are reloaded when they change";
+const RENEW_HINT = "renew it; the files are reloaded when they change";
 
-const KEPT = "the last good files stay in use; provide files that are currently valid";
+const KEPT_HINT = "the last good files stay in use; provide files that are currently valid";
 
-async function usable(
+async function validateFiles(
   material: TlsMaterial,
   { files, allow = [] }: TlsServerOptions,
-): Promise<InUse> {
-  const own = await checkPair(material, files);
+): Promise<LoadedFiles> {
+  const local = await checkPair(material, files);
   await checkServerUse(material, files);
-  await checkAuthorities(material, files);
+  await checkCas(material, files);
   const { cert, key, ca } = material;
-  if (own === undefined || cert === undefined || key === undefined) {
+  if (local === undefined || cert === undefined || key === undefined) {
     const { cert: path } = tlsPaths(files);
     throw new TlsFilesError(
       path === undefined ? "TLS has no certificate" : `${path} does not exist`,
@@ -303,10 +309,10 @@ async function usable(
       "add ca.crt with the CAs that sign the client certificates",
     );
   }
-  return { material: { ...material, cert, key }, own };
+  return { material: { ...material, cert, key }, local };
 }
 
-function same(a: TlsMaterial, b: TlsMaterial): boolean {
+function sameMaterial(a: TlsMaterial, b: TlsMaterial): boolean {
   return a.cert === b.cert && a.key === b.key && a.ca === b.ca;
 }
 

@@ -7,7 +7,7 @@
 import { KINDS } from "../../model/kind.ts";
 import type { IncrementalMeshConfigRequest, MeshConfigRequest } from "../../wire/messages.ts";
 import { Machine } from "../machine.ts";
-import { SINK_TRAITS, takeMcpRequest } from "./source.ts";
+import { handleMcpRequest, SINK_TRAITS } from "./source.ts";
 import { quote } from "../quote.ts";
 import type { Resolver } from "../resolve.ts";
 import type { Received } from "../stream.ts";
@@ -24,7 +24,7 @@ export class MeshConfigMachine extends Machine<MeshConfigRequest> {
 
   override receive({ typeUrl: collection, ...request }: MeshConfigRequest): Received {
     const adapted = { ...request, collection, initialResourceVersions: {}, incremental: false };
-    return takeMcpRequest(adapted, this.subscriptions);
+    return handleMcpRequest(adapted, this.subscriptions);
   }
 }
 
@@ -38,7 +38,7 @@ export class IncrementalMeshConfigMachine extends Machine<IncrementalMeshConfigR
   }
 
   override receive({ typeUrl: collection, ...request }: IncrementalMeshConfigRequest): Received {
-    return takeMcpRequest({ ...request, collection, incremental: true }, this.subscriptions);
+    return handleMcpRequest({ ...request, collection, incremental: true }, this.subscriptions);
   }
 }
 

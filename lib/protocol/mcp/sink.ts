@@ -65,11 +65,11 @@ export type SinkReceived =
 /** `google.rpc.Code.UNIMPLEMENTED`. */
 const UNIMPLEMENTED = 12;
 
-const ALL_WAS_ASKED_FOR =
+const FULL_PUSH_EXPECTED =
   "expected a full push but received an incremental one: the first request did not set `incremental`";
 
 /** Maximum number of queued NACKs for unrequested collections. */
-const MOST_DECLINED = 16;
+const MAX_DECLINED = 16;
 
 /**
  * The sink-side state machine of one MCP stream. It is pure: the transport calls
@@ -79,18 +79,18 @@ export class McpSinkMachine {
   readonly #options: McpSinkOptions;
   readonly #watches = new Map<string, Watch>();
   /** Watches that have not been requested yet. */
-  readonly #toAsk: Watch[];
+  readonly #toRequest: Watch[];
   /** Queued ACKs and NACKs. `watch` is absent for unrequested collections. */
-  readonly #due: { readonly answer: RequestResources; readonly watch?: Watch }[] = [];
+  readonly #replies: { readonly answer: RequestResources; readonly watch?: Watch }[] = [];
   /** The queued NACKs for unrequested collections. */
   readonly #declined = new Set<RequestResources>();
   /** Watches that retry a previously skipped collection. */
-  readonly #doubted = new Set<Watch>();
+  readonly #retried = new Set<Watch>();
   /**
    * The last requested collection, until it is answered. Set only in cautious mode or on a retry.
    */
   #awaited: string | undefined;
-  #filter: "open" | "shut" = "open";
+  #requestFlow: "open" | "shut" = "open";
 
   constructor(options: McpSinkOptions) {
     this.#options = options;
@@ -98,12 +98,12 @@ export class McpSinkMachine {
       if (options.skip?.has(collection) || this.#watches.has(collection)) continue;
       this.#watches.set(collection, new Watch(collection));
     }
-    this.#toAsk = [...this.#watches.values()];
+    this.#toRequest = [...this.#watches.values()];
   }
 
   /** Whether any collection has yet to be requested. */
-  get asking(): boolean {
-    return this.#toAsk.length > 0;
+  get hasUnrequested(): boolean {
+    return this.#toRequest.length > 0;
   }
 
   /**
@@ -111,10 +111,12 @@ export class McpSinkMachine {
    * queue order.
    */
   next(): RequestResources | undefined {
-    if (this.#filter === "open" && this.#toAsk.length > 0) return this.#ask(this.#toAsk.shift()!);
-    const due = this.#due.shift();
+    if (this.#requestFlow === "open" && this.#toRequest.length > 0) {
+      return this.#subscribe(this.#toRequest.shift()!);
+    }
+    const due = this.#replies.shift();
     if (due === undefined) return undefined;
-    due.watch?.wrote();
+    due.watch?.markWritten();
     this.#declined.delete(due.answer);
     return due.answer;
   }
@@ -132,16 +134,16 @@ export class McpSinkMachine {
     }
     const watch = this.#watches.get(collection);
     if (watch === undefined) return this.#decline(collection, nonce);
-    const unfit = watch.wantsAll && head.incremental;
-    if (!watch.take(head, at)) {
+    const unexpectedDelta = watch.needsFullPush && head.incremental;
+    if (!watch.receive(head, at)) {
       const message = `${quote(collection)}: too many pushes sent without waiting for an ACK`;
       return { kind: "error", code: "RESOURCE_EXHAUSTED", message };
     }
     if (this.#awaited === collection) {
       this.#awaited = undefined;
-      this.#filter = "open";
+      this.#requestFlow = "open";
     }
-    if (unfit) return { kind: "difference", collection, message: ALL_WAS_ASKED_FOR };
+    if (unexpectedDelta) return { kind: "difference", collection, message: FULL_PUSH_EXPECTED };
     return { kind: "push", collection };
   }
 
@@ -156,20 +158,20 @@ export class McpSinkMachine {
         `no pending push with nonce ${quote(nonce)} for ${quote(collection)}`,
       );
     }
-    for (const { nonce: responseNonce, error: errorDetail } of watch.answers()) {
+    for (const { nonce: responseNonce, error: errorDetail } of watch.readyReplies()) {
       // Like Istio's sink, do not set `incremental` on a NACK: the base for a diff is uncertain.
       const parts = errorDetail === undefined
         ? { incremental: this.#options.incremental }
         : { errorDetail };
-      this.#due.push({ answer: this.#request(collection, { responseNonce, ...parts }), watch });
+      this.#replies.push({ answer: this.#request(collection, { responseNonce, ...parts }), watch });
     }
   }
 
   /**
    * In cautious mode, allows the next collection to be requested without waiting for a response.
    */
-  goOn(): void {
-    this.#filter = "open";
+  stopWaiting(): void {
+    this.#requestFlow = "open";
   }
 
   /** Requests a skipped collection, in case the source has started to support it. */
@@ -177,9 +179,9 @@ export class McpSinkMachine {
     if (this.#watches.has(collection)) return;
     const watch = new Watch(collection);
     this.#watches.set(collection, watch);
-    this.#doubted.add(watch);
-    this.#toAsk.push(watch);
-    this.goOn();
+    this.#retried.add(watch);
+    this.#toRequest.push(watch);
+    this.stopWaiting();
   }
 
   /**
@@ -195,30 +197,30 @@ export class McpSinkMachine {
     return [...this.#watches.values()].map((watch) => watch.status());
   }
 
-  #ask(watch: Watch): RequestResources {
+  #subscribe(watch: Watch): RequestResources {
     const { incremental, initial, resumes = true, cautious = false } = this.#options;
     const { collection } = watch;
-    watch.asked = true;
-    if (cautious || this.#doubted.delete(watch)) {
+    watch.requested = true;
+    if (cautious || this.#retried.delete(watch)) {
       this.#awaited = collection;
-      this.#filter = "shut";
+      this.#requestFlow = "shut";
     }
-    if (!incremental) return this.#askAll(watch);
-    const held = initial(collection);
-    if (Object.keys(held).length === 0) return this.#request(collection, { incremental });
+    if (!incremental) return this.#subscribeFull(watch);
+    const versions = initial(collection);
+    if (Object.keys(versions).length === 0) return this.#request(collection, { incremental });
     // Stored resources may have been deleted at the source, and a diff from empty would not show
     // it.
-    if (!resumes || encodedSize(held) > LARGEST_INITIAL) return this.#askAll(watch);
-    return this.#request(collection, { incremental, initialResourceVersions: held });
+    if (!resumes || encodedSize(versions) > MAX_INITIAL_BYTES) return this.#subscribeFull(watch);
+    return this.#request(collection, { incremental, initialResourceVersions: versions });
   }
 
-  #askAll(watch: Watch): RequestResources {
-    watch.wantsAll = true;
+  #subscribeFull(watch: Watch): RequestResources {
+    watch.needsFullPush = true;
     return this.#request(watch.collection, {});
   }
 
   #decline(collection: string, nonce: string): SinkReceived {
-    if (this.#declined.size >= MOST_DECLINED) {
+    if (this.#declined.size >= MAX_DECLINED) {
       const message = "too many unrequested messages sent without reading the replies";
       return { kind: "error", code: "RESOURCE_EXHAUSTED", message };
     }
@@ -226,7 +228,7 @@ export class McpSinkMachine {
     const errorDetail = { code: UNIMPLEMENTED, message, details: [] };
     const answer = this.#request(collection, { responseNonce: nonce, errorDetail });
     this.#declined.add(answer);
-    this.#due.push({ answer });
+    this.#replies.push({ answer });
     return isTrigger(collection) ? { kind: "trigger" } : { kind: "unasked", collection };
   }
 
@@ -246,10 +248,10 @@ export class McpSinkMachine {
 /**
  * Maximum size of `initial_resource_versions`, in bytes. Sources accept 4 MiB messages by default.
  */
-const LARGEST_INITIAL = 3 * 1024 * 1024;
+const MAX_INITIAL_BYTES = 3 * 1024 * 1024;
 
 /** Upper bound on the encoding overhead of one map entry, in bytes. */
-const ENTRY = 15;
+const ENTRY_OVERHEAD = 15;
 
 const encoder = new TextEncoder();
 
@@ -257,7 +259,7 @@ const encoder = new TextEncoder();
 function encodedSize(versions: Readonly<Record<string, string>>): number {
   let size = 0;
   for (const [name, version] of Object.entries(versions)) {
-    size += encoder.encode(name).length + encoder.encode(version).length + ENTRY;
+    size += encoder.encode(name).length + encoder.encode(version).length + ENTRY_OVERHEAD;
   }
   return size;
 }

@@ -17,7 +17,7 @@ export interface SinkPush {
 }
 
 /** The reply to a push: an ACK, or a NACK if `error` is set. */
-export interface SinkAnswer {
+export interface SinkReply {
   readonly nonce: string;
   readonly error?: Status;
 }
@@ -44,28 +44,28 @@ export interface SinkWatchStatus {
 }
 
 /** Maximum number of unanswered pushes per collection. A conforming source has at most one. */
-const MOST_UNANSWERED = 4;
+const MAX_UNANSWERED = 4;
 
-interface Waiting {
+interface PendingPush {
   readonly nonce: string;
   readonly version: string;
   /** Whether this is the full push that {@link Watch.needsFullPush} was waiting for. */
-  readonly all: boolean;
-  answer?: SinkAnswer;
+  readonly isRequestedFull: boolean;
+  answer?: SinkReply;
 }
 
 /** One collection on one stream. */
 export class Watch {
   readonly collection: string;
   /** Whether the request for the collection has been written. */
-  asked = false;
+  requested = false;
   /**
    * Whether a full push was requested and has not arrived. Incremental pushes are unusable until
    * then.
    */
-  wantsAll = false;
+  needsFullPush = false;
   /** Unanswered pushes, in arrival order. */
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: PendingPush[] = [];
   /** The number of queued replies not yet written. */
   #unwritten = 0;
   #version: string | undefined;
@@ -83,11 +83,11 @@ export class Watch {
    * outstanding. A push counts until its reply is written, so that a source that never reads cannot
    * make replies accumulate.
    */
-  take({ nonce, version, incremental }: SinkPush, at: number): boolean {
-    if (this.#waiting.length + this.#unwritten >= MOST_UNANSWERED) return false;
-    const all = this.wantsAll && !incremental;
-    if (all) this.wantsAll = false;
-    this.#waiting.push({ nonce, version, all });
+  receive({ nonce, version, incremental }: SinkPush, at: number): boolean {
+    if (this.#waiting.length + this.#unwritten >= MAX_UNANSWERED) return false;
+    const isRequestedFull = this.needsFullPush && !incremental;
+    if (isRequestedFull) this.needsFullPush = false;
+    this.#waiting.push({ nonce, version, isRequestedFull });
     this.#lastPushAt = at;
     return true;
   }
@@ -100,7 +100,7 @@ export class Watch {
     const push = this.#waiting.find((one) => one.nonce === nonce && one.answer === undefined);
     if (push === undefined) return false;
     push.answer = error === undefined ? { nonce } : { nonce, error };
-    if (error !== undefined && push.all) this.wantsAll = true;
+    if (error !== undefined && push.isRequestedFull) this.needsFullPush = true;
     return true;
   }
 
@@ -108,11 +108,11 @@ export class Watch {
    * Removes and returns the replies that are ready, in push order. Call {@link markWritten} for
    * each.
    */
-  answers(): SinkAnswer[] {
-    const answers: SinkAnswer[] = [];
+  readyReplies(): SinkReply[] {
+    const readyReplies: SinkReply[] = [];
     while (this.#waiting[0]?.answer !== undefined) {
       const { answer, version } = this.#waiting.shift()!;
-      answers.push(answer!);
+      readyReplies.push(answer!);
       if (answer!.error === undefined) {
         this.#acks++;
         this.#version = version;
@@ -121,19 +121,19 @@ export class Watch {
         this.#lastNack = answer!.error.message;
       }
     }
-    this.#unwritten += answers.length;
-    return answers;
+    this.#unwritten += readyReplies.length;
+    return readyReplies;
   }
 
   /** Records that a reply was written. */
-  wrote(): void {
+  markWritten(): void {
     this.#unwritten--;
   }
 
   status(): SinkWatchStatus {
     return {
       collection: this.collection,
-      requested: this.asked,
+      requested: this.requested,
       ...(this.#version === undefined ? {} : { version: this.#version }),
       unanswered: this.#waiting.length,
       acks: this.#acks,

@@ -35,23 +35,30 @@ export class McpSourceMachine extends Machine<RequestResources> {
 
   override receive(request: RequestResources): Received {
     if (this.#dialOut && isTrigger(request.collection)) return { ok: true, events: [] };
-    return takeMcpRequest(request, this.subscriptions);
+    return handleMcpRequest(request, this.subscriptions);
   }
 }
 
 /** Handles a request of any MCP variant. */
-export function takeMcpRequest(request: RequestResources, subscriptions: Subscriptions): Received {
-  const found = subscriptions.obtain(request.collection);
+export function handleMcpRequest(
+  request: RequestResources,
+  subscriptions: Subscriptions,
+): Received {
+  const found = subscriptions.getOrCreate(request.collection);
   if (!found.ok) return found;
   const { subscription, created } = found;
-  if (created) subscription.interest.addLegacyWildcard();
+  if (created) subscription.subscribed.addLegacyWildcard();
   subscription.incremental = request.incremental;
-  const events = take(request, subscription, created);
+  const events = handleNonce(request, subscription, created);
   subscriptions.wake(subscription);
   return { ok: true, events };
 }
 
-function take(request: RequestResources, subscription: Subscription, created: boolean): Event[] {
+function handleNonce(
+  request: RequestResources,
+  subscription: Subscription,
+  created: boolean,
+): Event[] {
   const { responseNonce: nonce, collection: type } = request;
   const events: Event[] = [];
   // A nonce received before the first push of a collection comes from an earlier stream.
@@ -63,6 +70,6 @@ function take(request: RequestResources, subscription: Subscription, created: bo
   } else {
     events.push(subscription.settle(request.errorDetail));
   }
-  subscription.tell(request.initialResourceVersions);
+  subscription.setInitialVersions(request.initialResourceVersions);
   return events;
 }

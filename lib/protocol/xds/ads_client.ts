@@ -11,7 +11,7 @@ import type { DeltaDiscoveryRequest, DiscoveryRequest } from "../../wire/message
 import type { Status } from "../../wire/messages/common.ts";
 import type { Node } from "../../wire/messages/node.ts";
 import { quote } from "../quote.ts";
-import { unfit } from "./unfit.ts";
+import { checkResponse } from "./unfit.ts";
 
 /** The ADS variant: state of the world or delta. */
 export type AdsVariant = "sotw" | "delta";
@@ -83,18 +83,18 @@ export interface AdsTypeStatus {
 }
 
 /** A stored NACK message is truncated to this many characters. */
-const REASON_KEPT = 2000;
+const MAX_NACK_LENGTH = 2000;
 
 interface Subscription {
   readonly typeUrl: string;
   /** The subscribed names, or undefined for a wildcard subscription. */
   names: readonly string[] | undefined;
   /** The names last sent to the server. */
-  told: readonly string[] | undefined;
+  sentNames: readonly string[] | undefined;
   asked: boolean;
   answered: boolean;
   /** Whether the client has stopped waiting for the first response. */
-  passed: boolean;
+  waitSkipped: boolean;
   /** The version of the last accepted response. Empty before the first. */
   version: string;
   /** The nonce of the last settled response. Empty before the first. */
@@ -107,7 +107,7 @@ interface Subscription {
 }
 
 /** A queued ACK or NACK. */
-interface Answer {
+interface Reply {
   readonly subscription: Subscription;
   /** The version to report: the new one in an ACK, the last accepted one in a NACK. */
   readonly version: string;
@@ -119,25 +119,25 @@ interface Answer {
 export class AdsClientMachine {
   readonly #options: AdsClientOptions;
   readonly #subscriptions = new Map<string, Subscription>();
-  readonly #answers: Answer[] = [];
-  #greeted = false;
+  readonly #replies: Reply[] = [];
+  #nodeSent = false;
 
   constructor(options: AdsClientOptions) {
     this.#options = options;
-    for (const type of options.types) this.ask(type);
+    for (const type of options.types) this.subscribe(type);
   }
 
   /** Subscribes to another type, requested after the existing ones. Ignores a duplicate. */
-  ask(type: AdsType): void {
+  subscribe(type: AdsType): void {
     if (this.#subscriptions.has(type.typeUrl)) return;
     const { typeUrl, names } = type;
     this.#subscriptions.set(typeUrl, {
       typeUrl,
       names,
-      told: undefined,
+      sentNames: undefined,
       asked: false,
       answered: false,
-      passed: false,
+      waitSkipped: false,
       version: "",
       nonce: "",
       pending: new Map(),
@@ -151,7 +151,7 @@ export class AdsClientMachine {
    * Replaces the subscribed names of a type. An empty list unsubscribes from all of them. Throws a
    * TypeError if the type is not subscribed to by name.
    */
-  rename(typeUrl: string, names: readonly string[]): void {
+  setNames(typeUrl: string, names: readonly string[]): void {
     const subscription = this.#subscriptions.get(typeUrl);
     if (subscription?.names === undefined) {
       throw new TypeError(`${quote(typeUrl)} is not subscribed to by name`);
@@ -164,16 +164,16 @@ export class AdsClientMachine {
    * subscriptions.
    */
   next(): AdsRequest | undefined {
-    const answer = this.#answers.shift();
-    if (answer !== undefined) return this.#answer(answer);
+    const reply = this.#replies.shift();
+    if (reply !== undefined) return this.#reply(reply);
     for (const subscription of this.#subscriptions.values()) {
       if (!subscription.asked) {
         if (subscription.names?.length === 0) continue; // an empty list would be a wildcard
         return this.#open(subscription);
       }
-      const renamed = this.#renamed(subscription);
-      if (renamed !== undefined) return renamed;
-      if (this.#options.oneByOne && !subscription.answered && !subscription.passed) {
+      const update = this.#namesUpdate(subscription);
+      if (update !== undefined) return update;
+      if (this.#options.oneByOne && !subscription.answered && !subscription.waitSkipped) {
         return undefined;
       }
     }
@@ -184,14 +184,14 @@ export class AdsClientMachine {
    * Stops waiting for outstanding responses, so that the next type can be requested. See
    * {@link AdsClientOptions.oneByOne}.
    */
-  goOn(): void {
+  stopWaiting(): void {
     for (const subscription of this.#subscriptions.values()) {
-      if (subscription.asked) subscription.passed = true;
+      if (subscription.asked) subscription.waitSkipped = true;
     }
   }
 
   /** Whether this type has been requested from the server. */
-  hasAsked(type: string): boolean {
+  hasRequested(type: string): boolean {
     return this.#subscriptions.get(type)?.asked === true;
   }
 
@@ -201,9 +201,9 @@ export class AdsClientMachine {
   receive({ type, nonce, version }: AdsResponseHead): AdsReceived {
     const subscription = this.#subscriptions.get(type);
     if (subscription === undefined || !subscription.asked) return { kind: "unasked", type };
-    const due = this.#answers.filter((answer) => answer.subscription === subscription).length;
-    const wrong = unfit({ ...subscription, due }, nonce, version);
-    if (wrong !== undefined) return { kind: "unfit", message: wrong };
+    const due = this.#replies.filter((reply) => reply.subscription === subscription).length;
+    const violation = checkResponse({ ...subscription, due }, nonce, version);
+    if (violation !== undefined) return { kind: "unfit", message: violation };
     const first = !subscription.answered;
     subscription.answered = true;
     subscription.pending.set(nonce, version);
@@ -227,9 +227,9 @@ export class AdsClientMachine {
       subscription.version = version;
     } else {
       subscription.nacks++;
-      subscription.lastNack = error.message.slice(0, REASON_KEPT);
+      subscription.lastNack = error.message.slice(0, MAX_NACK_LENGTH);
     }
-    this.#answers.push({ subscription, version: subscription.version, nonce, error });
+    this.#replies.push({ subscription, version: subscription.version, nonce, error });
   }
 
   /** Returns the status of each type, in request order. */
@@ -251,8 +251,8 @@ export class AdsClientMachine {
     const { typeUrl, names = [] } = subscription;
     const { variant, initial } = this.#options;
     subscription.asked = true;
-    subscription.told = names;
-    const node = this.#node(!this.#greeted);
+    subscription.sentNames = names;
+    const node = this.#node(!this.#nodeSent);
     if (variant === "sotw") {
       return { variant, message: { ...node, typeUrl, resourceNames: names } };
     }
@@ -264,37 +264,37 @@ export class AdsClientMachine {
   }
 
   /** Returns the request that updates the subscribed names, if they have changed. */
-  #renamed(subscription: Subscription): AdsRequest | undefined {
-    const { typeUrl, names, told = [], version, nonce, pending } = subscription;
-    if (names === undefined || sameNames(names, told)) return undefined;
+  #namesUpdate(subscription: Subscription): AdsRequest | undefined {
+    const { typeUrl, names, sentNames = [], version, nonce, pending } = subscription;
+    if (names === undefined || sameNames(names, sentNames)) return undefined;
     const { variant } = this.#options;
     if (variant === "sotw") {
       // A request sent now could be taken as an ACK of the pending response. The real ACK or NACK
       // carries the new names anyway.
       if (pending.size > 0) return undefined;
-      subscription.told = names;
+      subscription.sentNames = names;
       const message = { versionInfo: version, resourceNames: names, typeUrl, responseNonce: nonce };
       return { variant, message };
     }
-    subscription.told = names;
-    const [before, now] = [new Set(told), new Set(names)];
+    subscription.sentNames = names;
+    const [before, now] = [new Set(sentNames), new Set(names)];
     const message = {
       typeUrl,
       resourceNamesSubscribe: names.filter((name) => !before.has(name)),
-      resourceNamesUnsubscribe: told.filter((name) => !now.has(name)),
+      resourceNamesUnsubscribe: sentNames.filter((name) => !now.has(name)),
     };
     return { variant, message };
   }
 
-  #answer({ subscription, version, nonce, error }: Answer): AdsRequest {
+  #reply({ subscription, version, nonce, error }: Reply): AdsRequest {
     const { typeUrl, names = [] } = subscription;
     const { variant } = this.#options;
-    const verdict = error === undefined ? {} : { errorDetail: error };
+    const errorField = error === undefined ? {} : { errorDetail: error };
     const node = this.#node(variant === "sotw");
     if (variant === "delta") {
-      return { variant, message: { ...node, typeUrl, responseNonce: nonce, ...verdict } };
+      return { variant, message: { ...node, typeUrl, responseNonce: nonce, ...errorField } };
     }
-    subscription.told = names;
+    subscription.sentNames = names;
     return {
       variant,
       message: {
@@ -303,14 +303,14 @@ export class AdsClientMachine {
         resourceNames: names,
         typeUrl,
         responseNonce: nonce,
-        ...verdict,
+        ...errorField,
       },
     };
   }
 
   #node(due: boolean): { readonly node?: Node } {
     if (!due) return {};
-    this.#greeted = true;
+    this.#nodeSent = true;
     return { node: this.#options.node as Node };
   }
 }

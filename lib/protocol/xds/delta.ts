@@ -11,7 +11,7 @@ import { Machine } from "../machine.ts";
 import { NodeCheck } from "./node_check.ts";
 import type { Event, Received } from "../stream.ts";
 import type { Subscription } from "../subscription.ts";
-import { dynamicParameters, type Failure, type MachineOptions } from "../subscriptions.ts";
+import { dynamicParametersError, type Failure, type MachineOptions } from "../subscriptions.ts";
 
 /**
  * The state machine of one delta ADS stream. Subscription changes apply regardless of the nonce,
@@ -25,20 +25,20 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
   }
 
   override receive(request: DeltaDiscoveryRequest): Received {
-    const anonymous = this.#node.check(request.node);
-    if (anonymous !== undefined) return anonymous;
+    const nodeError = this.#node.check(request.node);
+    if (nodeError !== undefined) return nodeError;
     if (request.resourceLocatorsSubscribe.length > 0) {
-      return dynamicParameters("resource_names_subscribe");
+      return dynamicParametersError("resource_names_subscribe");
     }
-    const found = this.subscriptions.obtain(request.typeUrl);
+    const found = this.subscriptions.getOrCreate(request.typeUrl);
     if (!found.ok) return found;
     const { subscription, created } = found;
-    const tooMany = this.#checkNames(request, subscription);
-    if (tooMany !== undefined) return tooMany;
-    const events = created ? open(request, subscription) : answer(request, subscription);
+    const limitError = this.#checkNames(request, subscription);
+    if (limitError !== undefined) return limitError;
+    const events = created ? open(request, subscription) : handleReply(request, subscription);
     subscribe(request, subscription);
     if (created && request.resourceNamesUnsubscribe.length === 0) {
-      subscription.interest.listedAs(request.resourceNamesSubscribe);
+      subscription.subscribed.shareList(request.resourceNamesSubscribe);
     }
     this.subscriptions.wake(subscription);
     return { ok: true, events };
@@ -47,10 +47,11 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
   #checkNames(request: DeltaDiscoveryRequest, subscription: Subscription): Failure | undefined {
     const { resourceNamesSubscribe: added, resourceNamesUnsubscribe: removed } = request;
     if (added.length === 0 && removed.length === 0) return undefined;
-    const names = subscription.interest.names.size + subscription.confirming + added.length;
+    const names = subscription.subscribed.names.size + subscription.pendingConfirmations +
+      added.length;
     const characters = added.reduce(
       (sum, name) => sum + name.length,
-      subscription.interest.characters,
+      subscription.subscribed.characters,
     );
     return this.subscriptions.checkNames(request.typeUrl, names, characters);
   }
@@ -62,14 +63,14 @@ export class DeltaMachine extends Machine<DeltaDiscoveryRequest> {
 function open(request: DeltaDiscoveryRequest, subscription: Subscription): Event[] {
   subscription.incremental = true;
   subscription.startEmpty();
-  subscription.tell(request.initialResourceVersions);
-  if (request.resourceNamesSubscribe.length === 0) subscription.interest.addLegacyWildcard();
+  subscription.setInitialVersions(request.initialResourceVersions);
+  if (request.resourceNamesSubscribe.length === 0) subscription.subscribed.addLegacyWildcard();
   // A wildcard client waits for a first response, even an empty one.
-  if (subscription.interest.wildcard) subscription.demand();
+  if (subscription.subscribed.wildcard) subscription.forceResponse();
   return [{ kind: "opened", type: request.typeUrl }];
 }
 
-function answer(request: DeltaDiscoveryRequest, subscription: Subscription): Event[] {
+function handleReply(request: DeltaDiscoveryRequest, subscription: Subscription): Event[] {
   const { responseNonce: nonce, typeUrl: type } = request;
   if (nonce === "") return []; // spontaneous request: only changes the subscription
   if (nonce !== subscription.pendingNonce) return [{ kind: "stale", type, nonce }];
@@ -77,20 +78,20 @@ function answer(request: DeltaDiscoveryRequest, subscription: Subscription): Eve
 }
 
 function subscribe(request: DeltaDiscoveryRequest, subscription: Subscription): void {
-  const { interest } = subscription;
+  const { subscribed } = subscription;
   for (const name of request.resourceNamesSubscribe) {
-    const grown = interest.add(name);
-    if (name === WILDCARD && interest.wildcard) {
-      if (grown) subscription.demand();
+    const grown = subscribed.add(name);
+    if (name === WILDCARD && subscribed.wildcard) {
+      if (grown) subscription.forceResponse();
     } else {
-      subscription.sendAgain(name); // even if the client already has it
+      subscription.resend(name); // even if the client already has it
     }
   }
   let shrunk = false;
   for (const name of request.resourceNamesUnsubscribe) {
-    if (!interest.remove(name)) continue;
+    if (!subscribed.remove(name)) continue;
     // The wildcard is still active, and the client cannot know whether it covers this name.
-    if (interest.has(name)) subscription.confirm(name);
+    if (subscribed.has(name)) subscription.confirm(name);
     else shrunk = true;
   }
   if (shrunk) subscription.restrict();

@@ -20,15 +20,15 @@ export function oneTypeResolver(inner: Resolver, type: XdsType): Resolver {
       }
       const message =
         `type URL ${quote(typeUrl)} is not served by ${type.service}, which serves only ` +
-        `${type.typeUrl}; ${elsewhere(typeUrl)}`;
+        `${type.typeUrl}; ${serviceHint(typeUrl)}`;
       return { kind: "unsupported", message };
     },
   };
 }
 
-function elsewhere(typeUrl: string): string {
-  const right = xdsTypeByUrl(typeUrl);
-  if (right !== undefined) return `use ${right.service} or AggregatedDiscoveryService`;
+function serviceHint(typeUrl: string): string {
+  const known = xdsTypeByUrl(typeUrl);
+  if (known !== undefined) return `use ${known.service} or AggregatedDiscoveryService`;
   const names = XDS_TYPES.map(({ shortName }) => shortName).join(", ");
   return `use AggregatedDiscoveryService for types other than ${names}`;
 }

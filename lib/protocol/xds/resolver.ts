@@ -22,7 +22,7 @@ import { type Resolution, type Resolver, type ServedType, typeUrlResolver } from
 type ViewKind = Exclude<ClientKind, "istio">;
 
 /** Workarounds for Dubbo's xDS client. */
-export interface DubboAnswers {
+export interface DubboWorkarounds {
   /**
    * Returns an empty resource for a name that does not exist. Without one, the client retries
    * forever.
@@ -42,12 +42,12 @@ export type XdsResolvers = (kind: () => ClientKind) => Resolver;
  * Returns a factory of per-stream resolvers. They share their empty collections, and so the diffs
  * from them.
  */
-export function xdsResolvers(dubbo: DubboAnswers): XdsResolvers {
+export function xdsResolvers(dubbo: DubboWorkarounds): XdsResolvers {
   const byKind = tables(dubbo);
   const istio = typeUrlResolver();
   let streams = 0;
   return (kind) => {
-    const earlier = OPENINGS * streams++;
+    const earlier = OPENINGS_PER_STREAM * streams++;
     return {
       resolve(typeUrl) {
         const resolution = resolve(typeUrl, kind(), istio, byKind);
@@ -64,16 +64,16 @@ export function xdsResolvers(dubbo: DubboAnswers): XdsResolvers {
  * The number of openings reserved for each stream before its variants overlap the next stream's.
  * Variants must differ across streams because a client may reconnect between two responses.
  */
-const OPENINGS = 3;
+const OPENINGS_PER_STREAM = 3;
 
 /** The served types of each client kind, by type URL. */
 type Tables = Readonly<Record<ViewKind, ReadonlyMap<string, ServedType>>>;
 
-function tables(dubbo: DubboAnswers): Tables {
+function tables(dubbo: DubboWorkarounds): Tables {
   const all = XDS_TYPES.map((type) => [type, Collection.empty(type.typeUrl)] as const);
   const table = (kind: ViewKind) =>
     new Map(
-      all.map(([type, nothing]) => [type.typeUrl, served(type, kind, nothing, dubbo)] as const),
+      all.map(([type, empty]) => [type.typeUrl, served(type, kind, empty, dubbo)] as const),
     );
   return { envoy: table("envoy"), grpc: table("grpc"), dubbo: table("dubbo") };
 }
@@ -87,7 +87,7 @@ function resolve(
   if (kind === "istio") {
     return xdsTypeByUrl(typeUrl) === undefined
       ? istio.resolve(typeUrl)
-      : { kind: "unsupported", message: notForIstio(typeUrl) };
+      : { kind: "unsupported", message: unsupportedForIstio(typeUrl) };
   }
   const type = tables[kind].get(typeUrl);
   if (type !== undefined) return { kind: "served", type };
@@ -99,14 +99,14 @@ function resolve(
 function served(
   { name, wildcard, typeUrl }: XdsType,
   kind: ViewKind,
-  nothing: Collection,
-  dubbo: DubboAnswers,
+  empty: Collection,
+  dubbo: DubboWorkarounds,
 ): ServedType {
   return {
     xds: name,
     // Undefined in a view built for another client kind.
     collection: (snapshot) => snapshot.collections.get(name),
-    nothing,
+    empty,
     wildcard: wildcard && kind !== "grpc", // gRPC clients always subscribe by name
     complete: wildcard,
     sparse: name === "ClusterLoadAssignment" && kind !== "dubbo",
@@ -121,7 +121,7 @@ function served(
   };
 }
 
-function notForIstio(typeUrl: string): string {
+function unsupportedForIstio(typeUrl: string): string {
   return `type URL ${quote(typeUrl)} is not served on this stream, which is treated as istiod ` +
     "because its node has GENERATOR=api, a `peers` rule has `as: istio`, or it requested an " +
     "Istio type first; istiod is served only Istio types. To get clusters, endpoints, " +
@@ -131,8 +131,8 @@ function notForIstio(typeUrl: string): string {
 
 function unsupported(typeUrl: string, kind: ViewKind): string {
   const xds = XDS_TYPES.map((type) => `${type.typeUrl} (${type.shortName})`).join(", ");
-  const what = `this client is treated as ${kind}; supported types: ${xds}, ` +
+  const supported = `this client is treated as ${kind}; supported types: ${xds}, ` +
     `Istio types (wrapped in ${MCP_RESOURCE_TYPE_URL}) and ${MESH_CONFIG_TYPE_URL} (always empty)`;
-  if (typeUrl === "") return `type_url is required; ${what}`;
-  return `type URL ${quote(typeUrl)} is not served here; ${what}`;
+  if (typeUrl === "") return `type_url is required; ${supported}`;
+  return `type URL ${quote(typeUrl)} is not served here; ${supported}`;
 }

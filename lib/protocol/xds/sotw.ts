@@ -10,7 +10,7 @@ import { Machine } from "../machine.ts";
 import { NodeCheck } from "./node_check.ts";
 import type { Event, Received } from "../stream.ts";
 import type { Subscription } from "../subscription.ts";
-import { dynamicParameters, type MachineOptions } from "../subscriptions.ts";
+import { dynamicParametersError, type MachineOptions } from "../subscriptions.ts";
 
 /**
  * The state machine of one state-of-the-world ADS stream. Stale requests can be ignored because
@@ -24,19 +24,19 @@ export class SotwMachine extends Machine<DiscoveryRequest> {
   }
 
   override receive(request: DiscoveryRequest): Received {
-    const anonymous = this.#node.check(request.node);
-    if (anonymous !== undefined) return anonymous;
+    const nodeError = this.#node.check(request.node);
+    if (nodeError !== undefined) return nodeError;
     const { typeUrl, resourceNames: names } = request;
-    if (request.resourceLocators.length > 0) return dynamicParameters("resource_names");
+    if (request.resourceLocators.length > 0) return dynamicParametersError("resource_names");
     const characters = names.reduce((sum, name) => sum + name.length, 0);
-    const tooMany = this.subscriptions.checkNames(typeUrl, names.length, characters);
-    if (tooMany !== undefined) return tooMany;
-    const found = this.subscriptions.obtain(typeUrl);
+    const limitError = this.subscriptions.checkNames(typeUrl, names.length, characters);
+    if (limitError !== undefined) return limitError;
+    const found = this.subscriptions.getOrCreate(typeUrl);
     if (!found.ok) return found;
-    return { ok: true, events: this.#take(request, found.subscription, found.created) };
+    return { ok: true, events: this.#handle(request, found.subscription, found.created) };
   }
 
-  #take(request: DiscoveryRequest, subscription: Subscription, created: boolean): Event[] {
+  #handle(request: DiscoveryRequest, subscription: Subscription, created: boolean): Event[] {
     const { responseNonce: nonce, typeUrl: type } = request;
     const events: Event[] = [];
     // A nonce received before the first push of a type comes from an earlier stream.
@@ -44,15 +44,15 @@ export class SotwMachine extends Machine<DiscoveryRequest> {
       subscription.reopen();
       if (created || nonce === "") events.push({ kind: "opened", type });
     } else if (nonce !== subscription.lastNonce) {
-      subscription.missed();
+      subscription.markStale();
       return [{ kind: "stale", type, nonce }];
     } else if (subscription.pendingNonce === nonce) {
       events.push(subscription.settle(request.errorDetail));
     }
-    const { grown, shrunk } = subscription.interest.replace(request.resourceNames);
+    const { grown, shrunk } = subscription.subscribed.replace(request.resourceNames);
     if (shrunk) subscription.restrict();
     // The client needs a response to learn that a newly subscribed resource does not exist.
-    if (grown && subscription.served.complete) subscription.demand();
+    if (grown && subscription.served.complete) subscription.forceResponse();
     this.subscriptions.wake(subscription);
     return events;
   }

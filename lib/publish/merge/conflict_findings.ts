@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { enumerate, quote } from "../../convert/rules/names.ts";
+import { formatNames, quote } from "../../convert/rules/names.ts";
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
-import type { NameContest } from "./kind_union.ts";
-import { type Offer, OWN_PART, type Part } from "./offer.ts";
-import type { Difference, Refusal } from "./refusal.ts";
+import type { NameConflict } from "./kind_union.ts";
+import { type MergeSource, type Offer, OWN_PART } from "./offer.ts";
+import type { HostConflict, MergeBlocker } from "./refusal.ts";
 
 /** Several sources have a resource with the same kind, namespace and name. Only one is served. */
 export const CONTESTED_NAME_RULE = "receive/contested-name";
@@ -17,21 +17,21 @@ export const CONTESTED_NAME_RULE = "receive/contested-name";
 export const CONTESTED_HOST_RULE = "receive/contested-host";
 
 /** The rules for conflicts between sources. Their findings are not reported to the sources. */
-export const CONTEST_RULES: readonly RuleInfo[] = [
+export const CONFLICT_RULES: readonly RuleInfo[] = [
   { id: CONTESTED_NAME_RULE, severity: "warning" },
   { id: CONTESTED_HOST_RULE, severity: "error" },
 ];
 
 /** Returns the finding for a name conflict, naming the winning and the ignored sources. */
-export function nameFinding(kind: string, { name, holder, others }: NameContest): Finding {
-  const isEqual = others.every(({ resource }) => resource.version === holder.resource.version);
-  const left = listSources(others);
+export function nameFinding(kind: string, { name, owner, others }: NameConflict): Finding {
+  const isEqual = others.every(({ resource }) => resource.version === owner.resource.version);
+  const losers = listSources(others);
   const message = isEqual
-    ? `${kind} ${name} is identical in ${sourceText(holder.part)} and ${left}; it is served once`
-    : holder.part.name === OWN_PART
-    ? `${kind} ${name} from the local configuration overrides the same name from ${left}`
-    : `${kind} ${name} is served from ${sourceText(holder.part)}, which claimed it first; ` +
-      `the same name from ${left} is ignored`;
+    ? `${kind} ${name} is identical in ${sourceText(owner.source)} and ${losers}; it is served once`
+    : owner.source.name === OWN_PART
+    ? `${kind} ${name} from the local configuration overrides the same name from ${losers}`
+    : `${kind} ${name} is served from ${sourceText(owner.source)}, which claimed it first; ` +
+      `the same name from ${losers} is ignored`;
   return {
     severity: "warning",
     rule: CONTESTED_NAME_RULE,
@@ -45,19 +45,19 @@ const NAME_HINT =
   "rename one of the resources, or allow only one source to write to the namespace (receive.from: namespaces)";
 
 /** Returns the finding for a host conflict, naming the owner, the rejected entry and a remedy. */
-export function hostFinding({ offer, host, leader, difference }: Refusal): Finding {
-  const holder = `${leader.resource.name} from ${sourceText(leader.part)}`;
+export function hostFinding({ offer, host, leader, difference }: HostConflict): Finding {
+  const owner = `${leader.resource.name} from ${sourceText(leader.source)}`;
   return {
     severity: "error",
     rule: CONTESTED_HOST_RULE,
-    message: `${offer.resource.name} from ${sourceText(offer.part)} is not served: ` +
-      `its host ${quote(host)} belongs to ${holder}${reasonText(offer, difference)}`,
+    message: `${offer.resource.name} from ${sourceText(offer.source)} is not served: ` +
+      `its host ${quote(host)} belongs to ${owner}${reasonText(offer, difference)}`,
     hint: HOST_HINTS[difference?.kind ?? "refused"],
     subject: offer.resource.name,
   };
 }
 
-function reasonText({ part }: Offer, difference: Difference | undefined): string {
+function reasonText({ source }: Offer, difference: MergeBlocker | undefined): string {
   switch (difference?.kind) {
     case undefined:
       return "";
@@ -66,11 +66,11 @@ function reasonText({ part }: Offer, difference: Difference | undefined): string
     case "full":
       return `, and ${difference.text}`;
     case "limited":
-      return `, and ${sourceText(part)} ${difference.text}`;
+      return `, and ${sourceText(source)} ${difference.text}`;
   }
 }
 
-const HOST_HINTS: Readonly<Record<Difference["kind"] | "refused", string>> = {
+const HOST_HINTS: Readonly<Record<MergeBlocker["kind"] | "refused", string>> = {
   refused: "change the host of one entry, or merge their endpoints (receive.merge: endpoints)",
   differs: "remove the difference, or change the host of one entry",
   full: "put the endpoints in fewer entries, or change the host of some entries",
@@ -89,12 +89,12 @@ export function moreFindings(rule: string, count: number): Finding {
     : { severity: "warning", rule, message: `${count} more names come from several sources` };
 }
 
-function sourceText(part: Part): string {
-  return part.name === OWN_PART ? "the local configuration" : `source ${quote(part.name)}`;
+function sourceText(source: MergeSource): string {
+  return source.name === OWN_PART ? "the local configuration" : `source ${quote(source.name)}`;
 }
 
 /** Formats the losing sources. The local configuration never loses, so it needs no special case. */
 function listSources(offers: readonly Offer[]): string {
-  const names = offers.map(({ part }) => JSON.stringify(part.name));
-  return `${names.length === 1 ? "source" : "sources"} ${enumerate(names)}`;
+  const names = offers.map(({ source }) => JSON.stringify(source.name));
+  return `${names.length === 1 ? "source" : "sources"} ${formatNames(names)}`;
 }

@@ -16,20 +16,20 @@ export interface EntryHosts {
 
 const NO_HOSTS: EntryHosts = { hosts: [], key: "" };
 
-const known = new WeakMap<Resource, EntryHosts>();
+const cache = new WeakMap<Resource, EntryHosts>();
 
 /** Returns the hosts of a ServiceEntry resource, or none if it cannot be decoded. */
 export function hostsOf(resource: Resource): EntryHosts {
-  let found = known.get(resource);
+  let found = cache.get(resource);
   if (found === undefined) {
     found = toHosts(decodeEntry(resource)?.entry.hosts ?? []);
-    known.set(resource, found);
+    cache.set(resource, found);
   }
   return found;
 }
 
-function toHosts(written: readonly string[]): EntryHosts {
-  if (written.length === 0) return NO_HOSTS;
-  const hosts = [...new Set(written.map((host) => host.toLowerCase()))].sort();
+function toHosts(rawHosts: readonly string[]): EntryHosts {
+  if (rawHosts.length === 0) return NO_HOSTS;
+  const hosts = [...new Set(rawHosts.map((host) => host.toLowerCase()))].sort();
   return { hosts, key: JSON.stringify(hosts) };
 }

@@ -19,30 +19,30 @@ import type { Collection } from "../../snapshot/collection.ts";
 import { type HostClaim, hostClaimOf } from "./host_claim.ts";
 import { HostIndex } from "./host_index.ts";
 import { HostRanking } from "./host_ranking.ts";
-import type { Limits } from "./limits.ts";
+import type { NamespaceLimits } from "./limits.ts";
 import {
+  explainNoGroup,
+  explainNotMerged,
   MERGE_BOUNDS,
   type MergeBounds,
   MergeGroup,
-  whyLeftOut,
-  whyNoGroup,
 } from "./merge_group.ts";
-import type { Offer, Part } from "./offer.ts";
-import type { Refusal } from "./refusal.ts";
+import type { MergeSource, Offer } from "./offer.ts";
+import type { HostConflict } from "./refusal.ts";
 
-export interface HostContestOptions {
+export interface HostConflictOptions {
   readonly merge: MergeMode;
   /**
    * The namespaces that each source may write to. Call {@link HostConflictResolver.updateLimits}
    * after changing them.
    */
-  readonly limits: Limits;
+  readonly limits: NamespaceLimits;
   readonly bounds?: MergeBounds;
 }
 
 /** The state of a resource name before a change. */
-interface Before {
-  readonly contender: HostClaim | undefined;
+interface PreviousState {
+  readonly claim: HostClaim | undefined;
   readonly led: boolean;
   readonly overreached: boolean;
 }
@@ -53,23 +53,23 @@ interface Before {
  */
 export class HostConflictResolver {
   readonly #index: HostIndex;
-  readonly #limits: Limits;
+  readonly #limits: NamespaceLimits;
   readonly #bounds: MergeBounds;
-  readonly #contenders = new Map<string, HostClaim>();
+  readonly #claims = new Map<string, HostClaim>();
   readonly #byKey = new Map<string, Set<HostClaim>>();
   /** The claims for which {@link HostIndex.overreaches} is true. */
   readonly #overreaching = new Set<HostClaim>();
   /** The names of the entries that are not served, oldest rejection first. */
-  readonly #refused = new Set<string>();
+  readonly #rejected = new Set<string>();
   /** Merge groups by host key. A group exists only if merging is enabled and it has a follower. */
   readonly #groups = new Map<string, MergeGroup>();
   /** The previous state of each name changed since the last {@link resolve}. */
-  readonly #before = new Map<string, Before>();
+  readonly #before = new Map<string, PreviousState>();
   /** The keys of the groups to recompute. */
   readonly #stale = new Set<string>();
   #mode: MergeMode;
 
-  constructor({ merge, limits, bounds = MERGE_BOUNDS }: HostContestOptions) {
+  constructor({ merge, limits, bounds = MERGE_BOUNDS }: HostConflictOptions) {
     this.#mode = merge;
     this.#limits = limits;
     this.#bounds = bounds;
@@ -77,32 +77,35 @@ export class HostConflictResolver {
   }
 
   /** The number of entries that are not served. */
-  get refused(): number {
-    return this.#refused.size;
+  get rejectedCount(): number {
+    return this.#rejected.size;
   }
 
   /** Returns up to `limit` entries that are not served, oldest rejection first. */
-  refusals(limit: number): readonly Refusal[] {
-    return Array.from(this.#refused.values().take(limit), (name) => this.#refusal(name));
+  conflicts(limit: number): readonly HostConflict[] {
+    return Array.from(this.#rejected.values().take(limit), (name) => this.#conflict(name));
   }
 
   /** Clears all state and makes the offers leaders. They must all come from one source. */
   reset(offers: Iterable<Offer>): void {
-    const all = [this.#contenders, this.#byKey, this.#overreaching, this.#refused, this.#groups];
+    const all = [this.#claims, this.#byKey, this.#overreaching, this.#rejected, this.#groups];
     for (const each of [...all, this.#before, this.#stale, this.#index]) each.clear();
     for (const offer of offers) this.#add(hostClaimOf(offer), true);
   }
 
   /** Sets or removes the offer for a name. Takes effect on the next {@link resolve}. */
   put(name: string, offer: Offer | undefined): void {
-    const was = this.#contenders.get(name);
-    if (was !== undefined && was.part === offer?.part && was.resource === offer.resource) return;
+    const oldClaim = this.#claims.get(name);
+    if (
+      oldClaim !== undefined && oldClaim.source === offer?.source &&
+      oldClaim.resource === offer.resource
+    ) return;
     if (!this.#before.has(name)) {
-      const led = was !== undefined && this.#index.leads(was);
-      const overreached = was !== undefined && this.#overreaching.has(was);
-      this.#before.set(name, { contender: was, led, overreached });
+      const led = oldClaim !== undefined && this.#index.leads(oldClaim);
+      const overreached = oldClaim !== undefined && this.#overreaching.has(oldClaim);
+      this.#before.set(name, { claim: oldClaim, led, overreached });
     }
-    if (was !== undefined) this.#delete(was);
+    if (oldClaim !== undefined) this.#delete(oldClaim);
     if (offer !== undefined) this.#add(hostClaimOf(offer), false);
   }
 
@@ -110,19 +113,19 @@ export class HostConflictResolver {
   setMode(mode: MergeMode): void {
     if (mode === this.#mode) return;
     this.#mode = mode;
-    for (const contender of this.#contenders.values()) {
-      if (!this.#index.leads(contender)) this.#stale.add(contender.key);
+    for (const claim of this.#claims.values()) {
+      if (!this.#index.leads(claim)) this.#stale.add(claim.key);
     }
   }
 
   /**
    * Records that a source's allowed namespaces changed. Takes effect on the next {@link resolve}.
    */
-  relimit(part: Part): void {
-    for (const contender of this.#contenders.values()) {
-      if (contender.part !== part) continue;
-      this.#index.relimit(contender);
-      if (!this.#index.leads(contender)) this.#stale.add(contender.key);
+  updateLimits(source: MergeSource): void {
+    for (const claim of this.#claims.values()) {
+      if (claim.source !== source) continue;
+      this.#index.updateLimits(claim);
+      if (!this.#index.leads(claim)) this.#stale.add(claim.key);
     }
   }
 
@@ -134,88 +137,92 @@ export class HostConflictResolver {
   resolve(served?: Collection): ReadonlyMap<string, Resource | undefined> {
     const ranking = new HostRanking(
       this.#index,
-      (contender) => this.#strength(contender, served),
+      (claim) => this.#rank(claim, served),
     );
-    this.#watchReach(ranking);
+    this.#requeueOverreaching(ranking);
     for (const [name, before] of this.#before) this.#seed(ranking, name, before);
-    const unseated = served === undefined ? undefined : this.#unseat(ranking);
+    const demoted = served === undefined ? undefined : this.#demoteAffected(ranking);
     ranking.run();
     const decided = new Set(ranking.changed);
-    for (const contender of unseated ?? []) {
-      if (this.#index.leads(contender)) decided.delete(contender);
-      else decided.add(contender);
+    for (const claim of demoted ?? []) {
+      if (this.#index.leads(claim)) decided.delete(claim);
+      else decided.add(claim);
     }
-    const results = this.#settle(decided);
+    const results = this.#collectResults(decided);
     this.#before.clear();
     return results;
   }
 
-  #add(contender: HostClaim, leads: boolean): void {
-    this.#contenders.set(contender.resource.name, contender);
-    this.#index.add(contender, leads);
-    if (contender.hosts.length === 0) return;
-    const equal = this.#byKey.get(contender.key);
-    if (equal === undefined) this.#byKey.set(contender.key, new Set([contender]));
-    else equal.add(contender);
+  #add(claim: HostClaim, leads: boolean): void {
+    this.#claims.set(claim.resource.name, claim);
+    this.#index.add(claim, leads);
+    if (claim.hosts.length === 0) return;
+    const equal = this.#byKey.get(claim.key);
+    if (equal === undefined) this.#byKey.set(claim.key, new Set([claim]));
+    else equal.add(claim);
   }
 
-  #delete(contender: HostClaim): void {
-    this.#contenders.delete(contender.resource.name);
-    this.#overreaching.delete(contender);
-    this.#index.delete(contender);
-    const equal = this.#byKey.get(contender.key);
-    equal?.delete(contender);
-    if (equal?.size === 0) this.#byKey.delete(contender.key);
+  #delete(claim: HostClaim): void {
+    this.#claims.delete(claim.resource.name);
+    this.#overreaching.delete(claim);
+    this.#index.delete(claim);
+    const equal = this.#byKey.get(claim.key);
+    equal?.delete(claim);
+    if (equal?.size === 0) this.#byKey.delete(claim.key);
   }
 
   /** Requeues the claims whose rank is affected because they started or stopped overreaching. */
-  #watchReach(ranking: HostRanking): void {
+  #requeueOverreaching(ranking: HostRanking): void {
     for (const name of this.#before.keys()) {
-      const contender = this.#contenders.get(name);
-      if (contender !== undefined) this.#reach(contender);
+      const claim = this.#claims.get(name);
+      if (claim !== undefined) this.#updateOverreaching(claim);
     }
-    for (const share of this.#index.takeTouched()) {
-      for (const contender of share.members()) {
-        if (!this.#reach(contender)) continue;
-        const isWeaker = this.#overreaching.has(contender);
-        if (isWeaker === this.#index.leads(contender)) ranking.add(contender);
-        if (isWeaker && this.#index.leads(contender)) ranking.release(contender);
+    for (const group of this.#index.takeTouched()) {
+      for (const claim of group.members()) {
+        if (!this.#updateOverreaching(claim)) continue;
+        const isWeaker = this.#overreaching.has(claim);
+        if (isWeaker === this.#index.leads(claim)) ranking.add(claim);
+        if (isWeaker && this.#index.leads(claim)) ranking.release(claim);
       }
     }
   }
 
   /** Updates the overreaching flag of a claim. Returns true if it changed. */
-  #reach(contender: HostClaim): boolean {
-    const overreaches = this.#index.overreaches(contender);
-    if (overreaches === this.#overreaching.has(contender)) return false;
-    if (overreaches) this.#overreaching.add(contender);
-    else this.#overreaching.delete(contender);
+  #updateOverreaching(claim: HostClaim): boolean {
+    const overreaches = this.#index.overreaches(claim);
+    if (overreaches === this.#overreaching.has(claim)) return false;
+    if (overreaches) this.#overreaching.add(claim);
+    else this.#overreaching.delete(claim);
     return true;
   }
 
-  #seed(ranking: HostRanking, name: string, { contender: was, led, overreached }: Before): void {
-    const is = this.#contenders.get(name);
-    if (is !== undefined) ranking.add(is);
-    if (was === undefined || !led) return;
-    const isAsStrong = is?.part === was.part && is.key === was.key &&
-      (overreached || !this.#overreaching.has(is));
-    if (!isAsStrong) ranking.release(was);
+  #seed(
+    ranking: HostRanking,
+    name: string,
+    { claim: oldClaim, led, overreached }: PreviousState,
+  ): void {
+    const newClaim = this.#claims.get(name);
+    if (newClaim !== undefined) ranking.add(newClaim);
+    if (oldClaim === undefined || !led) return;
+    const keepsRank = newClaim?.source === oldClaim.source && newClaim.key === oldClaim.key &&
+      (overreached || !this.#overreaching.has(newClaim));
+    if (!keepsRank) ranking.release(oldClaim);
   }
 
   /**
    * Demotes and requeues every claim that is transitively connected to a change by contested hosts.
    * Returns the former leaders.
    */
-  #unseat(ranking: HostRanking): ReadonlySet<HostClaim> {
-    const now = [...this.#before.keys()].flatMap((name) => this.#contenders.get(name) ?? []);
-    const left = [...this.#before.values()].flatMap(({ contender }) => contender?.hosts ?? []);
-    const had = new Set<HostClaim>();
-    for (const contender of this.#index.field(now, left)) {
-      if (this.#index.leads(contender)) had.add(contender);
-      this.#index.lead(contender, false);
-      ranking.add(contender);
+  #demoteAffected(ranking: HostRanking): ReadonlySet<HostClaim> {
+    const now = [...this.#before.keys()].flatMap((name) => this.#claims.get(name) ?? []);
+    const left = [...this.#before.values()].flatMap(({ claim }) => claim?.hosts ?? []);
+    const previous = new Set<HostClaim>();
+    for (const claim of this.#index.connectedClaims(now, left)) {
+      if (this.#index.leads(claim)) previous.add(claim);
+      this.#index.setLeader(claim, false);
+      ranking.add(claim);
     }
-    return had;
+    return previous;
   }
 
   /**
@@ -223,46 +230,46 @@ export class HostConflictResolver {
    * already own all, some or none of their contested hosts. Overreaching entries follow in the same
    * order.
    */
-  #strength(contender: HostClaim, served: Collection | undefined): number {
-    const { part, resource: { name, version } } = contender;
-    if (part.order === 0) return 0;
-    const later = this.#overreaching.has(contender) ? 3 : 0;
-    if (served === undefined) return later + this.#hold(contender);
+  #rank(claim: HostClaim, served: Collection | undefined): number {
+    const { source, resource: { name, version } } = claim;
+    if (source.order === 0) return 0;
+    const penalty = this.#overreaching.has(claim) ? 3 : 0;
+    if (served === undefined) return penalty + this.#ownershipRank(claim);
     const before = served.get(name);
-    return later + (before === undefined ? 3 : before.version === version ? 1 : 2);
+    return penalty + (before === undefined ? 3 : before.version === version ? 1 : 2);
   }
 
-  #hold(contender: HostClaim): number {
-    const { part, resource: { name }, hosts, key } = contender;
+  #ownershipRank(claim: HostClaim): number {
+    const { source, resource: { name }, hosts, key } = claim;
     const before = this.#before.get(name);
-    if (before === undefined) return this.#index.leads(contender) ? 1 : 3;
-    const was = before.contender;
-    if (was?.part !== part || !before.led) return 3;
-    if (was.key === key) return 1;
-    const had = new Set(was.hosts);
+    if (before === undefined) return this.#index.leads(claim) ? 1 : 3;
+    const oldClaim = before.claim;
+    if (oldClaim?.source !== source || !before.led) return 3;
+    if (oldClaim.key === key) return 1;
+    const previous = new Set(oldClaim.hosts);
     const contested = hosts.filter((host) => this.#index.isContested(host));
-    const kept = contested.filter((host) => had.has(host));
+    const kept = contested.filter((host) => previous.has(host));
     return kept.length === contested.length ? 1 : kept.length > 0 ? 2 : 3;
   }
 
   /** Updates the rejections and merge groups after ranking, and returns the changes to serve. */
-  #settle(decided: ReadonlySet<HostClaim>): ReadonlyMap<string, Resource | undefined> {
+  #collectResults(decided: ReadonlySet<HostClaim>): ReadonlyMap<string, Resource | undefined> {
     const results = new Map<string, Resource | undefined>();
     const subjects = new Set(decided);
-    for (const [name, { contender: was }] of this.#before) {
-      if (was !== undefined) this.#stale.add(was.key);
-      const is = this.#contenders.get(name);
-      if (is !== undefined) subjects.add(is);
-      else this.#refused.delete(name);
+    for (const [name, { claim: oldClaim }] of this.#before) {
+      if (oldClaim !== undefined) this.#stale.add(oldClaim.key);
+      const newClaim = this.#claims.get(name);
+      if (newClaim !== undefined) subjects.add(newClaim);
+      else this.#rejected.delete(name);
       results.set(name, undefined);
     }
-    for (const contender of subjects) {
-      const { name } = contender.resource;
-      const leads = this.#index.leads(contender);
-      if (leads) this.#refused.delete(name);
-      else this.#refused.add(name);
-      results.set(name, leads ? contender.resource : undefined);
-      this.#stale.add(contender.key);
+    for (const claim of subjects) {
+      const { name } = claim.resource;
+      const leads = this.#index.leads(claim);
+      if (leads) this.#rejected.delete(name);
+      else this.#rejected.add(name);
+      results.set(name, leads ? claim.resource : undefined);
+      this.#stale.add(claim.key);
     }
     for (const key of this.#stale) this.#regroup(key, results);
     this.#stale.clear();
@@ -272,25 +279,25 @@ export class HostConflictResolver {
   /** Merges the compatible entries with this host key and rejects the other followers. */
   #regroup(key: string, results: Map<string, Resource | undefined>): void {
     const before = this.#groups.get(key);
-    const isWanted = this.#mode === "endpoints";
-    if (!isWanted && before === undefined) return;
+    const mergeEnabled = this.#mode === "endpoints";
+    if (!mergeEnabled && before === undefined) return;
     let leader: HostClaim | undefined;
     const followers: HostClaim[] = [];
     for (const one of this.#byKey.get(key) ?? []) {
       if (!this.#index.leads(one)) followers.push(one);
       else if (leader === undefined || one.resource.name < leader.resource.name) leader = one;
     }
-    const group = isWanted && leader !== undefined && followers.length > 0
+    const group = mergeEnabled && leader !== undefined && followers.length > 0
       ? new MergeGroup(leader, followers, this.#limits, this.#bounds, before)
       : undefined;
     if (group === undefined) this.#groups.delete(key);
     else this.#groups.set(key, group);
     for (const follower of followers) {
-      if (group?.merged.has(follower)) this.#refused.delete(follower.resource.name);
-      else this.#refused.add(follower.resource.name);
+      if (group?.merged.has(follower)) this.#rejected.delete(follower.resource.name);
+      else this.#rejected.add(follower.resource.name);
     }
     // Reset the previous leader to its own endpoints.
-    if (before !== undefined && this.#isThere(before.leader)) {
+    if (before !== undefined && this.#isCurrentLeader(before.leader)) {
       results.set(before.leader.resource.name, before.leader.resource);
     }
     if (leader !== undefined) {
@@ -298,20 +305,20 @@ export class HostConflictResolver {
     }
   }
 
-  #isThere(contender: HostClaim): boolean {
-    return this.#contenders.get(contender.resource.name) === contender &&
-      this.#index.leads(contender);
+  #isCurrentLeader(claim: HostClaim): boolean {
+    return this.#claims.get(claim.resource.name) === claim &&
+      this.#index.leads(claim);
   }
 
-  #refusal(name: string): Refusal {
-    const offer = this.#contenders.get(name)!;
-    const { host, leader } = this.#index.holder(offer)!;
+  #conflict(name: string): HostConflict {
+    const offer = this.#claims.get(name)!;
+    const { host, leader } = this.#index.findOwner(offer)!;
     const equal = this.#groups.get(offer.key)?.leader;
     if (equal !== undefined) {
-      const difference = whyLeftOut(equal, offer, this.#limits, this.#bounds);
+      const difference = explainNotMerged(equal, offer, this.#limits, this.#bounds);
       return { offer, host, leader: equal, difference };
     }
-    const difference = whyNoGroup(leader, offer, this.#limits, this.#mode);
+    const difference = explainNoGroup(leader, offer, this.#limits, this.#mode);
     return { offer, host, leader, ...(difference && { difference }) };
   }
 }

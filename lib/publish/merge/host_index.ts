@@ -5,18 +5,18 @@
  * @module
  */
 import type { HostClaim } from "./host_claim.ts";
-import type { Limits } from "./limits.ts";
-import type { Part } from "./offer.ts";
+import type { NamespaceLimits } from "./limits.ts";
+import type { MergeSource } from "./offer.ts";
 
 /** The claims of one source to one host. */
-export class Share {
+export class ClaimGroup {
   readonly leaders: Set<HostClaim> = new Set();
   readonly followers: Set<HostClaim> = new Set();
   /**
    * For each other restricted source that claims the host, the number of these claims in namespaces
    * that it may not write to. Zero counts are omitted.
    */
-  readonly outside: Map<Part, number> = new Map();
+  readonly outside: Map<MergeSource, number> = new Map();
 
   /** Yields the leaders, then the followers. */
   *members(): Iterable<HostClaim> {
@@ -26,17 +26,17 @@ export class Share {
 }
 
 /** All claims to one host, by source. */
-export type Sharers = ReadonlyMap<Part, Share>;
+export type ClaimsBySource = ReadonlyMap<MergeSource, ClaimGroup>;
 
 /** An index of claims by host. A claim is a follower until it is marked as a leader. */
 export class HostIndex {
-  readonly #limits: Limits;
+  readonly #limits: NamespaceLimits;
   /** Most hosts have a single claim, which is stored without a map. */
-  readonly #byHost = new Map<string, HostClaim | Map<Part, Share>>();
+  readonly #byHost = new Map<string, HostClaim | Map<MergeSource, ClaimGroup>>();
   readonly #leaders = new Set<HostClaim>();
-  readonly #touched = new Set<Share>();
+  readonly #touched = new Set<ClaimGroup>();
 
-  constructor(limits: Limits) {
+  constructor(limits: NamespaceLimits) {
     this.#limits = limits;
   }
 
@@ -44,67 +44,67 @@ export class HostIndex {
     for (const each of [this.#byHost, this.#leaders, this.#touched]) each.clear();
   }
 
-  add(contender: HostClaim, leads = false): void {
-    if (leads) this.#leaders.add(contender);
-    for (const host of contender.hosts) {
+  add(claim: HostClaim, leads = false): void {
+    if (leads) this.#leaders.add(claim);
+    for (const host of claim.hosts) {
       const at = this.#byHost.get(host);
-      if (at === undefined) this.#byHost.set(host, contender);
-      else if (at instanceof Map) this.#join(at, contender);
+      if (at === undefined) this.#byHost.set(host, claim);
+      else if (at instanceof Map) this.#join(at, claim);
       else {
-        const sharers = new Map<Part, Share>();
-        this.#byHost.set(host, sharers);
-        this.#join(sharers, at);
-        this.#join(sharers, contender);
+        const claimsBySource = new Map<MergeSource, ClaimGroup>();
+        this.#byHost.set(host, claimsBySource);
+        this.#join(claimsBySource, at);
+        this.#join(claimsBySource, claim);
       }
     }
   }
 
-  delete(contender: HostClaim): void {
-    this.#leaders.delete(contender);
-    for (const host of contender.hosts) {
+  delete(claim: HostClaim): void {
+    this.#leaders.delete(claim);
+    for (const host of claim.hosts) {
       const at = this.#byHost.get(host);
-      if (at instanceof Map) this.#leave(at, contender);
-      if (at === contender || (at instanceof Map && at.size === 0)) this.#byHost.delete(host);
+      if (at instanceof Map) this.#leave(at, claim);
+      if (at === claim || (at instanceof Map && at.size === 0)) this.#byHost.delete(host);
     }
   }
 
   /** Whether the claim owns its hosts. */
-  leads(contender: HostClaim): boolean {
-    return this.#leaders.has(contender);
+  leads(claim: HostClaim): boolean {
+    return this.#leaders.has(claim);
   }
 
   /** Marks the claim as a leader or a follower. */
-  lead(contender: HostClaim, leads: boolean): void {
-    if (leads === this.leads(contender)) return;
-    if (leads) this.#leaders.add(contender);
-    else this.#leaders.delete(contender);
-    for (const host of contender.hosts) {
-      const share = this.sharers(host)?.get(contender.part);
-      if (share === undefined) continue;
+  setLeader(claim: HostClaim, leads: boolean): void {
+    if (leads === this.leads(claim)) return;
+    if (leads) this.#leaders.add(claim);
+    else this.#leaders.delete(claim);
+    for (const host of claim.hosts) {
+      const group = this.claimsBySource(host)?.get(claim.source);
+      if (group === undefined) continue;
       const [from, to] = leads
-        ? [share.followers, share.leaders]
-        : [share.leaders, share.followers];
-      from.delete(contender);
-      to.add(contender);
+        ? [group.followers, group.leaders]
+        : [group.leaders, group.followers];
+      from.delete(claim);
+      to.add(claim);
     }
   }
 
   /** Returns the claims to a host by source, or undefined if the host has had at most one claim. */
-  sharers(host: string): Sharers | undefined {
+  claimsBySource(host: string): ClaimsBySource | undefined {
     const at = this.#byHost.get(host);
     return at instanceof Map ? at : undefined;
   }
 
   /** Whether several sources claim the host. */
   isContested(host: string): boolean {
-    return (this.sharers(host)?.size ?? 0) > 1;
+    return (this.claimsBySource(host)?.size ?? 0) > 1;
   }
 
   /** Returns a leader from another source that owns one of the claim's hosts, and that host. */
-  holder({ hosts, part }: HostClaim): { host: string; leader: HostClaim } | undefined {
+  findOwner({ hosts, source }: HostClaim): { host: string; leader: HostClaim } | undefined {
     for (const host of hosts) {
-      for (const [other, { leaders }] of this.sharers(host) ?? []) {
-        const [leader] = other === part ? [] : leaders;
+      for (const [other, { leaders }] of this.claimsBySource(host) ?? []) {
+        const [leader] = other === source ? [] : leaders;
         if (leader !== undefined) return { host, leader };
       }
     }
@@ -115,11 +115,11 @@ export class HostIndex {
    * Whether the claim shares a host with an entry in a namespace that the claim's source may not
    * write to, while that entry's source may write to the claim's namespace.
    */
-  overreaches({ hosts, part, namespace }: HostClaim): boolean {
-    if (!this.#limits.isLimited(part.name)) return false;
+  overreaches({ hosts, source, namespace }: HostClaim): boolean {
+    if (!this.#limits.isLimited(source.name)) return false;
     return hosts.some((host) => {
-      for (const [other, { outside }] of this.sharers(host) ?? []) {
-        if (outside.has(part) && this.#limits.mayFill(other.name, namespace)) return true;
+      for (const [other, { outside }] of this.claimsBySource(host) ?? []) {
+        if (outside.has(source) && this.#limits.mayWrite(other.name, namespace)) return true;
       }
       return false;
     });
@@ -129,85 +129,85 @@ export class HostIndex {
    * Returns the given claims, the claims that share the given hosts, and every claim transitively
    * connected to those by a contested host.
    */
-  field(contenders: Iterable<HostClaim>, hosts: Iterable<string>): ReadonlySet<HostClaim> {
-    const field = new Set(contenders);
+  connectedClaims(claims: Iterable<HostClaim>, hosts: Iterable<string>): ReadonlySet<HostClaim> {
+    const connectedClaims = new Set(claims);
     const done = new Set<string>();
-    const addSharers = (host: string) => {
+    const addClaims = (host: string) => {
       if (done.has(host)) return;
       done.add(host);
-      for (const share of this.sharers(host)?.values() ?? []) {
-        for (const contender of share.members()) field.add(contender);
+      for (const group of this.claimsBySource(host)?.values() ?? []) {
+        for (const claim of group.members()) connectedClaims.add(claim);
       }
     };
-    for (const host of hosts) addSharers(host);
+    for (const host of hosts) addClaims(host);
     // Iterating over a Set also visits the items added during the iteration.
-    for (const { hosts } of field) {
-      for (const host of hosts) if (this.isContested(host)) addSharers(host);
+    for (const { hosts } of connectedClaims) {
+      for (const host of hosts) if (this.isContested(host)) addClaims(host);
     }
-    return field;
+    return connectedClaims;
   }
 
   /**
    * Returns the groups whose claims may have started or stopped overreaching since the last call.
    */
-  takeTouched(): readonly Share[] {
+  takeTouched(): readonly ClaimGroup[] {
     const touched = [...this.#touched];
     this.#touched.clear();
     return touched;
   }
 
   /** Recounts `outside` for the claim's hosts after its source's allowed namespaces changed. */
-  relimit({ hosts, part }: HostClaim): void {
+  updateLimits({ hosts, source }: HostClaim): void {
     for (const host of hosts) {
-      const sharers = this.sharers(host);
-      for (const [other, share] of sharers ?? []) {
-        this.#touched.add(share);
-        if (other !== part) this.#count(share, part);
+      const claimsBySource = this.claimsBySource(host);
+      for (const [other, group] of claimsBySource ?? []) {
+        this.#touched.add(group);
+        if (other !== source) this.#count(group, source);
       }
     }
   }
 
-  #join(sharers: Map<Part, Share>, contender: HostClaim): void {
-    const { part, namespace } = contender;
-    let share = sharers.get(part);
-    if (share === undefined) {
-      for (const other of sharers.values()) this.#count(other, part);
-      sharers.set(part, share = new Share());
+  #join(claimsBySource: Map<MergeSource, ClaimGroup>, claim: HostClaim): void {
+    const { source, namespace } = claim;
+    let group = claimsBySource.get(source);
+    if (group === undefined) {
+      for (const other of claimsBySource.values()) this.#count(other, source);
+      claimsBySource.set(source, group = new ClaimGroup());
     }
-    (this.leads(contender) ? share.leaders : share.followers).add(contender);
-    for (const [other, theirs] of sharers) {
-      if (other === part || this.#limits.mayFill(other.name, namespace)) continue;
-      const before = share.outside.get(other) ?? 0;
-      share.outside.set(other, before + 1);
-      if (before === 0) this.#touched.add(theirs);
+    (this.leads(claim) ? group.leaders : group.followers).add(claim);
+    for (const [other, otherGroup] of claimsBySource) {
+      if (other === source || this.#limits.mayWrite(other.name, namespace)) continue;
+      const before = group.outside.get(other) ?? 0;
+      group.outside.set(other, before + 1);
+      if (before === 0) this.#touched.add(otherGroup);
     }
   }
 
-  #leave(sharers: Map<Part, Share>, contender: HostClaim): void {
-    const { part, namespace } = contender;
-    const share = sharers.get(part)!;
-    share.leaders.delete(contender);
-    share.followers.delete(contender);
-    for (const [other, count] of share.outside) {
-      if (this.#limits.mayFill(other.name, namespace)) continue;
-      if (count > 1) share.outside.set(other, count - 1);
+  #leave(claimsBySource: Map<MergeSource, ClaimGroup>, claim: HostClaim): void {
+    const { source, namespace } = claim;
+    const group = claimsBySource.get(source)!;
+    group.leaders.delete(claim);
+    group.followers.delete(claim);
+    for (const [other, count] of group.outside) {
+      if (this.#limits.mayWrite(other.name, namespace)) continue;
+      if (count > 1) group.outside.set(other, count - 1);
       else {
-        share.outside.delete(other);
-        this.#touched.add(sharers.get(other)!);
+        group.outside.delete(other);
+        this.#touched.add(claimsBySource.get(other)!);
       }
     }
-    if (share.leaders.size + share.followers.size > 0) return;
-    sharers.delete(part);
-    for (const other of sharers.values()) other.outside.delete(part);
+    if (group.leaders.size + group.followers.size > 0) return;
+    claimsBySource.delete(source);
+    for (const other of claimsBySource.values()) other.outside.delete(source);
   }
 
-  #count(share: Share, part: Part): void {
-    share.outside.delete(part);
-    if (!this.#limits.isLimited(part.name)) return;
+  #count(group: ClaimGroup, source: MergeSource): void {
+    group.outside.delete(source);
+    if (!this.#limits.isLimited(source.name)) return;
     let count = 0;
-    for (const { namespace } of share.members()) {
-      if (!this.#limits.mayFill(part.name, namespace)) count++;
+    for (const { namespace } of group.members()) {
+      if (!this.#limits.mayWrite(source.name, namespace)) count++;
     }
-    if (count > 0) share.outside.set(part, count);
+    if (count > 0) group.outside.set(source, count);
   }
 }

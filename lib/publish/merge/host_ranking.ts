@@ -4,8 +4,8 @@
  * @module
  */
 import type { HostClaim } from "./host_claim.ts";
-import type { HostIndex, Share } from "./host_index.ts";
-import { compareOffers, type Part } from "./offer.ts";
+import type { ClaimGroup, HostIndex } from "./host_index.ts";
+import { compareOffers, type MergeSource } from "./offer.ts";
 import { SortedQueue } from "./sorted_queue.ts";
 
 /**
@@ -15,12 +15,12 @@ import { SortedQueue } from "./sorted_queue.ts";
  */
 export class HostRanking {
   readonly #index: HostIndex;
-  readonly #strengthOf: (contender: HostClaim) => number;
-  readonly #strengths = new Map<HostClaim, number>();
+  readonly #rankOf: (claim: HostClaim) => number;
+  readonly #ranks = new Map<HostClaim, number>();
   readonly #added = new Set<HostClaim>();
   readonly #queue: SortedQueue<HostClaim>;
   /** The groups whose followers have all been queued. */
-  readonly #spread = new Set<Share>();
+  readonly #released = new Set<ClaimGroup>();
   /** The claims whose leader status this pass changed. */
   readonly changed = new Set<HostClaim>();
   #batch: HostClaim[] = [];
@@ -29,29 +29,31 @@ export class HostRanking {
    * `rankOf` returns a claim's rank, where lower wins. It is called once per claim, before the
    * claim is decided.
    */
-  constructor(index: HostIndex, strengthOf: (contender: HostClaim) => number) {
+  constructor(index: HostIndex, rankOf: (claim: HostClaim) => number) {
     this.#index = index;
-    this.#strengthOf = strengthOf;
+    this.#rankOf = rankOf;
     this.#queue = new SortedQueue((a, b) => this.#compare(a, b));
   }
 
   /** Queues a claim to be decided. */
-  add(contender: HostClaim): void {
-    if (this.#added.has(contender)) return;
-    this.#added.add(contender);
-    this.#batch.push(contender);
+  add(claim: HostClaim): void {
+    if (this.#added.has(claim)) return;
+    this.#added.add(claim);
+    this.#batch.push(claim);
   }
 
   /**
    * Queues other sources' followers for these hosts, because the owner lost them or dropped in
    * rank.
    */
-  release({ part, hosts }: { readonly part: Part; readonly hosts: readonly string[] }): void {
+  release(
+    { source, hosts }: { readonly source: MergeSource; readonly hosts: readonly string[] },
+  ): void {
     for (const host of hosts) {
-      for (const [other, share] of this.#index.sharers(host) ?? []) {
-        if (other === part || this.#spread.has(share)) continue;
-        this.#spread.add(share);
-        for (const follower of share.followers) this.add(follower);
+      for (const [other, group] of this.#index.claimsBySource(host) ?? []) {
+        if (other === source || this.#released.has(group)) continue;
+        this.#released.add(group);
+        for (const follower of group.followers) this.add(follower);
       }
     }
   }
@@ -59,7 +61,7 @@ export class HostRanking {
   /** Decides all queued claims. */
   run(): void {
     while (true) {
-      for (const contender of this.#batch) this.#strength(contender);
+      for (const claim of this.#batch) this.#rank(claim);
       this.#queue.push(this.#batch);
       this.#batch = [];
       const next = this.#queue.shift();
@@ -68,31 +70,31 @@ export class HostRanking {
     }
   }
 
-  #decide(contender: HostClaim): void {
-    const weaker = this.#weakerHolders(contender);
-    if (weaker === undefined) return this.#lead(contender, false);
-    this.#lead(contender, true);
-    for (const other of weaker) this.#lead(other, false);
+  #decide(claim: HostClaim): void {
+    const weaker = this.#weakerOwners(claim);
+    if (weaker === undefined) return this.#setLeader(claim, false);
+    this.#setLeader(claim, true);
+    for (const other of weaker) this.#setLeader(other, false);
   }
 
-  #lead(contender: HostClaim, leads: boolean): void {
-    if (this.#index.leads(contender) === leads) return;
-    this.#index.lead(contender, leads);
-    this.changed.add(contender);
-    if (!leads) this.release(contender);
+  #setLeader(claim: HostClaim, leads: boolean): void {
+    if (this.#index.leads(claim) === leads) return;
+    this.#index.setLeader(claim, leads);
+    this.changed.add(claim);
+    if (!leads) this.release(claim);
   }
 
   /**
    * Returns the leaders from other sources that share a host with the claim, or undefined if one of
    * them outranks it.
    */
-  #weakerHolders(contender: HostClaim): Iterable<HostClaim> | undefined {
+  #weakerOwners(claim: HostClaim): Iterable<HostClaim> | undefined {
     const weaker = new Set<HostClaim>();
-    for (const host of contender.hosts) {
-      for (const [part, { leaders }] of this.#index.sharers(host) ?? []) {
-        if (part === contender.part) continue;
+    for (const host of claim.hosts) {
+      for (const [source, { leaders }] of this.#index.claimsBySource(host) ?? []) {
+        if (source === claim.source) continue;
         for (const leader of leaders) {
-          if (this.#compare(leader, contender) < 0) return undefined;
+          if (this.#compare(leader, claim) < 0) return undefined;
           weaker.add(leader);
         }
       }
@@ -101,14 +103,14 @@ export class HostRanking {
   }
 
   #compare(a: HostClaim, b: HostClaim): number {
-    return this.#strength(a) - this.#strength(b) || compareOffers(a, b);
+    return this.#rank(a) - this.#rank(b) || compareOffers(a, b);
   }
 
-  #strength(contender: HostClaim): number {
-    let strength = this.#strengths.get(contender);
-    if (strength === undefined) {
-      this.#strengths.set(contender, strength = this.#strengthOf(contender));
+  #rank(claim: HostClaim): number {
+    let rank = this.#ranks.get(claim);
+    if (rank === undefined) {
+      this.#ranks.set(claim, rank = this.#rankOf(claim));
     }
-    return strength;
+    return rank;
   }
 }

@@ -7,29 +7,29 @@ import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import { Collection } from "../../snapshot/collection.ts";
-import { HostConflictResolver, type HostContestOptions } from "./host_conflict_resolver.ts";
-import type { Offer, Part } from "./offer.ts";
-import type { Refusal } from "./refusal.ts";
+import { type HostConflictOptions, HostConflictResolver } from "./host_conflict_resolver.ts";
+import type { MergeSource, Offer } from "./offer.ts";
+import type { HostConflict } from "./refusal.ts";
 
 export interface KindUnionOptions {
   /** Options for resolving host conflicts. Absent if the kind has no hosts. */
-  readonly hosts?: HostContestOptions;
+  readonly hosts?: HostConflictOptions;
 }
 
 /** A resource name that several sources offer. */
-export interface NameContest {
+export interface NameConflict {
   readonly name: string;
-  readonly holder: Offer;
+  readonly owner: Offer;
   /** The offers that are ignored. */
   readonly others: readonly Offer[];
 }
 
-interface Share {
-  readonly part: Part;
+interface SourceCollection {
+  readonly source: MergeSource;
   readonly collection: Collection;
 }
 
-const NOTHING = Collection.empty(MCP_RESOURCE_TYPE_URL);
+const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 /**
  * The union of one kind. If only one source has resources of the kind, its collection is used as
@@ -37,10 +37,10 @@ const NOTHING = Collection.empty(MCP_RESOURCE_TYPE_URL);
  */
 export class KindUnion {
   /** The non-empty collections, in source order. */
-  #shares: readonly Share[] = [];
-  #collection = NOTHING;
+  #sources: readonly SourceCollection[] = [];
+  #collection = EMPTY;
   /** The winning source of each contested name. */
-  readonly #holders = new Map<string, Part>();
+  readonly #owners = new Map<string, MergeSource>();
   readonly #hosts: HostConflictResolver | undefined;
 
   constructor({ hosts }: KindUnionOptions) {
@@ -54,84 +54,84 @@ export class KindUnion {
 
   /** The number of names that several sources offer. */
   get contestedNames(): number {
-    return this.#holders.size;
+    return this.#owners.size;
   }
 
   /** Returns the names that several sources offer. */
   contested(): IterableIterator<string> {
-    return this.#holders.keys();
+    return this.#owners.keys();
   }
 
   /** The number of entries that are not served because another source owns one of their hosts. */
   get contestedHosts(): number {
-    return this.#hosts?.refused ?? 0;
+    return this.#hosts?.rejectedCount ?? 0;
   }
 
   /** Returns up to `limit` name conflicts. */
-  nameContests(limit: number): readonly NameContest[] {
-    return Array.from(this.#holders.entries().take(limit), ([name, part]): NameContest => {
+  nameConflicts(limit: number): readonly NameConflict[] {
+    return Array.from(this.#owners.entries().take(limit), ([name, source]): NameConflict => {
       const offers = this.#offers(name);
-      const holder = offers.find((offer) => offer.part === part)!;
-      return { name, holder, others: offers.filter((offer) => offer !== holder) };
+      const owner = offers.find((offer) => offer.source === source)!;
+      return { name, owner, others: offers.filter((offer) => offer !== owner) };
     });
   }
 
   /** Returns up to `limit` entries that are not served because of a host conflict. */
-  refusals(limit: number): readonly Refusal[] {
-    return this.#hosts?.refusals(limit) ?? [];
+  hostConflicts(limit: number): readonly HostConflict[] {
+    return this.#hosts?.conflicts(limit) ?? [];
   }
 
   /** Returns the source whose resource is served under a name. */
-  owner(name: string): Part | undefined {
+  owner(name: string): MergeSource | undefined {
     if (this.#collection.get(name) === undefined) return undefined;
-    return this.#holders.get(name) ?? this.#offers(name)[0]?.part;
+    return this.#owners.get(name) ?? this.#offers(name)[0]?.source;
   }
 
   /**
    * Replaces a source's collection. `served` is the collection served before a restart, passed for
    * as long as it decides ownership.
    */
-  set(part: Part, next: Collection, served?: Collection): void {
-    const before = this.#shares.find((share) => share.part === part)?.collection ?? NOTHING;
+  set(source: MergeSource, next: Collection, served?: Collection): void {
+    const before = this.#sources.find((entry) => entry.source === source)?.collection ?? EMPTY;
     if (next === before || (next.size === 0 && before.size === 0)) return;
-    const others = this.#shares.filter((share) => share.part !== part);
-    const updated: Share = { part, collection: next };
-    this.#shares = next.size === 0
+    const others = this.#sources.filter((entry) => entry.source !== source);
+    const updated: SourceCollection = { source, collection: next };
+    this.#sources = next.size === 0
       ? others
-      : [...others, updated].sort((a, b) => a.part.order - b.part.order);
-    if (this.#shares.length < 2) return this.#takeWhole();
-    if (before === NOTHING && others.length === 1) this.#hosts?.reset(offersOf(others[0]!));
+      : [...others, updated].sort((a, b) => a.source.order - b.source.order);
+    if (this.#sources.length < 2) return this.#useSingleSource();
+    if (before === EMPTY && others.length === 1) this.#hosts?.reset(offersOf(others[0]!));
     const { changed, removed } = next.diff(before);
     const names = [...changed.map(({ name }) => name), ...removed];
-    this.#change(names, part, served);
+    this.#change(names, source, served);
   }
 
   /** Sets the merge mode and applies it. */
   setMerge(merge: MergeMode): void {
     if (this.#hosts === undefined) return;
     this.#hosts.setMode(merge);
-    if (this.#shares.length > 1) this.#patch(this.#hosts.resolve());
+    if (this.#sources.length > 1) this.#patch(this.#hosts.resolve());
   }
 
   /** Resolves host conflicts again after a source's allowed namespaces changed. */
-  relimit(part: Part): void {
-    if (this.#hosts === undefined || this.#shares.length < 2) return;
-    this.#hosts.relimit(part);
+  updateLimits(source: MergeSource): void {
+    if (this.#hosts === undefined || this.#sources.length < 2) return;
+    this.#hosts.updateLimits(source);
     this.#patch(this.#hosts.resolve());
   }
 
   /** Handles the case of at most one source, which has no conflicts. */
-  #takeWhole(): void {
-    this.#holders.clear();
+  #useSingleSource(): void {
+    this.#owners.clear();
     this.#hosts?.reset([]);
-    const whole = this.#shares[0]?.collection ?? NOTHING;
+    const whole = this.#sources[0]?.collection ?? EMPTY;
     if (whole.version !== this.#collection.version) this.#collection = whole;
   }
 
-  #change(names: readonly string[], part: Part, served: Collection | undefined): void {
+  #change(names: readonly string[], source: MergeSource, served: Collection | undefined): void {
     const results = new Map<string, Resource | undefined>();
     for (const name of names) {
-      const offer = this.#winner(name, part, served);
+      const offer = this.#winner(name, source, served);
       if (this.#hosts === undefined) results.set(name, offer?.resource);
       else this.#hosts.put(name, offer);
     }
@@ -151,24 +151,25 @@ export class KindUnion {
   /**
    * Returns the winning offer for a name that the source `changed` has added, updated or removed.
    */
-  #winner(name: string, changed: Part, served: Collection | undefined): Offer | undefined {
+  #winner(name: string, changed: MergeSource, served: Collection | undefined): Offer | undefined {
     const offers = this.#offers(name);
     if (offers.length < 2) {
-      this.#holders.delete(name);
+      this.#owners.delete(name);
       return offers[0];
     }
     // If the name was not contested before, the other source was its sole owner.
-    const had = this.#holders.get(name) ?? offers.find(({ part }) => part !== changed)!.part;
-    const winner = chooseHolder(offers, had, served?.get(name)?.version);
-    this.#holders.set(name, winner.part);
+    const currentOwner = this.#owners.get(name) ??
+      offers.find(({ source }) => source !== changed)!.source;
+    const winner = chooseOwner(offers, currentOwner, served?.get(name)?.version);
+    this.#owners.set(name, winner.source);
     return winner;
   }
 
   /** Returns the offers for a name, in source order. */
   #offers(name: string): Offer[] {
-    return this.#shares.flatMap(({ part, collection }): Offer[] => {
+    return this.#sources.flatMap(({ source, collection }): Offer[] => {
       const resource = collection.get(name);
-      return resource === undefined ? [] : [{ part, resource }];
+      return resource === undefined ? [] : [{ source, resource }];
     });
   }
 }
@@ -177,18 +178,18 @@ export class KindUnion {
  * Picks the winner of a name: the local configuration, then the version served before a restart,
  * then the current owner, then source order.
  */
-function chooseHolder(
+function chooseOwner(
   offers: readonly Offer[],
-  had: Part,
+  currentOwner: MergeSource,
   served: string | undefined,
 ): Offer {
   const first = offers[0]!;
-  if (first.part.order === 0) return first;
+  if (first.source.order === 0) return first;
   const asServed = offers.filter(({ resource }) => resource.version === served);
   const candidates = asServed.length > 0 ? asServed : offers;
-  return candidates.find(({ part }) => part === had) ?? candidates[0]!;
+  return candidates.find(({ source }) => source === currentOwner) ?? candidates[0]!;
 }
 
-function* offersOf({ part, collection }: Share): Iterable<Offer> {
-  for (const resource of collection) yield { part, resource };
+function* offersOf({ source, collection }: SourceCollection): Iterable<Offer> {
+  for (const resource of collection) yield { source, resource };
 }

@@ -16,33 +16,33 @@ import { FindingLog } from "../../log/finding_log.ts";
  * Owns the union, which is created when the publisher requests it.
  */
 export class MergeController implements Disposable {
-  readonly #said: FindingLog;
+  readonly #findingLog: FindingLog;
   /** Namespace limits, buffered until the merger is created. */
   readonly #allowed = new Map<string, readonly string[]>();
   #union: Union | undefined;
 
   constructor(log: Log) {
-    this.#said = new FindingLog(log, { category: "source" });
+    this.#findingLog = new FindingLog(log, { category: "source" });
   }
 
   /**
    * Creates the merger. The publisher calls this once. Resources in the stored snapshot keep their
    * owners.
    */
-  readonly unite = (stored: Snapshot | undefined): Merger => {
+  readonly createMerger = (stored: Snapshot | undefined): Merger => {
     const served = stored === undefined ? {} : { served: stored.collections };
-    const union = new Union({ merge: mergeOf(stored?.settings.receive), ...served });
-    for (const [part, namespaces] of this.#allowed) union.allow(part, namespaces);
+    const union = new Union({ merge: mergeModeOf(stored?.settings.receive), ...served });
+    for (const [source, namespaces] of this.#allowed) union.allow(source, namespaces);
     this.#allowed.clear();
     this.#union = union;
     const origins = new Origins(union);
     return {
-      set: (part, collections) => union.set(part, collections),
+      set: (source, collections) => union.set(source, collections),
       get collections() {
         return union.collections;
       },
       get origins() {
-        return origins.now();
+        return origins.current();
       },
     };
   };
@@ -51,22 +51,22 @@ export class MergeController implements Disposable {
    * Sets the namespace patterns that a source may write to, even before the source is added. An
    * empty list allows all. Returns true if the served resources changed.
    */
-  allow(part: string, namespaces: readonly string[]): boolean {
+  allow(source: string, namespaces: readonly string[]): boolean {
     const before = this.#union?.collections;
-    if (this.#union === undefined) this.#allowed.set(part, namespaces);
-    else this.#union.allow(part, namespaces);
+    if (this.#union === undefined) this.#allowed.set(source, namespaces);
+    else this.#union.allow(source, namespaces);
     return this.#union?.collections !== before;
   }
 
   /** Signals that every stored source has been restored. */
-  settle(): void {
-    this.#union?.settle();
+  finishRestore(): void {
+    this.#union?.finishRestore();
   }
 
   /** Applies the `receive.merge` setting. Returns true if the served resources changed. */
   configure(receive: ReceiveSettings | undefined): boolean {
     const before = this.#union?.collections;
-    this.#union?.setMerge(mergeOf(receive));
+    this.#union?.setMerge(mergeModeOf(receive));
     return this.#union?.collections !== before;
   }
 
@@ -81,15 +81,15 @@ export class MergeController implements Disposable {
   }
 
   /** Logs the conflicts, skipping those that were already logged and still exist. */
-  say(): void {
-    this.#said.say(this.findings());
+  logFindings(): void {
+    this.#findingLog.logNow(this.findings());
   }
 
   [Symbol.dispose](): void {
-    this.#said[Symbol.dispose]();
+    this.#findingLog[Symbol.dispose]();
   }
 }
 
-function mergeOf(receive: ReceiveSettings | undefined): MergeMode {
+function mergeModeOf(receive: ReceiveSettings | undefined): MergeMode {
   return receive?.merge ?? "refuse";
 }

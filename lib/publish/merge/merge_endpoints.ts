@@ -6,7 +6,7 @@
  */
 import type { Resource } from "../../model/resource.ts";
 import { encodeResource } from "../../convert/encode_resource.ts";
-import { enumerate, suggestLabelValue } from "../../convert/rules/names.ts";
+import { formatNames, suggestLabelValue } from "../../convert/rules/names.ts";
 import { contentHash } from "../../wire/hash.ts";
 import {
   serviceEntryCodec,
@@ -20,7 +20,7 @@ import { type Offer, OWN_PART } from "./offer.ts";
 export const SOURCE_LABEL = "pinnace-source";
 
 /** The value of {@link SOURCE_LABEL} for endpoints from the local configuration. */
-const OWN_LABEL = "local";
+const LOCAL_LABEL = "local";
 
 const LABEL_LENGTH = 63;
 
@@ -33,13 +33,13 @@ interface Traits {
   readonly hasEndpoints: boolean;
 }
 
-const known = new WeakMap<Resource, Traits>();
+const traitsCache = new WeakMap<Resource, Traits>();
 
 /**
  * Returns the reason why two entries with the same hosts cannot be merged, or undefined if they
  * can. Each entry is decoded only once.
  */
-export function whyNotMerged(first: Resource, other: Resource): string | undefined {
+export function findIncompatibility(first: Resource, other: Resource): string | undefined {
   const [a, b] = [traitsOf(first), traitsOf(other)];
   if (a === undefined || b === undefined) return "one of them cannot be decoded";
   if (a.resolution !== b.resolution) {
@@ -50,10 +50,10 @@ export function whyNotMerged(first: Resource, other: Resource): string | undefin
   if (a.hasSelector || b.hasSelector) {
     return "one of them uses a workloadSelector";
   }
-  return whyNotByResolution(a, b);
+  return findResolutionIncompatibility(a, b);
 }
 
-function whyNotByResolution(a: Traits, b: Traits): string | undefined {
+function findResolutionIncompatibility(a: Traits, b: Traits): string | undefined {
   const { resolution } = a;
   if (resolution === "STATIC" || resolution === "NONE") return undefined;
   // Istio accepts at most one endpoint with this resolution.
@@ -63,7 +63,7 @@ function whyNotByResolution(a: Traits, b: Traits): string | undefined {
 }
 
 function traitsOf(resource: Resource): Traits | undefined {
-  let traits = known.get(resource);
+  let traits = traitsCache.get(resource);
   const entry = traits === undefined ? decodeEntry(resource)?.entry : undefined;
   if (entry !== undefined) {
     const { resolution, location, ports, workloadSelector, endpoints } = entry;
@@ -74,7 +74,7 @@ function traitsOf(resource: Resource): Traits | undefined {
       hasSelector: workloadSelector !== undefined,
       hasEndpoints: endpoints.length > 0,
     };
-    known.set(resource, traits);
+    traitsCache.set(resource, traits);
   }
   return traits;
 }
@@ -83,7 +83,7 @@ function portsText(ports: readonly ServiceEntryPort[]): string {
   const texts = ports.map(({ number, protocol, name }) =>
     `${number}/${protocol.toUpperCase()} ${name}`
   );
-  return texts.length === 0 ? "none" : enumerate(texts.sort());
+  return texts.length === 0 ? "none" : formatNames(texts.sort());
 }
 
 /**
@@ -96,13 +96,13 @@ export function mergeEndpoints(first: Offer, others: readonly Offer[]): Resource
   const base = decodeEntry(first.resource);
   if (base === undefined) throw new TypeError(`cannot merge ${name}: decoding failed`);
   const endpoints = new Map<string, WorkloadEntry>();
-  for (const { part, resource } of [first, ...others]) {
+  for (const { source, resource } of [first, ...others]) {
     const entry = decodeEntry(resource)?.entry;
     if (entry === undefined) throw new TypeError(`cannot merge ${resource.name}: decoding failed`);
     for (const endpoint of entry.endpoints) {
       const moved = withTargets(endpoint, entry.ports, base.entry.ports);
       const key = JSON.stringify([moved.address, Object.entries(moved.ports).sort()]);
-      if (!endpoints.has(key)) endpoints.set(key, withSource(moved, part.name));
+      if (!endpoints.has(key)) endpoints.set(key, withSource(moved, source.name));
     }
   }
   const { labels, annotations, createTime } = base;
@@ -118,14 +118,14 @@ export function mergeEndpoints(first: Offer, others: readonly Offer[]): Resource
  */
 function withTargets(
   endpoint: WorkloadEntry,
-  own: readonly ServiceEntryPort[],
+  original: readonly ServiceEntryPort[],
   first: readonly ServiceEntryPort[],
 ): WorkloadEntry {
   // A Unix domain socket has no ports.
-  if (own === first || endpoint.address.startsWith("unix://")) return endpoint;
+  if (original === first || endpoint.address.startsWith("unix://")) return endpoint;
   const target = ({ number, targetPort }: ServiceEntryPort) => targetPort || number;
   const others = new Map(first.map((port) => [port.name, target(port)]));
-  const moved = own.filter((port) =>
+  const moved = original.filter((port) =>
     endpoint.ports[port.name] === undefined && others.get(port.name) !== target(port)
   );
   if (moved.length === 0) return endpoint;
@@ -143,7 +143,7 @@ function withSource(endpoint: WorkloadEntry, source: string): WorkloadEntry {
  * hash suffix.
  */
 export function sourceLabel(source: string): string {
-  if (source === OWN_PART) return OWN_LABEL;
+  if (source === OWN_PART) return LOCAL_LABEL;
   const value = suggestLabelValue(source);
   if (value !== undefined && source.length <= LABEL_LENGTH) return value;
   const hash = contentHash([source]).slice(0, 8);

@@ -6,10 +6,10 @@
 import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import type { HostClaim } from "./host_claim.ts";
-import type { Limits } from "./limits.ts";
-import { mergeEndpoints, whyNotMerged } from "./merge_endpoints.ts";
+import type { NamespaceLimits } from "./limits.ts";
+import { findIncompatibility, mergeEndpoints } from "./merge_endpoints.ts";
 import { compareOffers } from "./offer.ts";
-import type { Difference } from "./refusal.ts";
+import type { MergeBlocker } from "./refusal.ts";
 
 /** Limits on what can be merged into one entry. */
 export interface MergeBounds {
@@ -37,13 +37,13 @@ export class MergeGroup {
   constructor(
     leader: HostClaim,
     others: Iterable<HostClaim>,
-    limits: Limits,
+    limits: NamespaceLimits,
     bounds: MergeBounds,
     before?: MergeGroup,
   ) {
     this.leader = leader;
-    this.merged = choose(leader, others, limits, bounds);
-    const isSame = before?.leader === leader && haveSame(before.merged, this.merged);
+    this.merged = chooseMembers(leader, others, limits, bounds);
+    const isSame = before?.leader === leader && sameMembers(before.merged, this.merged);
     this.resource = isSame
       ? before.resource
       : this.merged.size === 0
@@ -52,16 +52,18 @@ export class MergeGroup {
   }
 }
 
-function choose(
+function chooseMembers(
   leader: HostClaim,
   others: Iterable<HostClaim>,
-  limits: Limits,
+  limits: NamespaceLimits,
   bounds: MergeBounds,
 ): ReadonlySet<HostClaim> {
   const chosen = new Set<HostClaim>();
   let bytes = 0;
-  const able = [...others].filter((other) => whyApart(leader, other, limits) === undefined);
-  for (const other of able.sort(compareOffers)) {
+  const mergeable = [...others].filter((other) =>
+    findMergeBlocker(leader, other, limits) === undefined
+  );
+  for (const other of mergeable.sort(compareOffers)) {
     if (chosen.size === bounds.entries) break;
     const size = other.resource.bytes.length;
     if (bytes + size > bounds.bytes) continue;
@@ -75,13 +77,13 @@ function choose(
  * Returns the reason why an entry was not merged into a leader with the same hosts, with merging
  * enabled.
  */
-export function whyLeftOut(
+export function explainNotMerged(
   leader: HostClaim,
   other: HostClaim,
-  limits: Limits,
+  limits: NamespaceLimits,
   bounds: MergeBounds,
-): Difference {
-  return whyApart(leader, other, limits) ?? {
+): MergeBlocker {
+  return findMergeBlocker(leader, other, limits) ?? {
     kind: "full",
     text: `that entry has reached the merge limit (${bounds.entries} entries, ` +
       `${Math.round(bounds.bytes / 1024)} KiB)`,
@@ -92,30 +94,38 @@ export function whyLeftOut(
  * Returns the reason why an entry is not merged into a leader outside a merge group. Returns
  * undefined if merging is disabled and no namespace limit applies.
  */
-export function whyNoGroup(
+export function explainNoGroup(
   leader: HostClaim,
   other: HostClaim,
-  limits: Limits,
+  limits: NamespaceLimits,
   mode: MergeMode,
-): Difference | undefined {
-  return whyLimited(leader, other, limits) ??
+): MergeBlocker | undefined {
+  return findNamespaceBlocker(leader, other, limits) ??
     (mode === "refuse" ? undefined : { kind: "differs", text: "their hosts are not identical" });
 }
 
 /** Returns the reason why two entries can never be merged, or undefined if they can. */
-function whyApart(leader: HostClaim, other: HostClaim, limits: Limits): Difference | undefined {
-  const limited = whyLimited(leader, other, limits);
+function findMergeBlocker(
+  leader: HostClaim,
+  other: HostClaim,
+  limits: NamespaceLimits,
+): MergeBlocker | undefined {
+  const limited = findNamespaceBlocker(leader, other, limits);
   if (limited !== undefined) return limited;
-  const text = whyNotMerged(leader.resource, other.resource);
+  const text = findIncompatibility(leader.resource, other.resource);
   return text === undefined ? undefined : { kind: "differs", text };
 }
 
-function whyLimited(leader: HostClaim, other: HostClaim, limits: Limits): Difference | undefined {
-  if (limits.mayFill(other.part.name, leader.namespace)) return undefined;
+function findNamespaceBlocker(
+  leader: HostClaim,
+  other: HostClaim,
+  limits: NamespaceLimits,
+): MergeBlocker | undefined {
+  if (limits.mayWrite(other.source.name, leader.namespace)) return undefined;
   return { kind: "limited", text: `may not write to namespace ${leader.namespace}` };
 }
 
-function haveSame(a: ReadonlySet<HostClaim>, b: ReadonlySet<HostClaim>): boolean {
+function sameMembers(a: ReadonlySet<HostClaim>, b: ReadonlySet<HostClaim>): boolean {
   if (a.size !== b.size) return false;
   const others = b.values();
   for (const one of a) if (one !== others.next().value) return false;

@@ -6,11 +6,11 @@
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";
-import { type Collections, OWN_PART } from "../source_states.ts";
+import { type Collections, LOCAL_PART } from "../source_states.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { ORIGINS_ANY_TYPE } from "../../snapshot/snapshot.ts";
 
-const NOTHING = Collection.empty(ORIGINS_ANY_TYPE);
+const EMPTY = Collection.empty(ORIGINS_ANY_TYPE);
 const NO_BYTES = new Uint8Array(0);
 
 /** The subset of `Union` that {@link Origins} reads. */
@@ -44,13 +44,13 @@ export class Origins {
    * Returns the origins of the served resources, by kind. An entry's `version` holds the source
    * name. Local resources have no entry.
    */
-  now(): ReadonlyMap<string, Collection> {
+  current(): ReadonlyMap<string, Collection> {
     const { collections } = this.#union;
     const origins = new Map(this.#origins);
     let same = true;
     for (const [kind, collection] of collections) {
-      const before = this.#origins.get(kind) ?? NOTHING;
-      const next = this.#follow(kind, collection, before);
+      const before = this.#origins.get(kind) ?? EMPTY;
+      const next = this.#update(kind, collection, before);
       if (next !== before) same = false;
       origins.set(kind, next);
     }
@@ -59,20 +59,20 @@ export class Origins {
     return this.#origins;
   }
 
-  #follow(kind: string, collection: Collection, origins: Collection): Collection {
+  #update(kind: string, collection: Collection, origins: Collection): Collection {
     if (this.#union.isOwn && origins.size === 0) return origins;
-    const { changed, removed } = collection.diff(this.#served.get(kind) ?? NOTHING);
+    const { changed, removed } = collection.diff(this.#served.get(kind) ?? EMPTY);
     const contested = [...this.#union.contested(kind)];
     const earlier = this.#contested.get(kind) ?? [];
     this.#contested.set(kind, contested);
-    const given: Resource[] = [];
+    const assigned: Resource[] = [];
     const gone = [...removed];
     for (const name of [...changed.map((one) => one.name), ...earlier, ...contested]) {
       const owner = this.#union.owner(kind, name);
-      if (owner === undefined || owner === OWN_PART) gone.push(name);
-      else given.push({ name, version: owner, bytes: NO_BYTES });
+      if (owner === undefined || owner === LOCAL_PART) gone.push(name);
+      else assigned.push({ name, version: owner, bytes: NO_BYTES });
     }
-    return given.length + gone.length === 0 ? origins : origins.patch(given, gone);
+    return assigned.length + gone.length === 0 ? origins : origins.patch(assigned, gone);
   }
 }
 

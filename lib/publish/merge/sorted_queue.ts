@@ -41,11 +41,11 @@ export class SortedQueue<T> {
       const last = this.#batches.pop()!;
       if (last !== first) this.#batches[0] = last;
     }
-    this.#sink();
+    this.#siftDown();
     return item;
   }
 
-  #sink(): void {
+  #siftDown(): void {
     let at = 0;
     while (true) {
       const [left, right] = [2 * at + 1, 2 * at + 2];

@@ -28,9 +28,9 @@ import {
   nameFinding,
 } from "./conflict_findings.ts";
 import { KindUnion } from "./kind_union.ts";
-import { Limits } from "./limits.ts";
+import { NamespaceLimits } from "./limits.ts";
 import { MERGE_BOUNDS, type MergeBounds } from "./merge_group.ts";
-import { type Offer, OWN_PART, type Part } from "./offer.ts";
+import { type MergeSource, type Offer, OWN_PART } from "./offer.ts";
 
 export interface UnionOptions {
   readonly merge: MergeMode;
@@ -56,17 +56,17 @@ export interface Overlap {
 }
 
 /** Maximum number of findings listed per rule. The rest are only counted. */
-const SHOWN = 50;
+const MAX_FINDINGS = 50;
 
 /** The only kind that can have host conflicts. */
-const WITH_HOSTS = "ServiceEntry";
+const KIND_WITH_HOSTS = "ServiceEntry";
 
-const NOTHING = Collection.empty(MCP_RESOURCE_TYPE_URL);
+const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 /** The merged resources of all sources. */
 export class Union {
-  readonly #parts = new Map<string, Part>();
-  readonly #limits = new Limits();
+  readonly #sources = new Map<string, MergeSource>();
+  readonly #limits = new NamespaceLimits();
   readonly #kinds: ReadonlyMap<string, KindUnion>;
   #served: ReadonlyMap<string, Collection> | undefined;
   #collections: ReadonlyMap<string, Collection>;
@@ -78,7 +78,7 @@ export class Union {
       KINDS.map(({ kind }) => [
         kind,
         new KindUnion(
-          kind === WITH_HOSTS ? { hosts: { merge, limits: this.#limits, bounds } } : {},
+          kind === KIND_WITH_HOSTS ? { hosts: { merge, limits: this.#limits, bounds } } : {},
         ),
       ]),
     );
@@ -97,7 +97,7 @@ export class Union {
 
   /** Whether the local configuration is the only source. */
   get isOwn(): boolean {
-    return this.#parts.keys().every((part) => part === OWN_PART);
+    return this.#sources.keys().every((source) => source === OWN_PART);
   }
 
   /**
@@ -105,27 +105,27 @@ export class Union {
    * configuration, and the others rank in order of arrival. Passing undefined removes the source
    * and its rank. Throws a TypeError for an unknown kind.
    */
-  set(part: string, collections: ReadonlyMap<string, Collection> | undefined): void {
+  set(source: string, collections: ReadonlyMap<string, Collection> | undefined): void {
     for (const kind of collections?.keys() ?? []) {
       if (!this.#kinds.has(kind)) throw new TypeError(`unknown kind ${kind}`);
     }
-    const known = this.#parts.get(part);
-    if (known !== undefined) this.settle();
+    const known = this.#sources.get(source);
+    if (known !== undefined) this.finishRestore();
     else if (collections === undefined) return;
-    const place = known ?? { name: part, order: part === OWN_PART ? 0 : ++this.#lastOrder };
-    if (collections === undefined) this.#parts.delete(part);
-    else this.#parts.set(part, place);
+    const entry = known ?? { name: source, order: source === OWN_PART ? 0 : ++this.#lastOrder };
+    if (collections === undefined) this.#sources.delete(source);
+    else this.#sources.set(source, entry);
     for (const [kind, union] of this.#kinds) {
-      union.set(place, collections?.get(kind) ?? NOTHING, this.#served?.get(kind));
+      union.set(entry, collections?.get(kind) ?? EMPTY, this.#served?.get(kind));
     }
-    this.#renew();
+    this.#refresh();
   }
 
   /**
    * Signals that every source from before the restart has been set. The previously served
    * collections then stop deciding ownership.
    */
-  settle(): void {
+  finishRestore(): void {
     this.#served = undefined;
   }
 
@@ -134,18 +134,18 @@ export class Union {
    * default. The patterns can be set before the source is added, and outlive its removal. Throws a
    * TypeError on an attempt to restrict the local configuration (the source "").
    */
-  allow(part: string, namespaces: readonly string[]): void {
-    if (!this.#limits.set(part, namespaces)) return;
-    const known = this.#parts.get(part);
+  allow(source: string, namespaces: readonly string[]): void {
+    if (!this.#limits.set(source, namespaces)) return;
+    const known = this.#sources.get(source);
     if (known === undefined) return;
-    for (const union of this.#kinds.values()) union.relimit(known);
-    this.#renew();
+    for (const union of this.#kinds.values()) union.updateLimits(known);
+    this.#refresh();
   }
 
   /** Sets how entries with the same hosts but different names and sources are handled. */
   setMerge(merge: MergeMode): void {
     for (const union of this.#kinds.values()) union.setMerge(merge);
-    this.#renew();
+    this.#refresh();
   }
 
   /**
@@ -153,10 +153,10 @@ export class Union {
    */
   findings(): readonly Finding[] {
     const names = [...this.#kinds].flatMap(([kind, union]) =>
-      union.nameContests(SHOWN).map((contest) => nameFinding(kind, contest))
-    ).slice(0, SHOWN);
+      union.nameConflicts(MAX_FINDINGS).map((conflict) => nameFinding(kind, conflict))
+    ).slice(0, MAX_FINDINGS);
     const hosts = [...this.#kinds.values()].flatMap((union) =>
-      union.refusals(SHOWN).map(hostFinding)
+      union.hostConflicts(MAX_FINDINGS).map(hostFinding)
     );
     return [
       ...names,
@@ -171,17 +171,17 @@ export class Union {
     if (this.#overlaps !== undefined) return this.#overlaps;
     const pairs = new Map<string, Overlap & { equal: number; different: number }>();
     const count = (served: Offer, hidden: Offer) => {
-      const key = `${served.part.order} ${hidden.part.order}`;
+      const key = `${served.source.order} ${hidden.source.order}`;
       const pair = pairs.get(key) ??
-        { winner: served.part.name, loser: hidden.part.name, equal: 0, different: 0 };
+        { winner: served.source.name, loser: hidden.source.name, equal: 0, different: 0 };
       pair[served.resource.version === hidden.resource.version ? "equal" : "different"]++;
       pairs.set(key, pair);
     };
     for (const union of this.#kinds.values()) {
-      for (const { holder, others } of union.nameContests(Infinity)) {
-        for (const other of others) count(holder, other);
+      for (const { owner, others } of union.nameConflicts(Infinity)) {
+        for (const other of others) count(owner, other);
       }
-      for (const { leader, offer } of union.refusals(Infinity)) count(leader, offer);
+      for (const { leader, offer } of union.hostConflicts(Infinity)) count(leader, offer);
     }
     return this.#overlaps = [...pairs.values()];
   }
@@ -201,10 +201,10 @@ export class Union {
 
   #more(rule: string, countOf: (union: KindUnion) => number): readonly Finding[] {
     const count = [...this.#kinds.values()].reduce((sum, union) => sum + countOf(union), 0);
-    return count > SHOWN ? [moreFindings(rule, count - SHOWN)] : [];
+    return count > MAX_FINDINGS ? [moreFindings(rule, count - MAX_FINDINGS)] : [];
   }
 
-  #renew(): void {
+  #refresh(): void {
     this.#overlaps = undefined;
     const isSame = [...this.#kinds].every(([kind, { collection }]) =>
       collection === this.#collections.get(kind)

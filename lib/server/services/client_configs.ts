@@ -5,7 +5,7 @@
  * @module
  */
 import { xdsTypeByUrl } from "../../model/xds_type.ts";
-import { isUnknown } from "../../protocol/held.ts";
+import { isPlaceholder } from "../../protocol/held.ts";
 import type { SubscriptionStatus } from "../../protocol/stream.ts";
 import type { Any, GenericXdsConfig, Partially, Timestamp } from "../../wire/messages.ts";
 import type { SentContent, WatchedType } from "./client_watch.ts";
@@ -24,30 +24,30 @@ export interface ClientType {
 }
 
 /** A subscription with more names than this is reported as a single entry for its type. */
-const MOST_NAMES = 1000;
+const MAX_NAMES = 1000;
 
 /** Returns a client's entries for one type. */
 export function entriesOf(type: ClientType, detail: Detail): Iterable<ClientEntry> {
   const { names } = type;
-  if (detail === "types" || names === undefined || names.size > MOST_NAMES) {
+  if (detail === "types" || names === undefined || names.size > MAX_NAMES) {
     return [entryOfType(type)];
   }
   return entriesOfNames(type, names, detail === "contents");
 }
 
 /** Estimates the encoded size of an entry in bytes, without underestimating it by much. */
-export function lengthOf(
+export function estimateSize(
   { typeUrl, name, versionInfo, xdsConfig, errorState }: ClientEntry,
 ): number {
-  const texts = [typeUrl, name, versionInfo, xdsConfig?.typeUrl, errorState?.details];
+  const strings = [typeUrl, name, versionInfo, xdsConfig?.typeUrl, errorState?.details];
   const contents = xdsConfig?.value?.length ?? 0;
-  return texts.reduce((sum, text) => sum + sizeOf(text ?? ""), contents + FRAME);
+  return strings.reduce((sum, text) => sum + maxUtf8Length(text ?? ""), contents + ENTRY_OVERHEAD);
 }
 
 /** Bytes per entry besides strings and contents: tags, lengths, statuses and timestamps. */
-const FRAME = 48;
+const ENTRY_OVERHEAD = 48;
 
-function sizeOf(text: string): number {
+function maxUtf8Length(text: string): number {
   return ASCII.test(text) ? text.length : 3 * text.length;
 }
 
@@ -56,7 +56,7 @@ const ASCII = /^[\x00-\x7f]*$/;
 
 function entryOfType({ status, watched }: ClientType): ClientEntry {
   const { accepted, pending, refused } = watched;
-  const standing = refusedNow(status, watched)
+  const statusFields = isNacked(status, watched)
     ? { clientStatus: "NACKED", configStatus: "ERROR", errorState: errorOf(refused!) } as const
     : {
       clientStatus: accepted === undefined ? "REQUESTED" : "ACKED",
@@ -66,7 +66,7 @@ function entryOfType({ status, watched }: ClientType): ClientEntry {
         ? "NOT_SENT"
         : "SYNCED",
     } as const;
-  return { typeUrl: status.type, ...acceptedAs(accepted, accepted?.version), ...standing };
+  return { typeUrl: status.type, ...acceptedFields(accepted, accepted?.version), ...statusFields };
 }
 
 function* entriesOfNames(
@@ -81,43 +81,46 @@ function entryOfName(type: ClientType, name: string, contents: boolean): ClientE
   const { status, watched } = type;
   const { accepted, refused } = watched;
   const held = accepted?.collection.get(name);
-  const isRefused = refusedNow(status, watched) && refused!.names.includes(name);
-  const known = contents && held !== undefined && !isUnknown(held);
+  const isResourceNacked = isNacked(status, watched) && refused!.names.includes(name);
+  const includeContents = contents && held !== undefined && !isPlaceholder(held);
   return {
     typeUrl: status.type,
     name,
-    ...(held === undefined ? {} : acceptedAs(accepted, held.version)),
-    ...(known ? { xdsConfig: any(accepted!.collection.anyType, held.bytes) } : {}),
-    ...(isRefused
+    ...(held === undefined ? {} : acceptedFields(accepted, held.version)),
+    ...(includeContents ? { xdsConfig: any(accepted!.collection.anyType, held.bytes) } : {}),
+    ...(isResourceNacked
       ? { clientStatus: "NACKED", configStatus: "ERROR", errorState: errorOf(refused!) } as const
-      : standingOf(type, name, held?.version)),
+      : resourceStatus(type, name, held?.version)),
   };
 }
 
-function standingOf(
+function resourceStatus(
   { status, watched: { accepted, pending } }: ClientType,
   name: string,
   held: string | undefined,
 ): Pick<ClientEntry, "clientStatus" | "configStatus"> {
   const sent = pending?.collection.get(name)?.version;
-  const underWay = pending !== undefined && sent !== held;
+  const inFlight = pending !== undefined && sent !== held;
   if (held !== undefined) {
-    return { clientStatus: "ACKED", configStatus: underWay ? "STALE" : "SYNCED" };
+    return { clientStatus: "ACKED", configStatus: inFlight ? "STALE" : "SYNCED" };
   }
-  if (underWay) return { clientStatus: "REQUESTED", configStatus: "STALE" };
+  if (inFlight) return { clientStatus: "REQUESTED", configStatus: "STALE" };
   // If a response omits a requested listener or cluster, that resource does not exist.
-  const gone = accepted !== undefined && xdsTypeByUrl(status.type)?.wildcard === true;
-  return gone
+  const missing = accepted !== undefined && xdsTypeByUrl(status.type)?.wildcard === true;
+  return missing
     ? { clientStatus: "DOES_NOT_EXIST", configStatus: "SYNCED" }
     : { clientStatus: "REQUESTED", configStatus: "NOT_SENT" };
 }
 
 /** Whether rejected resources are still parked, or the client's last response was a NACK. */
-function refusedNow(status: SubscriptionStatus, { refused, answered }: WatchedType): boolean {
+function isNacked(status: SubscriptionStatus, { refused, answered }: WatchedType): boolean {
   return refused !== undefined && (status.parked > 0 || answered === "nack");
 }
 
-function acceptedAs(accepted: SentContent | undefined, version: string | undefined): ClientEntry {
+function acceptedFields(
+  accepted: SentContent | undefined,
+  version: string | undefined,
+): ClientEntry {
   if (accepted === undefined) return {};
   return { versionInfo: version, lastUpdated: timestamp(accepted.at) };
 }

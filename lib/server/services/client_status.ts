@@ -13,12 +13,12 @@ import {
   clientStatusResponseCodec,
   type Partially,
 } from "../../wire/messages.ts";
-import { answering } from "../../net/grpc/answering.ts";
+import { requestResponseHandler } from "../../net/grpc/answering.ts";
 import type { BriefNode } from "../session/brief_node.ts";
-import { type ClientEntry, type Detail, entriesOf, lengthOf } from "./client_configs.ts";
+import { type ClientEntry, type Detail, entriesOf, estimateSize } from "./client_configs.ts";
 import { type ClientWatch, isXds } from "./client_watch.ts";
-import { NodeMatcherError, type NodeTest, nodeTest } from "./node_matching.ts";
-import { answerInTurn } from "../../net/grpc/one_request.ts";
+import { compileNodeMatchers, NodeMatcherError, type NodePredicate } from "./node_matching.ts";
+import { respondViaSender } from "../../net/grpc/one_request.ts";
 import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
@@ -33,18 +33,18 @@ export interface ClientStatusOptions {
   /**
    * Maximum response size in bytes. Defaults to 4 MiB, the default receive limit of gRPC clients.
    */
-  readonly largest?: number;
+  readonly maxResponseBytes?: number;
 }
 
 const SERVICE = "/envoy.service.status.v3.ClientStatusDiscoveryService";
 
 /** Maximum request size in bytes. */
-const LARGEST_REQUEST = 256 * 1024;
+const MAX_REQUEST_BYTES = 256 * 1024;
 
 /** Default maximum response size in bytes. */
-const LARGEST_ANSWER = 4 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;
 
-const LIMITED: EndStatus = {
+const INSUFFICIENT_ACCESS: EndStatus = {
   code: "PERMISSION_DENIED",
   message: "client status requires permission to read all namespaces and kinds",
 };
@@ -53,21 +53,23 @@ const LIMITED: EndStatus = {
 export function addClientStatus(server: PushServer, options: ClientStatusOptions): void {
   const { sender } = options;
   const answer = (bytes: Uint8Array, { peer }: PushStream) =>
-    isLimited(peer.grant?.rule) ? LIMITED : answerTo(bytes, peer.address, options);
+    isLimited(peer.grant?.rule)
+      ? INSUFFICIENT_ACCESS
+      : clientStatusResponse(bytes, peer.address, options);
   server.addHandler(`${SERVICE}/StreamClientStatus`, () => {
-    return answering({ sender, answer, largest: LARGEST_REQUEST, most: 10 });
+    return requestResponseHandler({ sender, answer, maxRequestBytes: MAX_REQUEST_BYTES, most: 10 });
   });
   server.addCall(`${SERVICE}/FetchClientStatus`, (stream, request) => {
-    answerInTurn(stream, sender, () => {
+    respondViaSender(stream, sender, () => {
       const answered = answer(request, stream);
       if (!(answered instanceof Uint8Array)) return answered;
       return { pieces: [answered], length: answered.length };
     });
-  }, { largest: LARGEST_REQUEST });
+  }, { maxRequestBytes: MAX_REQUEST_BYTES });
 }
 
 /** Returns the encoded response, or an error status, for a request from `address`. */
-export function answerTo(
+export function clientStatusResponse(
   bytes: Uint8Array,
   address: string,
   options: Omit<ClientStatusOptions, "sender">,
@@ -79,14 +81,14 @@ export function answerTo(
   }
   const request = readRequest(bytes, clientStatusRequestCodec);
   if ("refused" in request) return request.refused;
-  let test: NodeTest;
+  let test: NodePredicate;
   try {
-    test = nodeTest(request.read.nodeMatchers);
+    test = compileNodeMatchers(request.read.nodeMatchers);
   } catch (error) {
     if (!(error instanceof NodeMatcherError)) throw error;
     return { code: "INVALID_ARGUMENT", message: error.message };
   }
-  return tell(request.read, clientsOf(options.sessions(), test), options);
+  return encodeResponse(request.read, clientsOf(options.sessions(), test), options);
 }
 
 /** An xDS client, identified as the streams of one node on one connection. */
@@ -95,7 +97,7 @@ interface Client {
   readonly sessions: SessionInfo[];
 }
 
-function clientsOf(sessions: readonly SessionInfo[], test: NodeTest): readonly Client[] {
+function clientsOf(sessions: readonly SessionInfo[], test: NodePredicate): readonly Client[] {
   const clients = new Map<string, Client>();
   for (const session of sessions) {
     const node = session.peer?.node;
@@ -109,34 +111,34 @@ function clientsOf(sessions: readonly SessionInfo[], test: NodeTest): readonly C
 }
 
 /** Encodes the response at the highest level of detail that fits the size limit. */
-function tell(
+function encodeResponse(
   { excludeResourceContents }: ClientStatusRequest,
   clients: readonly Client[],
-  { watch, largest = LARGEST_ANSWER }: Omit<ClientStatusOptions, "sender">,
+  { watch, maxResponseBytes = MAX_RESPONSE_BYTES }: Omit<ClientStatusOptions, "sender">,
 ): Uint8Array | EndStatus {
   const details: Detail[] = ["contents", "names", "types"];
   for (const detail of details.slice(excludeResourceContents ? 1 : 0)) {
-    const config = configsOf(clients, { watch, detail, room: largest });
+    const config = configsOf(clients, { watch, detail, maxBytes: maxResponseBytes });
     if (config === undefined) continue;
     const bytes = clientStatusResponseCodec.encode({ config });
-    if (bytes.length <= largest) return bytes;
+    if (bytes.length <= maxResponseBytes) return bytes;
   }
-  const message = `the status of ${clients.length} clients exceeds ${largest} bytes; ` +
+  const message = `the status of ${clients.length} clients exceeds ${maxResponseBytes} bytes; ` +
     "select fewer clients with node_matchers";
   return { code: "RESOURCE_EXHAUSTED", message };
 }
 
-interface Telling {
+interface ReportOptions {
   readonly watch: ClientWatch;
   readonly detail: Detail;
   /** Size limit in bytes. */
-  readonly room: number;
+  readonly maxBytes: number;
 }
 
 /** Returns the config of each client, or undefined if they exceed the size limit. */
 function configsOf(
   clients: readonly Client[],
-  { watch, detail, room }: Telling,
+  { watch, detail, maxBytes }: ReportOptions,
 ): Partially<ClientConfig>[] | undefined {
   const configs: Partially<ClientConfig>[] = [];
   let length = 0;
@@ -144,8 +146,8 @@ function configsOf(
     length += JSON.stringify(node).length;
     const genericXdsConfigs: ClientEntry[] = [];
     for (const entry of entriesOfClient(sessions, watch, detail)) {
-      length += lengthOf(entry);
-      if (length > room) return undefined;
+      length += estimateSize(entry);
+      if (length > maxBytes) return undefined;
       genericXdsConfigs.push(entry);
     }
     configs.push({ node, genericXdsConfigs });

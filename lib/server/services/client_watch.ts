@@ -17,7 +17,7 @@ export interface SentContent {
 }
 
 /** Content that a client NACKed. */
-export interface RefusedContent {
+export interface NackedContent {
   readonly version: string;
   /** The client's error message. */
   readonly message: string;
@@ -33,7 +33,7 @@ export interface WatchedType {
   /** Content that awaits an ACK or NACK. */
   readonly pending?: SentContent;
   /** The last NACKed content. */
-  readonly refused?: RefusedContent;
+  readonly refused?: NackedContent;
   /** The client's last response. */
   readonly answered?: "ack" | "nack";
 }
@@ -59,21 +59,21 @@ export class ClientWatch implements SessionObserver {
   sent({ key }: SessionInfo, { type, version, content }: Push): void {
     const collection = content.kind === "full" ? content.collection : content.diff.to;
     const pending = { version, collection, at: this.#clock.now() };
-    this.#change(key, type, (before) => ({ ...before, pending }));
+    this.#update(key, type, (before) => ({ ...before, pending }));
   }
 
   event({ key }: SessionInfo, event: Event): void {
     const at = this.#clock.now();
     if (event.kind === "ack") {
       const { version, collection } = event;
-      this.#change(key, event.type, ({ refused }) => ({
+      this.#update(key, event.type, ({ refused }) => ({
         answered: "ack",
         accepted: { version, collection, at },
         ...(refused === undefined ? {} : { refused }),
       }));
     } else if (event.kind === "nack") {
       const { version, message, names } = event;
-      this.#change(key, event.type, ({ accepted }) => ({
+      this.#update(key, event.type, ({ accepted }) => ({
         answered: "nack",
         ...(accepted === undefined ? {} : { accepted }),
         refused: { version, message, names, at },
@@ -81,17 +81,17 @@ export class ClientWatch implements SessionObserver {
     }
   }
 
-  cut(): void {}
+  stalled(): void {}
 
-  paced(): void {}
+  throttled(): void {}
 
-  overdue(): void {}
+  transitionOverdue(): void {}
 
   closed({ key }: SessionInfo): void {
     this.#sessions.delete(key);
   }
 
-  #change(key: number, type: string, change: (before: WatchedType) => WatchedType): void {
+  #update(key: number, type: string, change: (before: WatchedType) => WatchedType): void {
     const types = this.#sessions.get(key);
     types?.set(type, change(types.get(type) ?? {}));
   }

@@ -10,7 +10,7 @@ import type { XdsResolvers } from "../../protocol/xds/resolver.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { DiscoveryRequest } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import { answerInTurn } from "../../net/grpc/one_request.ts";
+import { respondViaSender } from "../../net/grpc/one_request.ts";
 import { factsOf } from "../session/peer_facts.ts";
 import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 import type { SessionCodec } from "../session/session_info.ts";
@@ -32,9 +32,9 @@ export interface FetchOptions {
  */
 export function fetchOnce(stream: PushStream, bytes: Uint8Array, options: FetchOptions): void {
   const { sessions } = options;
-  const place = answerInTurn(stream, sessions.sender, () => fetch(stream, bytes, options));
-  const waiting = sessions.onChange(() => place.wake());
-  stream.signal.addEventListener("abort", () => waiting[Symbol.dispose](), { once: true });
+  const queued = respondViaSender(stream, sessions.sender, () => fetch(stream, bytes, options));
+  const subscription = sessions.onChange(() => queued.wake());
+  stream.signal.addEventListener("abort", () => subscription[Symbol.dispose](), { once: true });
 }
 
 /** Returns the response or an error status, or undefined if no snapshot is available yet. */
@@ -44,7 +44,7 @@ function fetch(
   options: FetchOptions,
 ): Message | EndStatus | undefined {
   const { sessions, codec, type } = options;
-  const request = decoded(bytes, codec);
+  const request = decodeRequest(bytes, codec);
   if ("refused" in request) return request.refused;
   if (!type.wildcard && request.resourceNames.length === 0) {
     return refused(
@@ -60,23 +60,27 @@ function fetch(
     firstType: type.typeUrl,
   }));
   const resolver = options.resolverOf(() => view.kind);
-  const machine = new SotwMachine({ prefix: sessions.prefix(), resolver, limits: options.limits });
+  const machine = new SotwMachine({
+    prefix: sessions.noncePrefix(),
+    resolver,
+    limits: options.limits,
+  });
   const received = machine.receive(request);
   if (!received.ok) return received;
   if (view.snapshot === undefined) return undefined;
   machine.retarget(view.snapshot);
   const push = machine.next();
   if (push !== undefined) return codec.compose(push);
-  const names = request.resourceNames.length === 0
+  const problem = request.resourceNames.length === 0
     ? "set resource_names"
     : "resource_names has no usable name";
   return refused(
     "INVALID_ARGUMENT",
-    `a client of kind ${view.kind} must request resources by name: ${names}`,
+    `a client of kind ${view.kind} must request resources by name: ${problem}`,
   );
 }
 
-function decoded(
+function decodeRequest(
   bytes: Uint8Array,
   codec: SessionCodec<DiscoveryRequest>,
 ): DiscoveryRequest | { readonly refused: EndStatus } {

@@ -6,7 +6,7 @@
  */
 import { RE2JS } from "re2js";
 import { errorMessage } from "../../base/error_message.ts";
-import { readRe2 } from "../../model/re2_syntax.ts";
+import { parseRe2 } from "../../model/re2_syntax.ts";
 import type {
   NodeMatcher,
   StringMatcher,
@@ -17,7 +17,7 @@ import type {
 } from "../../wire/messages.ts";
 import type { BriefNode } from "../session/brief_node.ts";
 
-export type NodeTest = (node: BriefNode) => boolean;
+export type NodePredicate = (node: BriefNode) => boolean;
 
 /** Thrown for an invalid or unsupported matcher. The message gives its path and the cause. */
 export class NodeMatcherError extends Error {
@@ -25,81 +25,89 @@ export class NodeMatcherError extends Error {
 }
 
 /** Maximum node matchers per request. */
-const MOST_MATCHERS = 100;
+const MAX_MATCHERS = 100;
 
 /** Maximum length of a regular expression, in characters. */
-const LONGEST_REGEX = 1000;
+const MAX_REGEX_LENGTH = 1000;
 
 /** Maximum program size in approximate RE2 instructions, per expression and per request. */
-const LARGEST_REGEX = 1000;
-const LARGEST_TOGETHER = 4000;
+const MAX_REGEX_SIZE = 1000;
+const MAX_TOTAL_REGEX_SIZE = 4000;
 
 /** The RE2 instructions that remain for a request's expressions. */
 interface Budget {
   left: number;
 }
 
-type Test<T> = (value: T) => boolean;
+type Predicate<T> = (value: T) => boolean;
 
 /**
  * Compiles matchers into a predicate that passes if any of them matches, or if the list is empty.
  * It sees only the strings and metadata that {@link BriefNode} keeps. Throws
  * {@link NodeMatcherError}.
  */
-export function nodeTest(matchers: readonly NodeMatcher[]): NodeTest {
-  if (matchers.length > MOST_MATCHERS) {
+export function compileNodeMatchers(matchers: readonly NodeMatcher[]): NodePredicate {
+  if (matchers.length > MAX_MATCHERS) {
     throw new NodeMatcherError(
-      `too many node_matchers: ${matchers.length}; the limit is ${MOST_MATCHERS}`,
+      `too many node_matchers: ${matchers.length}; the limit is ${MAX_MATCHERS}`,
     );
   }
-  const budget = { left: LARGEST_TOGETHER };
-  const tests = matchers.map((matcher, at) => oneNodeTest(matcher, `node_matchers[${at}]`, budget));
+  const budget = { left: MAX_TOTAL_REGEX_SIZE };
+  const tests = matchers.map((matcher, at) =>
+    compileNodeMatcher(matcher, `node_matchers[${at}]`, budget)
+  );
   return (node) => tests.length === 0 || tests.some((test) => test(node));
 }
 
-function oneNodeTest(
+function compileNodeMatcher(
   { nodeId, nodeMetadatas }: NodeMatcher,
-  where: string,
+  fieldPath: string,
   budget: Budget,
-): NodeTest {
-  const id = nodeId === undefined ? () => true : textTest(nodeId, `${where}.node_id`, budget);
+): NodePredicate {
+  const id = nodeId === undefined
+    ? () => true
+    : compileStringMatcher(nodeId, `${fieldPath}.node_id`, budget);
   const metadatas = nodeMetadatas.map((one, at) =>
-    structTest(one, `${where}.node_metadatas[${at}]`, budget)
+    compileStructMatcher(one, `${fieldPath}.node_metadatas[${at}]`, budget)
   );
   return (node) => id(node.id) && metadatas.every((test) => test(node.metadata));
 }
 
-function structTest(
+function compileStructMatcher(
   { path, value }: StructMatcher,
-  where: string,
+  fieldPath: string,
   budget: Budget,
-): Test<Struct | undefined> {
+): Predicate<Struct | undefined> {
   const keys = path.map(({ key }, at) => {
-    if (key === undefined) throw new NodeMatcherError(`${where}.path[${at}] has no key`);
+    if (key === undefined) throw new NodeMatcherError(`${fieldPath}.path[${at}] has no key`);
     return key;
   });
-  if (keys.length === 0) throw new NodeMatcherError(`${where} has no path`);
-  if (value === undefined) throw new NodeMatcherError(`${where} has no value`);
-  const test = valueTest(value, `${where}.value`, budget);
+  if (keys.length === 0) throw new NodeMatcherError(`${fieldPath} has no path`);
+  if (value === undefined) throw new NodeMatcherError(`${fieldPath} has no value`);
+  const test = compileValueMatcher(value, `${fieldPath}.value`, budget);
   return (struct) => test(valueAt(struct, keys));
 }
 
 function valueAt(struct: Struct | undefined, path: readonly string[]): Value | undefined {
   let value: Value | undefined;
-  let within = struct;
+  let parent = struct;
   for (const key of path) {
-    const fields = within?.fields ?? {};
+    const fields = parent?.fields ?? {};
     value = Object.hasOwn(fields, key) ? fields[key] : undefined;
-    within = value?.structValue;
+    parent = value?.structValue;
   }
   return value;
 }
 
 /** Compiles a value matcher. As in Envoy, a missing value never matches. */
-function valueTest(matcher: ValueMatcher, where: string, budget: Budget): Test<Value | undefined> {
+function compileValueMatcher(
+  matcher: ValueMatcher,
+  fieldPath: string,
+  budget: Budget,
+): Predicate<Value | undefined> {
   const { doubleMatch, stringMatch, boolMatch, presentMatch, listMatch, orMatch } = matcher;
   if (stringMatch !== undefined) {
-    const test = textTest(stringMatch, `${where}.string_match`, budget);
+    const test = compileStringMatcher(stringMatch, `${fieldPath}.string_match`, budget);
     return (value) => value?.stringValue !== undefined && test(value.stringValue);
   }
   if (boolMatch !== undefined) return (value) => value?.boolValue === boolMatch;
@@ -111,56 +119,66 @@ function valueTest(matcher: ValueMatcher, where: string, budget: Budget): Test<V
       n !== undefined && (range === undefined ? n === exact : n >= range.start && n < range.end);
   }
   if (listMatch?.oneOf !== undefined) {
-    const test = valueTest(listMatch.oneOf, `${where}.list_match.one_of`, budget);
+    const test = compileValueMatcher(listMatch.oneOf, `${fieldPath}.list_match.one_of`, budget);
     return (value) => value?.listValue?.values.some(test) === true;
   }
   if (orMatch !== undefined) {
     const tests = orMatch.valueMatchers.map((one, at) =>
-      valueTest(one, `${where}.or_match.value_matchers[${at}]`, budget)
+      compileValueMatcher(one, `${fieldPath}.or_match.value_matchers[${at}]`, budget)
     );
     return (value) => tests.some((test) => test(value));
   }
-  throw new NodeMatcherError(`${where} has no supported match pattern`);
+  throw new NodeMatcherError(`${fieldPath} has no supported match pattern`);
 }
 
-function textTest(matcher: StringMatcher, where: string, budget: Budget): Test<string> {
+function compileStringMatcher(
+  matcher: StringMatcher,
+  fieldPath: string,
+  budget: Budget,
+): Predicate<string> {
   const { exact, prefix, suffix, contains, safeRegex, ignoreCase } = matcher;
-  if (safeRegex !== undefined) return regexTest(safeRegex.regex, `${where}.safe_regex`, budget);
+  if (safeRegex !== undefined) {
+    return compileRegex(safeRegex.regex, `${fieldPath}.safe_regex`, budget);
+  }
   const fold = (text: string) => ignoreCase ? text.toLowerCase() : text;
-  const test = (pattern: string, fits: (text: string, pattern: string) => boolean) => {
+  const test = (pattern: string, matches: (text: string, pattern: string) => boolean) => {
     const folded = fold(pattern);
-    return (text: string) => fits(fold(text), folded);
+    return (text: string) => matches(fold(text), folded);
   };
   if (exact !== undefined) return test(exact, (text, pattern) => text === pattern);
   if (prefix !== undefined) return test(prefix, (text, pattern) => text.startsWith(pattern));
   if (suffix !== undefined) return test(suffix, (text, pattern) => text.endsWith(pattern));
   if (contains !== undefined) return test(contains, (text, pattern) => text.includes(pattern));
-  throw new NodeMatcherError(`${where} has no supported match pattern`);
+  throw new NodeMatcherError(`${fieldPath} has no supported match pattern`);
 }
 
-function regexTest(regex: string, where: string, budget: Budget): Test<string> {
-  if (regex.length > LONGEST_REGEX) {
-    throw new NodeMatcherError(`${where} is longer than ${LONGEST_REGEX} characters`);
+function compileRegex(regex: string, fieldPath: string, budget: Budget): Predicate<string> {
+  if (regex.length > MAX_REGEX_LENGTH) {
+    throw new NodeMatcherError(`${fieldPath} is longer than ${MAX_REGEX_LENGTH} characters`);
   }
   // Check the size first, because compiling repetitions costs time and memory.
-  const size = readRe2(regex)?.size;
+  const size = parseRe2(regex)?.size;
   if (size === undefined) {
-    throw new NodeMatcherError(`${where} is not a valid regular expression in portable RE2 syntax`);
+    throw new NodeMatcherError(
+      `${fieldPath} is not a valid regular expression in portable RE2 syntax`,
+    );
   }
-  if (size > LARGEST_REGEX) {
-    throw new NodeMatcherError(`${where} is too large: the limit is ${LARGEST_REGEX} instructions`);
+  if (size > MAX_REGEX_SIZE) {
+    throw new NodeMatcherError(
+      `${fieldPath} is too large: the limit is ${MAX_REGEX_SIZE} instructions`,
+    );
   }
   budget.left -= size;
   if (budget.left < 0) {
     throw new NodeMatcherError(
-      `${where}: the expressions exceed the combined limit of ${LARGEST_TOGETHER} instructions`,
+      `${fieldPath}: the expressions exceed the combined limit of ${MAX_TOTAL_REGEX_SIZE} instructions`,
     );
   }
   try {
     const compiled = RE2JS.compile(regex);
     return (text) => compiled.matches(text);
   } catch (error) {
-    const why = errorMessage(error);
-    throw new NodeMatcherError(`${where}: ${why}`);
+    const reason = errorMessage(error);
+    throw new NodeMatcherError(`${fieldPath}: ${reason}`);
   }
 }

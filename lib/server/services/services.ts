@@ -71,13 +71,13 @@ export function addServices(server: PushServer, options: ServiceOptions): void {
 /** Registers AggregatedMeshConfigService, which Istio 1.0 and 1.1 sinks use. */
 function addMeshConfig(server: PushServer, options: ServiceOptions): void {
   const { sessions, collections, limits = STREAM_LIMITS } = options;
-  const whole = meshConfigCodec();
+  const sotwMeshConfig = meshConfigCodec();
   const incremental = incrementalMeshConfigCodec();
   const resolver = () => messageTypeResolver(collections());
   server.addStream(`${MESH_CONFIG}/StreamAggregatedResources`, (stream) => {
     const machine = (prefix: string) =>
       new MeshConfigMachine({ prefix, limits, resolver: resolver() });
-    sessions.open(stream, machine, whole);
+    sessions.open(stream, machine, sotwMeshConfig);
   });
   server.addStream(`${MESH_CONFIG}/IncrementalAggregatedResources`, (stream) => {
     const machine = (prefix: string) =>

@@ -11,7 +11,7 @@ import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
 import type { ServingState } from "../../net/grpc/serving_state.ts";
 
-export interface SideServicesOptions {
+export interface AuxiliaryServicesOptions {
   /** Whether there is something to serve. Set it to false before draining the server. */
   readonly state: ServingState;
   readonly sender: Sender;
@@ -23,7 +23,7 @@ export interface SideServicesOptions {
  * Registers gRPC health, reflection and, if `clients` is set, ClientStatusDiscoveryService. Health
  * and reflection cover every service on the server, including those added later.
  */
-export function addSideServices(server: PushServer, options: SideServicesOptions): void {
+export function addAuxiliaryServices(server: PushServer, options: AuxiliaryServicesOptions): void {
   const { state, sender, clients } = options;
   addHealth(server, state);
   addReflection(server, sender);

@@ -37,8 +37,8 @@ export function addXdsServices(server: PushServer, options: XdsServicesOptions):
 function addXdsService(server: PushServer, type: XdsType, options: XdsServicesOptions): void {
   const { sessions, typeUrls, instance, limits = STREAM_LIMITS } = options;
   const paths = xdsPaths(type);
-  const sotw = typed(sotwCodec(instance), type);
-  const delta = typed(deltaCodec(instance), type);
+  const sotw = withDefaultType(sotwCodec(instance), type);
+  const delta = withDefaultType(deltaCodec(instance), type);
   const resolverOf: XdsResolvers = (kind) =>
     oneTypeResolver(typeof typeUrls === "function" ? typeUrls(kind) : typeUrls, type);
   server.addStream(paths.stream, (stream) => {
@@ -57,7 +57,7 @@ function addXdsService(server: PushServer, type: XdsType, options: XdsServicesOp
 }
 
 /** Wraps a codec to fill in the type URL, which is optional on a single-type stream. */
-function typed<Request extends { readonly typeUrl: string }>(
+function withDefaultType<Request extends { readonly typeUrl: string }>(
   codec: SessionCodec<Request>,
   { typeUrl }: XdsType,
 ): SessionCodec<Request> {

@@ -9,9 +9,9 @@ import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { clientKind, type PeerFacts, ruleFor } from "../../view/peer_rules.ts";
 import type { ClientViews, ViewKind } from "../../view/client_views.ts";
-import { type ClientPlace, placeOf } from "../../view/client_place.ts";
+import { type ClientWorkload, workloadOf } from "../../view/client_place.ts";
 import { NO_REVISION, revisionOf, Revisions } from "../../view/revisions.ts";
-import { LimitedSelects, type Select, Views } from "../../view/select.ts";
+import { RestrictedSelects, type Select, SnapshotViews } from "../../view/select.ts";
 import { SidecarScopes } from "../../view/rules/sidecar_scopes.ts";
 import type { SidecarScope } from "../../view/rules/sidecars.ts";
 
@@ -24,30 +24,30 @@ export interface Assignment {
   readonly wave?: number;
   readonly select: Select;
   /** The location that the client reports. Absent if it reports none, or its kind is `istio`. */
-  readonly place?: ClientPlace;
+  readonly place?: ClientWorkload;
 }
 
-const EVERYTHING: Select = { namespaces: [], labels: {} };
+const SELECT_ALL: Select = { namespaces: [], labels: {} };
 
 /** The assignment of a peer before its first request. */
-export const UNASSIGNED: Assignment = { kind: "istio", select: EVERYTHING };
+export const UNASSIGNED: Assignment = { kind: "istio", select: SELECT_ALL };
 
 /** The views of one selector, keyed by client kind and sidecar scope. */
 type ByKind = Map<string, Snapshot>;
 
-type Asked = readonly [kind: ViewKind, select: Select, reach?: SidecarScope];
+type ViewRequest = readonly [kind: ViewKind, select: Select, reach?: SidecarScope];
 
 /**
  * Holds the latest publication and its rules. Builds each view once for all peers that share it.
  */
 export class Assignments {
-  readonly #views: Views;
+  readonly #views: SnapshotViews;
   readonly #clientViews: ClientViews | undefined;
   readonly #current = new Map<Select, ByKind>();
   /** The client views requested since the latest publication. */
-  readonly #asked = new Map<Select, Map<string, Asked>>();
-  readonly #limited = new LimitedSelects();
-  readonly #reaches = new SidecarScopes();
+  readonly #requested = new Map<Select, Map<string, ViewRequest>>();
+  readonly #limited = new RestrictedSelects();
+  readonly #scopes = new SidecarScopes();
   readonly #revisions = new Revisions();
   /** Selectors by matching rule (undefined for none), then by the peer's revision. */
   readonly #selects = new Map<PeerRule | undefined, Map<string, Select>>();
@@ -55,7 +55,7 @@ export class Assignments {
   #rules: readonly PeerRule[] = [];
 
   /** Without `clientViews`, every peer gets only Istio resources. */
-  constructor(clientViews?: ClientViews, views: Views = new Views()) {
+  constructor(clientViews?: ClientViews, views: SnapshotViews = new SnapshotViews()) {
     this.#views = views;
     this.#clientViews = clientViews;
   }
@@ -71,17 +71,17 @@ export class Assignments {
   }
 
   /** Switches to a new publication. */
-  take(publication: Publication): void {
+  update(publication: Publication): void {
     this.#publication = publication;
     // Every peer requests its view at each publication, so views unused since the last one can go.
     this.#views.retain(this.#current.keys(), this);
     this.#clientViews?.retain(this.#used());
-    this.#asked.clear();
+    this.#requested.clear();
     this.#current.clear();
-    this.#reaches.take(publication.snapshot);
+    this.#scopes.update(publication.snapshot);
     const { peers } = publication.snapshot.settings;
-    const moved = this.#revisions.take(publication.snapshot);
-    if (sameRules(peers, this.#rules) && !moved) return;
+    const revisionsChanged = this.#revisions.update(publication.snapshot);
+    if (sameRules(peers, this.#rules) && !revisionsChanged) return;
     this.#rules = [...peers];
     this.#selects.clear();
   }
@@ -92,7 +92,7 @@ export class Assignments {
     const kind = clientKind(rule, peer);
     const wanted = this.#selectOf(rule, revisionOf(rule, kind, peer));
     const select = this.#limited.of(wanted, peer.rights);
-    const place = kind === "istio" ? undefined : placeOf(peer);
+    const place = kind === "istio" ? undefined : workloadOf(peer);
     const placed = place === undefined ? {} : { place };
     if (rule === undefined) return { kind, select, ...placed };
     const wave = rule.wave === undefined ? {} : { wave: rule.wave };
@@ -105,11 +105,11 @@ export class Assignments {
    */
   #selectOf(rule: PeerRule | undefined, revision: string | undefined): Select {
     const { inUse } = this.#revisions;
-    if (revision === undefined || inUse.size === 0) return rule ?? EVERYTHING;
+    if (revision === undefined || inUse.size === 0) return rule ?? SELECT_ALL;
     const known = inUse.has(revision) ? revision : NO_REVISION;
     let selects = this.#selects.get(rule);
     if (selects === undefined) this.#selects.set(rule, selects = new Map());
-    const select = selects.get(known) ?? { ...(rule ?? EVERYTHING), revision: known };
+    const select = selects.get(known) ?? { ...(rule ?? SELECT_ALL), revision: known };
     selects.set(known, select);
     return select;
   }
@@ -122,8 +122,8 @@ export class Assignments {
     if (this.#publication === undefined) return undefined;
     let views = this.#current.get(select);
     if (views === undefined) this.#current.set(select, views = new Map());
-    const reach = place && this.#reaches.reachOf(place);
-    const key = reach === undefined ? kind : `${kind} ${reach.key}`;
+    const scope = place && this.#scopes.scopeOf(place);
+    const key = scope === undefined ? kind : `${kind} ${scope.key}`;
     const known = views.get(key);
     if (known !== undefined) return known;
     const selected = this.#views.of(select, this.#publication.snapshot, this);
@@ -131,12 +131,12 @@ export class Assignments {
       views.set(key, selected);
       return selected;
     }
-    const asked = this.#asked.get(select) ?? new Map<string, Asked>();
-    this.#asked.set(
+    const requested = this.#requested.get(select) ?? new Map<string, ViewRequest>();
+    this.#requested.set(
       select,
-      asked.set(key, reach === undefined ? [kind, select] : [kind, select, reach]),
+      requested.set(key, scope === undefined ? [kind, select] : [kind, select, scope]),
     );
-    const { view, current } = this.#clientViews.of(kind, select, selected, reach);
+    const { view, current } = this.#clientViews.of(kind, select, selected, scope);
     if (current) views.set(key, view!);
     return view;
   }
@@ -156,8 +156,8 @@ export class Assignments {
     }
   }
 
-  *#used(): Iterable<Asked> {
-    for (const asked of this.#asked.values()) yield* asked.values();
+  *#used(): Iterable<ViewRequest> {
+    for (const requested of this.#requested.values()) yield* requested.values();
   }
 }
 

@@ -30,12 +30,12 @@ import {
   type SinkNode,
   type Struct,
 } from "../../wire/messages.ts";
-import { sharingNames } from "../../wire/name_lists.ts";
+import { withNameCache } from "../../wire/name_lists.ts";
 import { briefNode } from "./brief_node.ts";
 import type { PeerIntroduction, SessionCodec } from "./session.ts";
 
-const decodeSotw = sharingNames(discoveryRequestCodec.decode, "resourceNames");
-const decodeDelta = sharingNames(deltaDiscoveryRequestCodec.decode, "resourceNamesSubscribe");
+const decodeSotw = withNameCache(discoveryRequestCodec.decode, "resourceNames");
+const decodeDelta = withNameCache(deltaDiscoveryRequestCodec.decode, "resourceNamesSubscribe");
 
 /** Returns the codec for state-of-the-world xDS v3. `controlPlane` is sent in each response. */
 export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> {
@@ -44,7 +44,8 @@ export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> 
     decode: decodeSotw,
     identify: (request) => identifyNode(request.node),
     typeOf: (request) => request.typeUrl,
-    compose: (push) => composeSotw({ ...envelope(push), controlPlane }, full(push, "sotw")),
+    compose: (push) =>
+      composeSotw({ ...envelope(push), controlPlane }, fullStatePieces(push, "sotw")),
   };
 }
 
@@ -96,7 +97,7 @@ export function meshConfigCodec(): SessionCodec<MeshConfigRequest> {
     protocol: "mesh-config",
     decode: meshConfigRequestCodec.decode,
     identify: (request) => identifySink(request.sinkNode),
-    compose: (push) => composeMeshConfig(envelope(push), full(push, "mesh-config")),
+    compose: (push) => composeMeshConfig(envelope(push), fullStatePieces(push, "mesh-config")),
   };
 }
 
@@ -131,7 +132,7 @@ function envelope(push: Push): Envelope {
   return { type: push.type, version: push.version, nonce: push.nonce };
 }
 
-function full(push: Push, format: Format): readonly Uint8Array[] {
+function fullStatePieces(push: Push, format: Format): readonly Uint8Array[] {
   if (push.content.kind !== "full") throw new TypeError("state of the world has no delta pushes");
   return (push.content.only ?? push.content.collection).pieces(format);
 }
@@ -139,18 +140,18 @@ function full(push: Push, format: Format): readonly Uint8Array[] {
 function identifyNode(node: Node | undefined): PeerIntroduction | undefined {
   if (node === undefined) return undefined;
   const { id, userAgentName, metadata } = node;
-  const texts = textsOf(metadata);
-  const labels = textsOf(metadata?.fields["LABELS"]?.structValue);
+  const stringEntries = stringFields(metadata);
+  const labels = stringFields(metadata?.fields["LABELS"]?.structValue);
   return {
-    id: brief(id),
-    ...(userAgentName === "" ? {} : { userAgent: brief(userAgentName) }),
-    ...(texts.length === 0 ? {} : { metadata: briefTexts(texts) }),
-    ...(labels.length === 0 ? {} : { labels: briefTexts(labels) }),
+    id: truncate(id),
+    ...(userAgentName === "" ? {} : { userAgent: truncate(userAgentName) }),
+    ...(stringEntries.length === 0 ? {} : { metadata: truncateEntries(stringEntries) }),
+    ...(labels.length === 0 ? {} : { labels: truncateEntries(labels) }),
     node: briefNode(node),
   };
 }
 
-function textsOf(struct: Struct | undefined): (readonly [string, string])[] {
+function stringFields(struct: Struct | undefined): (readonly [string, string])[] {
   return Object.entries(struct?.fields ?? {}).flatMap(([key, { stringValue }]) =>
     stringValue === undefined ? [] : [[key, stringValue] as const]
   );
@@ -158,22 +159,26 @@ function textsOf(struct: Struct | undefined): (readonly [string, string])[] {
 
 function identifySink(node: SinkNode | undefined): PeerIntroduction | undefined {
   if (node === undefined) return undefined;
-  const texts = Object.entries(node.annotations);
+  const stringEntries = Object.entries(node.annotations);
   return {
-    id: brief(node.id),
-    ...(texts.length === 0 ? {} : { annotations: briefTexts(texts) }),
+    id: truncate(node.id),
+    ...(stringEntries.length === 0 ? {} : { annotations: truncateEntries(stringEntries) }),
   };
 }
 
 /** Maximum entries kept from a peer's annotations, metadata or labels. */
-const TEXTS_KEPT = 64;
+const MAX_ENTRIES = 64;
 
 /** Truncates a peer-supplied string, because it is kept for the lifetime of the stream. */
-function brief(text: string): string {
+function truncate(text: string): string {
   return text.slice(0, 256);
 }
 
-function briefTexts(texts: readonly (readonly [string, string])[]): Record<string, string> {
-  const kept = texts.slice(0, TEXTS_KEPT).map(([key, text]) => [brief(key), brief(text)] as const);
+function truncateEntries(
+  stringEntries: readonly (readonly [string, string])[],
+): Record<string, string> {
+  const kept = stringEntries.slice(0, MAX_ENTRIES).map(([key, text]) =>
+    [truncate(key), truncate(text)] as const
+  );
   return Object.fromEntries(kept);
 }

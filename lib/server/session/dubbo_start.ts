@@ -18,68 +18,71 @@ import type { Clock } from "../../base/clock.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 
 /** Idle time after which a startup counts as stalled, in milliseconds. */
-export const QUIET = 4000;
+export const STARTUP_IDLE_TIMEOUT = 4000;
 
 /** Maximum duration of a startup, in milliseconds. Later streams are not considered part of it. */
-export const START = 60_000;
+export const STARTUP_WINDOW = 60_000;
 
 /** Maximum streams ended per startup. */
-export const ENDS = 3;
+export const MAX_STREAM_RESETS = 3;
 
 /** Maximum startups tracked. */
-const MOST = 1000;
+const MAX_STARTUPS = 1000;
 
 /** The first type requested at startup. A reconnecting application requests routes first. */
-const FIRST = xdsType("Listener").typeUrl;
+const FIRST_TYPE = xdsType("Listener").typeUrl;
 /** A request for this type completes the startup. */
-const LAST = xdsType("ClusterLoadAssignment").typeUrl;
+const LAST_TYPE = xdsType("ClusterLoadAssignment").typeUrl;
 
 /** A startup at one address and node id, which several applications may share. */
-interface Starting {
+interface Startup {
   readonly since: number;
   /** The number of streams that may still be ended. */
-  readonly ends: number;
+  readonly resetsLeft: number;
 }
 
 /** The startups in progress, keyed by address and node id. Shared by all streams of a server. */
-export class DubboStarts {
-  readonly #byPlace = new Map<string, Starting>();
+export class DubboStartups {
+  readonly #byClient = new Map<string, Startup>();
 
   /** Records the beginning of a startup. */
-  begin(place: string, now: number): void {
-    const before = this.#current(place, now)?.ends ?? 0;
-    this.#byPlace.delete(place);
-    this.#byPlace.set(place, { since: now, ends: Math.min(before + ENDS, 10 * ENDS) });
-    const [oldest] = this.#byPlace.keys();
-    if (this.#byPlace.size > MOST) this.#byPlace.delete(oldest!);
+  begin(clientKey: string, now: number): void {
+    const before = this.#current(clientKey, now)?.resetsLeft ?? 0;
+    this.#byClient.delete(clientKey);
+    this.#byClient.set(clientKey, {
+      since: now,
+      resetsLeft: Math.min(before + MAX_STREAM_RESETS, 10 * MAX_STREAM_RESETS),
+    });
+    const [oldest] = this.#byClient.keys();
+    if (this.#byClient.size > MAX_STARTUPS) this.#byClient.delete(oldest!);
   }
 
   /** Whether a startup is in progress and may have another stream ended. */
-  isUnderWay(place: string, now: number): boolean {
-    return (this.#current(place, now)?.ends ?? 0) > 0;
+  isInProgress(clientKey: string, now: number): boolean {
+    return (this.#current(clientKey, now)?.resetsLeft ?? 0) > 0;
   }
 
   /** Records that a stream was ended for this startup. */
-  count(place: string): void {
-    const { since, ends } = this.#byPlace.get(place)!;
-    this.#byPlace.set(place, { since, ends: ends - 1 });
+  recordReset(clientKey: string): void {
+    const { since, resetsLeft } = this.#byClient.get(clientKey)!;
+    this.#byClient.set(clientKey, { since, resetsLeft: resetsLeft - 1 });
   }
 
-  #current(place: string, now: number): Starting | undefined {
-    const starting = this.#byPlace.get(place);
-    return starting !== undefined && now - starting.since < START ? starting : undefined;
+  #current(clientKey: string, now: number): Startup | undefined {
+    const startup = this.#byClient.get(clientKey);
+    return startup !== undefined && now - startup.since < STARTUP_WINDOW ? startup : undefined;
   }
 }
 
-export interface DubboStartOptions {
+export interface DubboStartupWatchOptions {
   readonly clock: Clock;
-  readonly starts: DubboStarts;
+  readonly starts: DubboStartups;
   /** The stream to end if the startup stalls. */
   readonly stream: Pick<PushStream, "signal" | "end" | "peer">;
 }
 
 /** The parts of a request that indicate startup progress. */
-export interface StartRequest {
+export interface StartupRequest {
   /** The client kind, as detected so far. */
   readonly kind: ClientKind;
   /** The node id. Outside Kubernetes, all applications at one address have the same id. */
@@ -89,40 +92,40 @@ export interface StartRequest {
 }
 
 /** Watches one stream for a stalled Dubbo startup. */
-export class DubboStart {
-  readonly #options: DubboStartOptions;
+export class DubboStartupWatch {
+  readonly #options: DubboStartupWatchOptions;
   #state: "unheard" | "starting" | "over" = "unheard";
-  #heard = 0;
+  #lastRequestAt = 0;
 
-  constructor(options: DubboStartOptions) {
+  constructor(options: DubboStartupWatchOptions) {
     this.#options = options;
   }
 
   /** Records a request. */
-  heard({ kind, id, type }: StartRequest): void {
+  recordRequest({ kind, id, type }: StartupRequest): void {
     if (this.#state === "over") return;
     const { clock, starts, stream } = this.#options;
-    const place = `${stream.peer.address} ${id}`;
-    this.#heard = clock.now();
-    if (kind !== "dubbo" || type === LAST) this.#state = "over";
+    const clientKey = `${stream.peer.address} ${id}`;
+    this.#lastRequestAt = clock.now();
+    if (kind !== "dubbo" || type === LAST_TYPE) this.#state = "over";
     else if (this.#state === "unheard") {
-      if (type === FIRST) starts.begin(place, this.#heard);
-      this.#state = starts.isUnderWay(place, this.#heard) ? "starting" : "over";
-      if (this.#state === "starting") void this.#watch(place);
+      if (type === FIRST_TYPE) starts.begin(clientKey, this.#lastRequestAt);
+      this.#state = starts.isInProgress(clientKey, this.#lastRequestAt) ? "starting" : "over";
+      if (this.#state === "starting") void this.#watch(clientKey);
     }
   }
 
-  async #watch(place: string): Promise<void> {
+  async #watch(clientKey: string): Promise<void> {
     const { clock, starts, stream } = this.#options;
     while (this.#state === "starting" && !stream.signal.aborted) {
-      const left = this.#heard + QUIET - clock.now();
+      const left = this.#lastRequestAt + STARTUP_IDLE_TIMEOUT - clock.now();
       if (left > 0) {
         await clock.sleep(left, stream.signal);
         continue;
       }
       this.#state = "over";
-      if (!starts.isUnderWay(place, clock.now())) return;
-      starts.count(place);
+      if (!starts.isInProgress(clientKey, clock.now())) return;
+      starts.recordReset(clientKey);
       stream.end();
     }
   }

@@ -8,7 +8,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 
 /** The last push of one type. */
-interface Flight {
+interface LastPush {
   /** Undefined once the push is ACKed or NACKed. */
   nonce: string | undefined;
   readonly sentAt: number;
@@ -20,7 +20,7 @@ interface Flight {
 /** The unanswered pushes of one stream. */
 export class InFlight {
   readonly #clock: Clock;
-  readonly #byType = new Map<string, Flight>();
+  readonly #byType = new Map<string, LastPush>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -36,13 +36,13 @@ export class InFlight {
   }
 
   /** Returns the publication from which the last push of a type was built. */
-  sourceOf(type: string): Publication | undefined {
+  publicationOf(type: string): Publication | undefined {
     return this.#byType.get(type)?.publication;
   }
 
   /** Records a push built from `publication`. Returns whether it carries a change. */
   sent({ type, nonce }: Push, publication: Publication): boolean {
-    const before = this.sourceOf(type);
+    const before = this.publicationOf(type);
     const change = before !== undefined && before !== publication;
     this.#byType.set(type, { nonce, sentAt: this.#clock.now(), publication, change });
     return change;

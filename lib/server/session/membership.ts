@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Answers } from "../../protocol/stream.ts";
+import type { ReplySummary } from "../../protocol/stream.ts";
 import type { Member } from "../../rollout/member.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
@@ -21,22 +21,22 @@ export interface DesiredState {
 /** The last step that a stream fully answered, and its NACK, if any. */
 export type AckState = Pick<Member, "answered" | "refusal">;
 
-const NO_WORD: AckState = { answered: 0 };
+const NO_ACKS: AckState = { answered: 0 };
 
 /** Holds the {@link AckState} of one stream. It is computed only on demand or on a NACK. */
 export class Membership {
-  readonly #answers: () => Answers;
-  #goal: DesiredState | undefined;
-  #word = NO_WORD;
-  #spared = false;
+  readonly #answers: () => ReplySummary;
+  #desired: DesiredState | undefined;
+  #ackState = NO_ACKS;
+  #withoutParked = false;
 
-  constructor(answers: () => Answers) {
+  constructor(answers: () => ReplySummary) {
     this.#answers = answers;
   }
 
   /** Undefined until a view exists for the peer. */
-  get goal(): DesiredState | undefined {
-    return this.#goal;
+  get desired(): DesiredState | undefined {
+    return this.#desired;
   }
 
   /**
@@ -44,36 +44,40 @@ export class Membership {
    * omits parked changes. A peer that connects while a change is parked, and rejects the whole push
    * because of it, would otherwise have no resources and could not test later changes.
    */
-  spares({ sound }: Pick<Publication, "sound"> = {}): boolean {
-    const spared = sound !== undefined && (this.#spared || this.#answers().refusal?.total === true);
-    if (spared !== this.#spared) this.#goal = undefined; // earlier ACKs were for the other variant
-    return this.#spared = spared;
+  shouldOmitParked({ unparked }: Pick<Publication, "unparked"> = {}): boolean {
+    const withoutParked = unparked !== undefined &&
+      (this.#withoutParked || this.#answers().refusal?.total === true);
+    if (withoutParked !== this.#withoutParked) this.#desired = undefined; // earlier ACKs were for the other variant
+    return this.#withoutParked = withoutParked;
   }
 
   /** Records the state that was passed to the stream's state machine. */
-  aim(goal: DesiredState): void {
-    if (goal.wave !== this.#goal?.wave) this.#word = NO_WORD;
-    this.#goal = goal;
+  setDesired(desired: DesiredState): void {
+    if (desired.wave !== this.#desired?.wave) this.#ackState = NO_ACKS;
+    this.#desired = desired;
   }
 
   /** Records a NACK of a push from `step`. It takes effect before the other pushes are answered. */
-  refused(step: number | undefined): void {
+  recordNack(step: number | undefined): void {
     const { refusal } = this.#answers();
     if (step === undefined || refusal === undefined) return;
-    this.#word = { ...this.#word, refusal: { ...refusal, step, spared: this.#spared } };
+    this.#ackState = {
+      ...this.#ackState,
+      refusal: { ...refusal, step, withoutParked: this.#withoutParked },
+    };
   }
 
   /** Returns the stream's ACK state for the steps of `wave`. */
-  wordOn(wave: number): AckState {
-    if (this.#goal?.wave !== wave) return NO_WORD;
-    const { step } = this.#goal;
+  ackStateFor(wave: number): AckState {
+    if (this.#desired?.wave !== wave) return NO_ACKS;
+    const { step } = this.#desired;
     const { complete, refusal } = this.#answers();
     if (complete) {
-      this.#word = {
+      this.#ackState = {
         answered: step,
-        refusal: refusal && { ...refusal, step, spared: this.#spared },
+        refusal: refusal && { ...refusal, step, withoutParked: this.#withoutParked },
       };
     }
-    return this.#word;
+    return this.#ackState;
   }
 }

@@ -8,48 +8,48 @@ import type { Clock } from "../../base/clock.ts";
 import { type Rate, TokenBucket } from "../../base/token_bucket.ts";
 
 /** The rate of resubscriptions and NACKs that is answered without delay. ACKs do not count. */
-const PACE: Rate = { burst: 20, perSecond: 2 };
+const UNTHROTTLED_RATE: Rate = { burst: 20, perSecond: 2 };
 
-export interface PacingOptions {
+export interface ResponseThrottleOptions {
   readonly clock: Clock;
   /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
   /** Called when throttling starts. Must not throw. */
-  readonly held: () => void;
+  readonly onThrottle: () => void;
   /** Called when throttling ends. Must not throw. */
-  readonly resumed: () => void;
+  readonly onResume: () => void;
 }
 
 /** Throttles the responses of one stream. */
 export class ResponseThrottle {
-  readonly #options: PacingOptions;
-  readonly #allowance = new TokenBucket(PACE);
-  #holding = false;
+  readonly #options: ResponseThrottleOptions;
+  readonly #bucket = new TokenBucket(UNTHROTTLED_RATE);
+  #throttled = false;
 
-  constructor(options: PacingOptions) {
+  constructor(options: ResponseThrottleOptions) {
     this.#options = options;
   }
 
   /** Whether responses must wait. */
-  get holding(): boolean {
-    return this.#holding;
+  get throttled(): boolean {
+    return this.#throttled;
   }
 
   /** Records a resubscription or NACK. Those that arrive while throttled share one response. */
-  count(): void {
+  record(): void {
     const { clock } = this.#options;
-    if (this.#holding || this.#allowance.spend(clock.now())) return;
-    this.#holding = true;
-    this.#options.held();
+    if (this.#throttled || this.#bucket.spend(clock.now())) return;
+    this.#throttled = true;
+    this.#options.onThrottle();
     void this.#resume();
   }
 
   async #resume(): Promise<void> {
-    const { clock, signal, resumed } = this.#options;
-    do await clock.sleep(1000 / PACE.perSecond, signal); while (
-      !signal.aborted && !this.#allowance.spend(clock.now())
+    const { clock, signal, onResume } = this.#options;
+    do await clock.sleep(1000 / UNTHROTTLED_RATE.perSecond, signal); while (
+      !signal.aborted && !this.#bucket.spend(clock.now())
     );
-    this.#holding = false;
-    if (!signal.aborted) resumed();
+    this.#throttled = false;
+    if (!signal.aborted) onResume();
   }
 }

@@ -13,7 +13,7 @@ import type { Member } from "../../rollout/member.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 import type { Message } from "../../wire/compose.ts";
 import { type Assignment, UNASSIGNED } from "./assignments.ts";
-import { DubboStart, type DubboStarts } from "./dubbo_start.ts";
+import { type DubboStartups, DubboStartupWatch } from "./dubbo_start.ts";
 import { InFlight } from "./in_flight.ts";
 import { type DesiredState, Membership } from "./membership.ts";
 import { ResponseThrottle } from "./response_throttle.ts";
@@ -34,7 +34,7 @@ import type { Withholding } from "./withholding.ts";
 
 export type * from "./session_info.ts";
 
-export interface SessionParts<Request> {
+export interface SessionOptions<Request> {
   readonly key: number;
   readonly stream: PushStream;
   /** Creates the state machine. `kind` is meaningful only after the peer's first request. */
@@ -44,7 +44,7 @@ export interface SessionParts<Request> {
   readonly observer: SessionObserver;
   readonly clock: Clock;
   readonly assignments: WaveAssignments;
-  readonly starts: DubboStarts;
+  readonly starts: DubboStartups;
   readonly withholding: Withholding;
   readonly sink?: string;
   /** The peer's wave if no rule sets one. Defaults to 1. */
@@ -58,16 +58,16 @@ export class Session<Request> implements SessionInfo {
   readonly key: number;
   readonly protocol: ProtocolName;
   readonly openedAt: number;
-  readonly #parts: SessionParts<Request>;
+  readonly #options: SessionOptions<Request>;
   readonly #machine: StreamMachine<Request>;
   readonly #attachment: Attachment;
   readonly #inFlight: InFlight;
-  readonly #pacing: ResponseThrottle;
+  readonly #throttle: ResponseThrottle;
   readonly #transitions: TransitionTimer;
-  readonly #start: DubboStart;
-  readonly #membership = new Membership(() => this.#machine.answers());
+  readonly #dubboStartup: DubboStartupWatch;
+  readonly #membership = new Membership(() => this.#machine.replySummary());
   /** The types requested so far. The state machine limits their number. */
-  readonly #opened = new Set<string>();
+  readonly #requestedTypes = new Set<string>();
   #assignment: Assignment = UNASSIGNED;
   /** The rules that produced the assignment. Undefined before the first request. */
   #rules: readonly PeerRule[] | undefined;
@@ -76,42 +76,42 @@ export class Session<Request> implements SessionInfo {
   #firstType: string | undefined;
   #bytesSent = 0;
   #requests = 0;
-  #hearing: (() => void) | undefined;
+  #onRequest: (() => void) | undefined;
   #openingDue: boolean;
   #reason: string | undefined;
 
-  constructor(parts: SessionParts<Request>) {
-    this.#parts = parts;
-    this.#machine = parts.machine(() => this.kind);
-    this.key = parts.key;
-    this.protocol = parts.codec.protocol;
-    this.openedAt = parts.clock.now();
-    this.#inFlight = new InFlight(parts.clock);
-    this.#openingDue = parts.opening !== undefined;
-    this.#attachment = parts.sender.attach(parts.stream, () => this.#next(), {
-      onCut: () => parts.observer.cut(this),
+  constructor(options: SessionOptions<Request>) {
+    this.#options = options;
+    this.#machine = options.machine(() => this.kind);
+    this.key = options.key;
+    this.protocol = options.codec.protocol;
+    this.openedAt = options.clock.now();
+    this.#inFlight = new InFlight(options.clock);
+    this.#openingDue = options.opening !== undefined;
+    this.#attachment = options.sender.attach(options.stream, () => this.#next(), {
+      onCut: () => options.observer.stalled(this),
     });
-    this.#pacing = new ResponseThrottle({
-      clock: parts.clock,
-      signal: parts.stream.signal,
-      held: () => parts.observer.paced(this),
-      resumed: () => this.#attachment.wake(),
+    this.#throttle = new ResponseThrottle({
+      clock: options.clock,
+      signal: options.stream.signal,
+      onThrottle: () => options.observer.throttled(this),
+      onResume: () => this.#attachment.wake(),
     });
     this.#transitions = new TransitionTimer({
-      clock: parts.clock,
-      signal: parts.stream.signal,
+      clock: options.clock,
+      signal: options.stream.signal,
       expire: (transition) => this.#expire(transition),
     });
-    this.#start = new DubboStart(parts);
-    parts.observer.opened(this);
-    parts.stream.onRequest((bytes) => this.#receive(bytes));
-    parts.stream.signal.addEventListener("abort", () => this.#closed(), { once: true });
-    if (parts.stream.signal.aborted) this.#closed();
+    this.#dubboStartup = new DubboStartupWatch(options);
+    options.observer.opened(this);
+    options.stream.onRequest((bytes) => this.#receive(bytes));
+    options.stream.signal.addEventListener("abort", () => this.#closed(), { once: true });
+    if (options.stream.signal.aborted) this.#closed();
     if (this.#openingDue) this.#attachment.wake();
   }
 
   get address(): string {
-    const { address, port } = this.#parts.stream.peer;
+    const { address, port } = this.#options.stream.peer;
     return formatHostPort(address, port);
   }
 
@@ -120,7 +120,7 @@ export class Session<Request> implements SessionInfo {
   }
 
   get sink(): string | undefined {
-    return this.#parts.sink;
+    return this.#options.sink;
   }
 
   get rule(): number | undefined {
@@ -132,15 +132,15 @@ export class Session<Request> implements SessionInfo {
   }
 
   get wave(): number {
-    return this.#assignment.wave ?? this.#parts.wave ?? 1;
+    return this.#assignment.wave ?? this.#options.wave ?? 1;
   }
 
   get identity(): string | undefined {
-    return identitiesOf(this.#parts.stream.peer)[0];
+    return identitiesOf(this.#options.stream.peer)[0];
   }
 
   get listener(): string | undefined {
-    return this.#parts.stream.peer.listener;
+    return this.#options.stream.peer.listener;
   }
 
   get bytesSent(): number {
@@ -157,15 +157,15 @@ export class Session<Request> implements SessionInfo {
     return transition && since !== undefined ? { phase: transition.phase, since } : undefined;
   }
 
-  get goal(): DesiredState | undefined {
-    return this.#membership.goal;
+  get desired(): DesiredState | undefined {
+    return this.#membership.desired;
   }
 
   member(): Member | undefined {
     if (this.#rules === undefined) return undefined;
     const { key, wave } = this;
     const name = this.sink ?? (this.#peer?.id.slice(0, 256) || this.address);
-    return { key, name, wave, ...this.#membership.wordOn(wave) };
+    return { key, name, wave, ...this.#membership.ackStateFor(wave) };
   }
 
   subscriptions(): readonly SubscriptionStatus[] {
@@ -179,42 +179,42 @@ export class Session<Request> implements SessionInfo {
   /** Sets the peer's desired state to its view of the current publication. */
   retarget(): void {
     if (this.#rules === undefined) return; // the view depends on the peer's first request
-    if (this.#rules !== this.#parts.assignments.of(this.wave).rules && !this.#reassign()) return;
-    if (this.#parts.withholding.active) return;
-    const waves = this.#parts.assignments;
+    if (this.#rules !== this.#options.assignments.of(this.wave).rules && !this.#reassign()) return;
+    if (this.#options.withholding.active) return;
+    const waves = this.#options.assignments;
     const assignments = waves.of(
       this.wave,
-      this.#membership.spares(waves.of(this.wave).publication),
+      this.#membership.shouldOmitParked(waves.of(this.wave).publication),
     );
     const snapshot = assignments.snapshotOf(this.#assignment);
     if (snapshot === undefined) return;
     this.#publication = assignments.publication!;
     if (assignments.isCurrent(this.#assignment, snapshot)) {
       const { step = 1, snapshot: { id } } = this.#publication;
-      this.#membership.aim({ wave: this.wave, step, id, view: snapshot });
+      this.#membership.setDesired({ wave: this.wave, step, id, view: snapshot });
     }
     this.#machine.retarget(snapshot);
-    this.#transitions.note(this.#machine.transition);
+    this.#transitions.update(this.#machine.transition);
     this.#attachment.wake();
   }
 
   /** Resends the opening message as a heartbeat, which the peer answers. */
   trigger(): void {
-    this.#openingDue = this.#parts.opening !== undefined;
+    this.#openingDue = this.#options.opening !== undefined;
     this.#attachment.wake();
   }
 
   /** Waits up to `ms` milliseconds for the next request. Supports one waiter at a time. */
-  async hears(ms: number): Promise<"request" | "silence" | "over"> {
-    const { stream, clock } = this.#parts;
+  async waitForRequest(ms: number): Promise<"request" | "silence" | "over"> {
+    const { stream, clock } = this.#options;
     if (stream.signal.aborted) return "over";
-    const heard = new AbortController();
+    const wakeUp = new AbortController();
     const before = this.#requests;
-    this.#hearing = () => heard.abort();
-    stream.signal.addEventListener("abort", this.#hearing);
-    await clock.sleep(ms, heard.signal);
-    stream.signal.removeEventListener("abort", this.#hearing);
-    this.#hearing = undefined;
+    this.#onRequest = () => wakeUp.abort();
+    stream.signal.addEventListener("abort", this.#onRequest);
+    await clock.sleep(ms, wakeUp.signal);
+    stream.signal.removeEventListener("abort", this.#onRequest);
+    this.#onRequest = undefined;
     if (stream.signal.aborted) return "over";
     return this.#requests > before ? "request" : "silence";
   }
@@ -222,13 +222,13 @@ export class Session<Request> implements SessionInfo {
   /** Ends the stream. The reason is logged. */
   end(code: "UNAVAILABLE" | "DEADLINE_EXCEEDED" | "CANCELLED", reason: string): void {
     this.#reason ??= reason;
-    this.#parts.stream.end({ code, message: reason });
+    this.#options.stream.end({ code, message: reason });
   }
 
   #receive(bytes: Uint8Array): void {
-    const { codec, stream, observer } = this.#parts;
+    const { codec, stream, observer } = this.#options;
     this.#requests++;
-    this.#hearing?.();
+    this.#onRequest?.();
     let request: Request;
     try {
       request = codec.decode(bytes);
@@ -238,23 +238,27 @@ export class Session<Request> implements SessionInfo {
     }
     this.#identify(request);
     const received = this.#machine.receive(request);
-    this.#transitions.note(this.#machine.transition);
+    this.#transitions.update(this.#machine.transition);
     if (!received.ok) {
       this.#reason = received.message;
       const { ok: _, ...status } = received;
       return stream.end(status);
     }
-    this.#start.heard({ kind: this.kind, id: this.#peer?.id ?? "", type: codec.typeOf?.(request) });
+    this.#dubboStartup.recordRequest({
+      kind: this.kind,
+      id: this.#peer?.id ?? "",
+      type: codec.typeOf?.(request),
+    });
     for (const event of received.events) {
       if (event.kind === "nack") {
-        this.#membership.refused(this.#inFlight.sourceOf(event.type)?.step);
+        this.#membership.recordNack(this.#inFlight.publicationOf(event.type)?.step);
       }
       const latency = this.#inFlight.settle(event);
       // The peer does not control the rate of changes, so these replies are not rate limited.
       if (latency !== undefined) stream.solicited?.();
       observer.event(this, event, latency);
-      if (event.kind === "nack" || this.#isReopening(event)) this.#pacing.count();
-      if (event.kind === "nack" && this.#publication?.sound !== undefined) this.retarget();
+      if (event.kind === "nack" || this.#isResubscription(event)) this.#throttle.record();
+      if (event.kind === "nack" && this.#publication?.unparked !== undefined) this.retarget();
     }
     this.#attachment.wake();
   }
@@ -262,7 +266,7 @@ export class Session<Request> implements SessionInfo {
   /** Assigns the peer on its first request, and again on the first request that has a node. */
   #identify(request: Request): void {
     const known = this.#peer;
-    const { codec } = this.#parts;
+    const { codec } = this.#options;
     this.#peer ??= codec.identify(request);
     this.#firstType ??= codec.typeOf?.(request);
     if (this.#rules !== undefined && this.#peer === known) return;
@@ -271,10 +275,10 @@ export class Session<Request> implements SessionInfo {
   }
 
   #assign(): void {
-    const { assignments, codec: { protocol }, stream: { peer }, sink } = this.#parts;
+    const { assignments, codec: { protocol }, stream: { peer }, sink } = this.#options;
     this.#assignment = assignments.assign(
       factsOf({ protocol, peer, introduction: this.#peer, sink, firstType: this.#firstType }),
-      this.#parts.wave,
+      this.#options.wave,
     );
     this.#rules = assignments.of(this.wave).rules;
   }
@@ -286,7 +290,7 @@ export class Session<Request> implements SessionInfo {
   #reassign(): boolean {
     const before = this.kind;
     this.#assign();
-    const { codec } = this.#parts;
+    const { codec } = this.#options;
     if (codec.typeOf === undefined || before === this.kind) return true;
     if (this.#machine.status().length === 0) return true;
     const reason =
@@ -298,39 +302,39 @@ export class Session<Request> implements SessionInfo {
 
   /** Handles a transition that timed out. */
   #expire(transition: number): void {
-    const { observer } = this.#parts;
+    const { observer } = this.#options;
     const phase = this.#machine.transition?.phase;
     this.#machine.expire?.(transition);
     // A client may keep old resources while they are unused, as gRPC clients do, so a timeout in
     // the removal phase is not reported.
-    if (phase !== undefined && phase !== "removal") observer.overdue(this, phase);
+    if (phase !== undefined && phase !== "removal") observer.transitionOverdue(this, phase);
     this.#attachment.wake();
   }
 
   /** Whether the event resubscribes to a type that was already requested on this stream. */
-  #isReopening(event: Event): boolean {
+  #isResubscription(event: Event): boolean {
     if (event.kind !== "opened") return false;
-    if (this.#opened.has(event.type)) return true;
-    this.#opened.add(event.type);
+    if (this.#requestedTypes.has(event.type)) return true;
+    this.#requestedTypes.add(event.type);
     return false;
   }
 
   #next(): Message | undefined {
-    const { codec, observer, opening } = this.#parts;
+    const { codec, observer, opening } = this.#options;
     if (this.#openingDue) {
       this.#openingDue = false;
       return opening;
     }
-    if (this.#pacing.holding) return undefined;
+    if (this.#throttle.throttled) return undefined;
     const push = this.#machine.next();
-    this.#transitions.note(this.#machine.transition);
+    this.#transitions.update(this.#machine.transition);
     if (push === undefined) return undefined;
     const message = codec.compose(push);
     this.#bytesSent += message.length;
     const change = this.#inFlight.sent(push, this.#publication!);
     // Notify the observer after all writes of this turn, but before any peer can respond.
     void Promise.resolve().then(() => {
-      if (!this.#parts.stream.signal.aborted) {
+      if (!this.#options.stream.signal.aborted) {
         observer.sent(this, push, { bytes: message.length, change });
       }
     });
@@ -339,6 +343,6 @@ export class Session<Request> implements SessionInfo {
 
   #closed(): void {
     this.#attachment[Symbol.dispose]();
-    this.#parts.observer.closed(this, this.#reason ?? this.#parts.stream.failure);
+    this.#options.observer.closed(this, this.#reason ?? this.#options.stream.failure);
   }
 }

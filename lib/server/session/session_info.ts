@@ -52,7 +52,7 @@ export interface PeerIntroduction {
 }
 
 /** Details of a push that was written. */
-export interface Sent {
+export interface SentPush {
   readonly bytes: number;
   /** Whether the push carries a change. False for the first response to a subscription. */
   readonly change: boolean;
@@ -61,20 +61,20 @@ export interface Sent {
 /** Receives session events for logs, metrics and status. Its methods must not throw. */
 export interface SessionObserver {
   opened(session: SessionInfo): void;
-  sent(session: SessionInfo, push: Push, sent: Sent): void;
+  sent(session: SessionInfo, push: Push, sent: SentPush): void;
   /**
    * `latency` is the milliseconds from detecting a change to this response, if the push had one.
    */
   event(session: SessionInfo, event: Event, latency?: number): void;
   /** Called when the stream is ended because the peer stopped reading. `closed` follows. */
-  cut(session: SessionInfo): void;
+  stalled(session: SessionInfo): void;
   /** Called when responses are delayed because the peer resubscribes or NACKs in a tight loop. */
-  paced(session: SessionInfo): void;
+  throttled(session: SessionInfo): void;
   /**
    * Called when a transition between cluster sets times out in `phase`. The client then gets the
    * latest state directly.
    */
-  overdue(session: SessionInfo, phase: TransitionPhase): void;
+  transitionOverdue(session: SessionInfo, phase: TransitionPhase): void;
   /** `reason` is absent if the peer disconnected normally. */
   closed(session: SessionInfo, reason?: string): void;
 }
@@ -115,7 +115,7 @@ export interface SessionInfo {
   /** The transition in progress, if any. */
   readonly transition?: SessionTransition | undefined;
   /** The state to deliver to the peer. Absent until there is a view for it. */
-  readonly goal?: DesiredState | undefined;
+  readonly desired?: DesiredState | undefined;
   /** Returns the session's rollout state, or undefined before its first request. */
   member?(): Member | undefined;
   subscriptions(): readonly SubscriptionStatus[];
@@ -127,14 +127,16 @@ export interface SessionInfo {
 }
 
 /** Returns an observer that forwards every event to each of `all`. */
-export function observers(...all: readonly SessionObserver[]): SessionObserver {
+export function combineObservers(...all: readonly SessionObserver[]): SessionObserver {
   return {
-    opened: (session) => all.forEach((one) => one.opened(session)),
-    sent: (session, push, sent) => all.forEach((one) => one.sent(session, push, sent)),
-    event: (session, event, latency) => all.forEach((one) => one.event(session, event, latency)),
-    cut: (session) => all.forEach((one) => one.cut(session)),
-    paced: (session) => all.forEach((one) => one.paced(session)),
-    overdue: (session, phase) => all.forEach((one) => one.overdue(session, phase)),
-    closed: (session, reason) => all.forEach((one) => one.closed(session, reason)),
+    opened: (session) => all.forEach((observer) => observer.opened(session)),
+    sent: (session, push, sent) => all.forEach((observer) => observer.sent(session, push, sent)),
+    event: (session, event, latency) =>
+      all.forEach((observer) => observer.event(session, event, latency)),
+    stalled: (session) => all.forEach((observer) => observer.stalled(session)),
+    throttled: (session) => all.forEach((observer) => observer.throttled(session)),
+    transitionOverdue: (session, phase) =>
+      all.forEach((observer) => observer.transitionOverdue(session, phase)),
+    closed: (session, reason) => all.forEach((observer) => observer.closed(session, reason)),
   };
 }

@@ -12,7 +12,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { PeerFacts } from "../../view/peer_rules.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { ClientViews } from "../../view/client_views.ts";
-import { DubboStarts } from "./dubbo_start.ts";
+import { DubboStartups } from "./dubbo_start.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import { type Sibling, Siblings } from "./siblings.ts";
@@ -42,7 +42,7 @@ export interface PeerView {
   readonly snapshot?: Snapshot;
 }
 
-interface Live extends Sibling {
+interface LiveSession extends Sibling {
   readonly traffic: Traffic;
   readonly retarget: () => void;
   readonly expire: (reason: string) => void;
@@ -55,23 +55,23 @@ export class Sessions implements Disposable {
   /** While active, no stream or fetch is given a snapshot. */
   readonly withholding: Withholding = new Withholding();
   readonly #options: SessionsOptions;
-  readonly #live = new Map<number, Live>();
+  readonly #live = new Map<number, LiveSession>();
   readonly #observer: SessionObserver;
   readonly #assignments: WaveAssignments;
-  readonly #starts = new DubboStarts();
+  readonly #starts = new DubboStartups();
   readonly #subscription: Disposable;
   /** Makes nonces unique to this run, because a peer may still echo one from an earlier run. */
-  readonly #run: string;
+  readonly #runId: string;
   readonly #listeners = new Set<() => void>();
-  #keys = 0;
+  #lastKey = 0;
 
   constructor(options: SessionsOptions) {
     this.#options = options;
-    this.#run = options.clock.now().toString(36);
-    this.#observer = new Siblings(() => this.#live.values()).beside(options.observer);
+    this.#runId = options.clock.now().toString(36);
+    this.#observer = new Siblings(() => this.#live.values()).wrap(options.observer);
     this.#assignments = new WaveAssignments(options.targets, options.views);
     this.#subscription = options.targets.subscribe(() => {
-      this.#assignments.follow();
+      this.#assignments.update();
       this.#retarget();
     });
     this.withholding.subscribe(() => this.#retarget());
@@ -89,17 +89,17 @@ export class Sessions implements Disposable {
    */
   open<Request>(
     stream: PushStream,
-    machine: (prefix: string, kind: () => ClientKind) => StreamMachine<Request>,
+    machine: (noncePrefix: string, kind: () => ClientKind) => StreamMachine<Request>,
     codec: SessionCodec<Request>,
     extra: { sink?: string; wave?: number; opening?: Message } = {},
   ): Session<Request> {
     const key = this.nextKey();
     const { sender, clock } = this.#options;
-    let made: StreamMachine<Request> | undefined;
+    let created: StreamMachine<Request> | undefined;
     const parts = {
       key,
       stream,
-      machine: (kind: () => ClientKind) => made = machine(`${this.#run}-${key}-`, kind),
+      machine: (kind: () => ClientKind) => created = machine(`${this.#runId}-${key}-`, kind),
       codec,
       sender,
       observer: this.#observer,
@@ -119,7 +119,7 @@ export class Sessions implements Disposable {
       expire: (reason) => session.end("DEADLINE_EXCEEDED", reason),
       retarget: () => session.retarget(),
       renew: (type, names) => {
-        made?.renew?.(type, names);
+        created?.renew?.(type, names);
         session.retarget(); // wakes the sender
       },
     });
@@ -142,22 +142,23 @@ export class Sessions implements Disposable {
    */
   assignSink(
     { name, wave: configured }: Pick<SinkSettings, "name" | "wave">,
-    spare: boolean,
-  ): { readonly wave: number; readonly spared: boolean; readonly state?: DesiredState } {
+    omitParked: boolean,
+  ): { readonly wave: number; readonly withoutParked: boolean; readonly state?: DesiredState } {
     const facts = { id: "", annotations: {}, metadata: {}, identities: [], sink: name };
     const assignment = this.#assignments.assign({ protocol: "mcp", ...facts }, configured);
     const wave = assignment.wave ?? configured;
-    const spared = spare && this.#assignments.of(wave).publication?.sound !== undefined;
-    const assignments = this.#assignments.of(wave, spared);
+    const withoutParked = omitParked &&
+      this.#assignments.of(wave).publication?.unparked !== undefined;
+    const assignments = this.#assignments.of(wave, withoutParked);
     const view = this.withholding.active ? undefined : assignments.snapshotOf(assignment);
-    if (view === undefined) return { wave, spared };
+    if (view === undefined) return { wave, withoutParked };
     const { step = 1, snapshot: { id } } = assignments.publication!;
-    return { wave, spared, state: { wave, step, id, view } };
+    return { wave, withoutParked, state: { wave, step, id, view } };
   }
 
   /** Returns a key that no other rollout member has. */
   nextKey(): number {
-    return ++this.#keys;
+    return ++this.#lastKey;
   }
 
   /**
@@ -178,17 +179,17 @@ export class Sessions implements Disposable {
     const timer = setInterval(() => {
       const now = performance.now();
       for (const { info, expire, traffic } of this.#live.values()) {
-        if (!watch.overdue(info, now, traffic.delivered)) continue;
+        if (!watch.isOverdue(info, now, traffic.delivered)) continue;
         ended(info);
         expire(`push was not ACKed or NACKed within ${limit / 1000} s (limits.unacked)`);
       }
-    }, watch.every);
+    }, watch.interval);
     return { [Symbol.dispose]: () => clearInterval(timer) };
   }
 
   /** Returns a nonce prefix that no session uses. */
-  prefix(): string {
-    return `${this.#run}-${this.nextKey()}-`;
+  noncePrefix(): string {
+    return `${this.#runId}-${this.nextKey()}-`;
   }
 
   /** The sender that schedules all writes. */

@@ -31,17 +31,17 @@ export class Siblings {
   }
 
   /** Returns an observer that forwards each event to `inner` and then handles it. */
-  beside(inner: SessionObserver): SessionObserver {
+  wrap(inner: SessionObserver): SessionObserver {
     return {
       opened: (session) => inner.opened(session),
       sent: (session, push, sent) => inner.sent(session, push, sent),
       event: (session, event, latency) => {
         inner.event(session, event, latency);
-        this.#heard(session, event);
+        this.#onEvent(session, event);
       },
-      cut: (session) => inner.cut(session),
-      paced: (session) => inner.paced(session),
-      overdue: (session, phase) => inner.overdue(session, phase),
+      stalled: (session) => inner.stalled(session),
+      throttled: (session) => inner.throttled(session),
+      transitionOverdue: (session, phase) => inner.transitionOverdue(session, phase),
       closed: (session, reason) => {
         this.#accepted.delete(session.key);
         inner.closed(session, reason);
@@ -53,7 +53,7 @@ export class Siblings {
    * Resends endpoints when changed clusters are ACKed. The client would apply any earlier response
    * to the old clusters.
    */
-  #heard(session: SessionInfo, event: Event): void {
+  #onEvent(session: SessionInfo, event: Event): void {
     if (event.kind !== "ack" || event.type !== CLUSTERS) return;
     if (session.names?.(ENDPOINTS) !== undefined) return;
     const before = this.#accepted.get(session.key);
@@ -63,7 +63,7 @@ export class Siblings {
       .filter((name) => before.get(name) !== undefined); // the client requests new ones itself
     if (changed.length === 0) return;
     for (const { info, renew } of this.#live()) {
-      if (info.key !== session.key && isSame(info, session)) renew(ENDPOINTS, changed);
+      if (info.key !== session.key && isSameClient(info, session)) renew(ENDPOINTS, changed);
     }
   }
 }
@@ -71,7 +71,7 @@ export class Siblings {
 /**
  * Whether two streams appear to belong to one client: they have the same node id and IP address.
  */
-function isSame(one: SessionInfo, other: SessionInfo): boolean {
+function isSameClient(one: SessionInfo, other: SessionInfo): boolean {
   return one.peer !== undefined && one.peer.id === other.peer?.id &&
     hostOf(one.address) === hostOf(other.address);
 }

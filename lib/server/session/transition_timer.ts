@@ -8,7 +8,7 @@ import type { TransitionStatus } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 
 /** Time allowed for a client to move from one set of clusters to the next, in milliseconds. */
-export const TRANSITION_LIMIT = 10_000;
+export const TRANSITION_TIMEOUT = 10_000;
 
 export interface TransitionTimerOptions {
   readonly clock: Clock;
@@ -35,7 +35,7 @@ export class TransitionTimer {
   }
 
   /** Records the current transition. Call it whenever the transition may have changed. */
-  note(transition: TransitionStatus | undefined): void {
+  update(transition: TransitionStatus | undefined): void {
     if (transition?.number === this.#current?.number) return;
     this.#current = transition === undefined
       ? undefined
@@ -49,7 +49,7 @@ export class TransitionTimer {
     this.#watching = true;
     while (this.#current !== undefined && !signal.aborted) {
       const { number, since } = this.#current;
-      await clock.sleep(since + TRANSITION_LIMIT - clock.now(), signal);
+      await clock.sleep(since + TRANSITION_TIMEOUT - clock.now(), signal);
       if (signal.aborted || this.#current?.number !== number) continue;
       this.#current = undefined;
       expire(number);

@@ -6,10 +6,10 @@
  */
 import type { SessionInfo } from "./session_info.ts";
 
-export type Watched = Pick<SessionInfo, "oldestUnacked" | "bytesSent" | "subscriptions">;
+export type WatchedSession = Pick<SessionInfo, "oldestUnacked" | "bytesSent" | "subscriptions">;
 
 /** The oldest unanswered push of a session. */
-interface Seen {
+interface PendingPush {
   readonly push: number;
   /** The stream offset, in bytes, at which the push is fully delivered. */
   readonly end: number;
@@ -21,7 +21,7 @@ interface Seen {
 /** Detects overdue pushes by polling, so that pushes and ACKs need no timers. */
 export class UnackedWatch {
   readonly #limit: number;
-  readonly #seen = new WeakMap<Watched, Seen>();
+  readonly #pending = new WeakMap<WatchedSession, PendingPush>();
 
   /** `limit` is in milliseconds. */
   constructor(limit: number) {
@@ -29,7 +29,7 @@ export class UnackedWatch {
   }
 
   /** The interval at which to check each session, in milliseconds. */
-  get every(): number {
+  get interval(): number {
     return Math.max(50, Math.min(5000, this.#limit / 10));
   }
 
@@ -37,12 +37,12 @@ export class UnackedWatch {
    * Whether the session must be ended. `now` is monotonic, in milliseconds. `delivered` counts the
    * bytes that the peer has confirmed, so that time in transit does not count against the limit.
    */
-  overdue(session: Watched, now: number, delivered = 0): boolean {
+  isOverdue(session: WatchedSession, now: number, delivered = 0): boolean {
     const push = session.oldestUnacked;
     if (push === undefined) return false;
-    const seen = this.#seen.get(session);
+    const seen = this.#pending.get(session);
     if (seen?.push !== push) {
-      this.#seen.set(session, { push, end: session.bytesSent, delivered, at: now });
+      this.#pending.set(session, { push, end: session.bytesSent, delivered, at: now });
       return false;
     }
     if (delivered > seen.delivered && seen.delivered < seen.end) seen.at = now;

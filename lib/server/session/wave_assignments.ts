@@ -7,7 +7,7 @@
 import type { Publication } from "../../snapshot/cache.ts";
 import type { ClientViews } from "../../view/client_views.ts";
 import type { PeerFacts } from "../../view/peer_rules.ts";
-import { Views } from "../../view/select.ts";
+import { SnapshotViews } from "../../view/select.ts";
 import { type Assignment, Assignments } from "./assignments.ts";
 
 /**
@@ -25,7 +25,7 @@ export interface Targets {
 export class WaveAssignments {
   readonly #targets: Targets;
   readonly #views: ClientViews | undefined;
-  readonly #selected = new Views();
+  readonly #selected = new SnapshotViews();
   /** Keyed by wave. The key `-wave` holds the variant without parked changes. */
   readonly #byWave = new Map<number, Assignments>();
 
@@ -35,13 +35,13 @@ export class WaveAssignments {
   }
 
   /** Returns the assignments of a wave, optionally for the variant without parked changes. */
-  of(wave: number, spared = false): Assignments {
-    const key = spared ? -wave : wave;
+  of(wave: number, withoutParked = false): Assignments {
+    const key = withoutParked ? -wave : wave;
     let assignments = this.#byWave.get(key);
     if (assignments === undefined) {
-      const views = key === 1 ? this.#views : this.#views?.another();
+      const views = key === 1 ? this.#views : this.#views?.fork();
       this.#byWave.set(key, assignments = new Assignments(views, this.#selected));
-      this.follow();
+      this.update();
     }
     return assignments;
   }
@@ -54,11 +54,11 @@ export class WaveAssignments {
   }
 
   /** Updates every wave to its current publication. */
-  follow(): void {
+  update(): void {
     for (const [key, assignments] of this.#byWave) {
       const whole = this.#targets.of(Math.abs(key));
-      const publication = key < 0 ? whole?.sound ?? whole : whole;
-      if (publication && publication !== assignments.publication) assignments.take(publication);
+      const publication = key < 0 ? whole?.unparked ?? whole : whole;
+      if (publication && publication !== assignments.publication) assignments.update(publication);
     }
   }
 

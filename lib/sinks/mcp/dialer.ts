@@ -11,7 +11,7 @@ import { Supervisor } from "../../base/supervisor.ts";
 import { whenAborted } from "../../base/until_aborted.ts";
 import type { McpSinkSettings } from "../../model/settings.ts";
 import { targetOf } from "../../net/dial/targets.ts";
-import { NameLookUp } from "../../net/dns/lookup.ts";
+import { NameLookup } from "../../net/dns/lookup.ts";
 import type { SinkContext, SinkStatus } from "../../plugin/sink.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
 import { type LinkContext, SinkLink, type SinkTarget } from "./link.ts";
@@ -49,7 +49,7 @@ export class SinkDialer implements AsyncDisposable {
     this.#context = context;
     this.#createdAt = context.clock.now();
     this.#links = new Supervisor((host) => new SinkLink(target, host, context));
-    this.#done = this.#follow(this.#abort.signal);
+    this.#done = this.#resolveLoop(this.#abort.signal);
   }
 
   status(): SinkStatus {
@@ -77,24 +77,24 @@ export class SinkDialer implements AsyncDisposable {
       return { since: this.#createdAt, reason };
     }
     const up = links.filter(({ isUp }) => isUp);
-    const isSpare = ({ host, receiver }: SinkLink) =>
+    const isRedundant = ({ host, receiver }: SinkLink) =>
       receiver === undefined
         // A dual-stack name on a network that routes only the other address family.
         ? up.length > 0 && up.every((other) => isIP(other.host) !== isIP(host))
         : up.some((other) => other.receiver === receiver);
     const lags = links.flatMap((link) => {
-      if (link.isUp || !isSpare(link)) return link.lag() ?? [];
+      if (link.isUp || !isRedundant(link)) return link.lag() ?? [];
       link.resetLag();
       return [];
     });
     return lags.sort((a, b) => a.since - b.since)[0];
   }
 
-  async #follow(signal: AbortSignal): Promise<void> {
+  async #resolveLoop(signal: AbortSignal): Promise<void> {
     const { name, host, proxy } = this.#target;
     if (proxy !== undefined) return this.#links.configure([host]); // the proxy resolves the name
     const { resolve, clock, unresolved } = this.#context;
-    const lookUp = new NameLookUp(() => resolve(host), clock);
+    const lookUp = new NameLookup(() => resolve(host), clock);
     while (!signal.aborted) {
       try {
         const found = await lookUp.find(signal);

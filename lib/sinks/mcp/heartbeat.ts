@@ -15,22 +15,22 @@ export const ANSWER_DEADLINE = 5000;
  * messages arrive. Resolves when the stream ends, with the reason if it timed out.
  */
 export async function watchHeartbeat(
-  session: Pick<Session<unknown>, "hears" | "trigger" | "end">,
+  session: Pick<Session<unknown>, "waitForRequest" | "trigger" | "end">,
   traffic: Traffic,
   heartbeat: number,
-  heard: () => void,
+  onMessage: () => void,
 ): Promise<string | undefined> {
-  let asked = true; // the opening message is a trigger
+  let triggerSent = true; // the opening message is a trigger
   let wait = ANSWER_DEADLINE;
   while (wait > 0) {
-    const result = await session.hears(wait);
+    const result = await session.waitForRequest(wait);
     if (result === "over") return undefined;
     if (result === "request") {
-      heard();
-      [asked, wait] = [false, heartbeat];
-    } else if (!asked) {
+      onMessage();
+      [triggerSent, wait] = [false, heartbeat];
+    } else if (!triggerSent) {
       session.trigger();
-      [asked, wait] = [true, ANSWER_DEADLINE];
+      [triggerSent, wait] = [true, ANSWER_DEADLINE];
     } else {
       // The trigger or its answer may be queued behind a transfer.
       wait = heartbeat + ANSWER_DEADLINE - Math.min(traffic.receiveIdle, traffic.sendIdle);

@@ -7,7 +7,7 @@ import { KINDS } from "../../model/kind.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
 import type { SessionInfo } from "../../server/session/session_info.ts";
 
-type LagSession = Pick<SessionInfo, "goal" | "member" | "subscriptions" | "oldestUnacked">;
+type LagSession = Pick<SessionInfo, "desired" | "member" | "subscriptions" | "oldestUnacked">;
 
 /** Tracks one address across streams, so that reconnecting does not restart the clock. */
 export class LagTracker {
@@ -28,9 +28,9 @@ export class LagTracker {
   /** Returns the lag on a live stream, or undefined if the sink is current. */
   connected(session: LagSession, now: number): Lag | undefined {
     // There is no desired state while pushes are deliberately withheld.
-    if (session.goal === undefined) return this.#since = undefined;
-    const obstacle = this.#obstacle(session);
-    if (obstacle !== undefined) return this.#behind(obstacle, now);
+    if (session.desired === undefined) return this.#since = undefined;
+    const blocker = this.#blocker(session);
+    if (blocker !== undefined) return this.#behind(blocker, now);
     const waiting = session.subscriptions().filter(({ pending, acks }) => pending || acks === 0);
     if (waiting.length === 0) return this.#since = undefined;
     // A sink that keeps up with constant changes is only as late as its oldest unanswered push.
@@ -48,12 +48,12 @@ export class LagTracker {
     this.#since = undefined;
   }
 
-  #obstacle(session: LagSession): string | undefined {
+  #blocker(session: LagSession): string | undefined {
     const refusal = session.member?.()?.refusal;
     if (refusal !== undefined) return `it rejected a push: ${refusal.message}`;
     const requested = new Set(session.subscriptions().map(({ type }) => type));
     const missing = KINDS.filter(({ kind, collection }) =>
-      (session.goal?.view.collections.get(kind)?.size ?? 0) > 0 && !requested.has(collection) &&
+      (session.desired?.view.collections.get(kind)?.size ?? 0) > 0 && !requested.has(collection) &&
       (this.#collections.length === 0 || this.#collections.includes(collection))
     );
     if (missing.length === 0) return undefined;

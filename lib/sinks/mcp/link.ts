@@ -13,7 +13,7 @@ import {
 import { formatHostPort } from "../../base/host_port.ts";
 import { McpSourceMachine } from "../../protocol/mcp/source.ts";
 import { mcpCodec, triggerMessage } from "../../server/session/codecs.ts";
-import { dialInTime } from "../../net/dial/dial_in_time.ts";
+import { dialWithTimeout } from "../../net/dial/dial_in_time.ts";
 import { formatLabel, keptStream, STREAM_HEADER } from "../../server/session/duplicate_streams.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { SessionInfo } from "../../server/session/session.ts";
@@ -36,7 +36,7 @@ import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
  * Interval for redialling a standby address, in milliseconds. By then the address may lead to a
  * different replica.
  */
-const STANDBY_CHECK = 30_000;
+const STANDBY_CHECK_INTERVAL = 30_000;
 
 /** The fully expanded settings of a sink. */
 export interface SinkTarget extends DialTarget {
@@ -102,7 +102,7 @@ export class SinkLink implements AsyncDisposable {
     this.#lag = new LagTracker(target.collections, clock.now());
     this.#loop = new ReconnectLoop(context);
     this.#done = this.#loop.run(() => this.#connect(signal), ({ reason }, delay) => {
-      this.#leave();
+      this.#releaseCarrier();
       observer.down(target.name, this.#address, reason, delay);
     }, signal);
   }
@@ -150,13 +150,13 @@ export class SinkLink implements AsyncDisposable {
   async #connect(signal: AbortSignal): Promise<Disconnect> {
     let replaces: string | undefined;
     while (true) {
-      const reason = await this.#once(replaces, signal);
+      const reason = await this.#attempt(replaces, signal);
       const id = keptStream(reason);
       if (id === undefined) return { reason };
       const kept = this.#group.streams.get(id);
       // One immediate retry replaces an abandoned stream. More would bypass the backoff.
       if (kept === undefined && replaces !== undefined) return { reason };
-      if (kept !== undefined && !carriesAlike(kept.target, this.#target)) {
+      if (kept !== undefined && !isInterchangeable(kept.target, this.#target)) {
         const reason =
           `sink ${kept.target.name} connects to the same receiver, which accepts one stream ` +
           "per source; give both the same `collections` and `wave`, or remove one";
@@ -171,39 +171,42 @@ export class SinkLink implements AsyncDisposable {
   /** Waits until it is time to check the address again, or to take over from `kept`. */
   async #standBy(kept: OpenStream, signal: AbortSignal): Promise<void> {
     const { clock } = this.#context;
-    this.#up(kept, kept.address);
-    await clock.sleep(STANDBY_CHECK, AbortSignal.any([signal, kept.signal]));
+    this.#markUp(kept, kept.address);
+    await clock.sleep(STANDBY_CHECK_INTERVAL, AbortSignal.any([signal, kept.signal]));
     if (!kept.signal.aborted) return;
-    this.#leave();
+    this.#releaseCarrier();
     await this.#loop.wait(signal);
   }
 
   /** Dials and runs one stream until it ends. Returns the reason. */
-  async #once(replaces: string | undefined, signal: AbortSignal): Promise<string> {
+  async #attempt(replaces: string | undefined, signal: AbortSignal): Promise<string> {
     const id = crypto.randomUUID();
     const label = formatLabel({ process: this.#group.process, id, replaces });
-    return await this.#stay(id, await this.#dial(label, signal), signal);
+    return await this.#runStream(id, await this.#dial(label, signal), signal);
   }
 
   async #dial(label: string, signal: AbortSignal): Promise<PushStream> {
     const { clock, dial, instance, sessions } = this.#context;
-    const own = { [INSTANCE_HEADER]: instance, [RESUMES_HEADER]: "1" };
+    const defaults = { [INSTANCE_HEADER]: instance, [RESUMES_HEADER]: "1" };
     const withheld = sessions.withholding.active ? { [WITHHELD_HEADER]: "1" } : {};
     const fixed = {
       [STREAM_HEADER]: label,
       [HEARTBEAT_HEADER]: `${Math.ceil(this.#target.heartbeat)}`,
     };
-    const headers = { ...own, ...withheld, ...this.#target.headers, ...fixed };
+    const headers = { ...defaults, ...withheld, ...this.#target.headers, ...fixed };
     const target = { ...this.#target, headers };
     const address = target.proxy === undefined ? { host: this.host } : {};
-    return await dialInTime((signal) => dial(target, address, RESOURCE_SINK_PATH, { signal }), {
-      deadline: ANSWER_DEADLINE,
-      clock,
-      signal,
-    });
+    return await dialWithTimeout(
+      (signal) => dial(target, address, RESOURCE_SINK_PATH, { signal }),
+      {
+        deadline: ANSWER_DEADLINE,
+        clock,
+        signal,
+      },
+    );
   }
 
-  async #stay(id: string, stream: PushStream, signal: AbortSignal): Promise<string> {
+  async #runStream(id: string, stream: PushStream, signal: AbortSignal): Promise<string> {
     const { sessions, collections } = this.#context;
     const resolver = limitedResolver(collections(), this.#target.collections);
     const { name: sink, wave, heartbeat } = this.#target;
@@ -227,7 +230,7 @@ export class SinkLink implements AsyncDisposable {
         session,
         stream.traffic,
         heartbeat,
-        () => this.#up(open),
+        () => this.#markUp(open),
       );
       return timeout ?? explainSinkEnd({
         failure: stream.failure,
@@ -241,14 +244,15 @@ export class SinkLink implements AsyncDisposable {
     }
   }
 
-  #up(carrier: OpenStream, standbyFor?: string): void {
+  #markUp(carrier: OpenStream, standbyFor?: string): void {
     if (this.#carrier === carrier) return;
     this.#carrier = carrier;
     this.#standbyFor = standbyFor;
     // If two streams are accepted at the same time, they lead to different receivers.
     const split = standbyFor === undefined &&
       this.#group.streams.values().some((other) =>
-        other !== carrier && other.receiver === carrier.receiver && other.session.goal !== undefined
+        other !== carrier && other.receiver === carrier.receiver &&
+        other.session.desired !== undefined
       );
     if (split) carrier.receiver = crypto.randomUUID();
     this.#receiver = carrier.receiver;
@@ -256,7 +260,7 @@ export class SinkLink implements AsyncDisposable {
     this.#context.observer.up(this.#target.name, this.#address, standbyFor);
   }
 
-  #leave(): void {
+  #releaseCarrier(): void {
     const now = this.#context.clock.now();
     if (this.#carrier !== undefined) this.#lag.ended(this.#carrier.session, now);
     this.#carrier = this.#standbyFor = undefined;
@@ -264,6 +268,6 @@ export class SinkLink implements AsyncDisposable {
 }
 
 /** Whether the stream of one sink can stand in for that of the other. */
-function carriesAlike(a: SinkTarget, b: SinkTarget): boolean {
+function isInterchangeable(a: SinkTarget, b: SinkTarget): boolean {
   return a.wave === b.wave && a.collections.toSorted().join() === b.collections.toSorted().join();
 }

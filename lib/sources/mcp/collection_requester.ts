@@ -12,7 +12,7 @@ import { answerDeadline } from "../../net/grpc/answer_deadline.ts";
 import type { StreamEnd } from "./source_memory.ts";
 import type { Traffic } from "../../net/http2/traffic.ts";
 
-export interface AskingOptions {
+export interface CollectionRequesterOptions {
   readonly machine: McpSinkMachine;
   /** Whether to request one collection at a time. */
   readonly cautious: boolean;
@@ -27,44 +27,44 @@ export interface AskingOptions {
 }
 
 /** How long to wait for a response before requesting the next collection, in milliseconds. */
-const PATIENCE = 10_000;
+const RESPONSE_TIMEOUT = 10_000;
 
 /** A close within this time after a request may be caused by that request. Milliseconds. */
-const AT_ONCE = 30_000;
+const CLOSE_ATTRIBUTION_WINDOW = 30_000;
 
 /** Schedules the requests of one stream. */
 export class CollectionRequester {
-  readonly #options: AskingOptions;
-  #askedAt = -Infinity;
+  readonly #options: CollectionRequesterOptions;
+  #requestedAt = -Infinity;
 
-  constructor(options: AskingOptions) {
+  constructor(options: CollectionRequesterOptions) {
     this.#options = options;
   }
 
   /** Sends requests until the stream ends or no collection is left. */
   async run(): Promise<void> {
-    await this.#goOn();
-    await this.#askAgain(); // last, so that a close can be attributed to a retry
+    await this.#advanceOnTimeout();
+    await this.#retrySkipped(); // last, so that a close can be attributed to a retry
   }
 
   /** Records that a collection was requested. */
-  asked(): void {
-    this.#askedAt = this.#options.clock.now();
+  requested(): void {
+    this.#requestedAt = this.#options.clock.now();
   }
 
   /** Records the arrival of a message. A response counts at once, even if it is still queued. */
-  heard(bytes: Uint8Array): void {
+  received(bytes: Uint8Array): void {
     const awaited = this.#options.machine.unanswered();
-    if (awaited !== undefined && typeOf(bytes) === awaited) this.#askedAt = -Infinity;
+    if (awaited !== undefined && typeOf(bytes) === awaited) this.#requestedAt = -Infinity;
   }
 
   /** Describes the end of a stream that the source closed. */
-  howEnded(): StreamEnd {
+  describeEnd(): StreamEnd {
     const { machine, clock, traffic } = this.#options;
     // A push that was cut off points to the network or a proxy, not to an unsupported collection.
     if (traffic.midMessage) return { abrupt: false };
     const abrupt = machine.status().some((one) => one.requested && one.lastPushAt === undefined);
-    const late = clock.now() - this.#askedAt > AT_ONCE;
+    const late = clock.now() - this.#requestedAt > CLOSE_ATTRIBUTION_WINDOW;
     const unanswered = late ? undefined : machine.unanswered();
     return { abrupt, ...(unanswered === undefined ? {} : { unanswered }) };
   }
@@ -72,33 +72,36 @@ export class CollectionRequester {
   /** Returns the status of each collection, including skipped ones. */
   status(): readonly SinkWatchStatus[] {
     const { machine, skip } = this.#options;
-    const asked = machine.status();
-    const names = new Set(asked.map(({ collection }) => collection));
+    const requested = machine.status();
+    const names = new Set(requested.map(({ collection }) => collection));
     const skipped = [...skip].filter(([collection]) => !names.has(collection));
-    return [...asked, ...skipped.map(([collection, until]) => notAsked(collection, until))];
+    return [
+      ...requested,
+      ...skipped.map(([collection, until]) => skippedStatus(collection, until)),
+    ];
   }
 
   /** Moves on after a timeout, because a source that ignores one collection may serve the next. */
-  async #goOn(): Promise<void> {
+  async #advanceOnTimeout(): Promise<void> {
     const { machine, clock, cautious, signal, wake } = this.#options;
     if (!cautious) return;
-    while (machine.asking && !signal.aborted) {
+    while (machine.hasUnrequested && !signal.aborted) {
       const before = machine.unanswered();
-      await answerDeadline(this.#options, clock, PATIENCE);
+      await answerDeadline(this.#options, clock, RESPONSE_TIMEOUT);
       if (signal.aborted || before === undefined) continue;
       if (machine.unanswered() !== before) continue;
-      machine.goOn();
+      machine.stopWaiting();
       wake();
     }
   }
 
   /** Retries skipped collections. The source may have been upgraded, or skipped in error. */
-  async #askAgain(): Promise<void> {
+  async #retrySkipped(): Promise<void> {
     const { machine, clock, skip, signal, wake } = this.#options;
-    const dueFirst = [...skip].sort(([, one], [, other]) => one - other);
-    for (const [collection, until] of dueFirst) {
+    const byRetryTime = [...skip].sort(([, one], [, other]) => one - other);
+    for (const [collection, until] of byRetryTime) {
       // Let the other collections be answered first, because this request may close the stream.
-      await clock.sleep(Math.max(PATIENCE, until - clock.now()), signal);
+      await clock.sleep(Math.max(RESPONSE_TIMEOUT, until - clock.now()), signal);
       if (signal.aborted) return;
       machine.askAgain(collection);
       wake();
@@ -114,6 +117,6 @@ function typeOf(bytes: Uint8Array): string | undefined {
   }
 }
 
-function notAsked(collection: string, askedAgainAt: number): SinkWatchStatus {
+function skippedStatus(collection: string, askedAgainAt: number): SinkWatchStatus {
   return { collection, requested: false, unanswered: 0, acks: 0, nacks: 0, askedAgainAt };
 }

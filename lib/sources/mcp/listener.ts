@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { takesBearers } from "../../model/access.ts";
+import { acceptsBearerTokens } from "../../model/access.ts";
 import { boundsOf } from "../../model/bounds.ts";
 import { KINDS } from "../../model/kind.ts";
 import type { LimitSettings, ReceiveSettings, Settings } from "../../model/settings.ts";
@@ -17,11 +17,11 @@ import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import { PushServer } from "../../net/grpc/server.ts";
 import type { ServingState } from "../../net/grpc/serving_state.ts";
-import { addSideServices } from "../../server/services/side_services.ts";
+import { addAuxiliaryServices } from "../../server/services/side_services.ts";
 import {
   Listeners,
   type ListenersOptions,
-  type OpenPort,
+  type ListenerStatus,
   type Port,
 } from "../../net/listen/listeners.ts";
 import { fixedPart } from "../../net/listen/live_access.ts";
@@ -30,19 +30,19 @@ import { SourceAccess, type SourceAccessOptions } from "./source_access.ts";
 export interface ReceiverListenerOptions
   extends Omit<ListenersOptions, "server">, SourceAccessOptions {
   readonly registry: SourceRegistry;
-  readonly judge: PushValidator;
+  readonly validate: PushValidator;
   readonly sender: Sender;
   /** The state that health checks report. */
   readonly state: ServingState;
 }
 
 /** The minimum size of a stream's validation queue, whatever the message size limit. Bytes. */
-const LEAST_WAITING = 64 * 1024 * 1024;
+const MIN_INBOX_BYTES = 64 * 1024 * 1024;
 
 /** How long to wait for streams to end on shutdown, in milliseconds. */
-const DRAIN = 2000;
+const DRAIN_TIMEOUT = 2000;
 
-interface Open extends AsyncDisposable {
+interface OpenListener extends AsyncDisposable {
   readonly receiver: Receiver;
   readonly access: SourceAccess;
   readonly listeners: Listeners;
@@ -52,14 +52,14 @@ interface Open extends AsyncDisposable {
 export class ReceiverListener implements AsyncDisposable {
   readonly #options: ReceiverListenerOptions;
   #configured: string | undefined;
-  #open: Open | undefined;
+  #open: OpenListener | undefined;
 
   constructor(options: ReceiverListenerOptions) {
     this.#options = options;
   }
 
   /** The receiver's port, if it is open or waiting for its TLS files. */
-  get ports(): readonly OpenPort[] {
+  get ports(): readonly ListenerStatus[] {
     return this.#open?.listeners.ports ?? [];
   }
 
@@ -106,14 +106,18 @@ export class ReceiverListener implements AsyncDisposable {
     await open?.[Symbol.asyncDispose]();
   }
 
-  async #listen(receive: ReceiveSettings, instance: string, bounds: LimitSettings): Promise<Open> {
+  async #listen(
+    receive: ReceiveSettings,
+    instance: string,
+    bounds: LimitSettings,
+  ): Promise<OpenListener> {
     const { message: maxReceive } = bounds;
     const { limited } = this.#options.hooks;
     await using opened = new AsyncDisposableStack();
-    const { registry, judge, sender, observer, state } = this.#options;
+    const { registry, validate, sender, observer, state } = this.#options;
     const access = opened.use(new SourceAccess(receive, this.#options));
     await access.configure(receive);
-    const { admit } = access.warden;
+    const { admit } = access.authorizer;
     const server = new PushServer({
       now: () => performance.now(),
       maxReceive,
@@ -121,34 +125,34 @@ export class ReceiverListener implements AsyncDisposable {
       limited,
       admit,
     });
-    opened.defer(() => server.drain(DRAIN));
+    opened.defer(() => server.drain(DRAIN_TIMEOUT));
     const receiver = opened.use(
       new Receiver({
         instance,
         naming: access,
-        collections: receive.collections.length > 0 ? receive.collections : EVERY_COLLECTION,
-        registry: exceptOurselves(registry, instance),
-        judge,
+        collections: receive.collections.length > 0 ? receive.collections : ALL_COLLECTIONS,
+        registry: rejectSelf(registry, instance),
+        validate,
         sender,
         observer,
         clock: monotonicClock,
-        inbox: { bytes: Math.max(LEAST_WAITING, 4 * maxReceive) },
+        inbox: { bytes: Math.max(MIN_INBOX_BYTES, 4 * maxReceive) },
       }),
     );
     access.onChange(() => receiver.recheck());
     receiver.serveOn(server);
-    addSideServices(server, { state, sender });
+    addAuxiliaryServices(server, { state, sender });
     const listeners = opened.use(new Listeners({ ...this.#options, server, bounds }));
     await listeners.configure([portOf(receive)]);
-    const held = opened.move();
-    return { receiver, access, listeners, [Symbol.asyncDispose]: () => held.disposeAsync() };
+    const resources = opened.move();
+    return { receiver, access, listeners, [Symbol.asyncDispose]: () => resources.disposeAsync() };
   }
 }
 
-const EVERY_COLLECTION: readonly string[] = KINDS.map(({ collection }) => collection);
+const ALL_COLLECTIONS: readonly string[] = KINDS.map(({ collection }) => collection);
 
 /** Rejects a source with our own instance name, because looped resources would never be deleted. */
-function exceptOurselves(registry: SourceRegistry, instance: string): SourceRegistry {
+function rejectSelf(registry: SourceRegistry, instance: string): SourceRegistry {
   const refused =
     `the source is this Pinnace itself, or another with the same \`instance\` (${instance}); ` +
     "give each Pinnace its own `instance`";
@@ -161,11 +165,11 @@ function exceptOurselves(registry: SourceRegistry, instance: string): SourceRegi
 export function portOf(receive: ReceiveSettings): Port {
   const { address, tls, insecure } = receive;
   // A client certificate is optional if tokens are accepted or authentication is disabled.
-  const without = insecure || takesBearers(receive);
+  const isCertificateOptional = insecure || acceptsBearerTokens(receive);
   return {
     address,
     ...(tls === undefined ? {} : { tls }),
-    certificate: without ? "request" : "require",
+    certificate: isCertificateOptional ? "request" : "require",
     allow: [],
     insecure,
     unproven: insecure,

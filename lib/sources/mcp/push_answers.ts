@@ -8,9 +8,9 @@ import type { PushHead } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Status } from "../../wire/messages.ts";
 import { DIAL_BACKOFF } from "../../base/backoff.ts";
-import { Pace } from "../../base/pace.ts";
+import { Pacer } from "../../base/pace.ts";
 
-export interface PushAnswersOptions {
+export interface PushResponderOptions {
   readonly machine: McpSinkMachine;
   readonly clock: Clock;
   /** Aborted when the stream ends. */
@@ -21,24 +21,24 @@ export interface PushAnswersOptions {
   readonly failed: (error: unknown) => void;
 }
 
-export class PushAnswers {
-  readonly #options: PushAnswersOptions;
-  readonly #refusals = new Map<string, Pace>();
+export class PushResponder {
+  readonly #options: PushResponderOptions;
+  readonly #nackBackoffs = new Map<string, Pacer>();
 
-  constructor(options: PushAnswersOptions) {
+  constructor(options: PushResponderOptions) {
     this.#options = options;
   }
 
   /** Acknowledges a push. */
   ack(head: PushHead): void {
-    this.#refusals.get(head.type)?.reset();
+    this.#nackBackoffs.get(head.type)?.reset();
     this.#settle(head);
   }
 
   /** Rejects a push. The NACK is delayed with backoff if the source keeps resending at once. */
   nack(head: PushHead, status: Status): void {
-    let pace = this.#refusals.get(head.type);
-    if (pace === undefined) this.#refusals.set(head.type, pace = new Pace(DIAL_BACKOFF));
+    let pace = this.#nackBackoffs.get(head.type);
+    if (pace === undefined) this.#nackBackoffs.set(head.type, pace = new Pacer(DIAL_BACKOFF));
     this.later(pace.delay(this.#options.clock.now()), () => this.#settle(head, status));
   }
 

@@ -8,11 +8,11 @@ import type { PushHead } from "../../ingest/received.ts";
 import { resourcesCodec } from "../../wire/messages.ts";
 
 /** An upper bound on the size of a trigger, in bytes. */
-const LARGEST_TRIGGER = 256;
+const MAX_TRIGGER_BYTES = 256;
 
 /** Returns the head of a trigger, or undefined for any other or malformed message. */
 export function readTrigger(bytes: Uint8Array): PushHead | undefined {
-  if (bytes.length > LARGEST_TRIGGER) return undefined;
+  if (bytes.length > MAX_TRIGGER_BYTES) return undefined;
   try {
     const push = resourcesCodec.decode(bytes);
     if (!isTrigger(push.collection)) return undefined;

@@ -5,20 +5,25 @@
  */
 import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
 import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
-import { rightsKey } from "../../model/access.ts";
+import { scopeKey } from "../../model/access.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { kindByCollection } from "../../model/kind.ts";
 import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
 import { relationOf } from "../../server/session/duplicate_streams.ts";
-import { type InboxLimits, InboxRoom } from "../../base/inbox.ts";
+import { type InboxLimits, InboxPool } from "../../base/inbox.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
 import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
-import { isProven, nameSource, type NamingOptions, type SourceNaming } from "./source_name.ts";
-import { SourceMemory } from "./source_memory.ts";
+import {
+  isAuthenticated,
+  nameSource,
+  type NamingOptions,
+  type SourceNaming,
+} from "./source_name.ts";
+import { SourceHistory } from "./source_memory.ts";
 import {
   isConnection,
   type SourceConnection,
@@ -32,7 +37,7 @@ export interface ReceiverOptions {
   /** The MCP collections to request. */
   readonly collections: readonly string[];
   readonly registry: SourceRegistry;
-  readonly judge: PushValidator;
+  readonly validate: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
   readonly clock: Clock;
@@ -42,24 +47,24 @@ export interface ReceiverOptions {
    */
   readonly inbox?: Partial<InboxLimits>;
   /** The total size of all validation queues, in bytes. Default: four times that of one stream. */
-  readonly room?: number;
+  readonly maxQueuedBytes?: number;
 }
 
 /** The maximum number of source histories. The least recently connected is evicted first. */
-const REMEMBERED = 1000;
+const MAX_HISTORIES = 1000;
 
-const HOW_TO_NAME = `certificate, token or the ${INSTANCE_HEADER} header`;
+const NAMING_METHODS = `certificate, token or the ${INSTANCE_HEADER} header`;
 
 /** Serves ResourceSink. Disposing it closes every stream and waits for pushes in progress. */
 export class Receiver implements AsyncDisposable {
   readonly #options: ReceiverOptions;
   readonly #inbox: InboxLimits;
-  readonly #limiter: InboxRoom;
+  readonly #limiter: InboxPool;
   readonly #live = new Map<PushStream, ReceiverStream>();
   /** The permissions with which each stream was accepted. */
-  readonly #rights = new WeakMap<PushStream, string>();
-  readonly #working = new Set<Promise<void>>();
-  readonly #memories = new Map<string, SourceMemory>();
+  readonly #permissions = new WeakMap<PushStream, string>();
+  readonly #running = new Set<Promise<void>>();
+  readonly #histories = new Map<string, SourceHistory>();
   #keys = 0;
   #disposed = false;
 
@@ -70,12 +75,12 @@ export class Receiver implements AsyncDisposable {
       bytes: 64 * 1024 * 1024,
       ...options.inbox,
     };
-    this.#limiter = new InboxRoom(options.room ?? 4 * this.#inbox.bytes);
+    this.#limiter = new InboxPool(options.maxQueuedBytes ?? 4 * this.#inbox.bytes);
   }
 
   /** Adds ResourceSink to a server. */
   serveOn(server: PushServer): void {
-    server.addStream(RESOURCE_SINK_PATH, (stream) => this.open(stream), { weAsk: true });
+    server.addStream(RESOURCE_SINK_PATH, (stream) => this.open(stream), { outbound: true });
   }
 
   /** Returns the open streams, oldest first. */
@@ -97,17 +102,17 @@ export class Receiver implements AsyncDisposable {
       const message = `none of the kinds that ${name} may push is in receive.collections`;
       return this.#deny(stream, "PERMISSION_DENIED", message);
     }
-    const memory = this.#memories.get(name) ?? new SourceMemory();
-    if (!this.#claim(stream, naming, memory)) return;
+    const history = this.#histories.get(name) ?? new SourceHistory();
+    if (!this.#claim(stream, naming, history)) return;
     const connection = this.#connect(stream, naming);
     if (!isConnection(connection)) {
       return this.#deny(stream, "PERMISSION_DENIED", connection.refused);
     }
-    this.#remember(name, memory);
-    memory.proven ||= isProven(by);
-    memory.learn(addressOf(stream), this.#options.clock.now());
-    this.#rights.set(stream, rightsKey(naming));
-    this.#start(stream, naming, { connection, memory });
+    this.#storeHistory(name, history);
+    history.authenticated ||= isAuthenticated(by);
+    history.opened(addressOf(stream), this.#options.clock.now());
+    this.#permissions.set(stream, scopeKey(naming));
+    this.#start(stream, naming, { connection, history });
   }
 
   /**
@@ -115,14 +120,14 @@ export class Receiver implements AsyncDisposable {
    * change.
    */
   recheck(): void {
-    for (const [stream, receiving] of this.#live) {
+    for (const [stream, handler] of this.#live) {
       const naming = nameSource(stream, this.#options.naming);
-      if (naming.kind === "denied" && naming.code === "PERMISSION_DENIED") receiving.end(naming);
-      else if (naming.kind === "denied" || naming.name !== receiving.source) {
-        const message = `the token of ${receiving.source} was replaced or revoked`;
-        receiving.end({ code: "UNAUTHENTICATED", message });
-      } else if (rightsKey(naming) !== this.#rights.get(stream)) {
-        receiving.end({
+      if (naming.kind === "denied" && naming.code === "PERMISSION_DENIED") handler.end(naming);
+      else if (naming.kind === "denied" || naming.name !== handler.source) {
+        const message = `the token of ${handler.source} was replaced or revoked`;
+        handler.end({ code: "UNAUTHENTICATED", message });
+      } else if (scopeKey(naming) !== this.#permissions.get(stream)) {
+        handler.end({
           code: "UNAVAILABLE",
           message: "the permissions of this source have changed; reconnect",
         });
@@ -132,10 +137,10 @@ export class Receiver implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#disposed = true;
-    for (const receiving of this.#live.values()) {
-      receiving.end({ code: "UNAVAILABLE", message: "shutting down" });
+    for (const handler of this.#live.values()) {
+      handler.end({ code: "UNAVAILABLE", message: "shutting down" });
     }
-    await Promise.all(this.#working);
+    await Promise.all(this.#running);
   }
 
   #deny(stream: PushStream, code: "UNAUTHENTICATED" | "PERMISSION_DENIED", message: string): void {
@@ -144,8 +149,8 @@ export class Receiver implements AsyncDisposable {
   }
 
   /** Returns whether the stream may use its name. Closes the stream if not. */
-  #claim(stream: PushStream, { name, by }: Named, memory: SourceMemory): boolean {
-    if (memory.proven && !isProven(by)) {
+  #claim(stream: PushStream, { name, by }: NamedSource, history: SourceHistory): boolean {
+    if (history.authenticated && !isAuthenticated(by)) {
       const message =
         `source name ${name} requires a certificate or token, because it has authenticated before`;
       this.#deny(stream, "PERMISSION_DENIED", message);
@@ -159,16 +164,16 @@ export class Receiver implements AsyncDisposable {
       return false;
     }
     if (relation.kind === "replacement" || addressOf(live) === addressOf(stream)) return true;
-    if (memory.takesOver(this.#options.clock.now())) return true;
+    if (history.tryTakeover(this.#options.clock.now())) return true;
     const message =
       `source ${name} is already connected from ${addressOf(live)}, and the two keep ` +
-      `replacing each other; give each its own name by ${HOW_TO_NAME}; ` +
+      `replacing each other; give each its own name by ${NAMING_METHODS}; ` +
       "if it is one edge that dials two addresses of this receiver, upgrade it";
     this.#deny(stream, "PERMISSION_DENIED", message);
     return false;
   }
 
-  #connect(stream: PushStream, { name, by, instance, resumes, namespaces }: Named) {
+  #connect(stream: PushStream, { name, by, instance, resumes, namespaces }: NamedSource) {
     return this.#options.registry.connect({
       name,
       namedBy: by,
@@ -187,50 +192,54 @@ export class Receiver implements AsyncDisposable {
     );
   }
 
-  #start(stream: PushStream, { by, instance, resumes, kinds }: Named, known: Known): void {
-    const { instance: nodeId, judge, sender, observer, clock } = this.#options;
+  #start(
+    stream: PushStream,
+    { by, instance, resumes, kinds }: NamedSource,
+    session: SourceSession,
+  ): void {
+    const { instance: nodeId, validate, sender, observer, clock } = this.#options;
     const collections = this.#collectionsOf(kinds);
-    const { connection, memory } = known;
-    const { skip } = memory;
-    const cautious = connection.cautious || memory.cautious;
+    const { connection, history } = session;
+    const { skip } = history;
+    const cautious = connection.cautious || history.cautious;
     const key = ++this.#keys;
-    const receiving = new ReceiverStream({
+    const handler = new ReceiverStream({
       ...{ key, stream, connection, skip, cautious, namedBy: by, instance, resumes, nodeId },
-      ...{ collections, answered: (collection) => memory.answered(collection) },
-      ...{ judge, sender, observer, clock, unsaved: memory.unsaved },
-      inbox: (givenUp) => this.#limiter.open(this.#inbox, givenUp),
+      ...{ collections, answered: (collection) => history.answered(collection) },
+      ...{ validate, sender, observer, clock, unsaved: history.unsaved },
+      inbox: (onEvicted) => this.#limiter.open(this.#inbox, onEvicted),
     });
-    const working = receiving.done.finally(() => this.#working.delete(working));
-    this.#working.add(working);
+    const running = handler.done.finally(() => this.#running.delete(running));
+    this.#running.add(running);
     if (stream.signal.aborted) return;
-    this.#live.set(stream, receiving);
+    this.#live.set(stream, handler);
     stream.signal.addEventListener("abort", () => {
       this.#live.delete(stream);
-      memory.end(receiving.howEnded(), clock.now());
+      history.end(handler.describeEnd(), clock.now());
     }, { once: true });
   }
 
   #replace(stream: PushStream, reason: string): void {
-    const receiving = this.#live.get(stream);
-    if (receiving === undefined) stream.end({ code: "ABORTED", message: reason });
-    else receiving.replaced(reason);
+    const handler = this.#live.get(stream);
+    if (handler === undefined) stream.end({ code: "ABORTED", message: reason });
+    else handler.replaced(reason);
   }
 
   /** Stores a source's history. Only for accepted sources, so that others cannot evict one. */
-  #remember(name: string, memory: SourceMemory): void {
-    this.#memories.delete(name);
-    this.#memories.set(name, memory);
-    if (this.#memories.size <= REMEMBERED) return;
-    this.#memories.delete(this.#memories.keys().next().value!);
+  #storeHistory(name: string, history: SourceHistory): void {
+    this.#histories.delete(name);
+    this.#histories.set(name, history);
+    if (this.#histories.size <= MAX_HISTORIES) return;
+    this.#histories.delete(this.#histories.keys().next().value!);
   }
 }
 
-type Named = Extract<SourceNaming, { readonly kind: "named" }>;
+type NamedSource = Extract<SourceNaming, { readonly kind: "named" }>;
 
 /** The state of a source when its stream starts. */
-interface Known {
+interface SourceSession {
   readonly connection: SourceConnection;
-  readonly memory: SourceMemory;
+  readonly history: SourceHistory;
 }
 
 function addressOf({ peer: { address, port } }: PushStream): string {

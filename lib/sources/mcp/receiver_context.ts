@@ -7,14 +7,14 @@ import { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Inbox } from "../../base/inbox.ts";
-import type { Retries } from "../../base/pace.ts";
+import type { RetryBackoff } from "../../base/pace.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { SourceConnection } from "../../ingest/source_registry.ts";
 
-export interface ReceivingParts {
+export interface ReceiverStreamContext {
   readonly key: number;
   readonly stream: PushStream;
   readonly connection: SourceConnection;
@@ -29,30 +29,30 @@ export interface ReceivingParts {
   /** `sink_node.id`. */
   readonly nodeId: string;
   readonly collections: readonly string[];
-  readonly judge: PushValidator;
+  readonly validate: PushValidator;
   readonly sender: Sender;
   readonly observer: ReceiverObserver;
   readonly clock: Clock;
   /** Opens the stream's message queue. The callback runs if the queue is evicted to free memory. */
-  readonly inbox: (givenUp: () => void) => Inbox;
+  readonly inbox: (onEvicted: () => void) => Inbox;
   /** The source's backoff after pushes that could not be saved. Outlives the stream. */
-  readonly unsaved: Retries;
+  readonly unsaved: RetryBackoff;
   /** Called for each collection that the source responds to. */
   readonly answered: (collection: string) => void;
 }
 
 /** Creates the stream's MCP state machine, and declares its collections to the registry. */
-export function machineOf(parts: ReceivingParts): McpSinkMachine {
-  const { nodeId, collections, resumes, cautious, skip, connection } = parts;
+export function createSinkMachine(context: ReceiverStreamContext): McpSinkMachine {
+  const { nodeId, collections, resumes, cautious, skip, connection } = context;
   // Pinnace serves every collection, so a skipped one means that its data is still missing.
   connection.requested?.(
     collections.filter((one) => resumes || !skip.has(one)),
-    () => parts.stream.traffic.midMessage,
+    () => context.stream.traffic.midMessage,
   );
   return new McpSinkMachine({
     ...{ nodeId, collections, resumes, cautious },
     incremental: true,
-    initial: (collection) => connection.held(collection),
+    initial: (collection) => connection.initialVersions(collection),
     skip: new Set(skip.keys()),
   });
 }

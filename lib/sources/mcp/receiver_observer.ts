@@ -7,7 +7,7 @@ import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
 import type { PushHead } from "../../ingest/received.ts";
 import type { Status } from "../../wire/messages.ts";
 import type { NamedBy } from "./source_name.ts";
-import type { AcceptedPush, RefusedPush } from "../../ingest/source_registry.ts";
+import type { AcceptedPush, RejectedPush } from "../../ingest/source_registry.ts";
 
 /** An inbound stream from a source. */
 export interface ReceivedStreamInfo {
@@ -30,7 +30,7 @@ export interface ReceivedStreamInfo {
 export interface ReceiverObserver {
   opened(stream: ReceivedStreamInfo): void;
   /** Called after a push is validated and before it is answered. */
-  push(stream: ReceivedStreamInfo, push: AcceptedPush | RefusedPush, bytes: number): void;
+  push(stream: ReceivedStreamInfo, push: AcceptedPush | RejectedPush, bytes: number): void;
   /** Called when a push is saved and is about to be acknowledged. */
   acked(stream: ReceivedStreamInfo, head: PushHead): void;
   /** Called when a push is about to be rejected with this gRPC status. */

@@ -14,34 +14,35 @@ import { requestResourcesCodec } from "../../wire/messages.ts";
 import { readResourcesHead, type ResourcesHead } from "../../wire/resources_head.ts";
 import { CollectionRequester } from "./collection_requester.ts";
 import type { Inbox } from "../../base/inbox.ts";
-import { Pace } from "../../base/pace.ts";
-import { PushAnswers } from "./push_answers.ts";
+import { Pacer } from "../../base/pace.ts";
+import { PushResponder } from "./push_answers.ts";
 import { type EndStatus, STATUS_CODES } from "../../net/grpc/push_stream.ts";
 import { readTrigger } from "./read_trigger.ts";
 import type { ReceivedStreamInfo } from "./receiver_observer.ts";
-import { machineOf, type ReceivingParts } from "./receiver_context.ts";
+import { createSinkMachine, type ReceiverStreamContext } from "./receiver_context.ts";
 import type { Attachment } from "../../net/grpc/sender.ts";
 import type { NamedBy } from "./source_name.ts";
 import type { StreamEnd } from "./source_memory.ts";
 import { awaitSilence } from "./source_silence.ts";
-import type { AcceptedPush, RefusedPush } from "../../ingest/source_registry.ts";
-import { tooLarge } from "./too_large.ts";
-import { Unsaved } from "./unsaved.ts";
+import type { AcceptedPush, RejectedPush } from "../../ingest/source_registry.ts";
+import { oversizedPush } from "./too_large.ts";
+import { UnsavedPushes } from "./unsaved.ts";
 import { UploadReports } from "./upload_reports.ts";
 
 /**
  * Backoff for unsolicited messages: a heartbeat is answered at once, but a flood is slowed down.
  */
-const UNASKED_PACE = { first: 50, most: 2000 };
+const UNSOLICITED_BACKOFF = { initial: 50, max: 2000 };
 
 /** The maximum number of unanswered triggers. */
-const MOST_TRIGGERS = 16;
+const MAX_PENDING_TRIGGERS = 16;
 
 /** The maximum length of a NACK message, in characters. */
-const LONGEST_REASON = 2000;
+const MAX_NACK_LENGTH = 2000;
 
-const TOO_MANY = "too many pending pushes; wait for the response before pushing a collection again";
-const NO_ROOM = "the receiver's queues are full and this source has the largest; retry later";
+const TOO_MANY_PUSHES =
+  "too many pending pushes; wait for the response before pushing a collection again";
+const QUEUES_FULL = "the receiver's queues are full and this source has the largest; retry later";
 
 /** Runs one stream of a source until the stream ends. */
 export class ReceiverStream implements ReceivedStreamInfo {
@@ -49,14 +50,14 @@ export class ReceiverStream implements ReceivedStreamInfo {
   readonly openedAt: number;
   /** Resolves when the stream has ended and no push is in progress. */
   readonly done: Promise<void>;
-  readonly #parts: ReceivingParts;
+  readonly #context: ReceiverStreamContext;
   readonly #machine: McpSinkMachine;
-  readonly #asking: CollectionRequester;
+  readonly #requester: CollectionRequester;
   readonly #attachment: Attachment;
   readonly #inbox: Inbox;
-  readonly #answers: PushAnswers;
-  readonly #unasked = new Pace(UNASKED_PACE);
-  readonly #unsaved: Unsaved;
+  readonly #responder: PushResponder;
+  readonly #unsolicitedBackoff = new Pacer(UNSOLICITED_BACKOFF);
+  readonly #unsaved: UnsavedPushes;
   readonly #reports = new UploadReports();
   #bytesReceived = 0;
   #lastSent: number;
@@ -64,25 +65,27 @@ export class ReceiverStream implements ReceivedStreamInfo {
   #reason: string | undefined;
   #endedBy: "us" | "source" | "successor" | undefined;
 
-  constructor(parts: ReceivingParts) {
-    const { stream, clock, sender } = this.#parts = parts;
-    this.key = parts.key;
+  constructor(context: ReceiverStreamContext) {
+    const { stream, clock, sender } = this.#context = context;
+    this.key = context.key;
     this.openedAt = this.#lastSent = clock.now();
-    this.#inbox = parts.inbox(() => this.end({ code: "RESOURCE_EXHAUSTED", message: NO_ROOM }));
-    this.#machine = machineOf(parts);
+    this.#inbox = context.inbox(() =>
+      this.end({ code: "RESOURCE_EXHAUSTED", message: QUEUES_FULL })
+    );
+    this.#machine = createSinkMachine(context);
     const wake = () => this.#attachment.wake();
     const shared = { machine: this.#machine, clock, signal: stream.signal, wake };
     const { traffic } = stream;
-    this.#asking = new CollectionRequester({
+    this.#requester = new CollectionRequester({
       ...shared,
       traffic,
-      cautious: parts.cautious,
-      skip: parts.skip,
+      cautious: context.cautious,
+      skip: context.skip,
     });
-    this.#answers = new PushAnswers({ ...shared, failed: (error) => this.#fail(error) });
-    this.#unsaved = new Unsaved({
+    this.#responder = new PushResponder({ ...shared, failed: (error) => this.#fail(error) });
+    this.#unsaved = new UnsavedPushes({
       clock,
-      retries: parts.unsaved,
+      retries: context.unsaved,
       signal: stream.signal,
       end: (message) => this.end({ code: "UNAVAILABLE", message }),
     });
@@ -90,8 +93,8 @@ export class ReceiverStream implements ReceivedStreamInfo {
       onCut: (reason) => this.#reason ??= reason,
     });
     // Other sources do not expect an answer to a heartbeat that they never sent.
-    if (parts.resumes) traffic.onData = () => this.#reports.arriving(clock.now()) && wake();
-    parts.observer.opened(this);
+    if (context.resumes) traffic.onData = () => this.#reports.arriving(clock.now()) && wake();
+    context.observer.opened(this);
     stream.signal.addEventListener("abort", () => this.#closed(), { once: true });
     stream.onRequest((bytes) => this.#receive(bytes));
     this.done = this.#run();
@@ -100,19 +103,19 @@ export class ReceiverStream implements ReceivedStreamInfo {
   }
 
   get source(): string {
-    return this.#parts.connection.name;
+    return this.#context.connection.name;
   }
 
   get namedBy(): NamedBy {
-    return this.#parts.namedBy;
+    return this.#context.namedBy;
   }
 
   get instance(): string | undefined {
-    return this.#parts.instance;
+    return this.#context.instance;
   }
 
   get address(): string {
-    const { address, port } = this.#parts.stream.peer;
+    const { address, port } = this.#context.stream.peer;
     return formatHostPort(address, port);
   }
 
@@ -121,55 +124,55 @@ export class ReceiverStream implements ReceivedStreamInfo {
   }
 
   collections(): readonly SinkWatchStatus[] {
-    return this.#asking.status();
+    return this.#requester.status();
   }
 
   /** Describes how the stream ended. Valid only after it has ended. */
-  howEnded(): StreamEnd {
+  describeEnd(): StreamEnd {
     // A close on our side, including one caused by a limit, reveals nothing about the source.
-    const by = this.#endedBy ?? (this.#parts.stream.failure === undefined ? "source" : "us");
+    const by = this.#endedBy ?? (this.#context.stream.failure === undefined ? "source" : "us");
     // Neither does the silence of a source that is warming up.
-    const warmingUp = WITHHELD_HEADER in this.#parts.stream.metadata;
+    const warmingUp = WITHHELD_HEADER in this.#context.stream.metadata;
     // Pinnace cancels a stream that it rejects, so one that had to be replaced lost its link.
-    const linkLost = by === "successor" && this.#parts.resumes;
-    return by === "us" || warmingUp || linkLost ? { abrupt: false } : this.#asking.howEnded();
+    const linkLost = by === "successor" && this.#context.resumes;
+    return by === "us" || warmingUp || linkLost ? { abrupt: false } : this.#requester.describeEnd();
   }
 
   /** Closes this stream because the source has opened another. */
   replaced(reason: string): void {
     this.#endedBy ??= "successor"; // the source may have silently abandoned this stream
     this.#reason ??= reason;
-    this.#parts.stream.end({ code: "ABORTED", message: reason });
+    this.#context.stream.end({ code: "ABORTED", message: reason });
   }
 
   /** Closes the stream and records the reason for the log. */
   end(status: EndStatus): void {
-    if (this.#parts.stream.signal.aborted) return;
+    if (this.#context.stream.signal.aborted) return;
     this.#endedBy ??= "us";
     this.#reason ??= status.message;
-    this.#parts.stream.end(status);
+    this.#context.stream.end(status);
   }
 
   get #signal(): AbortSignal {
-    return this.#parts.stream.signal;
+    return this.#context.stream.signal;
   }
 
   async #run(): Promise<void> {
-    const work = this.#inbox.each((bytes) => this.#work(bytes));
-    await Promise.all([work, this.#asking.run(), this.#endIfSilent()]);
+    const work = this.#inbox.consume((bytes) => this.#handleMessage(bytes));
+    await Promise.all([work, this.#requester.run(), this.#endIfSilent()]);
   }
 
   async #endIfSilent(): Promise<void> {
-    const { stream, clock } = this.#parts;
+    const { stream, clock } = this.#context;
     const message = await awaitSilence(stream, clock, () => this.#lastSent);
     if (message !== undefined) this.end({ code: "DEADLINE_EXCEEDED", message });
   }
 
   #next() {
     const request = this.#machine.next();
-    if (request?.responseNonce === "") this.#asking.asked();
+    if (request?.responseNonce === "") this.#requester.requested();
     const bytes = request ? requestResourcesCodec.encode(request) : this.#reports.next();
-    if (bytes) this.#lastSent = this.#parts.clock.now();
+    if (bytes) this.#lastSent = this.#context.clock.now();
     return bytes && { pieces: [bytes], length: bytes.length };
   }
 
@@ -177,31 +180,31 @@ export class ReceiverStream implements ReceivedStreamInfo {
     this.#bytesReceived += bytes.length;
     this.#reports.arrived();
     const trigger = readTrigger(bytes);
-    if (trigger !== undefined) return this.#decline(trigger);
-    this.#asking.heard(bytes);
+    if (trigger !== undefined) return this.#answerTrigger(trigger);
+    this.#requester.received(bytes);
     if (this.#inbox.put(bytes)) return;
-    this.end({ code: "RESOURCE_EXHAUSTED", message: TOO_MANY });
+    this.end({ code: "RESOURCE_EXHAUSTED", message: TOO_MANY_PUSHES });
   }
 
   /** Answers a trigger ahead of the validation queue, because heartbeats have a short timeout. */
-  #decline(trigger: PushHead): void {
+  #answerTrigger(trigger: PushHead): void {
     // Heartbeats that were queued behind a slow push arrive together.
     if (this.#triggers > 0 && this.#reports.matchHeartbeat()) return;
-    if (++this.#triggers > MOST_TRIGGERS) {
+    if (++this.#triggers > MAX_PENDING_TRIGGERS) {
       return this.end({ code: "RESOURCE_EXHAUSTED", message: "too many triggers" });
     }
-    this.#answers.later(this.#unasked.delay(this.#parts.clock.now()), () => {
+    this.#responder.later(this.#unsolicitedBackoff.delay(this.#context.clock.now()), () => {
       this.#triggers--;
-      const received = this.#machine.receive(trigger, this.#parts.clock.now());
+      const received = this.#machine.receive(trigger, this.#context.clock.now());
       if (received.kind === "error") this.end(received);
       else this.#attachment.wake();
     });
   }
 
-  async #work(bytes: Uint8Array): Promise<void> {
+  async #handleMessage(bytes: Uint8Array): Promise<void> {
     try {
       const head = this.#readHead(bytes);
-      if (head !== undefined) await this.#take(head, bytes);
+      if (head !== undefined) await this.#handlePush(head, bytes);
     } catch (error) {
       this.#fail(error);
     }
@@ -217,21 +220,21 @@ export class ReceiverStream implements ReceivedStreamInfo {
   }
 
   /** Processes a push. Unsolicited pushes skip validation, which is expensive. */
-  async #take(head: ResourcesHead, bytes: Uint8Array): Promise<void> {
-    const { clock, answered } = this.#parts;
+  async #handlePush(head: ResourcesHead, bytes: Uint8Array): Promise<void> {
+    const { clock, answered } = this.#context;
     const received = this.#machine.receive(head, clock.now());
     if (received.kind === "error") return this.end(received);
     this.#attachment.wake(); // in cautious mode, sends the next request
     if (received.kind === "trigger" || received.kind === "unasked") {
-      const wait = this.#unasked.delay(clock.now());
+      const wait = this.#unsolicitedBackoff.delay(clock.now());
       return wait === 0 ? undefined : await clock.sleep(wait, this.#signal);
     }
     answered(head.type);
     if (received.kind === "difference") {
       const { message } = received;
-      return this.#refuse({ kind: "refused", head, findings: [], message }, bytes.length);
+      return this.#reject({ kind: "refused", head, findings: [], message }, bytes.length);
     }
-    await this.#judge(head, bytes);
+    await this.#validate(head, bytes);
   }
 
   /** Closes the stream on an unexpected error, so that the error does not crash the process. */
@@ -242,70 +245,70 @@ export class ReceiverStream implements ReceivedStreamInfo {
     });
   }
 
-  async #judge(head: PushHead, bytes: Uint8Array): Promise<void> {
-    const { judge, connection, observer } = this.#parts;
+  async #validate(head: PushHead, bytes: Uint8Array): Promise<void> {
+    const { validate, connection, observer } = this.#context;
     const { length } = bytes; // read first, in case the validator transfers the buffer
     const options = {
       protocol: "mcp",
       namespaces: connection.namespaces,
       queue: connection.name,
     } as const;
-    let judgement: ValidationResult;
+    let result: ValidationResult;
     try {
-      judgement = await judge(bytes, options, this.#signal);
+      result = await validate(bytes, options, this.#signal);
     } catch (error) {
-      if (!this.#signal.aborted) this.#unjudged(head, errorMessage(error));
+      if (!this.#signal.aborted) this.#validationFailed(head, errorMessage(error));
       return;
     }
     if (this.#signal.aborted) return;
-    if (judgement.kind === "unreadable") {
-      return this.end({ code: "INVALID_ARGUMENT", message: judgement.message });
+    if (result.kind === "unreadable") {
+      return this.end({ code: "INVALID_ARGUMENT", message: result.message });
     }
-    if (judgement.kind === "refused") return this.#refuse(judgement, length);
-    observer.push(this, judgement, length);
-    await this.#accept(judgement);
+    if (result.kind === "refused") return this.#reject(result, length);
+    observer.push(this, result, length);
+    await this.#accept(result);
   }
 
   /** Handles an internal validation failure. The push may be valid, so the source may retry. */
-  #unjudged(head: PushHead, message: string): void {
-    this.#parts.connection.refused({ kind: "refused", head, findings: [], message });
+  #validationFailed(head: PushHead, message: string): void {
+    this.#context.connection.refused({ kind: "refused", head, findings: [], message });
     this.#nack(head, STATUS_CODES.UNAVAILABLE, message);
     this.#unsaved.add(head.type, message);
   }
 
-  #refuse(push: RefusedPush, bytes: number): void {
-    this.#parts.observer.push(this, push, bytes);
-    this.#parts.connection.refused(push);
+  #reject(push: RejectedPush, bytes: number): void {
+    this.#context.observer.push(this, push, bytes);
+    this.#context.connection.refused(push);
     this.#nack(push.head, STATUS_CODES.INVALID_ARGUMENT, push.message);
   }
 
   async #accept(push: AcceptedPush): Promise<void> {
     const { head } = push;
-    const taken = await this.#parts.connection.take(push, this.#signal);
+    const result = await this.#context.connection.take(push, this.#signal);
     if (this.#signal.aborted) return;
-    if (!taken.ok) {
-      this.#nack(head, STATUS_CODES.UNAVAILABLE, taken.message);
-      return this.#unsaved.add(head.type, taken.message);
+    if (!result.ok) {
+      this.#nack(head, STATUS_CODES.UNAVAILABLE, result.message);
+      return this.#unsaved.add(head.type, result.message);
     }
     this.#unsaved.delete(head.type);
-    this.#parts.observer.acked(this, head);
-    this.#answers.ack(head);
+    this.#context.observer.acked(this, head);
+    this.#responder.ack(head);
   }
 
   #nack(head: PushHead, code: number, message: string): void {
-    const status = { code, message: message.slice(0, LONGEST_REASON), details: [] };
-    this.#parts.observer.nacked(this, head, status);
-    this.#answers.nack(head, status);
+    const status = { code, message: message.slice(0, MAX_NACK_LENGTH), details: [] };
+    this.#context.observer.nacked(this, head, status);
+    this.#responder.nack(head, status);
   }
 
   #closed(): void {
-    const { connection, observer, stream } = this.#parts;
+    const { connection, observer, stream } = this.#context;
     this.#attachment[Symbol.dispose]();
     this.#inbox.close();
-    const large = tooLarge(stream.failure, this.#machine.unanswered());
-    if (large !== undefined) {
-      this.#reason = large.message;
-      connection.refused(large);
+    const oversized = oversizedPush(stream.failure, this.#machine.unanswered());
+    if (oversized !== undefined) {
+      this.#reason = oversized.message;
+      connection.refused(oversized);
     }
     connection[Symbol.dispose]();
     observer.closed(this, this.#reason ?? stream.failure);

@@ -28,8 +28,8 @@ export interface SourceAccessOptions extends Pick<ListenersOptions, "folder" | "
  * files.
  */
 export class SourceAccess implements NamingOptions, AsyncDisposable {
-  readonly warden: StreamAuthorizer;
-  readonly unproven: boolean;
+  readonly authorizer: StreamAuthorizer;
+  readonly allowUnauthenticated: boolean;
   readonly #keyring: Keyring;
   #receive: ReceiveSettings;
   #onChange = () => {};
@@ -40,7 +40,7 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
     { folder, ports, observer, tokenProblem }: SourceAccessOptions,
   ) {
     this.#receive = receive;
-    this.unproven = isPlain(receive) || receive.insecure;
+    this.allowUnauthenticated = isLoopbackPlaintext(receive) || receive.insecure;
     this.#keyring = new Keyring({
       folder,
       onProblem: ([key, name], message) => {
@@ -49,10 +49,11 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
       },
       onChange: () => this.#changed(),
     });
-    this.warden = new StreamAuthorizer({
+    this.authorizer = new StreamAuthorizer({
       clock: systemClock,
       decide: (stream) => this.#decide(stream),
-      denied: ({ peer }, why) => observer.denied(formatHostPort(peer.address, peer.port), why),
+      denied: ({ peer }, reason) =>
+        observer.denied(formatHostPort(peer.address, peer.port), reason),
     });
   }
 
@@ -76,13 +77,13 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.warden[Symbol.dispose]();
+    this.authorizer[Symbol.dispose]();
     await this.#keyring[Symbol.asyncDispose]();
   }
 
   #changed(): void {
     this.#onChange();
-    this.warden.changed();
+    this.authorizer.changed();
   }
 
   async #decide({ peer, metadata }: PushStream): Promise<Grant | Denial> {
@@ -99,7 +100,7 @@ export class SourceAccess implements NamingOptions, AsyncDisposable {
 }
 
 /** Whether the port is plaintext and bound to loopback, so that sources can safely be trusted. */
-function isPlain({ address, tls }: ReceiveSettings): boolean {
+function isLoopbackPlaintext({ address, tls }: ReceiveSettings): boolean {
   const at = expandAddress(address);
   return tls === undefined && at.ok && isLoopback(at.host);
 }

@@ -19,7 +19,7 @@ export interface NamingOptions {
   /** Returns the current tokens. Called for each stream, because tokens change. */
   readonly tokens: () => TokenIndex;
   /** Whether a source may connect without a certificate or token. */
-  readonly unproven: boolean;
+  readonly allowUnauthenticated: boolean;
   /** The first matching rule applies. If empty, every source may write everything. */
   readonly from: readonly SourceRule[];
 }
@@ -47,7 +47,7 @@ export type SourceNaming =
   };
 
 /** Whether the name is authenticated, so that no other source can claim it. */
-export function isProven(by: NamedBy): boolean {
+export function isAuthenticated(by: NamedBy): boolean {
   return by === "uri" || by === "dns" || by === "token" || by === "jwt";
 }
 
@@ -58,17 +58,18 @@ export function nameSource(
 ): SourceNaming {
   const instance = stream.metadata[INSTANCE_HEADER]?.[0];
   const tokens = options.tokens();
-  const wrong = instance === undefined ? undefined : wrongInstance(instance, tokens);
-  const found = proved(stream, tokens) ?? unproved(stream, instance, wrong, options);
+  const instanceError = instance === undefined ? undefined : checkInstance(instance, tokens);
+  const found = authenticatedName(stream, tokens) ??
+    unauthenticatedName(stream, instance, instanceError, options);
   if ("kind" in found) return found;
   const rule = sourceRule(options.from, found.name, found.by);
   if (rule === undefined) {
-    return denied("PERMISSION_DENIED", `${found.name}: ${NOT_AMONG}`);
+    return denied("PERMISSION_DENIED", `${found.name}: ${NOT_ALLOWED}`);
   }
-  const said = instance === undefined || wrong !== undefined ? {} : { instance };
+  const reported = instance === undefined || instanceError !== undefined ? {} : { instance };
   const resumes = stream.metadata[RESUMES_HEADER]?.[0] === "1";
   const { namespaces, kinds } = rule;
-  return { kind: "named", ...found, ...said, resumes, namespaces, ...(kinds && { kinds }) };
+  return { kind: "named", ...found, ...reported, resumes, namespaces, ...(kinds && { kinds }) };
 }
 
 interface Name {
@@ -78,19 +79,19 @@ interface Name {
 
 type Denied = Extract<SourceNaming, { kind: "denied" }>;
 
-const NOT_AMONG = "this source is not allowed by the receiver's receive.from setting";
+const NOT_ALLOWED = "this source is not allowed by the receiver's receive.from setting";
 
-const NOBODY = "this receiver requires a client certificate or a token " +
+const CREDENTIALS_REQUIRED = "this receiver requires a client certificate or a token " +
   "(authorization: Bearer …), but neither was sent";
 
-function proved(
+function authenticatedName(
   { peer, metadata }: Pick<PushStream, "peer" | "metadata">,
   tokens: TokenIndex,
 ): Name | Denied | undefined {
   const { uris, dnsNames } = peer.identity ?? { uris: [], dnsNames: [] };
   const uri = uris.find((one) => one.startsWith("spiffe://"));
-  if (uri !== undefined) return named(uri, "uri");
-  if (dnsNames[0] !== undefined) return named(dnsNames[0], "dns");
+  if (uri !== undefined) return certificateName(uri, "uri");
+  if (dnsNames[0] !== undefined) return certificateName(dnsNames[0], "dns");
   const { bearer } = peer.grant ?? {};
   if (bearer?.by === "jwt") return { name: bearerName(bearer), by: "jwt" };
   const token = bearerToken(metadata["authorization"]?.[0]);
@@ -102,8 +103,8 @@ function proved(
 }
 
 /** Accepts a name from a certificate, unless it would garble logs and other output. */
-function named(name: string, by: NamedBy): Name | Denied {
-  if (name.length <= LONGEST_CERTIFIED && PRINTABLE.test(name)) return { name, by };
+function certificateName(name: string, by: NamedBy): Name | Denied {
+  if (name.length <= MAX_CERTIFICATE_NAME && PRINTABLE.test(name)) return { name, by };
   return denied(
     "PERMISSION_DENIED",
     "the name in the client certificate is too long or not printable ASCII",
@@ -111,28 +112,30 @@ function named(name: string, by: NamedBy): Name | Denied {
 }
 
 /** The maximum length of a SPIFFE ID, in characters. */
-const LONGEST_CERTIFIED = 2048;
+const MAX_CERTIFICATE_NAME = 2048;
 
 const PRINTABLE = /^[\x21-\x7e]+$/;
 
-function unproved(
+function unauthenticatedName(
   { peer }: Pick<PushStream, "peer">,
   instance: string | undefined,
-  wrong: string | undefined,
-  { unproven }: NamingOptions,
+  instanceError: string | undefined,
+  { allowUnauthenticated }: NamingOptions,
 ): Name | Denied {
-  if (!unproven) return denied("UNAUTHENTICATED", NOBODY);
+  if (!allowUnauthenticated) return denied("UNAUTHENTICATED", CREDENTIALS_REQUIRED);
   if (instance === undefined) {
     return { name: peer.address.replace(/^::ffff:(?=\d+\.)/i, ""), by: "address" };
   }
-  if (wrong !== undefined) return denied("PERMISSION_DENIED", `${INSTANCE_HEADER} ${wrong}`);
+  if (instanceError !== undefined) {
+    return denied("PERMISSION_DENIED", `${INSTANCE_HEADER} ${instanceError}`);
+  }
   return { name: instance, by: "instance" };
 }
 
 /**
  * Returns the problem with a reported instance name. It must not resemble an authenticated name.
  */
-function wrongInstance(
+function checkInstance(
   instance: string,
   tokens: TokenIndex,
 ): string | undefined {

@@ -3,20 +3,20 @@
  *
  * @module
  */
-import type { RefusedPush } from "../../ingest/source_registry.ts";
+import type { RejectedPush } from "../../ingest/source_registry.ts";
 
 /** Matches the error message of grpc-js 1.14.7. */
-const LARGER = /larger than max \((\d+) vs\.? (\d+)\)/;
+const TOO_LARGE_ERROR = /larger than max \((\d+) vs\.? (\d+)\)/;
 
 /**
  * Returns a rejected push if the stream failed because a message was too large. The message was not
  * read, so it is attributed to the `awaited` collection, if any.
  */
-export function tooLarge(
+export function oversizedPush(
   failure: string | undefined,
   awaited: string | undefined,
-): RefusedPush | undefined {
-  const [, size, limit] = LARGER.exec(failure ?? "") ?? [];
+): RejectedPush | undefined {
+  const [, size, limit] = TOO_LARGE_ERROR.exec(failure ?? "") ?? [];
   if (size === undefined) return undefined;
   const message = `a push of ${size} bytes exceeds limits.message (${limit}); ` +
     "raise it on the receiver, or send fewer resources";

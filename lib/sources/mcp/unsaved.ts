@@ -6,12 +6,12 @@
  * @module
  */
 import type { Clock } from "../../base/clock.ts";
-import type { Retries } from "../../base/pace.ts";
+import type { RetryBackoff } from "../../base/pace.ts";
 
-export interface UnsavedOptions {
+export interface UnsavedPushesOptions {
   readonly clock: Clock;
   /** The backoff before the stream is closed. Outlives the stream. */
-  readonly retries: Retries;
+  readonly retries: RetryBackoff;
   /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
   /** Closes the stream. */
@@ -19,24 +19,24 @@ export interface UnsavedOptions {
 }
 
 /** The unsaved pushes of one stream. */
-export class Unsaved {
-  readonly #options: UnsavedOptions;
+export class UnsavedPushes {
+  readonly #options: UnsavedPushesOptions;
   readonly #collections = new Set<string>();
   #waiting: AbortController | undefined;
 
-  constructor(options: UnsavedOptions) {
+  constructor(options: UnsavedPushesOptions) {
     this.#options = options;
   }
 
   /** Records that the latest push of this collection could not be saved. */
-  add(collection: string, why: string): void {
+  add(collection: string, reason: string): void {
     this.#collections.add(collection);
     if (this.#waiting !== undefined) return;
     const { clock, retries, signal, end } = this.#options;
     this.#waiting = new AbortController();
     const either = AbortSignal.any([this.#waiting.signal, signal]);
     clock.sleep(retries.fail(clock.now()), either).then(() => {
-      if (!either.aborted) end(`reconnect and resend: ${why}`);
+      if (!either.aborted) end(`reconnect and resend: ${reason}`);
     });
   }
 

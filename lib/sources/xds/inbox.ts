@@ -8,21 +8,21 @@ import type { AdsVariant } from "../../protocol/xds/ads_client.ts";
 import type { DiscoveryHead } from "../../wire/discovery_head.ts";
 
 /** A response with only its head decoded. */
-export interface UnjudgedResponse {
+export interface QueuedResponse {
   readonly head: DiscoveryHead;
   readonly bytes: Uint8Array;
 }
 
 /** Maximum total size of the queue, in bytes. A single response may exceed it. */
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 
 /** Maximum number of queued responses. */
-const MOST_RESPONSES = 1000;
+const MAX_RESPONSES = 1000;
 
 /** A queue with one reader. */
 export class PullInbox {
   readonly #variant: AdsVariant;
-  readonly #waiting: UnjudgedResponse[] = [];
+  readonly #waiting: QueuedResponse[] = [];
   #bytes = 0;
 
   constructor(variant: AdsVariant) {
@@ -30,17 +30,17 @@ export class PullInbox {
   }
 
   /** Adds a response. Returns false if the queue is full. */
-  put(response: UnjudgedResponse): boolean {
+  put(response: QueuedResponse): boolean {
     if (this.#variant === "sotw") this.#supersede(response.head.type);
-    if (this.#waiting.length > 0 && this.#bytes + response.bytes.length > MOST_BYTES) return false;
-    if (this.#waiting.length >= MOST_RESPONSES) return false;
+    if (this.#waiting.length > 0 && this.#bytes + response.bytes.length > MAX_BYTES) return false;
+    if (this.#waiting.length >= MAX_RESPONSES) return false;
     this.#waiting.push(response);
     this.#bytes += response.bytes.length;
     return true;
   }
 
   /** Removes and returns the oldest response. */
-  take(): UnjudgedResponse | undefined {
+  take(): QueuedResponse | undefined {
     const response = this.#waiting.shift();
     if (response !== undefined) this.#bytes -= response.bytes.length;
     return response;

@@ -8,9 +8,9 @@ import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
-import { dialInTime } from "../../net/dial/dial_in_time.ts";
+import { dialWithTimeout } from "../../net/dial/dial_in_time.ts";
 import { ADS_PATHS } from "../../server/services/method_paths.ts";
-import { NameLookUp } from "../../net/dns/lookup.ts";
+import { NameLookup } from "../../net/dns/lookup.ts";
 import { ServerCapabilities } from "./server_capabilities.ts";
 import { whenAborted } from "../../base/until_aborted.ts";
 import type { SourceConnection } from "../../ingest/registry.ts";
@@ -42,10 +42,10 @@ export interface XdsStatus extends PullStatus {
 const DIAL_DEADLINE = 10_000;
 
 /** Delay before redialling after learning a server's capabilities, in milliseconds. */
-const SOON = 100;
+const QUICK_RETRY = 100;
 
 /** Delay before redialling a server that serves no supported type, in milliseconds. */
-const NOTHING_SERVED = 300_000;
+const NOTHING_SERVED_RETRY = 300_000;
 
 /** Implements `Source.run`. */
 export async function run(
@@ -66,15 +66,15 @@ export class PullLink implements AsyncDisposable {
   readonly #context: PullContext;
   readonly #abort = new AbortController();
   readonly #done: Promise<void>;
-  readonly #lookUp: NameLookUp;
+  readonly #lookUp: NameLookup;
   /** Keyed by address. */
-  #knowledge = new Map<string, ServerCapabilities>();
+  #capabilities = new Map<string, ServerCapabilities>();
   /** Incremented on each failure, to rotate to the next address. */
-  #turn = 0;
+  #addressIndex = 0;
   /** The number of addresses that the name resolves to. */
-  #behind = 1;
+  #addressCount = 1;
   /** The number of consecutive addresses that served no supported type. */
-  #barren = 0;
+  #addressesWithoutTypes = 0;
   #address: string | undefined;
   #stream: PullStream | undefined;
   #types: readonly AdsTypeStatus[] = [];
@@ -84,12 +84,12 @@ export class PullLink implements AsyncDisposable {
   constructor(target: PullTarget, context: PullContext) {
     this.target = target;
     this.#context = context;
-    this.#lookUp = new NameLookUp(() => context.resolve(target.host), context.clock);
+    this.#lookUp = new NameLookup(() => context.resolve(target.host), context.clock);
     this.#loop = new ReconnectLoop(context);
     const { signal } = this.#abort;
-    this.#done = this.#loop.run(() => this.#once(signal), ({ reason, retry }, delay) => {
+    this.#done = this.#loop.run(() => this.#attempt(signal), ({ reason, retry }, delay) => {
       const address = this.#address ?? formatHostPort(target.host, target.port);
-      if (retry === SOON) context.observer.learned?.(target.url, address, reason);
+      if (retry === QUICK_RETRY) context.observer.learned?.(target.url, address, reason);
       else context.observer.down(target.url, address, reason, delay);
     }, signal);
   }
@@ -121,52 +121,54 @@ export class PullLink implements AsyncDisposable {
    * Dials and runs one stream until it ends. Returns the reason, and a retry delay if that
    * overrides the backoff.
    */
-  async #once(signal: AbortSignal): Promise<Disconnect> {
-    let knowledge: ServerCapabilities | undefined;
+  async #attempt(signal: AbortSignal): Promise<Disconnect> {
+    let capabilities: ServerCapabilities | undefined;
     try {
-      const host = await this.#pick(signal);
+      const host = await this.#pickAddress(signal);
       this.#address = formatHostPort(host ?? this.target.host, this.target.port);
-      knowledge = this.#know(this.#address);
-      if (knowledge.types(this.#context.clock.now()).length === 0) {
-        knowledge.away();
+      capabilities = this.#capabilitiesOf(this.#address);
+      if (capabilities.types(this.#context.clock.now()).length === 0) {
+        capabilities.reset();
         return this.#servesNothing();
       }
-      const stream = await this.#dial(host, ADS_PATHS[knowledge.variant], signal);
-      return await this.#stay(stream, knowledge, signal);
+      const stream = await this.#dial(host, ADS_PATHS[capabilities.variant], signal);
+      return await this.#runStream(stream, capabilities, signal);
     } catch (error) {
-      knowledge?.away();
-      this.#turn++;
+      capabilities?.reset();
+      this.#addressIndex++;
       return { reason: errorMessage(error) };
     }
   }
 
   /** Moves on to the next address. The long delay applies only if no address serves any type. */
   #servesNothing(): Disconnect {
-    this.#turn++;
-    this.#barren++;
-    const retry = this.#barren % this.#behind === 0 ? NOTHING_SERVED : SOON;
+    this.#addressIndex++;
+    this.#addressesWithoutTypes++;
+    const retry = this.#addressesWithoutTypes % this.#addressCount === 0
+      ? NOTHING_SERVED_RETRY
+      : QUICK_RETRY;
     return { reason: "the server does not serve any Istio types", retry };
   }
 
   /** Returns the address to dial, or undefined if a proxy resolves the name. */
-  async #pick(signal: AbortSignal): Promise<string | undefined> {
+  async #pickAddress(signal: AbortSignal): Promise<string | undefined> {
     if (this.target.proxy !== undefined) return undefined;
     const found = await this.#lookUp.find(signal);
-    const known = [...this.#knowledge].filter(([address]) =>
+    const known = [...this.#capabilities].filter(([address]) =>
       found.some((host) => formatHostPort(host, this.target.port) === address)
     );
-    this.#knowledge = new Map(known);
-    this.#behind = found.length;
-    return found[this.#turn % found.length];
+    this.#capabilities = new Map(known);
+    this.#addressCount = found.length;
+    return found[this.#addressIndex % found.length];
   }
 
-  #know(address: string): ServerCapabilities {
-    let knowledge = this.#knowledge.get(address);
-    if (knowledge === undefined) {
-      knowledge = new ServerCapabilities();
-      this.#knowledge.set(address, knowledge);
+  #capabilitiesOf(address: string): ServerCapabilities {
+    let capabilities = this.#capabilities.get(address);
+    if (capabilities === undefined) {
+      capabilities = new ServerCapabilities();
+      this.#capabilities.set(address, capabilities);
     }
-    return knowledge;
+    return capabilities;
   }
 
   /** Opens a stream to `host` within the dial deadline. */
@@ -177,16 +179,16 @@ export class PullLink implements AsyncDisposable {
       headers: { [INSTANCE_HEADER]: instance, ...this.target.headers },
     };
     const address = host === undefined ? {} : { host };
-    return await dialInTime((signal) => dial(target, address, path, { signal }), {
+    return await dialWithTimeout((signal) => dial(target, address, path, { signal }), {
       deadline: DIAL_DEADLINE,
       clock,
       signal,
     });
   }
 
-  async #stay(
+  async #runStream(
     stream: PushStream,
-    knowledge: ServerCapabilities,
+    capabilities: ServerCapabilities,
     signal: AbortSignal,
   ): Promise<Disconnect> {
     const { registry, clock } = this.#context;
@@ -202,13 +204,15 @@ export class PullLink implements AsyncDisposable {
       return { reason: source.refused };
     }
     try {
-      const pull = this.#open(stream, source, knowledge);
+      const pull = this.#open(stream, source, capabilities);
       end = (reason) => pull.end(reason);
       if (signal.aborted) end("Pinnace stopped pulling from this server");
-      const over = await pull.run();
-      if (knowledge.learn(over, clock.now())) return { reason: over.reason, retry: SOON };
-      this.#turn++;
-      return { reason: over.reason };
+      const streamEnd = await pull.run();
+      if (capabilities.learn(streamEnd, clock.now())) {
+        return { reason: streamEnd.reason, retry: QUICK_RETRY };
+      }
+      this.#addressIndex++;
+      return { reason: streamEnd.reason };
     } finally {
       this.#types = this.#stream?.status() ?? [];
       this.#stream = undefined;
@@ -217,22 +221,26 @@ export class PullLink implements AsyncDisposable {
     }
   }
 
-  #open(stream: PushStream, source: SourceConnection, knowledge: ServerCapabilities): PullStream {
-    const { judge, sender, clock, instance, observer, serves = () => false } = this.#context;
+  #open(
+    stream: PushStream,
+    source: SourceConnection,
+    capabilities: ServerCapabilities,
+  ): PullStream {
+    const { validate, sender, clock, instance, observer, hasClient = () => false } = this.#context;
     const { url } = this.target;
-    const { variant } = knowledge;
+    const { variant } = capabilities;
     this.#variant = variant;
     return this.#stream = new PullStream({
       stream,
       source,
-      knowledge,
-      judge,
+      capabilities,
+      validate,
       sender,
       clock,
       instance,
-      serves,
+      hasClient,
       answered: () => {
-        this.#barren = 0;
+        this.#addressesWithoutTypes = 0;
         this.#loop.up();
         observer.up(url, this.#address!, variant);
       },

@@ -27,16 +27,16 @@ export function pullNodeId(instance: string): string {
 }
 
 /** {@link hasAdsClient}, bound to the live sessions. */
-export type Serves = (nodeId: string, address: string) => boolean;
+export type AdsClientCheck = (nodeId: string, address: string) => boolean;
 
 /** The local side of the loop check. */
-export interface Ourselves {
+export interface LocalInstance {
   readonly instance: string;
-  readonly serves: Serves;
+  readonly hasClient: AdsClientCheck;
 }
 
 /** The remote side of the loop check. */
-export interface PulledServer {
+export interface UpstreamServer {
   /** The server's `control_plane.identifier`. Empty if it sends none. */
   readonly name: string;
   /** The dialled IP address, or the host name if a proxy is used. */
@@ -48,7 +48,7 @@ export interface PulledServer {
  * node id, so the address check keeps a third party from ending a pull. Clients behind a proxy or
  * NAT are not recognized.
  */
-export function takesFromUs(
+export function hasAdsClient(
   sessions: readonly Pick<SessionInfo, "protocol" | "peer" | "address">[],
   nodeId: string,
   address: string,
@@ -56,7 +56,7 @@ export function takesFromUs(
   return sessions.some((session) =>
     (session.protocol === "ads" || session.protocol === "ads-delta") &&
     session.peer?.id === nodeId &&
-    plainHost(session.address.replace(/:\d+$/, "")) === plainHost(address)
+    normalizeHost(session.address.replace(/:\d+$/, "")) === normalizeHost(address)
   );
 }
 
@@ -65,21 +65,21 @@ export function takesFromUs(
  * never be deleted. If two instances pull from each other, the one whose name sorts later stops.
  * Longer loops are not detected.
  */
-export function circleWith(
-  { name: server, address }: PulledServer,
-  { instance, serves }: Ourselves,
+export function detectLoop(
+  { name: server, address }: UpstreamServer,
+  { instance, hasClient }: LocalInstance,
 ): string | undefined {
   if (server === "") return undefined;
   if (server === instance) {
     return `the server is this Pinnace, or another with the same \`instance\` (${server}), so ` +
       "pulled resources could never be deleted; give each Pinnace a unique `instance`";
   }
-  if (server > instance || !serves(pullNodeId(server), address)) return undefined;
+  if (server > instance || !hasClient(pullNodeId(server), address)) return undefined;
   return `the server (${server}) also pulls from this Pinnace (${instance}), so each would ` +
     "restore what the other deletes; pull in one direction only";
 }
 
 /** Removes IPv6 brackets and converts an IPv4-mapped address to IPv4. */
-function plainHost(host: string): string {
+function normalizeHost(host: string): string {
   return host.replace(/^\[(.*)\]$/, "$1").replace(/^::ffff:(?=\d+\.)/i, "");
 }

@@ -35,10 +35,10 @@ export type StreamEnd =
   | { readonly kind: "ours"; readonly reason: string };
 
 /** Time before a rejected type is requested again, in milliseconds. */
-const REFUSED_FOR = 3_600_000;
+const REJECTED_TYPE_RETRY = 3_600_000;
 
 /** Codes with which a server rejects delta xDS or the initial resource versions. */
-const NO_DELTA: ReadonlySet<StatusName> = new Set([
+const DELTA_UNSUPPORTED_CODES: ReadonlySet<StatusName> = new Set([
   "UNIMPLEMENTED",
   "INVALID_ARGUMENT",
   "UNKNOWN",
@@ -46,7 +46,7 @@ const NO_DELTA: ReadonlySet<StatusName> = new Set([
 ]);
 
 /** Codes that indicate an unsupported type if the status message names the type. */
-const NO_TYPE: ReadonlySet<StatusName> = new Set([
+const TYPE_UNSUPPORTED_CODES: ReadonlySet<StatusName> = new Set([
   "UNIMPLEMENTED",
   "INVALID_ARGUMENT",
   "NOT_FOUND",
@@ -57,25 +57,28 @@ const NO_TYPE: ReadonlySet<StatusName> = new Set([
  * Codes that indicate an unsupported type even if the message names none. The other codes above are
  * also returned by servers that have no ADS at all.
  */
-const NO_NAMED_TYPE: ReadonlySet<StatusName> = new Set(["INVALID_ARGUMENT", "NOT_FOUND"]);
+const UNNAMED_TYPE_UNSUPPORTED_CODES: ReadonlySet<StatusName> = new Set([
+  "INVALID_ARGUMENT",
+  "NOT_FOUND",
+]);
 
 /** After this many streams without a response, the requested types are not the cause. */
-const MOST_FRUITLESS = 12;
+const MAX_UNANSWERED_STREAMS = 12;
 
 /** The capabilities learned for one server address. */
 export class ServerCapabilities {
   #variant: AdsVariant = "delta";
   #oneByOne = false;
   /** The number of consecutive streams without a response, despite dropping types. */
-  #fruitless = 0;
+  #unansweredStreams = 0;
   /** Rejected type URLs, each with the time at which it may be requested again. */
-  readonly #refused = new Map<string, number>();
+  readonly #rejected = new Map<string, number>();
   /** The type URL under which the server has resources, for each kind. */
-  readonly #serves = new Map<Kind, string>();
+  readonly #servedTypes = new Map<Kind, string>();
   /** Type URLs requested only because another version of the kind was empty. */
-  readonly #extra = new Set<string>();
+  readonly #fallbackTypes = new Set<string>();
   /** Whether to request another version of a kind after an empty response. */
-  #asksOthers = true;
+  #fallbackEnabled = true;
 
   /** The ADS variant to use. */
   get variant(): AdsVariant {
@@ -91,7 +94,7 @@ export class ServerCapabilities {
 
   /** Returns the types to request at `now` (milliseconds): one for each kind not yet ruled out. */
   types(now: number): AdsType[] {
-    for (const [url, until] of this.#refused) if (until <= now) this.#refused.delete(url);
+    for (const [url, until] of this.#rejected) if (until <= now) this.#rejected.delete(url);
     return KINDS.flatMap((kind) => {
       const [typeUrl] = this.#order(kind);
       return typeUrl === undefined ? [] : [{ typeUrl }];
@@ -101,19 +104,19 @@ export class ServerCapabilities {
   /**
    * Returns the version to request after `typeUrl` came back empty, or undefined if there is none.
    */
-  after(typeUrl: string): string | undefined {
+  fallbackFor(typeUrl: string): string | undefined {
     const kind = kindByTypeUrl(typeUrl);
-    if (kind === undefined || !this.#asksOthers) return undefined;
+    if (kind === undefined || !this.#fallbackEnabled) return undefined;
     const order = this.#order(kind);
     const next = order[order.indexOf(typeUrl) + 1];
-    if (next !== undefined) this.#extra.add(next);
+    if (next !== undefined) this.#fallbackTypes.add(next);
     return next;
   }
 
   /** Records that the server has resources under this type URL, so the next stream requests it. */
-  serves(typeUrl: string): void {
+  recordServed(typeUrl: string): void {
     const kind = kindByTypeUrl(typeUrl);
-    if (kind !== undefined) this.#serves.set(kind, typeUrl);
+    if (kind !== undefined) this.#servedTypes.set(kind, typeUrl);
   }
 
   /**
@@ -122,58 +125,62 @@ export class ServerCapabilities {
    */
   learn(end: StreamEnd, now: number): boolean {
     if (end.kind === "ours") return false;
-    if (end.kind !== "ended") return this.#noDelta(end.kind);
+    if (end.kind !== "ended") return this.#fallBackToSotw(end.kind);
     const { code, reason, answered, unanswered } = end;
     if (code === undefined || code === "UNAVAILABLE") {
-      this.away();
+      this.reset();
       return false;
     }
-    const named = unanswered.filter((url) => names(reason, url));
-    if (NO_TYPE.has(code) && named.length > 0) return this.#refuse(named, now);
-    if (!answered && NO_DELTA.has(code) && this.#variant === "delta") return this.#noDelta("ended");
-    if (!NO_NAMED_TYPE.has(code) || unanswered.length === 0) return false;
-    this.#fruitless = answered ? 0 : this.#fruitless + 1;
-    if (this.#fruitless > MOST_FRUITLESS) {
-      this.away();
+    const named = unanswered.filter((url) => mentionsType(reason, url));
+    if (TYPE_UNSUPPORTED_CODES.has(code) && named.length > 0) return this.#markRejected(named, now);
+    if (!answered && DELTA_UNSUPPORTED_CODES.has(code) && this.#variant === "delta") {
+      return this.#fallBackToSotw("ended");
+    }
+    if (!UNNAMED_TYPE_UNSUPPORTED_CODES.has(code) || unanswered.length === 0) return false;
+    this.#unansweredStreams = answered ? 0 : this.#unansweredStreams + 1;
+    if (this.#unansweredStreams > MAX_UNANSWERED_STREAMS) {
+      this.reset();
       return false;
     }
-    if (this.#oneByOne || unanswered.length === 1) return this.#refuse(unanswered.slice(-1), now);
+    if (this.#oneByOne || unanswered.length === 1) {
+      return this.#markRejected(unanswered.slice(-1), now);
+    }
     this.#oneByOne = true;
     return true;
   }
 
   /** Forgets everything, because a different server may answer next time. */
-  away(): void {
+  reset(): void {
     this.#variant = "delta";
     this.#oneByOne = false;
-    this.#fruitless = 0;
-    this.#refused.clear();
-    this.#serves.clear();
-    this.#extra.clear();
-    this.#asksOthers = true;
+    this.#unansweredStreams = 0;
+    this.#rejected.clear();
+    this.#servedTypes.clear();
+    this.#fallbackTypes.clear();
+    this.#fallbackEnabled = true;
   }
 
   /** Returns the type URLs of a kind in the order in which to request them. */
   #order(kind: Kind): string[] {
-    const known = this.#serves.get(kind);
+    const known = this.#servedTypes.get(kind);
     const all = new Set([...known === undefined ? [] : [known], ...typeUrlsOf(kind)]);
-    return [...all].filter((url) => !this.#refused.has(url));
+    return [...all].filter((url) => !this.#rejected.has(url));
   }
 
-  #noDelta(why: StreamEnd["kind"]): boolean {
+  #fallBackToSotw(endKind: StreamEnd["kind"]): boolean {
     if (this.#variant === "sotw") {
-      if (why === "silent") this.away();
+      if (endKind === "silent") this.reset();
       return false;
     }
     this.#variant = "sotw";
     return true;
   }
 
-  #refuse(urls: readonly string[], now: number): boolean {
+  #markRejected(urls: readonly string[], now: number): boolean {
     for (const url of urls) {
-      this.#refused.set(url, now + REFUSED_FOR);
+      this.#rejected.set(url, now + REJECTED_TYPE_RETRY);
       // Otherwise the server would end a stream for every kind that has no resources.
-      if (this.#extra.has(url)) this.#asksOthers = false;
+      if (this.#fallbackTypes.has(url)) this.#fallbackEnabled = false;
     }
     return true;
   }
@@ -184,7 +191,7 @@ function typeUrlsOf({ group, versions, kind }: Kind): string[] {
 }
 
 /** Whether `text` contains this exact type URL, rather than a longer one with the same prefix. */
-function names(text: string, url: string): boolean {
+function mentionsType(text: string, url: string): boolean {
   for (let at = text.indexOf(url); at >= 0; at = text.indexOf(url, at + 1)) {
     if (!/\w/.test(text.charAt(at + url.length))) return true;
   }

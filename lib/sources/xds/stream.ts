@@ -20,71 +20,71 @@ import { type DiscoveryHead, readDiscoveryHead } from "../../wire/discovery_head
 import { deltaDiscoveryRequestCodec, discoveryRequestCodec } from "../../wire/messages.ts";
 import { TokenBucket } from "../../base/token_bucket.ts";
 import { answerDeadline } from "../../net/grpc/answer_deadline.ts";
-import { PullInbox, type UnjudgedResponse } from "./inbox.ts";
-import { circleWith, pullNode, type Serves } from "./node.ts";
+import { PullInbox, type QueuedResponse } from "./inbox.ts";
+import { type AdsClientCheck, detectLoop, pullNode } from "./node.ts";
 import { PullVersions } from "./versions.ts";
 import type { ServerCapabilities, StreamEnd } from "./server_capabilities.ts";
 import { type PushStream, STATUS_CODES, type StatusName } from "../../net/grpc/push_stream.ts";
 import type { Attachment, Sender } from "../../net/grpc/sender.ts";
 
-export interface PullStreamParts {
+export interface PullStreamOptions {
   readonly stream: PushStream;
   readonly source: SourceConnection;
-  readonly knowledge: ServerCapabilities;
-  readonly judge: PushValidator;
+  readonly capabilities: ServerCapabilities;
+  readonly validate: PushValidator;
   readonly sender: Sender;
   readonly clock: Clock;
   /** The local instance name, used to detect pull loops. */
   readonly instance: string;
-  readonly serves: Serves;
+  readonly hasClient: AdsClientCheck;
   /** Called once, on the first response. */
   readonly answered: () => void;
 }
 
 /** Time allowed for the first response, in milliseconds. */
-const FIRST_ANSWER = 30_000;
+const FIRST_RESPONSE_TIMEOUT = 30_000;
 
 /** Time to wait for a response when requesting types one at a time, in milliseconds. */
-const ONE_BY_ONE = 5000;
+const ONE_BY_ONE_TIMEOUT = 5000;
 
 /** Responses of unrequested types are ignored and fill no queue, so they need their own limit. */
-const UNASKED_RATE = { burst: 1000, perSecond: 100 };
+const UNREQUESTED_RATE = { burst: 1000, perSecond: 100 };
 
 type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 /** Pulls resources over one stream until it ends. */
 export class PullStream {
-  readonly #parts: PullStreamParts;
+  readonly #options: PullStreamOptions;
   readonly #machine: AdsClientMachine;
   readonly #variant: "sotw" | "delta";
   readonly #attachment: Attachment;
   readonly #inbox: PullInbox;
   readonly #versions: PullVersions;
   /** Types with a rejected delta. Any later delta would build on state that was not stored. */
-  readonly #inDoubt = new Set<string>();
-  readonly #unasked = new TokenBucket(UNASKED_RATE);
+  readonly #outOfSync = new Set<string>();
+  readonly #unrequested = new TokenBucket(UNREQUESTED_RATE);
   #wake: () => void = () => {};
   #answered = false;
   /** Set when the wait for older API versions has expired and empty responses must be applied. */
-  #overdue = false;
+  #deferralExpired = false;
   #end: StreamEnd | undefined;
   /** If set, the stream ends with this reason once the pending requests are written. */
-  #endWhenAnswered: string | undefined;
+  #endAfterFlush: string | undefined;
 
-  constructor(parts: PullStreamParts) {
-    const { stream, source, knowledge, clock, instance, sender } = parts;
-    this.#parts = parts;
-    this.#variant = knowledge.variant;
-    this.#inbox = new PullInbox(knowledge.variant);
-    this.#versions = new PullVersions(knowledge);
-    const types = knowledge.types(clock.now());
+  constructor(options: PullStreamOptions) {
+    const { stream, source, capabilities, clock, instance, sender } = options;
+    this.#options = options;
+    this.#variant = capabilities.variant;
+    this.#inbox = new PullInbox(capabilities.variant);
+    this.#versions = new PullVersions(capabilities);
+    const types = capabilities.types(clock.now());
     source.requested?.(types.map(({ typeUrl }) => typeUrl), () => stream.traffic.midMessage);
     this.#machine = new AdsClientMachine({
-      variant: knowledge.variant,
+      variant: capabilities.variant,
       node: pullNode(instance),
       types,
-      initial: (typeUrl) => source.held(typeUrl),
-      oneByOne: knowledge.oneByOne,
+      initial: (typeUrl) => source.initialVersions(typeUrl),
+      oneByOne: capabilities.oneByOne,
     });
     this.#attachment = sender.attach(stream, () => this.#next());
   }
@@ -96,7 +96,9 @@ export class PullStream {
 
   /** The server's reason for not answering yet. */
   get withheld(): string | undefined {
-    return this.#answered ? undefined : this.#parts.stream.responseHeaders?.[WITHHELD_HEADER]?.[0];
+    return this.#answered
+      ? undefined
+      : this.#options.stream.responseHeaders?.[WITHHELD_HEADER]?.[0];
   }
 
   /** Ends the stream. */
@@ -106,16 +108,20 @@ export class PullStream {
 
   /** Processes responses until the stream ends, and returns how it ended. */
   async run(): Promise<StreamEnd> {
-    const { stream } = this.#parts;
+    const { stream } = this.#options;
     const { signal } = stream;
-    const over = () => this.#wake();
-    signal.addEventListener("abort", over);
+    const onAbort = () => this.#wake();
+    signal.addEventListener("abort", onAbort);
     stream.onRequest((bytes) => this.#receive(bytes));
     this.#attachment.wake();
     try {
-      await Promise.all([this.#work(signal), this.#watch(signal), this.#goOn(signal)]);
+      await Promise.all([
+        this.#processResponses(signal),
+        this.#watchFirstResponse(signal),
+        this.#advanceTypes(signal),
+      ]);
     } finally {
-      signal.removeEventListener("abort", over);
+      signal.removeEventListener("abort", onAbort);
       this.#attachment[Symbol.dispose]();
       if (!signal.aborted) {
         stream.end({ code: "CANCELLED", message: "Pinnace is closing this stream" });
@@ -127,7 +133,7 @@ export class PullStream {
   #next(): Message | undefined {
     const request = this.#machine.next();
     if (request !== undefined) return messageOf(request);
-    if (this.#endWhenAnswered !== undefined) this.end(this.#endWhenAnswered);
+    if (this.#endAfterFlush !== undefined) this.end(this.#endAfterFlush);
     return undefined;
   }
 
@@ -139,10 +145,12 @@ export class PullStream {
     } catch (error) {
       return this.end(`cannot read the server's response: ${errorMessage(error)}`);
     }
-    const { address } = this.#parts.stream.peer;
-    const circle = circleWith({ name: head.controlPlane, address }, this.#parts);
-    if (circle !== undefined) return this.end(circle);
-    if (!this.#machine.hasAsked(head.type) && !this.#unasked.spend(this.#parts.clock.now())) {
+    const { address } = this.#options.stream.peer;
+    const loopError = detectLoop({ name: head.controlPlane, address }, this.#options);
+    if (loopError !== undefined) return this.end(loopError);
+    if (
+      !this.#machine.hasRequested(head.type) && !this.#unrequested.spend(this.#options.clock.now())
+    ) {
       return this.end("the server sent too many responses of types that were not requested");
     }
     if (!this.#inbox.put({ head, bytes })) {
@@ -152,14 +160,14 @@ export class PullStream {
     }
     if (!this.#answered) {
       this.#answered = true;
-      this.#parts.answered();
+      this.#options.answered();
     }
     this.#wake();
   }
 
-  async #work(signal: AbortSignal): Promise<void> {
+  async #processResponses(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      if (this.#overdue) await this.#believe(signal);
+      if (this.#deferralExpired) await this.#applyDeferred(signal);
       const response = this.#inbox.take();
       if (response === undefined) {
         await new Promise<void>((resolve) => {
@@ -168,70 +176,72 @@ export class PullStream {
         continue;
       }
       try {
-        await this.#take(response, signal);
+        await this.#handleResponse(response, signal);
       } catch (error) {
         if (signal.aborted) return;
-        const why = errorMessage(error);
-        this.end(`cannot validate the server's response: ${why}`);
+        const cause = errorMessage(error);
+        this.end(`cannot validate the server's response: ${cause}`);
       }
     }
   }
 
-  async #take({ head, bytes }: UnjudgedResponse, signal: AbortSignal): Promise<void> {
+  async #handleResponse({ head, bytes }: QueuedResponse, signal: AbortSignal): Promise<void> {
     const { type, nonce } = head;
     const received = this.#machine.receive(head);
     if (received.kind === "unasked") return;
     if (received.kind === "unfit") return this.end(received.message);
-    if (this.#inDoubt.has(type)) {
+    if (this.#outOfSync.has(type)) {
       return this.end("an earlier delta was rejected; reconnecting to request the full state");
     }
-    const { judge, source: { name: queue, namespaces } } = this.#parts;
-    const judgement = await judge(bytes, { protocol: this.#variant, namespaces, queue }, signal);
+    const { validate, source: { name: queue, namespaces } } = this.#options;
+    const result = await validate(bytes, { protocol: this.#variant, namespaces, queue }, signal);
     if (signal.aborted) return;
-    if (judgement.kind === "unreadable") return this.end(judgement.message);
-    const refusal = judgement.kind === "refused"
-      ? this.#refuse(judgement)
-      : await this.#keep(judgement, received.first, signal);
+    if (result.kind === "unreadable") return this.end(result.message);
+    const refusal = result.kind === "refused"
+      ? this.#reject(result)
+      : await this.#store(result, received.first, signal);
     if (signal.aborted) return;
     if (refusal === undefined) this.#machine.settle(type, nonce);
     else {
       this.#machine.settle(type, nonce, { ...refusal, details: [] });
-      if (this.#variant === "delta") this.#inDoubt.add(type);
+      if (this.#variant === "delta") this.#outOfSync.add(type);
     }
     this.#attachment.wake();
   }
 
-  #refuse(judgement: Extract<ValidationResult, { kind: "refused" }>): Refusal {
-    const { head: { type }, message } = judgement;
-    this.#versions.refused(kindByTypeUrl(type)?.kind, type);
-    this.#parts.source.refused(judgement);
+  #reject(result: Extract<ValidationResult, { kind: "refused" }>): NackStatus {
+    const { head: { type }, message } = result;
+    this.#versions.recordRejected(kindByTypeUrl(type)?.kind, type);
+    this.#options.source.refused(result);
     return { code: STATUS_CODES.INVALID_ARGUMENT, message };
   }
 
-  async #keep(
-    judgement: Accepted,
+  async #store(
+    result: Accepted,
     first: boolean,
     signal: AbortSignal,
-  ): Promise<Refusal | undefined> {
-    const { source } = this.#parts;
-    const held = source.held(judgement.head.type);
-    if (first && this.#variant === "delta" && this.#unheeded(judgement, held)) return undefined;
-    const { take, ask } = this.#versions.decide(judgement, Object.keys(held));
-    if (ask !== undefined) this.#machine.ask({ typeUrl: ask });
+  ): Promise<NackStatus | undefined> {
+    const { source } = this.#options;
+    const held = source.initialVersions(result.head.type);
+    if (first && this.#variant === "delta" && this.#endIfVersionsIgnored(result, held)) {
+      return undefined;
+    }
+    const { toStore: take, ask } = this.#versions.decide(result, Object.keys(held));
+    if (ask !== undefined) this.#machine.subscribe({ typeUrl: ask });
     for (const one of take) {
       const taken = await source.take(one, signal);
       if (taken.ok) continue;
-      this.#endWhenAnswered = `the server's response was not accepted: ${taken.message}`;
+      this.#endAfterFlush = `the server's response was not accepted: ${taken.message}`;
       return { code: STATUS_CODES.UNAVAILABLE, message: taken.message };
     }
     return undefined;
   }
 
   /** Applies the deferred empty responses, because no older API version returned resources. */
-  async #believe(signal: AbortSignal): Promise<void> {
-    this.#overdue = false;
-    for (const response of this.#versions.believe()) {
-      const taken = await this.#parts.source.take(response, signal);
+  async #applyDeferred(signal: AbortSignal): Promise<void> {
+    this.#deferralExpired = false;
+    for (const response of this.#versions.flushDeferred()) {
+      const taken = await this.#options.source.take(response, signal);
       if (signal.aborted) return;
       if (!taken.ok) return this.end(`the server's response was not accepted: ${taken.message}`);
     }
@@ -242,38 +252,38 @@ export class PullStream {
    * `initial_resource_versions`. Such a server does not compare versions, so it would not report
    * removed resources either.
    */
-  #unheeded({ resources }: Accepted, held: Readonly<Record<string, string>>): boolean {
-    const again = resources.find(({ resource: { name }, told }) =>
+  #endIfVersionsIgnored({ resources }: Accepted, held: Readonly<Record<string, string>>): boolean {
+    const resent = resources.find(({ resource: { name }, upstreamVersion: told }) =>
       told !== "" && Object.hasOwn(held, name) && held[name] === told
     );
-    if (again === undefined) return false;
-    const reason = `the server resent unchanged resource ${again.resource.name}, so it ignores ` +
+    if (resent === undefined) return false;
+    const reason = `the server resent unchanged resource ${resent.resource.name}, so it ignores ` +
       "initial_resource_versions; falling back to state-of-the-world xDS";
     this.#finish({ kind: "unheeded", reason });
     return true;
   }
 
-  async #watch(signal: AbortSignal): Promise<void> {
-    const { stream, clock } = this.#parts;
-    await answerDeadline(stream, clock, FIRST_ANSWER);
+  async #watchFirstResponse(signal: AbortSignal): Promise<void> {
+    const { stream, clock } = this.#options;
+    await answerDeadline(stream, clock, FIRST_RESPONSE_TIMEOUT);
     if (stream.responseHeaders?.[WITHHELD_HEADER] !== undefined) {
       // The server is warming up, so the deadline starts over once it has answered.
-      while (!this.#answered && !signal.aborted) await clock.sleep(FIRST_ANSWER, signal);
-      await answerDeadline(stream, clock, FIRST_ANSWER);
+      while (!this.#answered && !signal.aborted) await clock.sleep(FIRST_RESPONSE_TIMEOUT, signal);
+      await answerDeadline(stream, clock, FIRST_RESPONSE_TIMEOUT);
     }
     if (signal.aborted) return;
     if (this.#answered) {
-      this.#overdue = true;
+      this.#deferralExpired = true;
       return this.#wake();
     }
-    const reason = `no response within ${FIRST_ANSWER / 1000} s`;
+    const reason = `no response within ${FIRST_RESPONSE_TIMEOUT / 1000} s`;
     this.#finish({ kind: "silent", reason });
   }
 
-  async #goOn(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && this.#parts.knowledge.oneByOne) {
-      await answerDeadline(this.#parts.stream, this.#parts.clock, ONE_BY_ONE);
-      this.#machine.goOn();
+  async #advanceTypes(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted && this.#options.capabilities.oneByOne) {
+      await answerDeadline(this.#options.stream, this.#options.clock, ONE_BY_ONE_TIMEOUT);
+      this.#machine.stopWaiting();
       this.#attachment.wake();
     }
   }
@@ -281,7 +291,7 @@ export class PullStream {
   #finish(end: StreamEnd): void {
     if (this.#end !== undefined) return;
     this.#end = end;
-    this.#parts.stream.end({ code: "CANCELLED", message: end.reason });
+    this.#options.stream.end({ code: "CANCELLED", message: end.reason });
   }
 
   #endOf(failure: string | undefined): StreamEnd {
@@ -298,7 +308,7 @@ export class PullStream {
 }
 
 /** The code and message of a NACK. */
-interface Refusal {
+interface NackStatus {
   readonly code: number;
   readonly message: string;
 }
@@ -312,6 +322,6 @@ function messageOf(request: AdsRequest): Message {
 
 /** Returns the gRPC status code at the start of `failure`, if the server sent one. */
 function codeOf(failure: string | undefined): StatusName | undefined {
-  const word = /^([A-Z_]+)(?=: |$)/.exec(failure ?? "")?.[1];
-  return word !== undefined && Object.hasOwn(STATUS_CODES, word) ? word as StatusName : undefined;
+  const code = /^([A-Z_]+)(?=: |$)/.exec(failure ?? "")?.[1];
+  return code !== undefined && Object.hasOwn(STATUS_CODES, code) ? code as StatusName : undefined;
 }

@@ -13,9 +13,9 @@ import type { ServerCapabilities } from "./server_capabilities.ts";
 type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 /** The actions to take for a valid response. */
-export interface VersionVerdict {
+export interface VersionDecision {
   /** The responses to store, in order. If empty, the response is only ACKed. */
-  readonly take: readonly Accepted[];
+  readonly toStore: readonly Accepted[];
   /** An additional type URL to request. */
   readonly ask?: string;
 }
@@ -23,58 +23,58 @@ export interface VersionVerdict {
 /** The state of one kind on one stream. */
 interface KindState {
   /** The type URL whose responses are used. Undefined until one has resources. */
-  counts: string | undefined;
+  selected: string | undefined;
   /** Deferred empty responses, by type URL. */
-  readonly doubted: Map<string, Accepted>;
+  readonly deferred: Map<string, Accepted>;
 }
 
 /** Tracks the selected API version of every kind on one stream. */
 export class PullVersions {
-  readonly #knowledge: ServerCapabilities;
+  readonly #capabilities: ServerCapabilities;
   readonly #kinds = new Map<string, KindState>();
-  #patient = true;
+  #deferEmpty = true;
 
-  constructor(knowledge: ServerCapabilities) {
-    this.#knowledge = knowledge;
+  constructor(capabilities: ServerCapabilities) {
+    this.#capabilities = capabilities;
   }
 
   /** Decides how to handle a response. `held` lists the stored names of its kind. */
-  decide(response: Accepted, held: readonly string[]): VersionVerdict {
+  decide(response: Accepted, held: readonly string[]): VersionDecision {
     const { head: { type }, kindName } = response;
-    if (kindName === undefined) return { take: [] };
+    if (kindName === undefined) return { toStore: [] };
     const state = this.#state(kindName);
-    if (state.counts !== undefined) return { take: state.counts === type ? [response] : [] };
-    if (!empties(response, held)) {
+    if (state.selected !== undefined) return { toStore: state.selected === type ? [response] : [] };
+    if (!leavesKindEmpty(response, held)) {
       // A delta builds on the previous response, so that must be stored first.
-      const before = response.head.incremental ? state.doubted.get(type) : undefined;
-      this.#count(state, type);
-      return { take: before === undefined ? [response] : [before, response] };
+      const before = response.head.incremental ? state.deferred.get(type) : undefined;
+      this.#select(state, type);
+      return { toStore: before === undefined ? [response] : [before, response] };
     }
-    const ask = this.#knowledge.after(type);
-    if (ask === undefined || !this.#patient) {
-      state.doubted.clear();
-      return { take: [response], ...(ask === undefined ? {} : { ask }) };
+    const ask = this.#capabilities.fallbackFor(type);
+    if (ask === undefined || !this.#deferEmpty) {
+      state.deferred.clear();
+      return { toStore: [response], ...(ask === undefined ? {} : { ask }) };
     }
-    state.doubted.set(type, response);
-    return { take: [], ask };
+    state.deferred.set(type, response);
+    return { toStore: [], ask };
   }
 
   /** Records a rejected, non-empty response. Its version is selected, and stored resources stay. */
-  refused(kindName: string | undefined, type: string): void {
+  recordRejected(kindName: string | undefined, type: string): void {
     if (kindName === undefined) return;
     const state = this.#state(kindName);
-    if (state.counts === undefined) this.#count(state, type);
+    if (state.selected === undefined) this.#select(state, type);
   }
 
   /**
    * Stops waiting for older versions and returns the deferred empty responses to store. Later empty
    * responses are not deferred.
    */
-  believe(): Accepted[] {
-    this.#patient = false;
-    return [...this.#kinds.values()].flatMap(({ doubted }) => {
-      const newest = [...doubted.values()].slice(0, 1); // they are all equivalent
-      doubted.clear();
+  flushDeferred(): Accepted[] {
+    this.#deferEmpty = false;
+    return [...this.#kinds.values()].flatMap(({ deferred }) => {
+      const newest = [...deferred.values()].slice(0, 1); // they are all equivalent
+      deferred.clear();
       return newest;
     });
   }
@@ -82,21 +82,21 @@ export class PullVersions {
   #state(kindName: string): KindState {
     let state = this.#kinds.get(kindName);
     if (state === undefined) {
-      state = { counts: undefined, doubted: new Map() };
+      state = { selected: undefined, deferred: new Map() };
       this.#kinds.set(kindName, state);
     }
     return state;
   }
 
-  #count(state: KindState, type: string): void {
-    state.counts = type;
-    state.doubted.clear();
-    this.#knowledge.serves(type);
+  #select(state: KindState, type: string): void {
+    state.selected = type;
+    state.deferred.clear();
+    this.#capabilities.recordServed(type);
   }
 }
 
 /** Whether applying the response would leave the kind with no resources. */
-function empties({ head, resources, removed }: Accepted, held: readonly string[]): boolean {
+function leavesKindEmpty({ head, resources, removed }: Accepted, held: readonly string[]): boolean {
   if (resources.length > 0) return false;
   if (!head.incremental) return true;
   const gone = new Set(removed);

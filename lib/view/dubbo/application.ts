@@ -6,18 +6,18 @@
 import type { Addresses, Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Contribution, Part, ViewFinding } from "../translator.ts";
-import { unservedAsks } from "../rules/unserved_route_features.ts";
+import { unservedRouteFeatures } from "../rules/unserved_route_features.ts";
 import type { ServedService } from "../served_service.ts";
 import { domainsOf } from "../shared/domains.ts";
-import { lookedUp } from "../shared/looked_up.ts";
+import { resolveEndpoints } from "../shared/looked_up.ts";
 import { clusterName, protocolClass } from "../shared/names.ts";
-import { type EndpointGroup, placeEndpoints } from "../shared/place_endpoints.ts";
+import { type EndpointGroup, groupEndpoints } from "../shared/place_endpoints.ts";
 import { destinations, endpointsWith, isHidden, unservedFindings } from "../shared/served_parts.ts";
-import { destinationsByHost, type Directed, missingTargets } from "../shared/targets.ts";
+import { destinationsByHost, missingTargets, type RoutedService } from "../shared/targets.ts";
 import { unservedPolicies } from "../rules/unserved_policies.ts";
 import { dubboDestination } from "./destination.ts";
-import { dubboEndpoints, inService } from "./endpoints.ts";
-import { Findings, isMadeForRpc } from "./findings.ts";
+import { dubboEndpoints, withoutDraining } from "./endpoints.ts";
+import { Findings, isRpcPort } from "./findings.ts";
 import { DUBBO_ROUTES } from "./listener.ts";
 import { isMetadataPort, metadataFindings } from "./metadata.ts";
 import type { DubboHost } from "./routes.ts";
@@ -62,42 +62,42 @@ export class DubboApplication {
   /** Describes the unsupported rule features. Dubbo supports only route destinations. */
   #unserved(): string[] {
     const { traffic } = this.#served;
-    return [...unservedAsks(traffic), ...unservedPolicies(traffic, () => false)];
+    return [...unservedRouteFeatures(traffic), ...unservedPolicies(traffic, () => false)];
   }
 
   #serve(service: Service): void {
     const ports = servedPorts(service);
     const port = providedPort(ports);
-    this.#findings.ofService(service, port);
+    this.#findings.checkService(service, port);
     if (port === undefined || service.hosts.length === 0) return;
     const { traffic } = this.#served;
     const all = destinations({ ...service, ports });
     const others = destinationsByHost(traffic, all, servedAs);
     for (const destination of all) {
       this.#provide({ service: destination, traffic, others }, port);
-      for (const other of ports) this.#reachedByName(destination, other, port);
+      for (const other of ports) this.#addExtraClusters(destination, other, port);
     }
   }
 
   /** Adds the service's virtual host and its endpoints. */
-  #provide(directed: Directed, port: ServicePort): void {
-    const { service } = directed;
+  #provide(routed: RoutedService, port: ServicePort): void {
+    const { service } = routed;
     const host = service.hosts[0]!;
-    const destination = dubboDestination(directed, port);
+    const destination = dubboDestination(routed, port);
     for (const lack of destination.missing) this.#missing.add(lack);
-    for (const [rule, message] of destination.unfollowed) this.#findings.add(rule, message);
+    for (const [rule, message] of destination.findings) this.#findings.add(rule, message);
     const domains = domainsOf(service, []).filter(({ text }) => !text.includes("*"));
     const data = { name: host, domains, cluster: destination.cluster };
     this.#parts.push({ type: "RouteConfiguration", name: DUBBO_ROUTES, data });
     const groups = this.#cluster(service, port, "", destination.endpoints);
-    this.#findings.ofEndpoints(groups);
+    this.#findings.checkEndpoints(groups);
     for (const [rule, message] of metadataFindings(service, groups)) {
       this.#findings.add(rule, message);
     }
   }
 
   /** Adds the endpoints of other ports and of subsets, which only other services' routes use. */
-  #reachedByName(service: Service, port: ServicePort, provided: ServicePort): void {
+  #addExtraClusters(service: Service, port: ServicePort, provided: ServicePort): void {
     if (port !== provided) this.#cluster(service, port, "", service.endpoints);
     for (const [subset, labels] of this.#served.traffic.subsets) {
       this.#cluster(service, port, subset, endpointsWith(service.endpoints, labels));
@@ -113,13 +113,13 @@ export class DubboApplication {
   ): readonly EndpointGroup[] {
     const sockets = members.filter(({ address }) => !address.startsWith("unix://"));
     if (sockets.length < members.length) this.#findings.unix();
-    const placement = placeEndpoints(
+    const placement = groupEndpoints(
       service,
       port,
-      lookedUp(sockets, this.#addresses, this.#lookUps),
+      resolveEndpoints(sockets, this.#addresses, this.#lookUps),
     );
-    this.#findings.ofPlacement(placement);
-    const groups = inService(placement.groups);
+    this.#findings.checkGrouping(placement);
+    const groups = withoutDraining(placement.groups);
     const name = clusterName(service.hosts[0]!, port.number, subset);
     this.#endpoints.push(dubboEndpoints(name, groups));
     return groups;
@@ -132,8 +132,8 @@ export class DubboApplication {
  */
 function reachable(service: Service): Service {
   const { resolution, endpoints, workloadSelector } = service;
-  const passedOn = resolution === "NONE" || resolution === "DYNAMIC_DNS";
-  if (!passedOn || endpoints.length > 0 || workloadSelector !== undefined) return service;
+  const passthrough = resolution === "NONE" || resolution === "DYNAMIC_DNS";
+  if (!passthrough || endpoints.length > 0 || workloadSelector !== undefined) return service;
   return {
     ...service,
     resolution: "DNS",
@@ -159,7 +159,7 @@ function servedAs(other: Service): readonly Service[] {
  */
 function providedPort(ports: readonly ServicePort[]): ServicePort | undefined {
   const provided = ports.filter((port) => !isMetadataPort(port));
-  return provided.find(isMadeForRpc) ??
+  return provided.find(isRpcPort) ??
     provided.find((port) => protocolClass(port) === "http") ??
     provided.find((port) => protocolClass(port) === "tcp");
 }

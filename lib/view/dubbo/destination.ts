@@ -15,8 +15,8 @@ import { streamTargets } from "../shared/streams.ts";
 import {
   type ClusterShare,
   clusterShares,
-  type Directed,
-  wholeCluster,
+  defaultCluster,
+  type RoutedService,
 } from "../shared/targets.ts";
 
 export interface DubboDestination {
@@ -26,56 +26,56 @@ export interface DubboDestination {
   /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
   /** Findings for the routing features that Dubbo ignores. */
-  readonly unfollowed: readonly (readonly [rule: string, message: string])[];
+  readonly findings: readonly (readonly [rule: string, message: string])[];
 }
 
 /** Returns the destination of calls to a port. */
-export function dubboDestination(directed: Directed, port: ServicePort): DubboDestination {
-  const { service } = directed;
-  const route = plainRoute(directed, port);
+export function dubboDestination(routed: RoutedService, port: ServicePort): DubboDestination {
+  const { service } = routed;
+  const route = catchAllRoute(routed, port);
   const to = route.to ?? [{ host: service.hosts[0]!, weight: 1 }];
-  const { shares, missing } = clusterShares(directed, port, to);
-  const unfollowed = [...ofRoute(route)];
-  const { own, other } = divided(directed, port, shares);
+  const { shares, missing } = clusterShares(routed, port, to);
+  const findings = [...routeFindings(route)];
+  const { own, other } = partitionShares(routed, port, shares);
   const weight = own.reduce((sum, share) => sum + share.weight, 0);
   if (other !== undefined && other.weight > weight) {
-    if (shares.length > 1) unfollowed.push(splitBetweenServices(shares, other));
-    return { cluster: other.cluster, endpoints: service.endpoints, missing, unfollowed };
+    if (shares.length > 1) findings.push(splitBetweenServices(shares, other));
+    return { cluster: other.cluster, endpoints: service.endpoints, missing, findings };
   }
-  if (other !== undefined) unfollowed.push(splitBetweenServices(shares, undefined));
-  else if (own.length > 1) unfollowed.push(splitBetweenSubsets(own));
-  const endpoints = endpointsOf(directed, own);
-  return { cluster: wholeCluster(service, port), endpoints, missing, unfollowed };
+  if (other !== undefined) findings.push(splitBetweenServices(shares, undefined));
+  else if (own.length > 1) findings.push(splitBetweenSubsets(own));
+  const endpoints = endpointsOf(routed, own);
+  return { cluster: defaultCluster(service, port), endpoints, missing, findings };
 }
 
 /** The parts of a route that matter to Dubbo. */
-interface PlainRoute {
+interface CatchAllRoute {
   /** Absent if there is no catch-all route. */
   readonly to?: readonly WeightedTarget[];
   /** The number of conditional routes that precede it. */
   readonly conditional: number;
-  readonly timed: boolean;
+  readonly hasTimeout: boolean;
 }
 
 /** Returns the first catch-all route for the port. */
-function plainRoute({ service, traffic }: Directed, port: ServicePort): PlainRoute {
+function catchAllRoute({ service, traffic }: RoutedService, port: ServicePort): CatchAllRoute {
   if (protocolClass(port) !== "http") {
     const to = streamTargets(service, traffic, port);
-    return { ...(to === undefined ? {} : { to }), conditional: 0, timed: false };
+    return { ...(to === undefined ? {} : { to }), conditional: 0, hasTimeout: false };
   }
   let conditional = 0;
   for (const { matches, to, timeout } of traffic.http) {
     const here = matches.filter((match) => match.port === undefined || match.port === port.number);
     if (here.length === 0 && matches.length > 0) continue;
-    if (matches.length === 0 || here.some(takesEvery)) {
-      return { to, conditional, timed: timeout !== undefined };
+    if (matches.length === 0 || here.some(matchesAll)) {
+      return { to, conditional, hasTimeout: timeout !== undefined };
     }
     conditional++;
   }
-  return { conditional, timed: false };
+  return { conditional, hasTimeout: false };
 }
 
-function takesEvery({ path, method, headers, without, queryParams }: HttpMatch): boolean {
+function matchesAll({ path, method, headers, without, queryParams }: HttpMatch): boolean {
   return path === undefined && method === undefined && Object.keys(headers).length === 0 &&
     without === undefined && queryParams === undefined;
 }
@@ -87,12 +87,12 @@ interface OwnShare extends ClusterShare {
 }
 
 /** Separates the shares for this service and port from the largest share for any other cluster. */
-function divided(
-  { service, traffic }: Directed,
+function partitionShares(
+  { service, traffic }: RoutedService,
   port: ServicePort,
   shares: readonly ClusterShare[],
 ): { readonly own: readonly OwnShare[]; readonly other: ClusterShare | undefined } {
-  const whole = wholeCluster(service, port);
+  const whole = defaultCluster(service, port);
   const subsets = new Map(
     Array.from(
       traffic.subsets.keys(),
@@ -112,7 +112,7 @@ function divided(
 
 /** Returns the endpoints that belong to any of the shares, in their original order. */
 function endpointsOf(
-  { service, traffic }: Directed,
+  { service, traffic }: RoutedService,
   own: readonly OwnShare[],
 ): readonly Endpoint[] {
   const { endpoints } = service;
@@ -123,7 +123,9 @@ function endpointsOf(
   return endpoints.filter((endpoint) => wanted.has(endpoint));
 }
 
-function* ofRoute({ to, conditional, timed }: PlainRoute): Iterable<[string, string]> {
+function* routeFindings(
+  { to, conditional, hasTimeout }: CatchAllRoute,
+): Iterable<[string, string]> {
   if (conditional > 0) {
     const rest = to === undefined
       ? "there is no catch-all route, so calls go to all endpoints"
@@ -134,7 +136,7 @@ function* ofRoute({ to, conditional, timed }: PlainRoute): Iterable<[string, str
       `path, method or header: ${rest}`,
     ];
   }
-  if (timed) {
+  if (hasTimeout) {
     yield [
       "view/dubbo-timeout",
       "the route timeout is ignored; set `timeout` on the application's references",

@@ -10,11 +10,11 @@ import {
   type LocalityLbEndpoints,
   type Partially,
 } from "../../wire/messages.ts";
-import type { EndpointGroup, PlacedEndpoint } from "../shared/place_endpoints.ts";
+import type { EndpointGroup, WeightedEndpoint } from "../shared/place_endpoints.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
 /** Removes draining endpoints, and groups that become empty. */
-export function inService(groups: readonly EndpointGroup[]): readonly EndpointGroup[] {
+export function withoutDraining(groups: readonly EndpointGroup[]): readonly EndpointGroup[] {
   return groups.flatMap((group) => {
     const endpoints = group.endpoints.filter(({ draining }) => !draining);
     if (endpoints.length === 0) return [];
@@ -43,7 +43,7 @@ function localityOf(
   };
 }
 
-function lbEndpoint({ place, weight }: PlacedEndpoint) {
+function lbEndpoint({ place, weight }: WeightedEndpoint) {
   if (place.kind !== "socket") throw new Error(`not an IP address: ${place.path}`);
   const socketAddress = { address: place.address, portValue: place.port };
   return { endpoint: { address: { socketAddress } }, loadBalancingWeight: { value: weight } };

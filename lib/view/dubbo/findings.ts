@@ -7,13 +7,13 @@ import { formatHostPort } from "../../base/host_port.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import { protocolClass } from "../shared/names.ts";
-import type { EndpointGroup, Placement } from "../shared/place_endpoints.ts";
+import type { EndpointGroup, GroupedEndpoints } from "../shared/place_endpoints.ts";
 import { isMetadataPort } from "./metadata.ts";
 
 /** Collects the findings for one service, without duplicates. */
 export class Findings {
   readonly #key: string;
-  readonly #said = new Map<string, Set<string>>();
+  readonly #messages = new Map<string, Set<string>>();
   readonly #repeated = new Set<string>();
 
   constructor(key: string) {
@@ -21,13 +21,16 @@ export class Findings {
   }
 
   add(rule: string, message: string): void {
-    const messages = this.#said.get(rule);
-    if (messages === undefined) this.#said.set(rule, new Set([message]));
+    const messages = this.#messages.get(rule);
+    if (messages === undefined) this.#messages.set(rule, new Set([message]));
     else messages.add(message);
   }
 
   /** Checks the service. `provided` is the port served to Dubbo, if any. */
-  ofService({ ports, hosts, subjectAltNames }: Service, provided: ServicePort | undefined): void {
+  checkService(
+    { ports, hosts, subjectAltNames }: Service,
+    provided: ServicePort | undefined,
+  ): void {
     if (provided === undefined && ports.length > 0) {
       this.add(
         "view/dubbo-port",
@@ -35,7 +38,7 @@ export class Findings {
           "protocol to GRPC (for tri) or TCP (for dubbo)",
       );
     }
-    if (provided !== undefined) this.#ofOthers(ports, provided);
+    if (provided !== undefined) this.#checkOtherPorts(ports, provided);
     if (hosts.length === 0) {
       this.add(
         "view/dubbo-wildcard-host",
@@ -51,16 +54,16 @@ export class Findings {
     }
   }
 
-  #ofOthers(ports: readonly ServicePort[], provided: ServicePort): void {
-    const rivals = ports.filter((port) =>
+  #checkOtherPorts(ports: readonly ServicePort[], provided: ServicePort): void {
+    const alternatives = ports.filter((port) =>
       port !== provided && protocolClass(port) === protocolClass(provided) &&
-      isMadeForRpc(port) === isMadeForRpc(provided) && !isMetadataPort(port)
+      isRpcPort(port) === isRpcPort(provided) && !isMetadataPort(port)
     );
-    if (rivals.length === 0) return;
+    if (alternatives.length === 0) return;
     this.add(
       "view/dubbo-ports",
       `only port ${provided.number} is called, not ${
-        rivals.map(({ number }) => number).join(", ")
+        alternatives.map(({ number }) => number).join(", ")
       }: Dubbo would treat each port as a separate instance; list the port for its ` +
         "protocol first",
     );
@@ -75,7 +78,7 @@ export class Findings {
   }
 
   /** Records duplicate endpoints and ignored draining. */
-  ofPlacement({ repeated, drainIgnored }: Placement): void {
+  checkGrouping({ repeated, drainIgnored }: GroupedEndpoints): void {
     for (const address of repeated) this.#repeated.add(address);
     if (!drainIgnored) return;
     this.add(
@@ -85,7 +88,7 @@ export class Findings {
   }
 
   /** Checks the endpoints that receive calls. */
-  ofEndpoints(groups: readonly EndpointGroup[]): void {
+  checkEndpoints(groups: readonly EndpointGroup[]): void {
     if (new Set(groups.map(({ priority }) => priority)).size > 1) {
       this.add(
         "view/dubbo-failover",
@@ -123,13 +126,13 @@ export class Findings {
         `duplicate endpoints: ${[...this.#repeated].join(", ")}; the first of each is used`,
       );
     }
-    return [...this.#said].flatMap(([rule, messages]) =>
+    return [...this.#messages].flatMap(([rule, messages]) =>
       Array.from(messages, (message) => ({ key: this.#key, rule, message }))
     );
   }
 }
 
 /** Whether the port can carry Dubbo's Triple (`tri`) protocol. */
-export function isMadeForRpc({ protocol }: ServicePort): boolean {
+export function isRpcPort({ protocol }: ServicePort): boolean {
   return protocol === "GRPC" || protocol === "HTTP2";
 }

@@ -13,11 +13,11 @@ import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { EndpointGroup } from "../shared/place_endpoints.ts";
 
 /** The metadata port in Dubbo's own examples. */
-const USUAL_PORT = 20885;
+const DEFAULT_METADATA_PORT = 20885;
 
 /** Whether a port's name or number marks it as the metadata service. */
 export function isMetadataPort({ name, number }: ServicePort): boolean {
-  return name === "metadata" || name === "dubbo-metadata" || number === USUAL_PORT;
+  return name === "metadata" || name === "dubbo-metadata" || number === DEFAULT_METADATA_PORT;
 }
 
 /**

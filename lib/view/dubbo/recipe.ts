@@ -10,7 +10,7 @@ import { DubboApplication } from "./application.ts";
 import { DUBBO_ROUTES, dubboListener } from "./listener.ts";
 import { type DubboHost, dubboRoutes } from "./routes.ts";
 
-export const dubboRecipe: Translator<DubboHost | undefined> = {
+export const dubboTranslator: Translator<DubboHost | undefined> = {
   standing() {
     return {
       resources: { Listener: [dubboListener()] },

@@ -6,7 +6,7 @@
  */
 import { routeConfigurationCodec } from "../../wire/messages.ts";
 import type { Assembled, OwnedPart, ViewFinding } from "../translator.ts";
-import { type Domain, settleDomains } from "../shared/domains.ts";
+import { type Domain, resolveDomains } from "../shared/domains.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
 /** A service's virtual host. */
@@ -26,7 +26,7 @@ export function dubboRoutes(
   namespace: string,
 ): Assembled {
   const claims = parts.map(({ key, data: { domains } }) => ({ key, domains }));
-  const { granted } = settleDomains(claims, namespace, "");
+  const { granted } = resolveDomains(claims, namespace, "");
   const virtualHosts = parts.flatMap(({ data }, index) => {
     const domains = granted[index]!;
     if (domains.length === 0) return [];
@@ -34,13 +34,13 @@ export function dubboRoutes(
     return [{ name: data.name, domains, routes }];
   });
   const resource = viewResource(routeConfigurationCodec, name, { name, virtualHosts });
-  const findings = taken(parts, granted);
+  const findings = domainTakenFindings(parts, granted);
   if (resource.bytes.length > MAX_MESSAGE) findings.push(tooLarge(parts, resource.bytes.length));
   return { resource, findings };
 }
 
 /** Returns a finding for each service that lost a name to another service. */
-function taken(
+function domainTakenFindings(
   parts: readonly OwnedPart<DubboHost>[],
   granted: readonly (readonly string[])[],
 ): ViewFinding[] {

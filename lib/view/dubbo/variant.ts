@@ -12,9 +12,9 @@ import { routeConfigurationCodec } from "../../wire/messages.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
 /** The number of variants, including the original. Bounds the cache however often streams ask. */
-const FORMS = 8;
+const VARIANT_COUNT = 8;
 
-const made = new WeakMap<Resource, Map<number, Resource>>();
+const cache = new WeakMap<Resource, Map<number, Resource>>();
 
 /**
  * Returns the RouteConfiguration for the `opening`th new request for it, counting from 1. The first
@@ -22,21 +22,21 @@ const made = new WeakMap<Resource, Map<number, Resource>>();
  * same object, so that streams share it.
  */
 export function variantOf(routes: Resource, opening: number): Resource {
-  const form = (opening - 1) % FORMS;
-  if (form === 0) return routes;
-  let forms = made.get(routes);
-  if (forms === undefined) made.set(routes, forms = new Map());
-  let variant = forms.get(form);
-  if (variant === undefined) forms.set(form, variant = makeVariant(routes, form));
+  const index = (opening - 1) % VARIANT_COUNT;
+  if (index === 0) return routes;
+  let variants = cache.get(routes);
+  if (variants === undefined) cache.set(routes, variants = new Map());
+  let variant = variants.get(index);
+  if (variant === undefined) variants.set(index, variant = makeVariant(routes, index));
   return variant;
 }
 
 /** A virtual host to rename if there is no other. Its domain matches no application. */
-const NOBODY = { name: "nobody", domains: ["nobody.invalid"], routes: [] };
+const PLACEHOLDER_HOST = { name: "nobody", domains: ["nobody.invalid"], routes: [] };
 
-function makeVariant({ name, bytes }: Resource, form: number): Resource {
+function makeVariant({ name, bytes }: Resource, index: number): Resource {
   const message = routeConfigurationCodec.decode(bytes);
-  const hosts = message.virtualHosts.length > 0 ? message.virtualHosts : [NOBODY];
-  const virtualHosts = hosts.map((host) => ({ ...host, name: `${host.name}~${form}` }));
+  const hosts = message.virtualHosts.length > 0 ? message.virtualHosts : [PLACEHOLDER_HOST];
+  const virtualHosts = hosts.map((host) => ({ ...host, name: `${host.name}~${index}` }));
   return viewResource(routeConfigurationCodec, name, { ...message, virtualHosts });
 }

@@ -15,15 +15,15 @@ import {
 import type { ViewContext } from "../served_service.ts";
 import { clusterName } from "../shared/names.ts";
 import { endpointsWith } from "../shared/served_parts.ts";
-import type { Directed } from "../shared/targets.ts";
+import type { RoutedService } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { policyFor } from "../rules/traffic_policies.ts";
-import { type Assigned, assignmentOf, type Oddity } from "./endpoint.ts";
+import { assignmentOf, type ClusterIssue, type LoadAssignment } from "./endpoint.ts";
 import { ADS, DNS_CACHE } from "./extensions.ts";
-import { connecting, thresholdsOf } from "./connection_pool.ts";
-import { balance, choiceOf, leavingOut, outlierOf } from "./load_balancing.ts";
+import { connectOptions, thresholdsOf } from "./connection_pool.ts";
+import { commonLbConfigOf, lbPolicyOf, outlierDetectionOf, outlierOf } from "./load_balancing.ts";
 import { isPassthrough } from "./passthrough.ts";
-import { unservedOddities } from "./unserved_oddities.ts";
+import { policyIssues } from "./unserved_oddities.ts";
 import { httpOptions, transportSocket, type Upstream } from "./upstream.ts";
 
 /** The clusters of one port. */
@@ -31,12 +31,12 @@ export interface Clusters {
   readonly clusters: readonly Resource[];
   /** The load assignments of the EDS clusters. */
   readonly assignments: readonly Resource[];
-  readonly oddities: readonly Oddity[];
+  readonly issues: readonly ClusterIssue[];
 }
 
 /** Builds the default cluster and the subset clusters of a port. */
 export function clustersOf(
-  { service, traffic }: Directed,
+  { service, traffic }: RoutedService,
   port: ServicePort,
   context: ViewContext,
 ): Clusters {
@@ -45,37 +45,39 @@ export function clustersOf(
     parts.push([subset, endpointsWith(service.endpoints, labels)]);
   }
   const assignments: Resource[] = [];
-  const oddities: Oddity[] = [];
+  const issues: ClusterIssue[] = [];
   const policies = traffic.policies?.get(service.hosts[0]!);
   const clusters = parts.map(([subset, endpoints]) => {
     const name = clusterName(service.hosts[0]!, port.number, subset);
     const upstream = { service, port, policy: policyFor(policies, port.number, subset) };
     if (upstream.policy !== undefined) {
-      oddities.push(...unservedOddities(upstream.policy, service, policies!.of, subset));
+      issues.push(...policyIssues(upstream.policy, service, policies!.of, subset));
     }
     const assigned = assignmentOf(service, port, endpoints, name);
-    oddities.push(...assigned.oddities);
-    if (isPassthrough(upstream.policy)) return passedOn(name, upstream, context);
+    issues.push(...assigned.issues);
+    if (isPassthrough(upstream.policy)) return passthroughCluster(name, upstream, context);
     if (service.resolution === "STATIC") {
       assignments.push(viewResource(clusterLoadAssignmentCodec, name, assigned.assignment));
     }
-    if (service.resolution === "DNS_ROUND_ROBIN" && assigned.size > 1) oddities.push(ONE_ONLY);
+    if (service.resolution === "DNS_ROUND_ROBIN" && assigned.size > 1) {
+      issues.push(FIRST_ENDPOINT_ONLY);
+    }
     return viewResource(clusterCodec, name, {
       name,
       ...common(upstream, context),
       ...discovery(upstream, assigned),
     });
   });
-  return { clusters, assignments, oddities };
+  return { clusters, assignments, issues };
 }
 
-const ONE_ONLY: Oddity = {
+const FIRST_ENDPOINT_ONLY: ClusterIssue = {
   rule: "view/round-robin-endpoints",
   message: "resolution DNS_ROUND_ROBIN uses only the first endpoint; use DNS for several",
 };
 
 /** Builds an original destination cluster for a DestinationRule that sets `PASSTHROUGH`. */
-function passedOn(name: string, upstream: Upstream, context: ViewContext): Resource {
+function passthroughCluster(name: string, upstream: Upstream, context: ViewContext): Resource {
   return viewResource(clusterCodec, name, {
     name,
     ...common(upstream, context),
@@ -88,30 +90,30 @@ function common(upstream: Upstream, { envoy }: ViewContext): Partially<Cluster> 
   const { service, policy } = upstream;
   return {
     circuitBreakers: { thresholds: [thresholdsOf(policy)] },
-    outlierDetection: leavingOut(service, outlierOf(service, policy)),
-    ...connecting(policy?.connectionPool),
+    outlierDetection: outlierDetectionOf(service, outlierOf(service, policy)),
+    ...connectOptions(policy?.connectionPool),
     typedExtensionProtocolOptions: httpOptions(upstream),
     transportSocket: transportSocket(upstream, envoy.trustedCa),
   };
 }
 
 /** Returns the cluster's service discovery and load balancing settings. */
-function discovery(upstream: Upstream, assigned: Assigned): Partially<Cluster> {
+function discovery(upstream: Upstream, assigned: LoadAssignment): Partially<Cluster> {
   const { service, port, policy } = upstream;
-  const chosen = {
-    ...choiceOf(policy?.loadBalancer),
-    commonLbConfig: balance(service, outlierOf(service, policy)),
+  const balancing = {
+    ...lbPolicyOf(policy?.loadBalancer),
+    commonLbConfig: commonLbConfigOf(service, outlierOf(service, policy)),
   };
   switch (service.resolution) {
     case "STATIC":
       return {
         type: "EDS",
         edsClusterConfig: { edsConfig: ADS },
-        ...chosen,
+        ...balancing,
       };
     case "DNS":
     case "DNS_ROUND_ROBIN":
-      return { ...lookUp(service, assigned), ...chosen };
+      return { ...dnsDiscovery(service, assigned), ...balancing };
     case "NONE":
       return {
         type: "ORIGINAL_DST",
@@ -136,7 +138,7 @@ function discovery(upstream: Upstream, assigned: Assigned): Partially<Cluster> {
   }
 }
 
-function lookUp(service: Service, { assignment, size }: Assigned): Partially<Cluster> {
+function dnsDiscovery(service: Service, { assignment, size }: LoadAssignment): Partially<Cluster> {
   // A DNS cluster needs at least one name to resolve.
   if (size === 0) return { type: "STATIC", loadAssignment: assignment };
   const dns = { dnsLookupFamily: "V4_PREFERRED", respectDnsTtl: true } as const;
@@ -145,7 +147,7 @@ function lookUp(service: Service, { assignment, size }: Assigned): Partially<Clu
     : { type: "LOGICAL_DNS", loadAssignment: firstOf(assignment), ...dns };
 }
 
-function firstOf(assignment: Assigned["assignment"]): Assigned["assignment"] {
+function firstOf(assignment: LoadAssignment["assignment"]): LoadAssignment["assignment"] {
   const [group] = assignment.endpoints!;
   const [endpoint] = group!.lbEndpoints!;
   return { ...assignment, endpoints: [{ ...group, lbEndpoints: [endpoint!] }] };

@@ -55,7 +55,7 @@ function retryBudget({ percent, budgetInterval, minRetryConcurrency }: NonNullab
 }
 
 /** Returns the cluster's connect timeout and TCP keepalive settings. */
-export function connecting(pool: ConnectionPoolSettings | undefined): Partially<Cluster> {
+export function connectOptions(pool: ConnectionPoolSettings | undefined): Partially<Cluster> {
   const { connectTimeout, tcpKeepalive } = pool?.tcp ?? {};
   const time = clampedDuration(connectTimeout);
   const connect = time === undefined ? {} : { connectTimeout: time };
@@ -85,11 +85,11 @@ export function httpConnectionsOf(
 ): Partially<CommonHttpOptions> | undefined {
   const idleTimeout = idleOf(http?.idleTimeout ?? tcp?.idleTimeout);
   const maxConnectionDuration = clampedDuration(tcp?.maxConnectionDuration);
-  const most = http?.maxRequestsPerConnection ?? 0;
+  const maxRequests = http?.maxRequestsPerConnection ?? 0;
   const given = {
     ...(idleTimeout === undefined ? {} : { idleTimeout }),
     ...(maxConnectionDuration === undefined ? {} : { maxConnectionDuration }),
-    ...(most > 0 ? { maxRequestsPerConnection: { value: most } } : {}),
+    ...(maxRequests > 0 ? { maxRequestsPerConnection: { value: maxRequests } } : {}),
   };
   return Object.keys(given).length === 0 ? undefined : given;
 }
@@ -107,13 +107,13 @@ export function http2OptionsOf({ http }: ConnectionPoolSettings): Partially<Http
 }
 
 /** Returns the TCP proxy's idle timeout and maximum connection duration. */
-export function streamsOf(pool: ConnectionPoolSettings | undefined): Partially<TcpProxy> {
+export function tcpProxyTimeouts(pool: ConnectionPoolSettings | undefined): Partially<TcpProxy> {
   const { idleTimeout, maxConnectionDuration } = pool?.tcp ?? {};
   const idle = idleOf(idleTimeout);
-  const longest = clampedDuration(maxConnectionDuration);
+  const maxDuration = clampedDuration(maxConnectionDuration);
   return {
     ...(idle === undefined ? {} : { idleTimeout: idle }),
-    ...(longest === undefined ? {} : { maxDownstreamConnectionDuration: longest }),
+    ...(maxDuration === undefined ? {} : { maxDownstreamConnectionDuration: maxDuration }),
   };
 }
 

@@ -6,24 +6,24 @@
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { Address, ClusterLoadAssignment, Partially } from "../../wire/messages.ts";
 import { isIpAddress } from "../shared/looked_up.ts";
-import { isLookedUp } from "../shared/served_parts.ts";
+import { usesDns } from "../shared/served_parts.ts";
 import {
+  type EndpointAddress,
   type EndpointGroup,
-  type Place,
-  type PlacedEndpoint,
-  placeEndpoints,
+  groupEndpoints,
+  type WeightedEndpoint,
 } from "../shared/place_endpoints.ts";
 
 /** A cluster's load assignment and the problems found while building it. */
-export interface Assigned {
+export interface LoadAssignment {
   readonly assignment: Partially<ClusterLoadAssignment>;
   /** Number of endpoints. */
   readonly size: number;
-  readonly oddities: readonly Oddity[];
+  readonly issues: readonly ClusterIssue[];
 }
 
 /** A finding without its service key. */
-export interface Oddity {
+export interface ClusterIssue {
   readonly rule: string;
   readonly message: string;
 }
@@ -34,7 +34,7 @@ export interface Oddity {
  * fraction. A version that counts them would, at the default of 140, start to fail over once a
  * third of the preferred locality drained.
  */
-const STEADFAST = 100_000;
+const OVERPROVISIONING_FACTOR = 100_000;
 
 /** The longest Unix socket path that Linux accepts, in bytes. */
 const MAX_PATH = 107;
@@ -45,23 +45,23 @@ export function assignmentOf(
   port: ServicePort,
   endpoints: Service["endpoints"],
   name: string,
-): Assigned {
-  const { groups, repeated, drainIgnored } = placeEndpoints(service, port, endpoints);
-  const oddities: Oddity[] = [];
-  const unusable = (place: Place) => !isUsable(place, isLookedUp(service));
-  const lost = groups.flatMap((group) => group.endpoints.filter(({ place }) => unusable(place)));
+): LoadAssignment {
+  const { groups, repeated, drainIgnored } = groupEndpoints(service, port, endpoints);
+  const issues: ClusterIssue[] = [];
+  const unusable = (place: EndpointAddress) => !isUsable(place, usesDns(service));
+  const dropped = groups.flatMap((group) => group.endpoints.filter(({ place }) => unusable(place)));
   const kept = groups.map((group) => without(group, unusable)).filter((g) =>
     g.endpoints.length > 0
   );
-  if (lost.length > 0) oddities.push(unusableEndpoints(lost, isLookedUp(service)));
+  if (dropped.length > 0) issues.push(unusableEndpoints(dropped, usesDns(service)));
   if (repeated.length > 0) {
-    oddities.push({
+    issues.push({
       rule: "view/repeated-endpoint",
       message: `${repeated.join(", ")} is listed more than once; the first entry is used`,
     });
   }
   if (drainIgnored) {
-    oddities.push({
+    issues.push({
       rule: "view/drain-ignored",
       message: `drain is ignored on port ${port.number}: it would leave no endpoints, ` +
         "or fewer than minHealthy",
@@ -73,14 +73,17 @@ export function assignmentOf(
     assignment: {
       clusterName: name,
       endpoints: endpointGroups.map(localityEndpoints),
-      policy: several ? { overprovisioningFactor: { value: STEADFAST } } : undefined,
+      policy: several ? { overprovisioningFactor: { value: OVERPROVISIONING_FACTOR } } : undefined,
     },
     size: kept.reduce((sum, group) => sum + group.endpoints.length, 0),
-    oddities,
+    issues,
   };
 }
 
-function without(group: EndpointGroup, unusable: (place: Place) => boolean): EndpointGroup {
+function without(
+  group: EndpointGroup,
+  unusable: (place: EndpointAddress) => boolean,
+): EndpointGroup {
   const endpoints = group.endpoints.filter(({ place }) => !unusable(place));
   if (endpoints.length === group.endpoints.length) return group;
   return { ...group, endpoints, weight: endpoints.reduce((sum, { weight }) => sum + weight, 0) };
@@ -93,22 +96,22 @@ function withoutGaps(groups: readonly EndpointGroup[]): EndpointGroup[] {
 }
 
 /** Whether Envoy accepts the address. One invalid endpoint makes it reject the whole cluster. */
-function isUsable(place: Place, lookedUp: boolean): boolean {
+function isUsable(place: EndpointAddress, isDns: boolean): boolean {
   if (place.kind === "pipe") {
-    return !lookedUp && place.path !== "" && encoder.encode(place.path).length <= MAX_PATH;
+    return !isDns && place.path !== "" && encoder.encode(place.path).length <= MAX_PATH;
   }
-  if (lookedUp) return !place.address.includes("*") && place.address !== "";
+  if (isDns) return !place.address.includes("*") && place.address !== "";
   return isIpAddress(place.address);
 }
 
-function unusableEndpoints(lost: readonly PlacedEndpoint[], lookedUp: boolean): Oddity {
-  const texts = lost.map(({ place }) => place.kind === "pipe" ? place.path : place.address);
-  const right = lookedUp
+function unusableEndpoints(dropped: readonly WeightedEndpoint[], isDns: boolean): ClusterIssue {
+  const texts = dropped.map(({ place }) => place.kind === "pipe" ? place.path : place.address);
+  const expected = isDns
     ? "a DNS name or an IP address"
     : `an IP address, or a Unix socket with a path of up to ${MAX_PATH} bytes`;
   return {
     rule: "view/endpoint-address",
-    message: `${texts.join(", ")} is omitted: with this resolution an endpoint must be ${right}`,
+    message: `${texts.join(", ")} is omitted: with this resolution an endpoint must be ${expected}`,
   };
 }
 
@@ -125,7 +128,7 @@ function localityEndpoints({ locality, priority, weight, endpoints }: EndpointGr
   };
 }
 
-function addressOf(place: Place): Partially<Address> {
+function addressOf(place: EndpointAddress): Partially<Address> {
   return place.kind === "pipe"
     ? { pipe: { path: place.path } }
     : { socketAddress: { address: place.address, portValue: place.port } };

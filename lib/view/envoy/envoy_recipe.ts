@@ -17,8 +17,8 @@ import type {
 } from "../translator.ts";
 import type { ServedService, Traffic, ViewContext } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";
-import { destinations, isHidden, isLookedUp, unservedFindings } from "../shared/served_parts.ts";
-import { destinationsByHost, type Directed, missingTargets } from "../shared/targets.ts";
+import { destinations, isHidden, unservedFindings, usesDns } from "../shared/served_parts.ts";
+import { destinationsByHost, missingTargets, type RoutedService } from "../shared/targets.ts";
 import { clustersOf } from "./cluster.ts";
 import { assembleListener } from "./listener.ts";
 import { boundPort, listenerName, type ListenerPart, listenerParts } from "./listener_part.ts";
@@ -28,13 +28,13 @@ import { RouteAssembler, type RoutePart, routePart, routesName } from "./route.t
 /** A service's part of a shared listener or route configuration. */
 export type EnvoyPart = ListenerPart | RoutePart;
 
-class EnvoyRecipe implements Translator<EnvoyPart> {
+class EnvoyTranslator implements Translator<EnvoyPart> {
   readonly #routes = new RouteAssembler();
 
   contribute(served: ServedService, context: ViewContext): Contribution<EnvoyPart> {
-    const gathered = new Gathered(served, context);
-    if (!isHidden(served.service)) gathered.add();
-    return gathered.contribution();
+    const builder = new EnvoyService(served, context);
+    if (!isHidden(served.service)) builder.add();
+    return builder.contribution();
   }
 
   assemble(
@@ -56,10 +56,10 @@ class EnvoyRecipe implements Translator<EnvoyPart> {
   }
 }
 
-export const envoyRecipe: Translator<EnvoyPart> = new EnvoyRecipe();
+export const envoyTranslator: Translator<EnvoyPart> = new EnvoyTranslator();
 
 /** Builds the contribution of one service, port by port. */
-class Gathered {
+class EnvoyService {
   readonly #served: ServedService;
   readonly #context: ViewContext;
   readonly #traffic: Traffic;
@@ -77,7 +77,7 @@ class Gathered {
     const { traffic, refused } = servableTraffic(served.traffic);
     this.#traffic = traffic;
     for (const what of refused) {
-      this.#find(
+      this.#report(
         "view/match",
         `Envoy rejects ${what} in a route match: requests that satisfy the rest of the match fail`,
       );
@@ -99,44 +99,44 @@ class Gathered {
         })),
     );
     for (const service of all) {
-      const directed = { service, traffic: this.#traffic, others, ...routesOnly };
-      for (const port of service.ports) this.#addPort(directed, port);
+      const routed = { service, traffic: this.#traffic, others, ...routesOnly };
+      for (const port of service.ports) this.#addPort(routed, port);
     }
   }
 
   #servablePorts(service: Service): readonly ServicePort[] {
     return service.ports.filter((port) => {
       const problem = unservable(service, port, this.#context);
-      if (problem !== undefined) this.#find(problem.rule, problem.message);
+      if (problem !== undefined) this.#report(problem.rule, problem.message);
       return problem === undefined;
     });
   }
 
-  #addPort(directed: Directed, port: ServicePort): void {
-    if (directed.routesOnly === undefined) this.#addClusters(directed, port);
-    const { parts, missing, unrouted = [] } = listenerParts(directed, port);
+  #addPort(routed: RoutedService, port: ServicePort): void {
+    if (routed.routesOnly === undefined) this.#addClusters(routed, port);
+    const { parts, missing, unrouted = [] } = listenerParts(routed, port);
     this.#missing.push(...missing);
-    for (const host of unrouted) this.#findUnrouted(host, port);
+    for (const host of unrouted) this.#reportUnrouted(host, port);
     for (const part of parts) this.#add("Listener", listenerName(port.number), part);
     if (protocolClass(port) !== "http") return;
-    if (directed.service.resolution === "DYNAMIC_DNS") this.#findNamedPort(port);
-    const routing = routePart(directed, port, this.#context);
+    if (routed.service.resolution === "DYNAMIC_DNS") this.#reportHostPort(port);
+    const routing = routePart(routed, port, this.#context);
     this.#missing.push(...routing.missing);
     this.#missingMirrors.push(...routing.missingMirrors);
-    for (const what of routing.refused) this.#refuse(what);
+    for (const what of routing.refused) this.#reportUnsupported(what);
     this.#add("RouteConfiguration", routesName(port.number), routing.part);
   }
 
-  #addClusters(directed: Directed, port: ServicePort): void {
-    const { clusters, assignments, oddities } = clustersOf(directed, port, this.#context);
+  #addClusters(routed: RoutedService, port: ServicePort): void {
+    const { clusters, assignments, issues: oddities } = clustersOf(routed, port, this.#context);
     this.#clusters.push(...clusters);
     this.#assignments.push(...assignments);
-    for (const { rule, message } of oddities) this.#find(rule, message);
+    for (const { rule, message } of oddities) this.#report(rule, message);
   }
 
-  #findUnrouted(host: string, { number }: ServicePort): void {
+  #reportUnrouted(host: string, { number }: ServicePort): void {
     const by = this.#served.traffic.virtualService;
-    this.#find(
+    this.#report(
       "view/server-name",
       `TLS connections for ${host} on port ${number} are not served: no tls route of ` +
         `VirtualService ${by} matches that name; add a route that lists it in sniHosts`,
@@ -147,9 +147,9 @@ class Gathered {
    * HTTP clients put any port other than 80 in `Host`, and Envoy connects to the port it finds
    * there.
    */
-  #findNamedPort({ number, targetPort = number }: ServicePort): void {
+  #reportHostPort({ number, targetPort = number }: ServicePort): void {
     if (number === 80 || targetPort === number) return;
-    this.#find(
+    this.#report(
       "view/dynamic-dns-port",
       `requests with port ${number} in Host go to that port instead of targetPort ` +
         `${targetPort}, because resolution DYNAMIC_DNS uses the port in the request`,
@@ -174,11 +174,11 @@ class Gathered {
   }
 
   /** Reports a rule feature that Envoy does not accept. */
-  #refuse(what: string): void {
-    this.#find("view/unserved-traffic", `Envoys do not get ${what}`);
+  #reportUnsupported(what: string): void {
+    this.#report("view/unserved-traffic", `Envoys do not get ${what}`);
   }
 
-  #find(rule: string, message: string): void {
+  #report(rule: string, message: string): void {
     this.#findings.set(`${rule} ${message}`, { key: this.#served.key, rule, message });
   }
 }
@@ -211,7 +211,7 @@ function unservable(
         "protocol that carries the host name, such as HTTP or TLS",
     };
   }
-  if (isLookedUp(service) && service.endpoints.some(({ address }) => address.includes("*"))) {
+  if (usesDns(service) && service.endpoints.some(({ address }) => address.includes("*"))) {
     return {
       rule: "view/wildcard-dns",
       message: `${service.hosts[0]} cannot be resolved: add endpoints to the service, ` +

@@ -123,7 +123,7 @@ export const HTTP_INSPECTOR: NamedExtension = {
 export const PLAIN_HTTP: readonly string[] = ["http/1.0", "http/1.1", "h2c"];
 
 /** Returns the HTTP connection manager network filter. */
-export function httpConnections(message: Partially<HttpConnectionManager>): NamedExtension {
+export function httpConnectionManager(message: Partially<HttpConnectionManager>): NamedExtension {
   return {
     name: "envoy.filters.network.http_connection_manager",
     typedConfig: httpConnectionManagerCodec.pack(message),

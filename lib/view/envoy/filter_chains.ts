@@ -16,7 +16,7 @@ import type {
   TcpProxy,
 } from "../../wire/messages.ts";
 import type { ViewFinding } from "../translator.ts";
-import { settleDomains } from "../shared/domains.ts";
+import { resolveDomains } from "../shared/domains.ts";
 import type { ClusterShare } from "../shared/targets.ts";
 import {
   ADS,
@@ -24,7 +24,7 @@ import {
   FAULT,
   FORWARD_PORT,
   GRPC_WEB,
-  httpConnections,
+  httpConnectionManager,
   httpForwardProxy,
   PLAIN_HTTP,
   ROUTER,
@@ -82,7 +82,7 @@ function ofKind<Part extends ListenerPart>(
 }
 
 /** The assignment of a port's addresses to TCP services. */
-interface Granted {
+interface AddressAssignment {
   readonly byAddress: readonly {
     readonly part: Owned<TcpPart>;
     readonly prefixes: readonly Prefix[];
@@ -92,10 +92,10 @@ interface Granted {
   readonly findings: readonly ViewFinding[];
 }
 
-function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): Granted {
+function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): AddressAssignment {
   const owners = new Map<string, string>();
   const findings: ViewFinding[] = [];
-  const lose = (key: string, what: string, owner: string) => {
+  const reportConflict = (key: string, what: string, owner: string) => {
     findings.push({
       key,
       rule: "view/port-taken",
@@ -104,12 +104,14 @@ function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): Granted
     });
   };
   const [catchAll, ...others] = parts.filter(({ data }) => data.prefixes.length === 0);
-  for (const { key } of others) lose(key, `port ${port} without an address`, catchAll!.key);
+  for (const { key } of others) {
+    reportConflict(key, `port ${port} without an address`, catchAll!.key);
+  }
   const byAddress = parts.map((part) => {
     const prefixes = part.data.prefixes.filter(({ text }) => {
       const owner = owners.get(text);
       if (owner === undefined) owners.set(text, part.key);
-      else lose(part.key, `${text} on port ${port}`, owner);
+      else reportConflict(part.key, `${text} on port ${port}`, owner);
       return owner === undefined;
     });
     return { part, prefixes };
@@ -130,8 +132,8 @@ function grantNames(port: number, parts: readonly Owned<TlsPart>[], namespace: s
       ...aliases.filter(isServerName).map((text) => ({ text, rank: 1 })),
     ],
   }));
-  const { granted, findings } = settleDomains(claims, namespace, `port ${port} (TLS)`);
-  const odd = parts.flatMap(({ key, data: { hosts } }) =>
+  const { granted, findings } = resolveDomains(claims, namespace, `port ${port} (TLS)`);
+  const invalid = parts.flatMap(({ key, data: { hosts } }) =>
     hosts.filter((host) => !isServerName(host)).map((host): ViewFinding => ({
       key,
       rule: "view/server-name",
@@ -139,7 +141,7 @@ function grantNames(port: number, parts: readonly Owned<TlsPart>[], namespace: s
         "a wildcard must replace whole labels, as in *.example.com",
     }))
   );
-  return { granted, findings: [...findings, ...odd] };
+  return { granted, findings: [...findings, ...invalid] };
 }
 
 /** Whether Envoy accepts the host as an SNI name. The only wildcard allowed is a leading `*.`. */
@@ -169,7 +171,7 @@ function httpChains(
   parts: readonly Owned<HttpPart>[],
   filters: readonly NamedExtension[],
   ranges: readonly Prefix[],
-  besideTcp: boolean,
+  hasTcpCatchAll: boolean,
 ): Partially<FilterChain>[] {
   if (parts.length === 0) return [];
   const taken = new Set(ranges.map(({ text }) => text));
@@ -180,7 +182,7 @@ function httpChains(
   );
   const plain = { applicationProtocols: PLAIN_HTTP };
   return [
-    chain("http", [], besideTcp ? plain : {}, filters),
+    chain("http", [], hasTcpCatchAll ? plain : {}, filters),
     ...(within.length === 0 ? [] : [chain("http by address", within, {}, filters)]),
     ...(shared.length === 0 ? [] : [chain("http beside tcp", shared, plain, filters)]),
   ];
@@ -223,7 +225,7 @@ function httpFilter(port: number, parts: readonly HttpPart[]): NamedExtension {
     streamIdleTimeout: { seconds: 0 },
     serverHeaderTransformation: "PASS_THROUGH",
   };
-  return httpConnections(message);
+  return httpConnectionManager(message);
 }
 
 function proxyTo(

@@ -15,8 +15,8 @@ export function hashPolicies(shares: readonly ClusterShare[]): Partially<RouteHa
   const found = new Map<string, Partially<RouteHashPolicy>>();
   for (const { policy } of shares) {
     const hash = policy?.loadBalancer?.consistentHash;
-    const made = hash && hashPolicy(hash);
-    if (made !== undefined) found.set(JSON.stringify(made), made);
+    const converted = hash && hashPolicy(hash);
+    if (converted !== undefined) found.set(JSON.stringify(converted), converted);
   }
   return [...found.values()];
 }
@@ -35,7 +35,9 @@ function hashPolicy(hash: ConsistentHash): Partially<RouteHashPolicy> | undefine
   if (httpCookie !== undefined) {
     const { name, path, ttl, attributes } = httpCookie;
     if (!isToken(name)) return undefined;
-    return { cookie: { name, path, ttl: ttl && (clampedDuration(ttl) ?? SESSION), attributes } };
+    return {
+      cookie: { name, path, ttl: ttl && (clampedDuration(ttl) ?? SESSION_TTL), attributes },
+    };
   }
   if (useSourceIp === true) return { connectionProperties: { sourceIp: true } };
   if (httpQueryParameterName !== undefined && httpQueryParameterName !== "") {
@@ -45,7 +47,7 @@ function hashPolicy(hash: ConsistentHash): Partially<RouteHashPolicy> | undefine
 }
 
 /** A zero TTL creates a session cookie. */
-const SESSION = { seconds: 0, nanos: 0 };
+const SESSION_TTL = { seconds: 0, nanos: 0 };
 
 function isToken(name: string): boolean {
   return /^:?[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name);

@@ -15,7 +15,7 @@ export interface HeaderChanges {
 }
 
 /** Header operations, and the authority rewrite if one of them sets the host. */
-export interface MadeChanges {
+export interface TranslatedHeaders {
   readonly changes: HeaderChanges;
   readonly authority?: string;
 }
@@ -26,23 +26,23 @@ export interface MadeChanges {
  */
 export function headerChanges(
   { request, response }: Headers,
-  refuse: (what: string) => void,
-): MadeChanges {
+  onUnsupported: (what: string) => void,
+): TranslatedHeaders {
   const authority = hostOf(request?.set) ?? hostOf(request?.add);
-  const good = authority !== undefined && isPlainText(authority);
-  if (authority !== undefined && !good) refuse("a host header that contains line breaks");
+  const valid = authority !== undefined && isSafeHeaderValue(authority);
+  if (authority !== undefined && !valid) onUnsupported("a host header that contains line breaks");
   const changes = {
-    requestHeadersToAdd: additions(request, refuse),
-    requestHeadersToRemove: removals(request, refuse),
-    responseHeadersToAdd: additions(response, refuse),
-    responseHeadersToRemove: removals(response, refuse),
+    requestHeadersToAdd: additions(request, onUnsupported),
+    requestHeadersToRemove: removals(request, onUnsupported),
+    responseHeadersToAdd: additions(response, onUnsupported),
+    responseHeadersToRemove: removals(response, onUnsupported),
   };
-  const made = Object.entries(changes).filter(([, list]) => list.length > 0);
-  return { changes: Object.fromEntries(made), ...(good ? { authority } : {}) };
+  const nonEmpty = Object.entries(changes).filter(([, list]) => list.length > 0);
+  return { changes: Object.fromEntries(nonEmpty), ...(valid ? { authority } : {}) };
 }
 
 /** Whether Envoy accepts the string as a literal header value. */
-export function isPlainText(text: string): boolean {
+export function isSafeHeaderValue(text: string): boolean {
   return !/[\0\n\r]/.test(text);
 }
 
@@ -65,7 +65,7 @@ const FORMAT = new RegExp(`^(?:[^%]|%%|%(?:${COMMANDS.join("|")})%)*$`);
 
 function additions(
   operations: Operations,
-  refuse: (what: string) => void,
+  onUnsupported: (what: string) => void,
 ): Partially<HeaderValueOption>[] {
   const of = (
     texts: Readonly<Record<string, string>>,
@@ -74,7 +74,7 @@ function additions(
     Object.entries(texts).sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([key, value]) => {
       if (isHost(key)) return [];
       if (isName(key) && isValue(value)) return [{ header: { key, value }, appendAction }];
-      refuse(`the header ${JSON.stringify(key)} with the value ${JSON.stringify(value)}`);
+      onUnsupported(`the header ${JSON.stringify(key)} with the value ${JSON.stringify(value)}`);
       return [];
     });
   return [
@@ -83,10 +83,10 @@ function additions(
   ];
 }
 
-function removals(operations: Operations, refuse: (what: string) => void): string[] {
+function removals(operations: Operations, onUnsupported: (what: string) => void): string[] {
   return (operations?.remove ?? []).filter((name) => {
     if (isHost(name)) return false;
-    if (!isName(name)) refuse(`the removal of the header ${JSON.stringify(name)}`);
+    if (!isName(name)) onUnsupported(`the removal of the header ${JSON.stringify(name)}`);
     return isName(name);
   });
 }
@@ -105,5 +105,5 @@ function isName(name: string): boolean {
 }
 
 function isValue(value: string): boolean {
-  return isPlainText(value) && value.length <= MAX_LENGTH && FORMAT.test(value);
+  return isSafeHeaderValue(value) && value.length <= MAX_LENGTH && FORMAT.test(value);
 }

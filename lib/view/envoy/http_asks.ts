@@ -13,31 +13,31 @@ import {
   type StringMatcher,
 } from "../../wire/messages.ts";
 import type { Any } from "../../wire/messages/common.ts";
-import type { RouteAsks } from "../rules/route_asks.ts";
+import type { RouteFeatures } from "../rules/route_asks.ts";
 import { FAULT_FILTER, faultOf } from "../shared/faults.ts";
 import { envoyPattern } from "../shared/pattern.ts";
 
 export const CORS_FILTER = "envoy.filters.http.cors";
 
 /** Returns a route's HTTP filter configs by filter name, or undefined if it needs none. */
-export function filterSettings(
-  { fault, corsPolicy }: RouteAsks,
-  refuse: (what: string) => void,
+export function perFilterConfig(
+  { fault, corsPolicy }: RouteFeatures,
+  onUnsupported: (what: string) => void,
 ): StringMap<Any> | undefined {
-  const made = fault && faultOf(fault, refuse);
-  if (made === undefined && corsPolicy === undefined) return undefined;
+  const faultConfig = fault && faultOf(fault, onUnsupported);
+  if (faultConfig === undefined && corsPolicy === undefined) return undefined;
   return {
-    ...(made === undefined ? {} : { [FAULT_FILTER]: httpFaultCodec.pack(made) }),
+    ...(faultConfig === undefined ? {} : { [FAULT_FILTER]: httpFaultCodec.pack(faultConfig) }),
     ...(corsPolicy === undefined
       ? {}
-      : { [CORS_FILTER]: httpCorsCodec.pack(corsOf(corsPolicy, refuse)) }),
+      : { [CORS_FILTER]: httpCorsCodec.pack(corsOf(corsPolicy, onUnsupported)) }),
   };
 }
 
-function corsOf(cors: CorsPolicy, refuse: (what: string) => void): Partially<HttpCors> {
+function corsOf(cors: CorsPolicy, onUnsupported: (what: string) => void): Partially<HttpCors> {
   const { allowOrigins, allowOrigin, maxAge, unmatchedPreflights } = cors;
   const origins = allowOrigins.length > 0
-    ? allowOrigins.flatMap((origin) => originOf(origin, refuse))
+    ? allowOrigins.flatMap((origin) => originOf(origin, onUnsupported))
     : allowOrigin.map((exact) => exact === "*" ? ANY_ORIGIN : { exact });
   return {
     allowOriginStringMatch: origins,
@@ -56,12 +56,12 @@ const ANY_ORIGIN: Partially<StringMatcher> = { safeRegex: { regex: ".*" } };
 /** Converts an allowed origin. One whose regex Envoy would reject is dropped. */
 function originOf(
   { exact, prefix, regex }: CorsPolicy["allowOrigins"][number],
-  refuse: (what: string) => void,
+  onUnsupported: (what: string) => void,
 ): Partially<StringMatcher>[] {
   if (exact !== undefined) return [exact === "*" ? ANY_ORIGIN : { exact }];
   if (prefix !== undefined) return [prefix === "" ? ANY_ORIGIN : { prefix }];
   const pattern = regex === undefined || regex === "" ? undefined : envoyPattern(regex);
   if (pattern !== undefined) return [{ safeRegex: { regex: pattern } }];
-  refuse(`the corsPolicy origin ${JSON.stringify(regex ?? "")}`);
+  onUnsupported(`the corsPolicy origin ${JSON.stringify(regex ?? "")}`);
   return [];
 }

@@ -17,7 +17,7 @@ import { type Chains, filterChains } from "./filter_chains.ts";
 import { boundPort, type ListenerPart } from "./listener_part.ts";
 
 /** How long to wait for client data before assuming a server-first protocol. */
-const SILENCE = { seconds: 1 };
+const DETECTION_TIMEOUT = { seconds: 1 };
 
 /** Assembles the listener of a port. */
 export function assembleListener(
@@ -41,17 +41,25 @@ export function assembleListener(
   };
   const resource = viewResource(listenerCodec, name, message);
   const waits = filters.listenerFiltersTimeout !== undefined;
-  return { resource, findings: waits ? [...findings, ...sharedPort(port, parts)] : findings };
+  return {
+    resource,
+    findings: waits ? [...findings, ...sharedPortFindings(port, parts)] : findings,
+  };
 }
 
 /** The maximum number of other services listed in a finding. */
-const NAMED = 3;
+const MAX_LISTED_SERVICES = 3;
 
 /** Returns findings for TCP services whose connections are delayed by protocol detection. */
-function sharedPort(port: number, parts: readonly OwnedPart<ListenerPart>[]): ViewFinding[] {
+function sharedPortFindings(
+  port: number,
+  parts: readonly OwnedPart<ListenerPart>[],
+): ViewFinding[] {
   const others = parts.filter(({ data }) => data.kind !== "tcp").map(({ key }) => key);
-  const more = others.length > NAMED ? ` and ${others.length - NAMED} more` : "";
-  const neighbours = others.slice(0, NAMED).join(", ") + more;
+  const more = others.length > MAX_LISTED_SERVICES
+    ? ` and ${others.length - MAX_LISTED_SERVICES} more`
+    : "";
+  const neighbours = others.slice(0, MAX_LISTED_SERVICES).join(", ") + more;
   return parts.filter(({ data }) => data.kind === "tcp").map(({ key }) => ({
     key,
     rule: "view/shared-port",
@@ -77,6 +85,8 @@ function listenerFilters(
   const waits = inspectors.length > 0 && parts.some(({ kind }) => kind === "tcp");
   return {
     listenerFilters: [...(originalDst ? [ORIGINAL_DST] : []), ...inspectors],
-    ...(waits ? { listenerFiltersTimeout: SILENCE, continueOnListenerFiltersTimeout: true } : {}),
+    ...(waits
+      ? { listenerFiltersTimeout: DETECTION_TIMEOUT, continueOnListenerFiltersTimeout: true }
+      : {}),
   };
 }

@@ -9,17 +9,17 @@ import { protocolClass } from "../shared/names.ts";
 import {
   type ClusterShare,
   clusterShares,
-  type Directed,
-  wholeCluster,
-  wholeShare,
+  defaultCluster,
+  defaultShare,
+  type RoutedService,
 } from "../shared/targets.ts";
 import { nameGroups, streamTargets } from "../shared/streams.ts";
 import type { Partially, TcpProxy } from "../../wire/messages.ts";
 import { policyFor } from "../rules/traffic_policies.ts";
-import { streamsOf } from "./connection_pool.ts";
+import { tcpProxyTimeouts } from "./connection_pool.ts";
 import { hashesSource } from "./hash_policies.ts";
-import { anyAsks } from "../rules/route_asks.ts";
-import { passesThrough } from "./passthrough.ts";
+import { anyRouteUses } from "../rules/route_asks.ts";
+import { hasPassthroughCluster } from "./passthrough.ts";
 import { type Prefix, prefixesOf } from "./prefixes.ts";
 
 export type ListenerPart = HttpPart | TlsPart | TcpPart;
@@ -88,38 +88,41 @@ export interface ListenerParts {
 }
 
 /** Returns the service's parts of the listener for a port. */
-export function listenerParts(directed: Directed, port: ServicePort): ListenerParts {
-  const { service, traffic } = directed;
+export function listenerParts(routed: RoutedService, port: ServicePort): ListenerParts {
+  const { service, traffic } = routed;
   const common = {
     port: port.number,
     prefixes: prefixesOf(service.addresses),
-    originalDst: service.resolution === "NONE" || passesThrough(directed, port),
+    originalDst: service.resolution === "NONE" || hasPassthroughCluster(routed, port),
   };
   const dynamic = service.resolution === "DYNAMIC_DNS";
   const kind = protocolClass(port);
   if (kind === "http") {
     const grpcWeb = port.protocol === "GRPC-WEB";
-    const asks = {
-      fault: anyAsks(traffic.http, "fault"),
-      cors: anyAsks(traffic.http, "corsPolicy"),
+    const filters = {
+      fault: anyRouteUses(traffic.http, "fault"),
+      cors: anyRouteUses(traffic.http, "corsPolicy"),
     };
-    return { parts: [{ kind, ...common, forwardProxy: dynamic, grpcWeb, ...asks }], missing: [] };
+    return {
+      parts: [{ kind, ...common, forwardProxy: dynamic, grpcWeb, ...filters }],
+      missing: [],
+    };
   }
-  if (kind === "tls") return tlsParts(directed, port, common);
-  const { streams, missing } = streamsTo(directed, port, streamTargets(service, traffic, port));
+  if (kind === "tls") return tlsParts(routed, port, common);
+  const { streams, missing } = proxyFields(routed, port, streamTargets(service, traffic, port));
   // DYNAMIC_DNS needs a host name, which plain TCP does not carry.
-  const reached = streams !== undefined && !dynamic;
-  return { parts: reached ? [{ kind: "tcp", ...common, ...streams }] : [], missing };
+  const reachable = streams !== undefined && !dynamic;
+  return { parts: reachable ? [{ kind: "tcp", ...common, ...streams }] : [], missing };
 }
 
-function tlsParts(directed: Directed, port: ServicePort, common: AnyPart): ListenerParts {
-  const { service, traffic } = directed;
+function tlsParts(routed: RoutedService, port: ServicePort, common: AnyPart): ListenerParts {
+  const { service, traffic } = routed;
   const dynamic = service.resolution === "DYNAMIC_DNS";
   const forward = dynamic ? { forwardPort: port.targetPort ?? port.number } : {};
   const { groups, unrouted } = nameGroups(service, traffic, port);
-  const made = groups.map(({ hosts, aliases, to }, index) => {
-    const { streams, missing } = streamsTo(directed, port, to);
-    const label = wholeCluster(service, port) + (index === 0 ? "" : ` for ${hosts[0]}`);
+  const built = groups.map(({ hosts, aliases, to }, index) => {
+    const { streams, missing } = proxyFields(routed, port, to);
+    const label = defaultCluster(service, port) + (index === 0 ? "" : ` for ${hosts[0]}`);
     const part = streams && {
       kind: "tls" as const,
       ...common,
@@ -132,37 +135,37 @@ function tlsParts(directed: Directed, port: ServicePort, common: AnyPart): Liste
     return { parts: part === undefined ? [] : [part], missing };
   });
   return {
-    parts: made.flatMap(({ parts }) => parts),
-    missing: made.flatMap(({ missing }) => missing),
+    parts: built.flatMap(({ parts }) => parts),
+    missing: built.flatMap(({ missing }) => missing),
     unrouted,
   };
 }
 
 /** Returns the fields common to TCP and TLS parts. `streams` is undefined if no target exists. */
-function streamsTo(
-  directed: Directed,
+function proxyFields(
+  routed: RoutedService,
   port: ServicePort,
   targets: readonly WeightedTarget[] | undefined,
 ) {
   const { shares, missing } = targets === undefined
-    ? { shares: [wholeShare(directed, port)], missing: [] }
-    : clusterShares(directed, port, targets);
+    ? { shares: [defaultShare(routed, port)], missing: [] }
+    : clusterShares(routed, port, targets);
   if (shares.length === 0) return { streams: undefined, missing };
-  const name = wholeCluster(directed.service, port);
-  return { streams: { name, shares, proxy: proxyOf(directed, port, shares) }, missing };
+  const name = defaultCluster(routed.service, port);
+  return { streams: { name, shares, proxy: proxyOf(routed, port, shares) }, missing };
 }
 
 /**
  * Takes timeouts from the service's DestinationRule, and the hash policy from its destinations'.
  */
 function proxyOf(
-  { service, traffic }: Directed,
+  { service, traffic }: RoutedService,
   port: ServicePort,
   shares: readonly ClusterShare[],
 ): Partially<TcpProxy> {
   const policies = traffic.policies?.get(service.hosts[0]!);
   return {
-    ...streamsOf(policyFor(policies, port.number)?.connectionPool),
+    ...tcpProxyTimeouts(policyFor(policies, port.number)?.connectionPool),
     ...(hashesSource(shares) ? { hashPolicy: [{ sourceIp: {} }] } : {}),
   };
 }

@@ -18,7 +18,7 @@ import { clampedDuration } from "../shared/durations.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
 
 /** Returns the cluster's load balancing policy. */
-export function choiceOf(settings: LoadBalancerSettings | undefined): Partially<Cluster> {
+export function lbPolicyOf(settings: LoadBalancerSettings | undefined): Partially<Cluster> {
   if (settings === undefined) return {};
   const { consistentHash, simple } = settings;
   if (consistentHash !== undefined) return hashing(consistentHash);
@@ -35,10 +35,10 @@ export function choiceOf(settings: LoadBalancerSettings | undefined): Partially<
 }
 
 /** Envoy's maximum hash ring size. */
-const LARGEST_RING = 8 * 1024 * 1024;
+const MAX_RING_SIZE = 8 * 1024 * 1024;
 
 /** Envoy's maximum Maglev table size. */
-const LARGEST_TABLE = 5_000_011;
+const MAX_MAGLEV_TABLE_SIZE = 5_000_011;
 
 function hashing(hash: NonNullable<LoadBalancerSettings["consistentHash"]>): Partially<Cluster> {
   const { maglev, ringHash, minimumRingSize } = hash;
@@ -46,7 +46,7 @@ function hashing(hash: NonNullable<LoadBalancerSettings["consistentHash"]>): Par
     const size = Number(maglev.tableSize);
     return {
       lbPolicy: "MAGLEV",
-      ...(isPrime(size) ? { maglevLbConfig: { tableSize: { value: size } } } : {}),
+      ...(isValidTableSize(size) ? { maglevLbConfig: { tableSize: { value: size } } } : {}),
     };
   }
   const size = ringHash === undefined ? minimumRingSize || 1024 : ringHash.minimumRingSize;
@@ -54,13 +54,13 @@ function hashing(hash: NonNullable<LoadBalancerSettings["consistentHash"]>): Par
 }
 
 function ring(size: Int64): Partially<Cluster> {
-  const value = Math.min(Number(size), LARGEST_RING);
+  const value = Math.min(Number(size), MAX_RING_SIZE);
   return value === 0 ? {} : { ringHashLbConfig: { minimumRingSize: { value } } };
 }
 
 /** Whether the size is a prime within the limit. Envoy rejects any other Maglev table size. */
-function isPrime(size: number): boolean {
-  if (size < 2 || size > LARGEST_TABLE) return false;
+function isValidTableSize(size: number): boolean {
+  if (size < 2 || size > MAX_MAGLEV_TABLE_SIZE) return false;
   for (let divisor = 2; divisor * divisor <= size; divisor++) {
     if (size % divisor === 0) return false;
   }
@@ -88,7 +88,7 @@ function slowStart(
  * keep their priority. Only connection failures count, and responses do not. An endpoint is ejected
  * after three consecutive failures, and only briefly, because it may be among the last ones left.
  */
-const UNREACHABLE_OUT: Partially<ClusterOutlierDetection> = {
+const FAILOVER_OUTLIER_DETECTION: Partially<ClusterOutlierDetection> = {
   interval: { seconds: 1 },
   baseEjectionTime: { seconds: 5 },
   maxEjectionTime: { seconds: 30 },
@@ -113,11 +113,11 @@ export function outlierOf(
 }
 
 /** Returns the cluster's outlier detection, or undefined if endpoints are never ejected. */
-export function leavingOut(
+export function outlierDetectionOf(
   { failover }: Service,
   outlier: OutlierDetection | undefined,
 ): Partially<ClusterOutlierDetection> | undefined {
-  if (outlier === undefined) return failover === undefined ? undefined : UNREACHABLE_OUT;
+  if (outlier === undefined) return failover === undefined ? undefined : FAILOVER_OUTLIER_DETECTION;
   const { consecutive5xxErrors, consecutiveGatewayErrors } = outlier;
   return {
     interval: clampedDuration(outlier.interval),
@@ -132,11 +132,11 @@ export function leavingOut(
       consecutiveGatewayFailure: consecutiveGatewayErrors,
       enforcingConsecutiveGatewayFailure: enforcing(consecutiveGatewayErrors.value),
     }),
-    ...ofOwnFailures(outlier),
+    ...localOriginSettings(outlier),
   };
 }
 
-function ofOwnFailures(outlier: OutlierDetection): Partially<ClusterOutlierDetection> {
+function localOriginSettings(outlier: OutlierDetection): Partially<ClusterOutlierDetection> {
   if (!outlier.splitExternalLocalOriginErrors) return {};
   const count = outlier.consecutiveLocalOriginFailures;
   return {
@@ -162,10 +162,10 @@ function percent(value: number): { readonly value: number } | undefined {
  * endpoints would send requests to all endpoints once half were draining. The update merge window
  * would let a draining endpoint receive new requests for up to a second longer.
  */
-export function balance(
+export function commonLbConfigOf(
   { minHealthy = 0 }: Service,
   outlier: OutlierDetection | undefined,
 ): Partially<Cluster>["commonLbConfig"] {
-  const least = Math.max(minHealthy * 100, Math.min(outlier?.minHealthPercent ?? 0, 100));
-  return { healthyPanicThreshold: { value: least }, updateMergeWindow: { seconds: 0 } };
+  const panicThreshold = Math.max(minHealthy * 100, Math.min(outlier?.minHealthPercent ?? 0, 100));
+  return { healthyPanicThreshold: { value: panicThreshold }, updateMergeWindow: { seconds: 0 } };
 }

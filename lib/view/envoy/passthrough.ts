@@ -5,10 +5,13 @@
  */
 import type { ServicePort } from "../../model/service.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
-import type { Directed } from "../shared/targets.ts";
+import type { RoutedService } from "../shared/targets.ts";
 
 /** Whether a DestinationRule sets `PASSTHROUGH` for any cluster of the port. */
-export function passesThrough({ service, traffic }: Directed, port: ServicePort): boolean {
+export function hasPassthroughCluster(
+  { service, traffic }: RoutedService,
+  port: ServicePort,
+): boolean {
   const policies = traffic.policies?.get(service.hosts[0]!);
   if (policies === undefined) return false;
   return ["", ...traffic.subsets.keys()].some((subset) =>

@@ -19,7 +19,7 @@ const PREVIOUS_HOSTS: NamedExtension = {
 };
 
 /** Moves retries to an untried priority every `updateFrequency` attempts. */
-function otherPriorities(updateFrequency: number): NamedExtension {
+function previousPriorities(updateFrequency: number): NamedExtension {
   return {
     name: "envoy.retry_priorities.previous_priorities",
     typedConfig: previousPrioritiesCodec.pack({ updateFrequency }),
@@ -31,22 +31,23 @@ function otherPriorities(updateFrequency: number): NamedExtension {
  * endpoint and if possible in another failover locality. Ejected endpoints of a failed locality are
  * readmitted periodically, and would otherwise receive every attempt.
  */
-export const RETRIES: Partially<RetryPolicy> = {
+export const DEFAULT_RETRIES: Partially<RetryPolicy> = {
   retryOn: "connect-failure,refused-stream,reset-before-request",
   numRetries: { value: 2 },
-  retryPriority: otherPriorities(1),
+  retryPriority: previousPriorities(1),
   retryHostPredicate: [PREVIOUS_HOSTS],
   hostSelectionRetryMaxAttempts: 5,
 };
 
 /** The default policy for consistent hashing, where retrying on another endpoint would be wrong. */
-const RETRIES_IN_PLACE: Partially<RetryPolicy> = { ...RETRIES, retryHostPredicate: [] };
+const SAME_HOST_RETRIES: Partially<RetryPolicy> = { ...DEFAULT_RETRIES, retryHostPredicate: [] };
 
 /** Disables retries, overriding the virtual host's policy. */
 const NO_RETRIES: Partially<RetryPolicy> = { numRetries: { value: 0 } };
 
 /** Istio's default conditions, for routes that set `attempts` but not `retryOn`. */
-const USUAL_REASONS = "connect-failure,refused-stream,unavailable,cancelled,retriable-status-codes";
+const DEFAULT_CONDITIONS =
+  "connect-failure,refused-stream,unavailable,cancelled,retriable-status-codes";
 
 const STATUS_CODES = "retriable-status-codes";
 
@@ -55,21 +56,21 @@ const STATUS_CODES = "retriable-status-codes";
  * policy. Set `hashed` if the route uses consistent hashing.
  */
 export function retryPolicy(
-  written: HTTPRetry | undefined,
+  retries: HTTPRetry | undefined,
   hashed: boolean,
 ): Partially<RetryPolicy> | undefined {
-  if (written === undefined) return hashed ? RETRIES_IN_PLACE : undefined;
-  const { attempts, retryRemoteLocalities, retryIgnorePreviousHosts } = written;
+  if (retries === undefined) return hashed ? SAME_HOST_RETRIES : undefined;
+  const { attempts, retryRemoteLocalities, retryIgnorePreviousHosts } = retries;
   if (attempts <= 0) return NO_RETRIES;
-  const { reasons, codes } = reasonsOf(written.retryOn);
-  const elsewhere = retryIgnorePreviousHosts?.value ?? !hashed;
-  const baseInterval = clampedDuration(written.backoff);
+  const { reasons, codes } = parseRetryOn(retries.retryOn);
+  const avoidPreviousHosts = retryIgnorePreviousHosts?.value ?? !hashed;
+  const baseInterval = clampedDuration(retries.backoff);
   return {
     retryOn: reasons,
     numRetries: { value: attempts },
-    perTryTimeout: clampedDuration(written.perTryTimeout),
-    retryPriority: retryRemoteLocalities?.value === true ? otherPriorities(2) : undefined,
-    retryHostPredicate: elsewhere ? [PREVIOUS_HOSTS] : [],
+    perTryTimeout: clampedDuration(retries.perTryTimeout),
+    retryPriority: retryRemoteLocalities?.value === true ? previousPriorities(2) : undefined,
+    retryHostPredicate: avoidPreviousHosts ? [PREVIOUS_HOSTS] : [],
     hostSelectionRetryMaxAttempts: 5,
     retriableStatusCodes: codes,
     retryBackOff: baseInterval && { baseInterval },
@@ -77,8 +78,10 @@ export function retryPolicy(
 }
 
 /** Splits `retryOn` into conditions and numeric status codes. */
-function reasonsOf(text: string): { readonly reasons: string; readonly codes: readonly number[] } {
-  if (text === "") return { reasons: USUAL_REASONS, codes: [] };
+function parseRetryOn(
+  text: string,
+): { readonly reasons: string; readonly codes: readonly number[] } {
+  if (text === "") return { reasons: DEFAULT_CONDITIONS, codes: [] };
   const parts = text.split(",").map((part) => part.trim()).filter((part) => part !== "");
   const codes = parts.filter((part) => /^[1-5]\d\d$/.test(part)).map(Number);
   const reasons = parts.filter((part) => !/^\d+$/.test(part));

@@ -7,12 +7,12 @@ import type { Service, ServicePort } from "../../model/service.ts";
 import { type Partially, routeConfigurationCodec, type VirtualHost } from "../../wire/messages.ts";
 import type { Assembled, OwnedPart } from "../translator.ts";
 import type { ViewContext } from "../served_service.ts";
-import { type Domain, domainsOf, settleDomains } from "../shared/domains.ts";
+import { type Domain, domainsOf, resolveDomains } from "../shared/domains.ts";
 import { portRoutes } from "../shared/routes.ts";
-import type { Directed } from "../shared/targets.ts";
+import type { RoutedService } from "../shared/targets.ts";
 import { forwardPort } from "./extensions.ts";
-import { RETRIES } from "./retries.ts";
-import { LONGEST_ANSWER, longestAnswer, routeOf } from "./route_actions.ts";
+import { DEFAULT_RETRIES } from "./retries.ts";
+import { largestBodySize, MAX_BODY_BYTES, routeOf } from "./route_actions.ts";
 import { bytesResource } from "../shared/view_resource.ts";
 
 /** A service's part of the route configuration of a port. */
@@ -29,7 +29,7 @@ export function routesName(port: number): string {
 }
 
 /** A route part and the problems found while building it. */
-export interface MadeRoutes {
+export interface RoutePartResult {
   readonly part: RoutePart;
   /** Destination hosts, ports and subsets that do not exist. */
   readonly missing: readonly string[];
@@ -41,12 +41,12 @@ export interface MadeRoutes {
 
 /** Builds the service's part of the route configuration for a port. */
 export function routePart(
-  directed: Directed,
+  routed: RoutedService,
   port: ServicePort,
   { envoy: { portOffset } }: ViewContext,
-): MadeRoutes {
-  const { routes, missing, missingMirrors } = portRoutes(directed, port);
-  const { service } = directed;
+): RoutePartResult {
+  const { routes, missing, missingMirrors } = portRoutes(routed, port);
+  const { service } = routed;
   const refused: string[] = [];
   const called = {
     number: port.number + portOffset,
@@ -55,7 +55,7 @@ export function routePart(
   const virtualHost = {
     name: virtualHostName(service, port),
     routes: routes.map((route) => routeOf(route, called)),
-    retryPolicy: RETRIES,
+    retryPolicy: DEFAULT_RETRIES,
     typedPerFilterConfig: service.resolution === "DYNAMIC_DNS"
       ? forwardPort(port.targetPort ?? port.number)
       : undefined,
@@ -63,7 +63,7 @@ export function routePart(
   const { number } = port;
   const all = domainsOf(service, portOffset === 0 ? [number] : [number, number + portOffset]);
   // A route-only entry has no service name to derive short names from.
-  const domains = directed.routesOnly === undefined ? all : all.filter(({ rank }) => rank === 0);
+  const domains = routed.routesOnly === undefined ? all : all.filter(({ rank }) => rank === 0);
   const part = { kind: "routes", port: number, domains, virtualHost } as const;
   return { part, missing, missingMirrors, refused };
 }
@@ -84,7 +84,7 @@ export class RouteAssembler {
     { namespace }: ViewContext,
   ): Assembled {
     const claims = parts.map(({ key, data: { domains } }) => ({ key, domains }));
-    const { granted, findings } = settleDomains(claims, namespace, `port ${name}`);
+    const { granted, findings } = resolveDomains(claims, namespace, `port ${name}`);
     const hosts = parts.flatMap(({ data }, index) => {
       const domains = granted[index]!;
       return domains.length === 0 ? [] : [this.#encode(data, domains)];
@@ -97,14 +97,14 @@ export class RouteAssembler {
 
   /** Encodes a route configuration that contains only this virtual host. */
   #encode(part: RoutePart, domains: readonly string[]): Uint8Array {
-    const had = this.#encoded.get(part);
-    if (had !== undefined && sameTexts(had.domains, domains)) return had.bytes;
-    const longest = longestAnswer(part.virtualHost.routes ?? []);
+    const cached = this.#encoded.get(part);
+    if (cached !== undefined && sameStrings(cached.domains, domains)) return cached.bytes;
+    const longest = largestBodySize(part.virtualHost.routes ?? []);
     const bytes = routeConfigurationCodec.encode({
       virtualHosts: [{ ...part.virtualHost, domains }],
       // The last value wins when messages are merged, so use one that suits every virtual host.
-      ...(longest > USUAL_ANSWER
-        ? { maxDirectResponseBodySizeBytes: { value: LONGEST_ANSWER } }
+      ...(longest > DEFAULT_MAX_BODY_BYTES
+        ? { maxDirectResponseBodySizeBytes: { value: MAX_BODY_BYTES } }
         : {}),
     });
     this.#encoded.set(part, { domains, bytes });
@@ -113,14 +113,14 @@ export class RouteAssembler {
 }
 
 /** Envoy's default size limit for a direct response body, in bytes. */
-const USUAL_ANSWER = 4096;
+const DEFAULT_MAX_BODY_BYTES = 4096;
 
 interface Encoded {
   readonly domains: readonly string[];
   readonly bytes: Uint8Array;
 }
 
-function sameTexts(a: readonly string[], b: readonly string[]): boolean {
+function sameStrings(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((text, i) => text === b[i]);
 }
 

@@ -19,9 +19,9 @@ import { envoyPattern } from "../shared/pattern.ts";
 import type { PortRoute } from "../shared/routes.ts";
 import type { ClusterShare } from "../shared/targets.ts";
 import { hashPolicies } from "./hash_policies.ts";
-import { type HeaderChanges, headerChanges, isPlainText } from "./header_changes.ts";
-import { fractionOf, isStatus } from "../shared/faults.ts";
-import { filterSettings } from "./http_asks.ts";
+import { type HeaderChanges, headerChanges, isSafeHeaderValue } from "./header_changes.ts";
+import { fractionOf, isHttpStatus } from "../shared/faults.ts";
+import { perFilterConfig } from "./http_asks.ts";
 import { retryPolicy } from "./retries.ts";
 
 /** The port that a route is served on. */
@@ -40,17 +40,17 @@ const UNAVAILABLE = { directResponse: { status: 503 } };
  * requests, they fail instead.
  */
 export function routeOf(route: PortRoute, called: CalledPort): Partially<Route> {
-  const { match, asks } = route;
-  if (asks === undefined) return { match, ...actionOf(route, called, undefined) };
-  const refuse = (what: string) => called.refuse(`${what} (${asks.of})`);
+  const { match, features } = route;
+  if (features === undefined) return { match, ...actionOf(route, called, undefined) };
+  const refuse = (what: string) => called.refuse(`${what} (${features.of})`);
   const here = { ...called, refuse };
-  const made = asks.headers && headerChanges(asks.headers, refuse);
-  const action = actionOf(route, here, made?.authority);
+  const translated = features.headers && headerChanges(features.headers, refuse);
+  const action = actionOf(route, here, translated?.authority);
   return {
     match,
     ...action,
-    ...changesOf(made?.changes ?? {}, action),
-    typedPerFilterConfig: filterSettings(asks, refuse),
+    ...changesOf(translated?.changes ?? {}, action),
+    typedPerFilterConfig: perFilterConfig(features, refuse),
   };
 }
 
@@ -71,12 +71,12 @@ function changesOf(changes: HeaderChanges, more: HeaderChanges): HeaderChanges {
 type Action = Pick<Partially<Route>, "route" | "redirect" | "directResponse"> & HeaderChanges;
 
 function actionOf(route: PortRoute, called: CalledPort, authority: string | undefined): Action {
-  const { redirect, directResponse } = route.asks ?? {};
+  const { redirect, directResponse } = route.features ?? {};
   if (redirect !== undefined) return redirectOf(redirect, called);
-  if (directResponse !== undefined) return answerOf(directResponse, called);
+  if (directResponse !== undefined) return directResponseOf(directResponse, called);
   const [first, ...more] = route.shares;
   if (first === undefined) return UNAVAILABLE;
-  const rewrite = rewriteOf(route.asks?.rewrite, called);
+  const rewrite = rewriteOf(route.features?.rewrite, called);
   if (rewrite === undefined) return UNAVAILABLE;
   const own = more.length > 0 || first.headers === undefined
     ? undefined
@@ -89,7 +89,7 @@ function actionOf(route: PortRoute, called: CalledPort, authority: string | unde
 }
 
 function forwardOf(route: PortRoute, called: CalledPort): Partially<RouteAction> {
-  const { shares, timeout = 0, mirrors = [], asks } = route;
+  const { shares, timeout = 0, mirrors = [], features } = route;
   const hashes = hashPolicies(shares);
   const to = shares.length === 1 ? { cluster: shares[0]!.cluster } : {
     weightedClusters: { clusters: shares.map((share) => weighted(share, called)) },
@@ -98,7 +98,7 @@ function forwardOf(route: PortRoute, called: CalledPort): Partially<RouteAction>
     ...to,
     // Envoy's default timeout would end every call after 15 s, including streams.
     timeout: durationOf(timeout),
-    retryPolicy: retryPolicy(asks?.retries, hashes.length > 0),
+    retryPolicy: retryPolicy(features?.retries, hashes.length > 0),
     hashPolicy: hashes,
     requestMirrorPolicies: mirrors.map(({ cluster, percent }) => ({
       cluster,
@@ -112,12 +112,12 @@ function weighted(
   { cluster, weight, headers }: ClusterShare,
   { refuse }: CalledPort,
 ): Partially<ClusterWeight> {
-  const made = headers && headerChanges(headers, refuse);
+  const translated = headers && headerChanges(headers, refuse);
   return {
     name: cluster,
     weight: { value: weight },
-    ...made?.changes,
-    hostRewriteLiteral: made?.authority,
+    ...translated?.changes,
+    hostRewriteLiteral: translated?.authority,
   };
 }
 
@@ -129,7 +129,7 @@ function rewriteOf(
   if (rewrite === undefined) return { path: {} };
   const { uri, authority, uriRegexRewrite } = rewrite;
   const host = authority === "" ? {} : { host: authority };
-  if (!isPlainText(uri) || !isPlainText(authority)) {
+  if (!isSafeHeaderValue(uri) || !isSafeHeaderValue(authority)) {
     refuse("a rewrite that contains line breaks: matching requests fail");
     return undefined;
   }
@@ -147,7 +147,7 @@ function rewriteOf(
 
 /** Whether every backslash escapes another backslash or refers to an existing capture group. */
 function isSubstitution(text: string, regex: string): boolean {
-  if (!isPlainText(text)) return false;
+  if (!isSafeHeaderValue(text)) return false;
   const groups = RE2JS.compile(regex).groupCount();
   const rest = text.replaceAll(
     /\\(?:\\|(\d))/g,
@@ -170,7 +170,7 @@ function redirectOf(redirect: HTTPRedirect, called: CalledPort): Action {
   const responseCode = REDIRECTS.get(redirectCode);
   const portRedirect = redirectPort(redirect, called.number);
   const texts = [authority, uri, prefixRewrite, scheme];
-  if (responseCode === undefined || portRedirect > 65535 || !texts.every(isPlainText)) {
+  if (responseCode === undefined || portRedirect > 65535 || !texts.every(isSafeHeaderValue)) {
     called.refuse(
       `a redirect with code ${redirectCode} to port ${portRedirect}: matching requests fail`,
     );
@@ -196,14 +196,14 @@ function redirectPort({ port, derivePort, scheme }: HTTPRedirect, called: number
     : number;
 }
 
-function answerOf({ status, body }: HTTPDirectResponse, { refuse }: CalledPort): Action {
-  if (!isStatus(status)) {
+function directResponseOf({ status, body }: HTTPDirectResponse, { refuse }: CalledPort): Action {
+  if (!isHttpStatus(status)) {
     refuse(`a directResponse with status ${status}: matching requests fail`);
     return UNAVAILABLE;
   }
   const inlineBytes = body?.bytes ?? encoder.encode(body?.string ?? "");
-  if (inlineBytes.length > LONGEST_ANSWER) {
-    refuse(`a directResponse larger than ${LONGEST_ANSWER} bytes: matching requests fail`);
+  if (inlineBytes.length > MAX_BODY_BYTES) {
+    refuse(`a directResponse larger than ${MAX_BODY_BYTES} bytes: matching requests fail`);
     return UNAVAILABLE;
   }
   return {
@@ -214,10 +214,10 @@ function answerOf({ status, body }: HTTPDirectResponse, { refuse }: CalledPort):
 const encoder = new TextEncoder();
 
 /** The maximum size of a direct response body in bytes, as in Istio. */
-export const LONGEST_ANSWER = 1024 * 1024;
+export const MAX_BODY_BYTES = 1024 * 1024;
 
 /** Returns the size in bytes of the largest direct response body among the routes. */
-export function longestAnswer(routes: readonly Partially<Route>[]): number {
+export function largestBodySize(routes: readonly Partially<Route>[]): number {
   return routes.reduce(
     (longest, { directResponse }) =>
       Math.max(longest, directResponse?.body?.inlineBytes?.length ?? 0),

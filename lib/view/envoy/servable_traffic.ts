@@ -5,7 +5,7 @@
  * @module
  */
 import { envoyPattern } from "../shared/pattern.ts";
-import type { HttpMatch, HttpRoute, TextMatch, Traffic } from "../served_service.ts";
+import type { HttpMatch, HttpRoute, Traffic, ValueMatch } from "../served_service.ts";
 
 /** Traffic rules that Envoy accepts. */
 export interface ServableTraffic {
@@ -43,9 +43,9 @@ function problemOf(match: HttpMatch): string | undefined {
   const texts = [
     path,
     method,
-    ...[headers, without, queryParams].flatMap(Object.values<TextMatch>),
+    ...[headers, without, queryParams].flatMap(Object.values<ValueMatch>),
   ];
-  const pattern = texts.find((text) => text?.kind === "regex" && servableText(text) === undefined);
+  const pattern = texts.find((text) => text?.kind === "regex" && servableValue(text) === undefined);
   if (pattern !== undefined) return `the regex ${JSON.stringify(textOf(pattern))}`;
   const names = [...Object.keys(headers), ...Object.keys(without)];
   const name = names.find((header) => !isHeaderName(header));
@@ -61,15 +61,15 @@ function problemOf(match: HttpMatch): string | undefined {
 function servable(match: HttpMatch): HttpMatch {
   const { path, method, headers, without = {}, queryParams = {}, ...rest } = match;
   const wanted = Object.entries(headers).filter(([name]) => isHeaderName(name))
-    .map(([name, text]) => [name, servableText(text) ?? PRESENT] as const);
+    .map(([name, text]) => [name, servableValue(text) ?? PRESENT] as const);
   const unwanted = Object.entries(without).filter(([name]) => isHeaderName(name))
     .flatMap(([name, text]) => {
-      const good = servableText(text);
+      const good = servableValue(text);
       return good === undefined ? [] : [[name, good] as const];
     });
   const parameters = Object.entries(queryParams).filter(([name]) => isParameterName(name))
-    .map(([name, text]) => [name, servableText(text) ?? PRESENT] as const);
-  const [goodPath, goodMethod] = [path && servableText(path), method && servableText(method)];
+    .map(([name, text]) => [name, servableValue(text) ?? PRESENT] as const);
+  const [goodPath, goodMethod] = [path && servableValue(path), method && servableValue(method)];
   return {
     ...rest,
     ...(goodPath === undefined ? {} : { path: goodPath }),
@@ -81,21 +81,21 @@ function servable(match: HttpMatch): HttpMatch {
 }
 
 /** The maximum length of a query parameter name. */
-const LONGEST_NAME = 1024;
+const MAX_PARAMETER_NAME_LENGTH = 1024;
 
 function isParameterName(name: string): boolean {
-  return name !== "" && name.length <= LONGEST_NAME;
+  return name !== "" && name.length <= MAX_PARAMETER_NAME_LENGTH;
 }
 
-const PRESENT: TextMatch = { kind: "present" };
+const PRESENT: ValueMatch = { kind: "present" };
 
-function servableText(text: TextMatch): TextMatch | undefined {
+function servableValue(text: ValueMatch): ValueMatch | undefined {
   if (text.kind !== "regex") return text;
   const value = envoyPattern(text.value);
   return value === undefined ? undefined : { kind: "regex", value };
 }
 
-function textOf(text: TextMatch): string {
+function textOf(text: ValueMatch): string {
   return text.kind === "present" ? "" : text.value;
 }
 

@@ -5,19 +5,19 @@
  */
 import type { Service } from "../../model/service.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
-import type { Oddity } from "./endpoint.ts";
+import type { ClusterIssue } from "./endpoint.ts";
 import { outlierOf } from "./load_balancing.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
 
 /** Returns a finding for each unsupported setting in a DestinationRule policy. */
-export function unservedOddities(
+export function policyIssues(
   policy: ClusterPolicy,
   service: Service,
-  of: string,
+  ruleName: string,
   subset: string,
-): Oddity[] {
+): ClusterIssue[] {
   const where = subset === "" ? "" : ` for subset ${subset}`;
-  const rule = of === "" ? "" : ` (DestinationRule ${of})`;
+  const rule = ruleName === "" ? "" : ` (DestinationRule ${ruleName})`;
   const all = [
     ...unservedTls(policy),
     ...unservedBalancing(policy, service),

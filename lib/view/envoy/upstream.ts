@@ -49,10 +49,10 @@ export function httpOptions(upstream: Upstream): StringMap<Any> {
   const isHttp = protocolClass(port) === "http";
   const pool = isHttp ? policy?.connectionPool : undefined;
   const common = pool && httpConnectionsOf(pool);
-  const names = isHttp ? namesOf(upstream) : undefined;
-  const asClient = pool?.http?.useClientProtocol === true;
-  const http2 = toHttp2(upstream);
-  if (!http2 && !asClient && common === undefined && names === undefined) return {};
+  const names = isHttp ? autoSniOptions(upstream) : undefined;
+  const useClientProtocol = pool?.http?.useClientProtocol === true;
+  const http2 = usesHttp2(upstream);
+  if (!http2 && !useClientProtocol && common === undefined && names === undefined) return {};
   const http2ProtocolOptions = pool === undefined ? {} : http2OptionsOf(pool);
   const versions: Partially<HttpVersions> = http2
     ? { http2ProtocolOptions }
@@ -61,14 +61,14 @@ export function httpOptions(upstream: Upstream): StringMap<Any> {
     [HTTP_OPTIONS]: upstreamHttpOptionsCodec.pack({
       commonHttpProtocolOptions: common,
       upstreamHttpProtocolOptions: names,
-      ...(asClient
+      ...(useClientProtocol
         ? { useDownstreamProtocolConfig: { httpProtocolOptions: {}, http2ProtocolOptions } }
         : { explicitHttpConfig: versions }),
     }),
   };
 }
 
-function toHttp2({ port, policy }: Upstream): boolean {
+function usesHttp2({ port, policy }: Upstream): boolean {
   return speaksHttp2(port) || (protocolClass(port) === "http" &&
     policy?.connectionPool?.http?.h2UpgradePolicy === "UPGRADE");
 }
@@ -77,10 +77,10 @@ function toHttp2({ port, policy }: Upstream): boolean {
  * If no SNI is set, takes it from the request's host. Also validates the certificate against that
  * host, unless subject alternative names are configured or verification is disabled.
  */
-function namesOf(upstream: Upstream) {
+function autoSniOptions(upstream: Upstream) {
   const tls = tlsOf(upstream);
   if (tls === undefined || (tls.sni ?? "") !== "") return undefined;
-  const named = subjectsOf(upstream, tls).length > 0;
+  const named = subjectAltNamesOf(upstream, tls).length > 0;
   const autoSanValidation = !named && tls.insecureSkipVerify?.value !== true;
   return { autoSni: true, ...(autoSanValidation ? { autoSanValidation } : {}) };
 }
@@ -116,15 +116,15 @@ function tlsSocket(
 ): NamedExtension {
   const { service, port, policy } = upstream;
   const sni = tls.sni || (protocolClass(port) === "http" ? undefined : serverName(service));
-  const asClient = policy?.connectionPool?.http?.useClientProtocol === true;
-  const protocols = toHttp2(upstream) ? ["h2"] : asClient ? [] : ["http/1.1"];
+  const useClientProtocol = policy?.connectionPool?.http?.useClientProtocol === true;
+  const protocols = usesHttp2(upstream) ? ["h2"] : useClientProtocol ? [] : ["http/1.1"];
   const { mode, clientCertificate = "", privateKey = "", caCrl = "" } = tls;
-  const shown = mode === "MUTUAL" && clientCertificate !== "" && privateKey !== "";
+  const hasClientCertificate = mode === "MUTUAL" && clientCertificate !== "" && privateKey !== "";
   const context = upstreamTlsContextCodec.pack({
     sni,
     commonTlsContext: {
       alpnProtocols: protocolClass(port) === "http" ? protocols : [],
-      tlsCertificates: shown
+      tlsCertificates: hasClientCertificate
         ? [{
           certificateChain: { filename: clientCertificate },
           privateKey: { filename: privateKey },
@@ -133,9 +133,9 @@ function tlsSocket(
       validationContext: tls.insecureSkipVerify?.value === true
         ? { trustChainVerification: "ACCEPT_UNTRUSTED" }
         : {
-          trustedCa: { filename: authoritiesOf(tls) || trustedCa },
+          trustedCa: { filename: caFileOf(tls) || trustedCa },
           crl: caCrl === "" ? undefined : { filename: caCrl },
-          matchTypedSubjectAltNames: subjectsOf(upstream, tls).map(nameMatcher),
+          matchTypedSubjectAltNames: subjectAltNamesOf(upstream, tls).map(nameMatcher),
         },
     },
   });
@@ -143,12 +143,12 @@ function tlsSocket(
 }
 
 /** Returns the CA file, or "" to use `envoy.trustedCa`, which is also what `system` means. */
-function authoritiesOf({ caCertificates = "" }: Partially<ClientTLSSettings>): string {
+function caFileOf({ caCertificates = "" }: Partially<ClientTLSSettings>): string {
   return caCertificates === "system" ? "" : caCertificates;
 }
 
 /** Returns the DestinationRule's subject alternative names, or the service's if it has none. */
-function subjectsOf(
+function subjectAltNamesOf(
   { service }: Upstream,
   { subjectAltNames = [] }: Partially<ClientTLSSettings>,
 ): readonly string[] {

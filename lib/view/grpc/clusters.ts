@@ -5,15 +5,15 @@
  */
 import type { Resource } from "../../model/resource.ts";
 import { type Cluster, clusterCodec, type Partially } from "../../wire/messages.ts";
-import type { Place } from "../shared/place_endpoints.ts";
+import type { EndpointAddress } from "../shared/place_endpoints.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
 /** The minimum hash ring size, unless a DestinationRule sets one. */
-const USUAL_RING = 1024;
+const DEFAULT_RING_SIZE = 1024;
 
 /** The largest ring size that every gRPC library accepts. */
-const LARGEST_RING = 8 * 1024 * 1024;
+const MAX_RING_SIZE = 8 * 1024 * 1024;
 
 /** Returns the consistent hash header, or undefined if there is none that gRPC clients can use. */
 export function hashHeader(policy: ClusterPolicy | undefined): string | undefined {
@@ -35,7 +35,7 @@ export function edsCluster(name: string, policy?: ClusterPolicy): Resource {
 }
 
 /** Builds a cluster with a single DNS name that each client resolves itself. */
-export function dnsCluster(name: string, place: Place, policy?: ClusterPolicy): Resource {
+export function dnsCluster(name: string, place: EndpointAddress, policy?: ClusterPolicy): Resource {
   if (place.kind !== "socket") throw new Error(`not a DNS name: ${place.path}`);
   const socketAddress = { address: place.address, portValue: place.port };
   const loadAssignment = {
@@ -48,23 +48,25 @@ export function dnsCluster(name: string, place: Place, policy?: ClusterPolicy): 
 function clusterOf(
   name: string,
   policy: ClusterPolicy | undefined,
-  how: Partially<Cluster>,
+  discovery: Partially<Cluster>,
 ): Resource {
-  const most = policy?.connectionPool?.http?.http2MaxRequests ?? 0;
+  const maxRequests = policy?.connectionPool?.http?.http2MaxRequests ?? 0;
   return viewResource(clusterCodec, name, {
     name,
-    ...how,
-    ...choice(policy),
-    circuitBreakers: { thresholds: [{ maxRequests: { value: most > 0 ? most : NO_LIMIT } }] },
+    ...discovery,
+    ...lbPolicyOf(policy),
+    circuitBreakers: {
+      thresholds: [{ maxRequests: { value: maxRequests > 0 ? maxRequests : NO_LIMIT } }],
+    },
   });
 }
 
-function choice(policy: ClusterPolicy | undefined): Partially<Cluster> {
+function lbPolicyOf(policy: ClusterPolicy | undefined): Partially<Cluster> {
   if (hashHeader(policy) === undefined) return { lbPolicy: "ROUND_ROBIN" };
   const { ringHash, minimumRingSize } = policy!.loadBalancer!.consistentHash!;
-  const size = Number(ringHash?.minimumRingSize || minimumRingSize || USUAL_RING);
+  const size = Number(ringHash?.minimumRingSize || minimumRingSize || DEFAULT_RING_SIZE);
   return {
     lbPolicy: "RING_HASH",
-    ringHashLbConfig: { minimumRingSize: { value: Math.min(size, LARGEST_RING) } },
+    ringHashLbConfig: { minimumRingSize: { value: Math.min(size, MAX_RING_SIZE) } },
   };
 }

@@ -11,7 +11,7 @@ import {
   type LocalityLbEndpoints,
   type Partially,
 } from "../../wire/messages.ts";
-import type { EndpointGroup, PlacedEndpoint } from "../shared/place_endpoints.ts";
+import type { EndpointGroup, WeightedEndpoint } from "../shared/place_endpoints.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
 /**
@@ -26,12 +26,16 @@ export function grpcEndpoints(
   const taken = new Set(groups.map(keyOf));
   return viewResource(clusterLoadAssignmentCodec, name, {
     clusterName: name,
-    endpoints: ring ? groups.map(inRing) : groups.flatMap((group) => localitiesOf(group, taken)),
+    endpoints: ring
+      ? groups.map(ringLocality)
+      : groups.flatMap((group) => localitiesOf(group, taken)),
   });
 }
 
 /** Uses locality weight 1, because a ring multiplies each endpoint's weight by its locality's. */
-function inRing({ locality, priority, endpoints }: EndpointGroup): Partially<LocalityLbEndpoints> {
+function ringLocality(
+  { locality, priority, endpoints }: EndpointGroup,
+): Partially<LocalityLbEndpoints> {
   return {
     locality,
     priority,
@@ -59,16 +63,16 @@ function localitiesOf(
   const byWeight = [...Map.groupBy(group.endpoints, ({ weight }) => weight)]
     .sort(([a], [b]) => a - b);
   return byWeight.map(([weight, endpoints], index): Partially<LocalityLbEndpoints> => ({
-    locality: index === 0 ? group.locality : furtherLocality(group, weight, taken),
+    locality: index === 0 ? group.locality : extraLocality(group, weight, taken),
     priority: group.priority,
     // Clients ignore a locality that has no weight, and all its endpoints.
-    loadBalancingWeight: { value: weight * (inService(endpoints) || endpoints.length) },
+    loadBalancingWeight: { value: weight * (countActive(endpoints) || endpoints.length) },
     lbEndpoints: endpoints.map(lbEndpoint),
   }));
 }
 
 /** Returns an unused locality derived from the group's own. */
-function furtherLocality(
+function extraLocality(
   { locality, priority }: LocalityOf,
   weight: number,
   taken: Set<string>,
@@ -76,32 +80,32 @@ function furtherLocality(
   const { subZone } = locality;
   for (let count = 1;; count++) {
     const suffix = `(weight ${weight}${count === 1 ? "" : `, ${count}`})`;
-    const further = { ...locality, subZone: subZone === "" ? suffix : `${subZone} ${suffix}` };
-    const key = keyOf({ locality: further, priority });
+    const extra = { ...locality, subZone: subZone === "" ? suffix : `${subZone} ${suffix}` };
+    const key = keyOf({ locality: extra, priority });
     if (taken.has(key)) continue;
     taken.add(key);
-    return further;
+    return extra;
   }
 }
 
 /**
  * Counts the endpoints that are not draining. Draining ones must not add to the locality's weight.
  */
-function inService(endpoints: readonly PlacedEndpoint[]): number {
+function countActive(endpoints: readonly WeightedEndpoint[]): number {
   return endpoints.filter(({ draining }) => !draining).length;
 }
 
-function lbEndpoint({ place, weight, draining }: PlacedEndpoint): Partially<LbEndpoint> {
+function lbEndpoint({ place, weight, draining }: WeightedEndpoint): Partially<LbEndpoint> {
   if (place.kind !== "socket") throw new Error(`not an IP address: ${place.path}`);
   const { address, port } = place;
   return {
-    endpoint: { address: { socketAddress: { address: plain(address), portValue: port } } },
+    endpoint: { address: { socketAddress: { address: canonicalIp(address), portValue: port } } },
     ...(draining ? { healthStatus: "DRAINING" } : {}),
     loadBalancingWeight: { value: weight },
   };
 }
 
 /** Returns the canonical form of an IP address. */
-function plain(address: string): string {
+function canonicalIp(address: string): string {
   return ipaddr.IPv6.isValid(address) ? ipaddr.IPv6.parse(address).toString() : address;
 }

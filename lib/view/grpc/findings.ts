@@ -13,7 +13,7 @@ import { unservedTraffic } from "./unserved_traffic.ts";
 /** Collects the findings for one service, without duplicates. */
 export class Findings {
   readonly #served: ServedService;
-  readonly #unable = new Set<string>();
+  readonly #unsupported = new Set<string>();
   readonly #missing = new Set<string>();
   readonly #repeated = new Set<string>();
   #unix = false;
@@ -24,8 +24,8 @@ export class Findings {
   }
 
   /** Records match conditions that clients cannot evaluate. */
-  unable(conditions: readonly string[]): void {
-    for (const condition of conditions) this.#unable.add(condition);
+  unsupported(conditions: readonly string[]): void {
+    for (const condition of conditions) this.#unsupported.add(condition);
   }
 
   /** Records destination hosts, ports and subsets that do not exist. */
@@ -61,12 +61,12 @@ export class Findings {
 
   *#ofService(): Iterable<readonly [rule: string, message: string]> {
     const { hosts, ports, subjectAltNames } = this.#served.service;
-    const wild = hosts.filter((host) => host.includes("*"));
-    if (wild.length > 0) {
+    const wildcards = hosts.filter((host) => host.includes("*"));
+    if (wildcards.length > 0) {
       yield [
         "view/grpc-wildcard-host",
         `gRPC clients cannot call ${
-          wild.join(", ")
+          wildcards.join(", ")
         }: they request the exact name that they dial; ` +
         "list each host or add aliases",
       ];
@@ -86,10 +86,10 @@ export class Findings {
   }
 
   *#ofTraffic(): Iterable<readonly [rule: string, message: string]> {
-    if (this.#unable.size === 0) return;
+    if (this.#unsupported.size === 0) return;
     yield [
       "view/grpc-match",
-      `gRPC clients cannot match calls on ${[...this.#unable].join("; on ")}; ` +
+      `gRPC clients cannot match calls on ${[...this.#unsupported].join("; on ")}; ` +
       "these matches are omitted from their routes",
     ];
   }

@@ -38,8 +38,8 @@ export function listenerParts(
   ports: readonly ServicePort[],
   fault: boolean,
 ): Part<GrpcListener>[] {
-  const usual = usualPort(ports);
-  if (usual === undefined) return [];
+  const fallback = defaultPort(ports);
+  if (fallback === undefined) return [];
   const parts = new Map<string, GrpcListener>();
   const add = (name: string, port: number, rank: number) => {
     if (!parts.has(name)) {
@@ -50,7 +50,7 @@ export function listenerParts(
   for (const [names, rank] of [[hosts, 0], [aliases, 1]] as const) {
     for (const name of names) {
       if (name.includes("*")) continue;
-      add(name, usual.number, rank);
+      add(name, fallback.number, rank);
       for (const { number } of ports) add(formatHostPort(name, number), number, rank);
     }
   }
@@ -67,7 +67,7 @@ export function grpcListener(name: string, { routes, fault }: GrpcListener): Res
 }
 
 /** Returns the port for targets that name none: the first GRPC or HTTP2 port, or else the first. */
-function usualPort(ports: readonly ServicePort[]): ServicePort | undefined {
+function defaultPort(ports: readonly ServicePort[]): ServicePort | undefined {
   return ports.find(({ protocol }) => protocol === "GRPC" || protocol === "HTTP2") ?? ports[0];
 }
 

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { HttpMatch, HttpRoute, TextMatch } from "../served_service.ts";
-import { fitsPattern, re2Pattern } from "../shared/pattern.ts";
+import type { HttpMatch, HttpRoute, ValueMatch } from "../served_service.ts";
+import { matchesRe2, re2Pattern } from "../shared/pattern.ts";
 
 /** HTTP routes adapted to gRPC. */
 export interface GrpcHttpRoutes {
@@ -15,7 +15,7 @@ export interface GrpcHttpRoutes {
 }
 
 /** The result of adapting one match. */
-type Made =
+type AdaptedMatch =
   | { readonly kind: "match"; readonly match: HttpMatch }
   /** No gRPC call can satisfy the match. */
   | { readonly kind: "never" }
@@ -33,10 +33,10 @@ export function grpcHttpRoutes(http: readonly HttpRoute[]): GrpcHttpRoutes {
     if (route.matches.length === 0) return [route];
     const wider: HttpMatch[] = [];
     const matches = route.matches.flatMap((wanted): HttpMatch[] => {
-      const made = grpcMatch(wanted);
-      if (made.kind === "unable" || made.kind === "wider") unable.push(made.what);
-      if (made.kind === "wider") wider.push(made.match);
-      return made.kind === "match" ? withoutHeaders(made.match, wanted.without ?? {}) : [];
+      const adapted = grpcMatch(wanted);
+      if (adapted.kind === "unable" || adapted.kind === "wider") unable.push(adapted.what);
+      if (adapted.kind === "wider") wider.push(adapted.match);
+      return adapted.kind === "match" ? withoutHeaders(adapted.match, wanted.without ?? {}) : [];
     });
     return [
       ...(matches.length === 0 ? [] : [{ ...route, matches }]),
@@ -49,35 +49,35 @@ export function grpcHttpRoutes(http: readonly HttpRoute[]): GrpcHttpRoutes {
 /** gRPC libraries do not specify which scheme their route matching sees. */
 const SCHEME = ":scheme";
 
-function grpcMatch(wanted: HttpMatch): Made {
+function grpcMatch(wanted: HttpMatch): AdaptedMatch {
   const { headers: { [SCHEME]: scheme, ...headers }, without = {}, queryParams } = wanted;
   // gRPC calls have no query string.
   if (queryParams !== undefined) return { kind: "never" };
-  const made = seenMatch({ ...wanted, headers });
-  if (made.kind !== "match") return made;
-  const what = scheme === undefined ? unseenWithout(without) : "scheme";
-  return what === undefined ? made : { kind: "wider", match: made.match, what };
+  const adapted = adaptConditions({ ...wanted, headers });
+  if (adapted.kind !== "match") return adapted;
+  const what = scheme === undefined ? unsupportedWithoutHeaders(without) : "scheme";
+  return what === undefined ? adapted : { kind: "wider", match: adapted.match, what };
 }
 
-function seenMatch({ path, anyCase, method, headers, port }: HttpMatch): Made {
+function adaptConditions({ path, anyCase, method, headers, port }: HttpMatch): AdaptedMatch {
   if (method?.kind === "regex" && re2Pattern(method.value) === undefined) {
     return unable("method", method);
   }
   if (method !== undefined && !isPost(method)) return { kind: "never" };
-  const wanted: [string, TextMatch][] = [];
+  const wanted: [string, ValueMatch][] = [];
   for (const [name, text] of Object.entries(headers)) {
-    const what = unseen(name, text);
+    const what = unsupportedHeader(name, text);
     if (what !== undefined) return { kind: "unable", what };
-    const taken = textFor(text);
-    if (taken === undefined) return unable(`header ${name}`, text);
-    wanted.push([name, taken]);
+    const accepted = grpcValueMatch(text);
+    if (accepted === undefined) return unable(`header ${name}`, text);
+    wanted.push([name, accepted]);
   }
-  const taken = path && textFor(path);
-  if (path !== undefined && taken === undefined) return unable("path", path);
+  const accepted = path && grpcValueMatch(path);
+  if (path !== undefined && accepted === undefined) return unable("path", path);
   return {
     kind: "match",
     match: {
-      ...(taken === undefined ? {} : { path: taken }),
+      ...(accepted === undefined ? {} : { path: accepted }),
       ...(anyCase === undefined ? {} : { anyCase }),
       headers: Object.fromEntries(wanted),
       ...(port === undefined ? {} : { port }),
@@ -86,15 +86,17 @@ function seenMatch({ path, anyCase, method, headers, port }: HttpMatch): Made {
 }
 
 /** The maximum number of `withoutHeaders` entries. Each one can double the number of matches. */
-const MOST_WITHOUT = 3;
+const MAX_WITHOUT_HEADERS = 3;
 
 /** Describes the first `withoutHeaders` condition that clients cannot evaluate, if any. */
-function unseenWithout(without: Readonly<Record<string, TextMatch>>): string | undefined {
+function unsupportedWithoutHeaders(
+  without: Readonly<Record<string, ValueMatch>>,
+): string | undefined {
   const texts = Object.entries(without);
-  if (texts.length > MOST_WITHOUT) return `more than ${MOST_WITHOUT} withoutHeaders`;
+  if (texts.length > MAX_WITHOUT_HEADERS) return `more than ${MAX_WITHOUT_HEADERS} withoutHeaders`;
   for (const [name, text] of texts) {
-    const what = unseen(name, text) ??
-      (textFor(text) === undefined ? `withoutHeaders ${name}` : undefined);
+    const what = unsupportedHeader(name, text) ??
+      (grpcValueMatch(text) === undefined ? `withoutHeaders ${name}` : undefined);
     if (what !== undefined) return what;
   }
   return undefined;
@@ -106,26 +108,26 @@ function unseenWithout(without: Readonly<Record<string, TextMatch>>): string | u
  */
 function withoutHeaders(
   match: HttpMatch,
-  without: Readonly<Record<string, TextMatch>>,
+  without: Readonly<Record<string, ValueMatch>>,
 ): HttpMatch[] {
   return Object.entries(without).reduce((matches: HttpMatch[], [name, text]) => {
     const absent = (one: HttpMatch): HttpMatch => ({
       ...one,
       without: { ...one.without, [name]: { kind: "present" } },
     });
-    const taken = textFor(text)!;
-    if (taken.kind === "present") return matches.map(absent);
+    const accepted = grpcValueMatch(text)!;
+    if (accepted.kind === "present") return matches.map(absent);
     const other = (one: HttpMatch): HttpMatch => ({
       ...one,
       headers: { [name]: { kind: "present" }, ...one.headers },
-      without: { ...one.without, [name]: taken },
+      without: { ...one.without, [name]: accepted },
     });
     return matches.flatMap((one) => [absent(one), other(one)]);
   }, [match]);
 }
 
 /** Whether the method condition accepts POST, which every gRPC call uses. */
-function isPost(method: TextMatch): boolean {
+function isPost(method: ValueMatch): boolean {
   switch (method.kind) {
     case "present":
       return true;
@@ -135,13 +137,13 @@ function isPost(method: TextMatch): boolean {
       return "POST".startsWith(method.value);
     case "regex": {
       const pattern = re2Pattern(method.value);
-      return pattern !== undefined && fitsPattern("POST", pattern);
+      return pattern !== undefined && matchesRe2("POST", pattern);
     }
   }
 }
 
 /** Transport headers. gRPC libraries add them after routing, or only some expose them to it. */
-const OF_TRANSPORT: ReadonlySet<string> = new Set([
+const TRANSPORT_HEADERS: ReadonlySet<string> = new Set([
   "connection",
   "content-length",
   "content-type",
@@ -157,25 +159,25 @@ const OF_TRANSPORT: ReadonlySet<string> = new Set([
 ]);
 
 /** Describes why some clients cannot match on the header. Returns undefined if all can. */
-function unseen(name: string, text: TextMatch): string | undefined {
+function unsupportedHeader(name: string, text: ValueMatch): string | undefined {
   if (name.startsWith(":")) return `header ${name}, which is not metadata`;
   if (name.endsWith("-bin")) return `header ${name}, which is binary`;
   const plain = name === "content-type" && text.kind === "exact" &&
     text.value === "application/grpc";
-  if (plain || !(OF_TRANSPORT.has(name) || name.startsWith("grpc-"))) return undefined;
+  if (plain || !(TRANSPORT_HEADERS.has(name) || name.startsWith("grpc-"))) return undefined;
   return `header ${name}, which is set by the transport`;
 }
 
-function unable(place: string, text: TextMatch): Made {
+function unable(field: string, text: ValueMatch): AdaptedMatch {
   const value = text.kind === "present" ? "" : text.value;
   return {
     kind: "unable",
-    what: `${place} regex ${JSON.stringify(value)}, which is invalid RE2 or too large`,
+    what: `${field} regex ${JSON.stringify(value)}, which is invalid RE2 or too large`,
   };
 }
 
 /** Returns the condition in a form that every client accepts, or undefined if there is none. */
-function textFor(text: TextMatch): TextMatch | undefined {
+function grpcValueMatch(text: ValueMatch): ValueMatch | undefined {
   switch (text.kind) {
     case "present":
     case "exact":

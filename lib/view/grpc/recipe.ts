@@ -13,26 +13,26 @@ import type { Resource } from "../../model/resource.ts";
 import { routeConfigurationCodec } from "../../wire/messages.ts";
 import type { Contribution, Part, Translator } from "../translator.ts";
 import type { ServedService } from "../served_service.ts";
-import { settleDomains } from "../shared/domains.ts";
-import { isIpAddress, lookedUp } from "../shared/looked_up.ts";
+import { resolveDomains } from "../shared/domains.ts";
+import { isIpAddress, resolveEndpoints } from "../shared/looked_up.ts";
 import { clusterName, protocolClass } from "../shared/names.ts";
 import {
   type EndpointGroup,
-  type PlacedEndpoint,
-  placeEndpoints,
+  groupEndpoints,
+  type WeightedEndpoint,
 } from "../shared/place_endpoints.ts";
 import { destinations, endpointsWith, isHidden } from "../shared/served_parts.ts";
-import { destinationsByHost, type Directed } from "../shared/targets.ts";
+import { destinationsByHost, type RoutedService } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
-import { anyAsks } from "../rules/route_asks.ts";
+import { anyRouteUses } from "../rules/route_asks.ts";
 import { dnsCluster, edsCluster, hashHeader } from "./clusters.ts";
 import { grpcEndpoints } from "./endpoints.ts";
 import { Findings } from "./findings.ts";
 import { type GrpcListener, grpcListener, listenerParts } from "./listeners.ts";
-import { grpcRoutes, leadsNowhere, nowhere, routesName } from "./routes.ts";
+import { emptyClusterName, grpcRoutes, routesName, usesEmptyCluster } from "./routes.ts";
 
-export const grpcRecipe: Translator<GrpcListener> = {
+export const grpcTranslator: Translator<GrpcListener> = {
   contribute(served, _context, addresses) {
     return new GrpcService(served, addresses).contribution();
   },
@@ -42,9 +42,9 @@ export const grpcRecipe: Translator<GrpcListener> = {
       key,
       domains: [{ text: name, rank: data.rank }],
     }));
-    const settled = settleDomains(claims, namespace, `target xds:///${name}`);
-    const winner = parts[settled.granted.findIndex((names) => names.length > 0)]!;
-    return { resource: grpcListener(name, winner.data), findings: settled.findings };
+    const resolved = resolveDomains(claims, namespace, `target xds:///${name}`);
+    const winner = parts[resolved.granted.findIndex((names) => names.length > 0)]!;
+    return { resource: grpcListener(name, winner.data), findings: resolved.findings };
   },
 };
 
@@ -66,7 +66,7 @@ class GrpcService {
   }
 
   contribution(): Contribution<GrpcListener> {
-    const service = callable(this.#served.service);
+    const service = dialable(this.#served.service);
     const hidden = isHidden(service);
     if (!hidden && service.hosts.length > 0) this.#serve(service);
     return {
@@ -83,10 +83,10 @@ class GrpcService {
 
   #serve(service: Service): void {
     const { traffic, routesOnly } = this.#served;
-    const fault = anyAsks(traffic.http, "fault");
+    const fault = anyRouteUses(traffic.http, "fault");
     const all = destinations(service);
     const own = routesOnly === undefined ? all : [];
-    const others = destinationsByHost(traffic, own, (other) => destinations(callable(other)));
+    const others = destinationsByHost(traffic, own, (other) => destinations(dialable(other)));
     const only = routesOnly && { routesOnly };
     for (const destination of all) {
       this.#parts.push(...listenerParts(destination, destination.ports, fault));
@@ -96,17 +96,17 @@ class GrpcService {
     }
   }
 
-  #port(directed: Directed, port: ServicePort): void {
-    const { service, traffic } = directed;
-    const made = grpcRoutes(directed, port);
-    this.#findings.unable(made.unable);
-    this.#findings.missing(made.missing);
+  #port(routed: RoutedService, port: ServicePort): void {
+    const { service, traffic } = routed;
+    const built = grpcRoutes(routed, port);
+    this.#findings.unsupported(built.unable);
+    this.#findings.missing(built.missing);
     const name = routesName(service, port.number);
-    this.#routes.push(viewResource(routeConfigurationCodec, name, made.message));
-    if (leadsNowhere(made, service, port.number)) {
-      this.#edsCluster(nowhere(service, port.number), []);
+    this.#routes.push(viewResource(routeConfigurationCodec, name, built.message));
+    if (usesEmptyCluster(built, service, port.number)) {
+      this.#edsCluster(emptyClusterName(service, port.number), []);
     }
-    if (directed.routesOnly !== undefined) return;
+    if (routed.routesOnly !== undefined) return;
     this.#cluster(service, port, "", service.endpoints);
     for (const [subset, labels] of traffic.subsets) {
       this.#cluster(service, port, subset, endpointsWith(service.endpoints, labels));
@@ -124,17 +124,17 @@ class GrpcService {
     const policy = policyFor(policies, port.number, subset);
     const sockets = members.filter(({ address }) => !address.startsWith("unix://"));
     if (sockets.length < members.length) this.#findings.unix();
-    const { groups, repeated } = placeEndpoints(service, port, sockets);
+    const { groups, repeated } = groupEndpoints(service, port, sockets);
     this.#findings.repeated(repeated);
     const [only, ...more] = groups.flatMap(({ endpoints }) => endpoints);
-    if (only !== undefined && more.length === 0 && !only.draining && isName(only)) {
+    if (only !== undefined && more.length === 0 && !only.draining && isDnsName(only)) {
       this.#clusters.push(dnsCluster(name, only.place, policy));
       return;
     }
-    const placement = placeEndpoints(
+    const placement = groupEndpoints(
       service,
       port,
-      lookedUp(sockets, this.#addresses, this.#lookUps),
+      resolveEndpoints(sockets, this.#addresses, this.#lookUps),
     );
     if (placement.drainIgnored) this.#findings.drainIgnored();
     this.#edsCluster(name, placement.groups, policy);
@@ -150,16 +150,16 @@ class GrpcService {
  * Restricts a service to dialable hosts and supported ports. With no proxy to forward to the
  * original destination, a passthrough service without endpoints uses DNS resolution instead.
  */
-function callable(service: Service): Service {
+function dialable(service: Service): Service {
   const { resolution, endpoints, workloadSelector } = service;
   const hosts = service.hosts.filter((host) => !host.includes("*"));
   const ports = service.ports.filter((port) => protocolClass(port) !== "udp");
-  const passedOn = resolution === "NONE" || resolution === "DYNAMIC_DNS";
-  const lookedUp = passedOn && endpoints.length === 0 && workloadSelector === undefined;
+  const passthrough = resolution === "NONE" || resolution === "DYNAMIC_DNS";
+  const lookedUp = passthrough && endpoints.length === 0 && workloadSelector === undefined;
   return { ...service, hosts, ports, ...(lookedUp ? { resolution: "DNS" } : {}) };
 }
 
 /** Whether the endpoint's address is a DNS name. */
-function isName({ place }: PlacedEndpoint): boolean {
+function isDnsName({ place }: WeightedEndpoint): boolean {
   return place.kind === "socket" && !isIpAddress(place.address);
 }

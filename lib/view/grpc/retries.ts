@@ -14,7 +14,7 @@ export interface GrpcRetries {
 }
 
 /** The `retryOn` conditions that every gRPC library supports. */
-const REASONS: ReadonlySet<string> = new Set([
+const SUPPORTED_CONDITIONS: ReadonlySet<string> = new Set([
   "cancelled",
   "deadline-exceeded",
   "internal",
@@ -23,27 +23,31 @@ const REASONS: ReadonlySet<string> = new Set([
 ]);
 
 /** The supported subset of Istio's defaults, for routes that set `attempts` but not `retryOn`. */
-const USUAL_REASONS = ["unavailable", "cancelled"];
+const DEFAULT_CONDITIONS = ["unavailable", "cancelled"];
 
 /** Connection-level conditions, which gRPC clients always retry transparently. */
-const OF_CONNECTIONS: ReadonlySet<string> = new Set(["connect-failure", "refused-stream"]);
+const CONNECTION_CONDITIONS: ReadonlySet<string> = new Set(["connect-failure", "refused-stream"]);
 
 /** Converts an Istio retry policy and lists the settings that gRPC clients do not support. */
-export function grpcRetries(written: HTTPRetry): GrpcRetries {
-  const { attempts, retryOn, perTryTimeout, backoff } = written;
+export function grpcRetries(retries: HTTPRetry): GrpcRetries {
+  const { attempts, retryOn, perTryTimeout, backoff } = retries;
   if (attempts <= 0) return { policy: undefined, unserved: [] };
   const parts = retryOn.split(",").map((part) => part.trim()).filter((part) => part !== "");
-  const reasons = retryOn === "" ? USUAL_REASONS : parts.filter((part) => REASONS.has(part));
-  const lost = parts.filter((part) => !REASONS.has(part) && !OF_CONNECTIONS.has(part));
+  const conditions = retryOn === ""
+    ? DEFAULT_CONDITIONS
+    : parts.filter((part) => SUPPORTED_CONDITIONS.has(part));
+  const unsupported = parts.filter((part) =>
+    !SUPPORTED_CONDITIONS.has(part) && !CONNECTION_CONDITIONS.has(part)
+  );
   const unserved = [
-    ...(lost.length === 0 ? [] : [`retryOn ${lost.join(", ")}`]),
+    ...(unsupported.length === 0 ? [] : [`retryOn ${unsupported.join(", ")}`]),
     ...(perTryTimeout === undefined ? [] : ["perTryTimeout"]),
-    ...(written.retryRemoteLocalities?.value === true ? ["retryRemoteLocalities"] : []),
+    ...(retries.retryRemoteLocalities?.value === true ? ["retryRemoteLocalities"] : []),
   ];
-  if (reasons.length === 0) return { policy: undefined, unserved };
+  if (conditions.length === 0) return { policy: undefined, unserved };
   const baseInterval = clampedDuration(backoff);
   const policy: Partially<RetryPolicy> = {
-    retryOn: reasons.join(","),
+    retryOn: conditions.join(","),
     numRetries: { value: attempts },
     ...(baseInterval === undefined ? {} : { retryBackOff: { baseInterval } }),
   };

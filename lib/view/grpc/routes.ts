@@ -21,7 +21,7 @@ import { clusterName, protocolClass } from "../shared/names.ts";
 import { durationOf } from "../shared/durations.ts";
 import { type PortRoute, type PortRoutes, portRoutes } from "../shared/routes.ts";
 import { streamTargets } from "../shared/streams.ts";
-import { type ClusterShare, clusterShares, type Directed } from "../shared/targets.ts";
+import { type ClusterShare, clusterShares, type RoutedService } from "../shared/targets.ts";
 import { grpcHttpRoutes } from "./matches.ts";
 
 /** The routes of a port and the problems found while building them. */
@@ -42,7 +42,7 @@ export function routesName({ hosts }: Service, port: number): string {
  * Returns the name of an empty cluster for calls that must fail. A route to a nonexistent cluster
  * would make clients wait 15 s before using any route.
  */
-export function nowhere({ hosts }: Service, port: number): string {
+export function emptyClusterName({ hosts }: Service, port: number): string {
   return clusterName(hosts[0]!, port, "(none)");
 }
 
@@ -51,29 +51,29 @@ export function nowhere({ hosts }: Service, port: number): string {
  * accepts any domain. The domain is the dialled name, unless the application overrides the
  * channel's authority.
  */
-export function grpcRoutes(directed: Directed, port: ServicePort): GrpcRoutes {
-  const name = routesName(directed.service, port.number);
-  const made = protocolClass(port) === "http"
-    ? httpRoutes(directed, port)
-    : { ...tcpRoutes(directed, port), unable: [] };
-  const routes = made.routes.map((route) => routeOf(directed.service, port, route));
+export function grpcRoutes(routed: RoutedService, port: ServicePort): GrpcRoutes {
+  const name = routesName(routed.service, port.number);
+  const built = protocolClass(port) === "http"
+    ? httpRoutes(routed, port)
+    : { ...tcpRoutes(routed, port), unable: [] };
+  const routes = built.routes.map((route) => routeOf(routed.service, port, route));
   return {
     message: { name, virtualHosts: [{ name, domains: ["*"], routes }] },
-    missing: made.missing,
-    unable: made.unable,
+    missing: built.missing,
+    unable: built.unable,
   };
 }
 
 function httpRoutes(
-  directed: Directed,
+  routed: RoutedService,
   port: ServicePort,
 ): PortRoutes & { readonly unable: readonly string[] } {
-  const { traffic } = directed;
+  const { traffic } = routed;
   const { http, unable } = grpcHttpRoutes(traffic.http.map(withoutTargetHeaders));
   // If no route for the port can match a gRPC call, all calls must fail. An explicit route is
   // needed, because grpc-java reports an empty route list as a failure of its own policy.
-  const wasOfPort = traffic.http.some((route) => isOfPort(route, port));
-  if (wasOfPort && !http.some((route) => isOfPort(route, port))) {
+  const hadRoute = traffic.http.some((route) => appliesToPort(route, port));
+  if (hadRoute && !http.some((route) => appliesToPort(route, port))) {
     return {
       routes: [{ match: { prefix: "/" }, shares: [] }],
       missing: [],
@@ -81,7 +81,7 @@ function httpRoutes(
       unable,
     };
   }
-  return { ...portRoutes({ ...directed, traffic: { ...traffic, http } }, port), unable };
+  return { ...portRoutes({ ...routed, traffic: { ...traffic, http } }, port), unable };
 }
 
 /** Drops per-destination header changes. They are unsupported and would list a cluster twice. */
@@ -90,8 +90,8 @@ function withoutTargetHeaders(route: HttpRoute): HttpRoute {
   return { ...route, to: route.to.map(({ headers: _, ...target }) => target) };
 }
 
-function isOfPort(
-  { matches }: Directed["traffic"]["http"][number],
+function appliesToPort(
+  { matches }: RoutedService["traffic"]["http"][number],
   { number }: ServicePort,
 ): boolean {
   return matches.length === 0 ||
@@ -99,24 +99,24 @@ function isOfPort(
 }
 
 /** Routes calls to a non-HTTP port by its TCP or TLS routes. */
-function tcpRoutes(directed: Directed, port: ServicePort): PortRoutes {
-  const { traffic } = directed;
-  const targets = streamTargets(directed.service, traffic, port);
+function tcpRoutes(routed: RoutedService, port: ServicePort): PortRoutes {
+  const { traffic } = routed;
+  const targets = streamTargets(routed.service, traffic, port);
   if (targets === undefined) {
-    return portRoutes({ ...directed, traffic: { ...traffic, http: [] } }, port);
+    return portRoutes({ ...routed, traffic: { ...traffic, http: [] } }, port);
   }
-  const { shares, missing } = clusterShares(directed, port, targets);
+  const { shares, missing } = clusterShares(routed, port, targets);
   return { routes: [{ match: { prefix: "/" }, shares }], missing, missingMirrors: [] };
 }
 
 function routeOf(
   service: Service,
   port: ServicePort,
-  { match, shares, timeout, asks }: PortRoute,
+  { match, shares, timeout, features }: PortRoute,
 ): Partially<Route> {
   const [first, ...others] = shares;
   const to: Partially<RouteAction> = others.length === 0
-    ? { cluster: first?.cluster ?? nowhere(service, port.number) }
+    ? { cluster: first?.cluster ?? emptyClusterName(service, port.number) }
     : {
       weightedClusters: {
         clusters: shares.map(({ cluster, weight }) => ({
@@ -131,10 +131,12 @@ function routeOf(
     : { maxStreamDuration: { maxStreamDuration: durationOf(timeout) } };
   const hashPolicy = headerHashes(shares);
   const more: Partially<RouteAction> = {
-    ...(asks?.retries === undefined ? {} : { retryPolicy: grpcRetries(asks.retries).policy }),
+    ...(features?.retries === undefined
+      ? {}
+      : { retryPolicy: grpcRetries(features.retries).policy }),
     ...(hashPolicy.length === 0 ? {} : { hashPolicy }),
   };
-  const fault = asks?.fault && faultOf(asks.fault, () => {});
+  const fault = features?.fault && faultOf(features.fault, () => {});
   return {
     match,
     route: { ...to, ...bound, ...more },
@@ -151,8 +153,8 @@ function headerHashes(shares: readonly ClusterShare[]): Partially<RouteHashPolic
 }
 
 /** Whether any route uses the empty cluster. */
-export function leadsNowhere({ message }: GrpcRoutes, service: Service, port: number): boolean {
-  const name = nowhere(service, port);
+export function usesEmptyCluster({ message }: GrpcRoutes, service: Service, port: number): boolean {
+  const name = emptyClusterName(service, port);
   return (message.virtualHosts ?? []).some(({ routes = [] }) =>
     routes.some(({ route }) => route?.cluster === name)
   );

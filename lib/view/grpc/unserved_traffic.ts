@@ -4,15 +4,15 @@
  *
  * @module
  */
-import { unservedAsks } from "../rules/unserved_route_features.ts";
+import { unservedRouteFeatures } from "../rules/unserved_route_features.ts";
 import type { Traffic } from "../served_service.ts";
 import { faultOf } from "../shared/faults.ts";
 import { unservedPolicies } from "../rules/unserved_policies.ts";
 import { grpcRetries } from "./retries.ts";
 
-const ASKS: ReadonlySet<string> = new Set(["fault", "retries"]);
+const SUPPORTED_FEATURES: ReadonlySet<string> = new Set(["fault", "retries"]);
 
-const SETTINGS: ReadonlySet<string> = new Set([
+const SUPPORTED_SETTINGS: ReadonlySet<string> = new Set([
   "connectionPool.http.http2MaxRequests",
   "loadBalancer.consistentHash.httpHeaderName",
   "loadBalancer.consistentHash.ringHash",
@@ -22,18 +22,18 @@ const SETTINGS: ReadonlySet<string> = new Set([
 /** Describes the unsupported parts of the traffic rules, for use in findings. */
 export function unservedTraffic(traffic: Traffic): string[] {
   const { http, virtualService } = traffic;
-  const parts = http.flatMap(({ asks }) => {
-    if (asks === undefined) return [];
+  const parts = http.flatMap(({ features }) => {
+    if (features === undefined) return [];
     const faults: string[] = [];
-    if (asks.fault !== undefined) faultOf(asks.fault, (what) => faults.push(what));
-    const retries = asks.retries === undefined ? [] : grpcRetries(asks.retries).unserved;
+    if (features.fault !== undefined) faultOf(features.fault, (what) => faults.push(what));
+    const retries = features.retries === undefined ? [] : grpcRetries(features.retries).unserved;
     return [...faults, ...retries.map((what) => `the retry setting ${what}`)].map((what) =>
-      `${what} (${asks.of}, VirtualService ${virtualService})`
+      `${what} (${features.of}, VirtualService ${virtualService})`
     );
   });
   return [
-    ...unservedAsks(traffic, ASKS),
+    ...unservedRouteFeatures(traffic, SUPPORTED_FEATURES),
     ...parts,
-    ...unservedPolicies(traffic, (setting) => SETTINGS.has(setting)),
+    ...unservedPolicies(traffic, (setting) => SUPPORTED_SETTINGS.has(setting)),
   ];
 }

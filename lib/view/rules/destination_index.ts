@@ -13,12 +13,12 @@ export class DestinationIndex {
   readonly #byKey = new Map<string, readonly string[]>();
 
   /** Returns the keys of the services that route to a host. */
-  at(host: string): Iterable<string> {
+  callersOf(host: string): Iterable<string> {
     return this.#byHost.get(host) ?? [];
   }
 
   /** Returns the hosts that a service routes to. */
-  of(key: string): readonly string[] {
+  hostsOf(key: string): readonly string[] {
     return this.#byKey.get(key) ?? [];
   }
 
@@ -47,9 +47,9 @@ export function foreignHosts(traffic: Traffic, own: readonly string[]): string[]
     if (!own.includes(host)) hosts.add(host);
   };
   for (const { to } of traffic.streams) to.forEach(add);
-  for (const { to, asks } of traffic.http) {
+  for (const { to, features } of traffic.http) {
     to.forEach(add);
-    for (const mirror of asks?.mirrors ?? []) add(mirror.to);
+    for (const mirror of features?.mirrors ?? []) add(mirror.to);
   }
   return [...hosts];
 }

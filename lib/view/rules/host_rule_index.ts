@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { isSeenBy } from "../../model/audience.ts";
+import { isVisibleTo } from "../../model/audience.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Service } from "../../model/service.ts";
 import type { Collection } from "../../snapshot/collection.ts";
@@ -15,7 +15,7 @@ import type { Timestamp } from "../../wire/messages.ts";
 import type { ViewContext } from "../served_service.ts";
 
 /** A parsed VirtualService or DestinationRule. */
-export interface Ruling<Content> {
+export interface HostRule<Content> {
   /** `namespace/name`. */
   readonly name: string;
   /** Fully qualified hosts, possibly wildcards. */
@@ -30,7 +30,7 @@ export interface Ruling<Content> {
 }
 
 /** The namespaces that determine rule precedence. */
-export interface Standpoint {
+export interface RuleContext {
   /** The client's namespace, if it reports one. */
   readonly client?: string;
   /** The namespace of the called service. */
@@ -38,17 +38,17 @@ export interface Standpoint {
 }
 
 /** Defines how the objects of one kind are parsed and ranked. */
-export interface RulingsOptions<Content> {
+export interface HostRuleIndexOptions<Content> {
   /** Returns undefined to skip the object. `find` looks up another object of the same kind. */
   readonly parse: (
     resource: Resource,
     context: ViewContext,
     find: (name: string) => Resource | undefined,
-  ) => Ruling<Content> | undefined;
+  ) => HostRule<Content> | undefined;
   /** Ranks an object for a client and service. Lower values take precedence. */
-  readonly distance: (ruling: Ruling<Content>, from: Standpoint) => number;
+  readonly distance: (rule: HostRule<Content>, from: RuleContext) => number;
   /** Whether distance is compared before host specificity rather than after it. */
-  readonly nearerFirst: boolean;
+  readonly distanceFirst: boolean;
 }
 
 /** Returns the namespace part of `namespace/name`. */
@@ -58,42 +58,42 @@ export function namespaceOf(objectName: string): string {
 
 /** The objects of one kind, indexed by host. */
 export class HostRuleIndex<Content> {
-  readonly #options: RulingsOptions<Content>;
+  readonly #options: HostRuleIndexOptions<Content>;
   /** The clients' namespace, if they report one. */
   readonly #client: string | undefined;
-  readonly #byName = new Map<string, Ruling<Content>>();
+  readonly #byName = new Map<string, HostRule<Content>>();
   /** The objects for each host, oldest first. */
-  readonly #byHost = new Map<string, Ruling<Content>[]>();
+  readonly #byHost = new Map<string, HostRule<Content>[]>();
   /** Maps an object's name to the objects that depend on it. */
-  readonly #users = new Map<string, Set<string>>();
-  #taken: Collection | undefined;
+  readonly #dependents = new Map<string, Set<string>>();
+  #collection: Collection | undefined;
   #context: ViewContext | undefined;
 
-  constructor(options: RulingsOptions<Content>, client?: string) {
+  constructor(options: HostRuleIndexOptions<Content>, client?: string) {
     this.#options = options;
     this.#client = client;
   }
 
   /** Applies the current objects. Returns the hosts whose rules changed. */
-  take(collection: Collection | undefined, context: ViewContext): string[] {
+  update(collection: Collection | undefined, context: ViewContext): string[] {
     if (collection === undefined) return [];
-    if (collection === this.#taken && context === this.#context) return [];
+    if (collection === this.#collection && context === this.#context) return [];
     const hosts = new Set<string>();
-    const fresh = this.#taken === undefined || context !== this.#context;
+    const fresh = this.#collection === undefined || context !== this.#context;
     if (fresh) { for (const name of [...this.#byName.keys()]) this.#remove(name, hosts); }
     const { changed, removed } = fresh
       ? { changed: [...collection], removed: [] }
-      : collection.diff(this.#taken!);
+      : collection.diff(this.#collection!);
     const touched = [...removed, ...changed.map(({ name }) => name)];
-    const users = touched.flatMap((name) => [...this.#users.get(name) ?? []]);
+    const users = touched.flatMap((name) => [...this.#dependents.get(name) ?? []]);
     const find = (name: string) => collection.get(name);
     for (const name of new Set([...touched, ...users])) {
       this.#remove(name, hosts);
       const resource = collection.get(name);
-      const ruling = resource && this.#options.parse(resource, context, find);
-      if (ruling !== undefined) this.#add(ruling, hosts);
+      const rule = resource && this.#options.parse(resource, context, find);
+      if (rule !== undefined) this.#add(rule, hosts);
     }
-    this.#taken = collection;
+    this.#collection = collection;
     this.#context = context;
     return [...hosts];
   }
@@ -108,13 +108,13 @@ export class HostRuleIndex<Content> {
    * by distance and by host specificity (exact host, then longest wildcard), in the order that
    * `distanceFirst` sets. As in Istio, the oldest object wins ties.
    */
-  of({ hosts, namespace }: Pick<Service, "hosts" | "namespace">): readonly Ruling<Content>[] {
+  of({ hosts, namespace }: Pick<Service, "hosts" | "namespace">): readonly HostRule<Content>[] {
     if (this.#byHost.size === 0) return [];
-    const found = new Map<Ruling<Content>, number>();
+    const found = new Map<HostRule<Content>, number>();
     const add = (host: string, width: number) => {
       for (const one of this.#byHost.get(host) ?? []) {
         const before = found.get(one) ?? Infinity;
-        if (width < before && this.#counts(one, namespace)) found.set(one, width);
+        if (width < before && this.#applies(one, namespace)) found.set(one, width);
       }
     };
     for (const host of hosts) add(host, -Infinity);
@@ -126,17 +126,17 @@ export class HostRuleIndex<Content> {
     });
   }
 
-  #sorted(found: ReadonlyMap<Ruling<Content>, number>, from: Standpoint): Ruling<Content>[] {
-    const { distance, nearerFirst } = this.#options;
-    const placed = Array.from(found, ([ruling, width]) => {
-      const far = distance(ruling, from);
-      return { ruling, order: nearerFirst ? [far, width] : [width, far] };
+  #sorted(found: ReadonlyMap<HostRule<Content>, number>, from: RuleContext): HostRule<Content>[] {
+    const { distance, distanceFirst } = this.#options;
+    const placed = Array.from(found, ([rule, width]) => {
+      const far = distance(rule, from);
+      return { ruling: rule, order: distanceFirst ? [far, width] : [width, far] };
     });
     placed.sort((a, b) =>
       compare(a.order[0]!, b.order[0]!) || compare(a.order[1]!, b.order[1]!) ||
       byAge(a.ruling, b.ruling)
     );
-    return placed.map(({ ruling }) => ruling);
+    return placed.map(({ ruling: rule }) => rule);
   }
 
   /**
@@ -144,46 +144,46 @@ export class HostRuleIndex<Content> {
    * object always applies to its own namespace, even if it is exported only to others. The
    * exception is an object that is exported to none.
    */
-  #counts({ name, exportTo }: Ruling<Content>, namespace: string): boolean {
+  #applies({ name, exportTo }: HostRule<Content>, namespace: string): boolean {
     const own = namespaceOf(name);
-    if (this.#client !== undefined) return isSeenBy({ namespace: own, exportTo }, this.#client);
+    if (this.#client !== undefined) return isVisibleTo({ namespace: own, exportTo }, this.#client);
     if (own === namespace && exportTo.some((to) => to !== "~")) return true;
-    return isSeenBy({ namespace: own, exportTo }, namespace);
+    return isVisibleTo({ namespace: own, exportTo }, namespace);
   }
 
-  #add(ruling: Ruling<Content>, touched: Set<string>): void {
-    this.#byName.set(ruling.name, ruling);
-    for (const host of new Set(ruling.hosts)) {
+  #add(rule: HostRule<Content>, touched: Set<string>): void {
+    this.#byName.set(rule.name, rule);
+    for (const host of new Set(rule.hosts)) {
       const others = this.#byHost.get(host) ?? [];
-      this.#byHost.set(host, [...others, ruling].sort(byAge));
+      this.#byHost.set(host, [...others, rule].sort(byAge));
       touched.add(host);
     }
-    for (const name of ruling.uses ?? []) {
-      const users = this.#users.get(name) ?? new Set();
-      this.#users.set(name, users.add(ruling.name));
+    for (const name of rule.uses ?? []) {
+      const users = this.#dependents.get(name) ?? new Set();
+      this.#dependents.set(name, users.add(rule.name));
     }
   }
 
   #remove(name: string, touched: Set<string>): void {
-    const ruling = this.#byName.get(name);
-    if (ruling === undefined) return;
+    const rule = this.#byName.get(name);
+    if (rule === undefined) return;
     this.#byName.delete(name);
-    for (const host of new Set(ruling.hosts)) {
-      const left = this.#byHost.get(host)!.filter((one) => one !== ruling);
+    for (const host of new Set(rule.hosts)) {
+      const left = this.#byHost.get(host)!.filter((one) => one !== rule);
       if (left.length === 0) this.#byHost.delete(host);
       else this.#byHost.set(host, left);
       touched.add(host);
     }
-    for (const used of ruling.uses ?? []) {
-      const users = this.#users.get(used)!;
+    for (const used of rule.uses ?? []) {
+      const users = this.#dependents.get(used)!;
       users.delete(name);
-      if (users.size === 0) this.#users.delete(used);
+      if (users.size === 0) this.#dependents.delete(used);
     }
   }
 }
 
 /** Sorts oldest first, then by name, then by namespace. */
-function byAge(a: Ruling<unknown>, b: Ruling<unknown>): number {
+function byAge(a: HostRule<unknown>, b: HostRule<unknown>): number {
   const [one, other] = [a.createTime, b.createTime];
   return compare(Number(one?.seconds ?? -Infinity), Number(other?.seconds ?? -Infinity)) ||
     compare(one?.nanos ?? 0, other?.nanos ?? 0) ||

@@ -17,7 +17,7 @@ import type {
 import type { Target } from "./route_target.ts";
 
 /** The optional features of an HTTP route. */
-export interface RouteAsks {
+export interface RouteFeatures {
   /** Identifies the route in findings, for example `http route 1`. */
   readonly of: string;
   /** Replaces the destinations. */
@@ -40,17 +40,17 @@ export interface Mirror {
 }
 
 /** Returns a route's features, or undefined if it has none. `targetOf` qualifies a destination. */
-export function asksOf(
+export function featuresOf(
   route: HTTPRoute,
   of: string,
   targetOf: (destination: NonNullable<HTTPRoute["mirror"]>) => Target,
-): RouteAsks | undefined {
+): RouteFeatures | undefined {
   const { redirect, directResponse, rewrite, retries, fault, corsPolicy, headers } = route;
   const mirrors = mirrorsOf(route, targetOf);
   const given = {
     redirect,
     directResponse,
-    rewrite: says(rewrite) ? rewrite : undefined,
+    rewrite: hasRewrite(rewrite) ? rewrite : undefined,
     retries,
     fault: fault?.delay === undefined && fault?.abort === undefined ? undefined : fault,
     corsPolicy,
@@ -59,19 +59,19 @@ export function asksOf(
       : headers,
     mirrors: mirrors.length === 0 ? undefined : mirrors,
   };
-  const asked = Object.entries(given).filter(([, value]) => value !== undefined);
-  return asked.length === 0 ? undefined : { of, ...Object.fromEntries(asked) };
+  const present = Object.entries(given).filter(([, value]) => value !== undefined);
+  return present.length === 0 ? undefined : { of, ...Object.fromEntries(present) };
 }
 
 /** Whether any of the routes uses the feature. */
-export function anyAsks(
-  routes: readonly { readonly asks?: RouteAsks }[],
+export function anyRouteUses(
+  routes: readonly { readonly features?: RouteFeatures }[],
   what: "fault" | "corsPolicy",
 ): boolean {
-  return routes.some(({ asks }) => asks?.[what] !== undefined);
+  return routes.some(({ features }) => features?.[what] !== undefined);
 }
 
-function says(rewrite: HTTPRewrite | undefined): boolean {
+function hasRewrite(rewrite: HTTPRewrite | undefined): boolean {
   return rewrite !== undefined && (rewrite.uri !== "" || rewrite.authority !== "" ||
     rewrite.uriRegexRewrite !== undefined);
 }

@@ -15,13 +15,13 @@ import {
   virtualServiceCodec,
 } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import { type ClientPlace, hasLabels } from "../client_place.ts";
-import { namespaceOf, type Ruling } from "./host_rule_index.ts";
+import { type ClientWorkload, hasLabels } from "../client_place.ts";
+import { type HostRule, namespaceOf } from "./host_rule_index.ts";
 import type { ViewContext } from "../served_service.ts";
 import { routesOf, type VirtualRoutes } from "./virtual_routes.ts";
 
 /** The content of a DestinationRule. */
-export interface Destination {
+export interface DestinationRuleContent {
   readonly subsets: DestinationRule["subsets"];
   readonly trafficPolicy?: TrafficPolicy;
   /** Whether the rule has a workload selector. */
@@ -31,32 +31,32 @@ export interface Destination {
 }
 
 /** Parses a VirtualService. Returns undefined if it is invalid or applies only to gateways. */
-export function routesRuling(
+export function parseVirtualService(
   { name, bytes }: Resource,
   context: ViewContext,
-  client: ClientPlace | undefined,
-): Ruling<VirtualRoutes> | undefined {
+  client: ClientWorkload | undefined,
+): HostRule<VirtualRoutes> | undefined {
   const found = read(virtualServiceCodec, bytes);
   if (found === undefined || !isForMesh(found.object)) return undefined;
   const { object, createTime } = found;
-  const whole = (host: string) => hostOf(host, name, context);
+  const qualify = (host: string) => hostOf(host, name, context);
   return {
     name,
-    hosts: object.hosts.map(whole),
+    hosts: object.hosts.map(qualify),
     exportTo: object.exportTo,
     ...createTime,
-    content: routesOf(object, whole, client),
+    content: routesOf(object, qualify, client),
   };
 }
 
 /**
  * Parses a DestinationRule. Returns undefined if it is invalid or applies only to other clients.
  */
-export function destinationRuling(
+export function parseDestinationRule(
   { name, bytes }: Resource,
   context: ViewContext,
-  client: ClientPlace | undefined,
-): Ruling<Destination> | undefined {
+  client: ClientWorkload | undefined,
+): HostRule<DestinationRuleContent> | undefined {
   const found = read(destinationRuleCodec, bytes);
   if (found === undefined) return undefined;
   const { object, createTime } = found;
@@ -78,16 +78,17 @@ export function destinationRuling(
 function destinationOf(
   { subsets, trafficPolicy, workloadSelector }: DestinationRule,
   namespace: string,
-  client: ClientPlace | undefined,
-): Destination | undefined {
+  client: ClientWorkload | undefined,
+): DestinationRuleContent | undefined {
   const labels = workloadSelector?.matchLabels ?? {};
   const selective = Object.keys(labels).length > 0;
   if (selective && client === undefined) {
     const what = "a rule restricted by workloadSelector";
     return { subsets: [], selective, unserved: [what] };
   }
-  const isFor = client !== undefined && client.namespace === namespace && hasLabels(client, labels);
-  if (selective && !isFor) return undefined;
+  const selectsClient = client !== undefined && client.namespace === namespace &&
+    hasLabels(client, labels);
+  if (selective && !selectsClient) return undefined;
   return {
     subsets,
     selective,

@@ -5,24 +5,24 @@
  * @module
  */
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import type { ClientPlace } from "../client_place.ts";
-import { Limits } from "../limits.ts";
+import type { ClientWorkload } from "../client_place.ts";
+import { ClientRestrictions } from "../limits.ts";
 import { Sidecars, type SidecarScope } from "./sidecars.ts";
 
 /** Computes client scopes for the latest snapshot. */
 export class SidecarScopes {
   readonly #sidecars = new Sidecars();
-  readonly #limits = new Limits();
+  readonly #restrictions = new ClientRestrictions();
 
-  take({ collections, settings }: Pick<Snapshot, "collections" | "settings">): void {
-    this.#sidecars.take(collections.get("Sidecar"));
-    this.#limits.take(collections, settings.defaults.domain);
+  update({ collections, settings }: Pick<Snapshot, "collections" | "settings">): void {
+    this.#sidecars.update(collections.get("Sidecar"));
+    this.#restrictions.update(collections, settings.defaults.domain);
   }
 
   /** Returns a client's scope, or undefined if it sees everything and no rule depends on it. */
-  reachOf(place: ClientPlace): SidecarScope | undefined {
-    const sidecar = this.#sidecars.reachOf(place);
-    const client = this.#limits.placeOf(place);
+  scopeOf(workload: ClientWorkload): SidecarScope | undefined {
+    const sidecar = this.#sidecars.scopeOf(workload);
+    const client = this.#restrictions.normalize(workload);
     if (client === undefined) return sidecar;
     const { namespace, labels } = client;
     const sorted = Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));

@@ -10,7 +10,7 @@ import type { Collection } from "../../snapshot/collection.ts";
 import { mcpResourceCodec } from "../../wire/messages.ts";
 import { specCodec } from "../../wire/istio.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import { type ClientPlace, hasLabels } from "../client_place.ts";
+import { type ClientWorkload, hasLabels } from "../client_place.ts";
 import { namespaceOf } from "./host_rule_index.ts";
 import { covers } from "./virtual_routes.ts";
 
@@ -21,7 +21,7 @@ export interface SidecarScope {
   /** Whether a host of a service in this namespace is visible. */
   sees(namespace: string, host: string): boolean;
   /** The clients' namespace and labels, reduced to those that some object depends on. */
-  readonly client?: ClientPlace;
+  readonly client?: ClientWorkload;
 }
 
 /**
@@ -42,24 +42,25 @@ interface Sidecar {
 export class Sidecars {
   /** The Sidecars of each namespace, sorted by name. */
   #byNamespace = new Map<string, readonly Sidecar[]>();
-  #taken: Collection | undefined;
+  #collection: Collection | undefined;
 
-  take(collection: Collection | undefined): void {
-    if (collection === this.#taken) return;
-    this.#taken = collection;
+  update(collection: Collection | undefined): void {
+    if (collection === this.#collection) return;
+    this.#collection = collection;
     const all = [...collection ?? []].flatMap((resource) => sidecarOf(resource) ?? []);
     all.sort((a, b) => (a.name < b.name ? -1 : 1));
     this.#byNamespace = Map.groupBy(all, ({ name }) => namespaceOf(name));
   }
 
   /** Returns a client's scope, or undefined if it sees everything. */
-  reachOf(client: ClientPlace): SidecarScope | undefined {
+  scopeOf(client: ClientWorkload): SidecarScope | undefined {
     const { namespace } = client;
     if (namespace === undefined) return undefined;
     const here = this.#byNamespace.get(namespace) ?? [];
-    const mine = here.find((one) => one.labels !== undefined && hasLabels(client, one.labels)) ??
-      here.find((one) => one.labels === undefined);
-    if (mine !== undefined) return mine.reach;
+    const selected =
+      here.find((one) => one.labels !== undefined && hasLabels(client, one.labels)) ??
+        here.find((one) => one.labels === undefined);
+    if (selected !== undefined) return selected.reach;
     return this.#byNamespace.get(ROOT_NAMESPACE)?.find((one) => one.labels === undefined)?.reach;
   }
 }
@@ -74,7 +75,7 @@ function sidecarOf({ name, bytes }: Resource): Sidecar | undefined {
     return {
       name,
       ...(Object.keys(labels).length === 0 ? {} : { labels }),
-      ...(egress.length === 0 ? {} : { reach: reachOf(egress, namespaceOf(name)) }),
+      ...(egress.length === 0 ? {} : { reach: scopeOf(egress, namespaceOf(name)) }),
     };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
@@ -83,7 +84,7 @@ function sidecarOf({ name, bytes }: Resource): Sidecar | undefined {
 }
 
 /** Returns the union of the hosts of all egress listeners. Listener ports are ignored. */
-function reachOf(
+function scopeOf(
   egress: readonly { readonly hosts: readonly string[] }[],
   own: string,
 ): SidecarScope {

@@ -30,30 +30,30 @@ export function policyFor(
   subset = "",
 ): ClusterPolicy | undefined {
   if (policies === undefined) return undefined;
-  const whole = ofPort(policies.whole, port).policy;
-  const { policy: own, isOfPort } = ofPort(policies.subsets.get(subset), port);
+  const whole = policyForPort(policies.whole, port).policy;
+  const { policy: own, isPortLevel } = policyForPort(policies.subsets.get(subset), port);
   if (own === undefined || whole === undefined) return own ?? whole;
   const given = Object.entries(own).filter(([, value]) => value !== undefined);
-  const base = isOfPort ? { ...whole, ...NOTHING_OF_PORT } : whole;
+  const base = isPortLevel ? { ...whole, ...CLEARED_PORT_FIELDS } : whole;
   return { ...base, ...Object.fromEntries(given) };
 }
 
 /** Clears every field that port-level settings can set. */
-const NOTHING_OF_PORT = {
+const CLEARED_PORT_FIELDS = {
   connectionPool: undefined,
   outlierDetection: undefined,
   loadBalancer: undefined,
   tls: undefined,
 } as unknown as ClusterPolicy;
 
-function ofPort(
+function policyForPort(
   policy: TrafficPolicy | undefined,
   port: number,
-): { readonly policy: ClusterPolicy | undefined; readonly isOfPort: boolean } {
-  if (policy === undefined) return { policy, isOfPort: false };
+): { readonly policy: ClusterPolicy | undefined; readonly isPortLevel: boolean } {
+  if (policy === undefined) return { policy, isPortLevel: false };
   const { portLevelSettings, ...rest } = policy;
   const own = portLevelSettings.find((settings) => settings.port?.number === port);
-  if (own === undefined) return { policy: rest, isOfPort: false };
+  if (own === undefined) return { policy: rest, isPortLevel: false };
   const { port: _, ...settings } = own;
-  return { policy: settings, isOfPort: true };
+  return { policy: settings, isPortLevel: true };
 }

@@ -17,13 +17,17 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { isSeenBy } from "../../model/audience.ts";
+import { isVisibleTo } from "../../model/audience.ts";
 import type { Service } from "../../model/service.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import type { TrafficPolicy } from "../../wire/messages.ts";
-import type { ClientPlace } from "../client_place.ts";
-import { type Destination, destinationRuling, routesRuling } from "./rule_objects.ts";
-import { HostRuleIndex, namespaceOf, type Ruling, type Standpoint } from "./host_rule_index.ts";
+import type { ClientWorkload } from "../client_place.ts";
+import {
+  type DestinationRuleContent,
+  parseDestinationRule,
+  parseVirtualService,
+} from "./rule_objects.ts";
+import { type HostRule, HostRuleIndex, namespaceOf, type RuleContext } from "./host_rule_index.ts";
 import { ROOT_NAMESPACE } from "./sidecars.ts";
 import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";
@@ -36,7 +40,7 @@ export const PLAIN_TRAFFIC: Traffic = { subsets: new Map(), http: [], streams: [
  * Whether an object takes effect for a service. It is either `followed`, `overruled` by another
  * object for the same host, or skipped because its wildcard is `wider` than the winner's host.
  */
-export interface RuleStanding {
+export interface RuleStatus {
   readonly kind: "VirtualService" | "DestinationRule";
   /** `namespace/name`. */
   readonly name: string;
@@ -46,48 +50,48 @@ export interface RuleStanding {
 /** Indexes the traffic rules of the latest snapshot. */
 export class TrafficRules {
   readonly #routes: HostRuleIndex<VirtualRoutes>;
-  readonly #destinations: HostRuleIndex<Destination>;
+  readonly #destinations: HostRuleIndex<DestinationRuleContent>;
 
   /** Evaluates rules for `client`, or by default for clients that report no namespace or labels. */
-  constructor(client?: ClientPlace) {
+  constructor(client?: ClientWorkload) {
     this.#routes = new HostRuleIndex<VirtualRoutes>({
-      parse: (resource, context) => routesRuling(resource, context, client),
-      distance: audienceDistance,
-      nearerFirst: false,
+      parse: (resource, context) => parseVirtualService(resource, context, client),
+      distance: exportDistance,
+      distanceFirst: false,
     }, client?.namespace);
-    this.#destinations = new HostRuleIndex<Destination>({
-      parse: (resource, context) => destinationRuling(resource, context, client),
-      distance: homeDistance,
-      nearerFirst: true,
+    this.#destinations = new HostRuleIndex<DestinationRuleContent>({
+      parse: (resource, context) => parseDestinationRule(resource, context, client),
+      distance: namespaceDistance,
+      distanceFirst: true,
     }, client?.namespace);
   }
 
   /** Applies the current collections. Returns the hosts whose rules changed. */
-  take(collections: ReadonlyMap<string, Collection>, context: ViewContext): string[] {
+  update(collections: ReadonlyMap<string, Collection>, context: ViewContext): string[] {
     return [
-      ...this.#routes.take(collections.get("VirtualService"), context),
-      ...this.#destinations.take(collections.get("DestinationRule"), context),
+      ...this.#routes.update(collections.get("VirtualService"), context),
+      ...this.#destinations.update(collections.get("DestinationRule"), context),
     ];
   }
 
   /** Returns the hosts of all VirtualServices, including wildcards. */
-  ruledHosts(): Iterable<string> {
+  routedHosts(): Iterable<string> {
     return this.#routes.hosts();
   }
 
   /** Returns the objects that match a service's hosts, in order of precedence. */
-  standings(service: Service): readonly RuleStanding[] {
+  statuses(service: Service): readonly RuleStatus[] {
     const [first, ...others] = this.#routes.of(service);
-    const routes = first === undefined ? [] : [first, ...others].map((one): RuleStanding => ({
+    const routes = first === undefined ? [] : [first, ...others].map((one): RuleStatus => ({
       kind: "VirtualService",
       name: one.name,
       standing: one === first
         ? "followed"
-        : one.hosts.some((host) => rivals(host, first, service))
+        : one.hosts.some((host) => conflictsWith(host, first, service))
         ? "overruled"
         : "wider",
     }));
-    const destinations = this.#destinations.of(service).map(({ name }): RuleStanding => ({
+    const destinations = this.#destinations.of(service).map(({ name }): RuleStatus => ({
       kind: "DestinationRule",
       name,
       standing: "followed",
@@ -104,7 +108,7 @@ export class TrafficRules {
     const { policies, lost: lostPolicies } = policiesOf(service, destinations, ofSubsets);
     const { http, streams, unserved } = routes?.content ?? PLAIN_TRAFFIC;
     const losers = others.filter(({ hosts }) =>
-      hosts.some((host) => rivals(host, routes!, service))
+      hosts.some((host) => conflictsWith(host, routes!, service))
     );
     const overruled = [
       ...losers.map(({ name }) => `VirtualService ${name} is overridden by ${routes!.name}`),
@@ -115,7 +119,7 @@ export class TrafficRules {
       subsets,
       http,
       streams,
-      ...(routes === undefined ? {} : { virtualService: routes.name, ruled: routes.hosts }),
+      ...(routes === undefined ? {} : { virtualService: routes.name, ruleKey: routes.hosts }),
       ...(policies === undefined ? {} : { policies }),
       unserved: [
         ...unserved.map((what) => `${what} (VirtualService ${routes?.name})`),
@@ -132,14 +136,14 @@ export class TrafficRules {
  * Ranks objects private to the client's namespace first, then those exported to it by name, then
  * those exported to all.
  */
-function audienceDistance(
-  { name, exportTo }: Ruling<unknown>,
-  { client, service }: Standpoint,
+function exportDistance(
+  { name, exportTo }: HostRule<unknown>,
+  { client, service }: RuleContext,
 ): number {
   if (exportTo.length === 0 || exportTo.includes("*")) return 2;
   const namespace = namespaceOf(name);
   const viewer = client ?? service;
-  if (!isSeenBy({ namespace, exportTo }, viewer)) return 3;
+  if (!isVisibleTo({ namespace, exportTo }, viewer)) return 3;
   return namespace === viewer ? 0 : 1;
 }
 
@@ -147,9 +151,9 @@ function audienceDistance(
  * Ranks rules that select the client first, then those in the client's namespace, the service's
  * namespace and the root namespace.
  */
-function homeDistance(
-  { name, content }: Ruling<Destination>,
-  { client, service }: Standpoint,
+function namespaceDistance(
+  { name, content }: HostRule<DestinationRuleContent>,
+  { client, service }: RuleContext,
 ): number {
   if (content.selective && client !== undefined) return -1;
   const at = [client ?? service, service, ROOT_NAMESPACE].indexOf(namespaceOf(name));
@@ -160,9 +164,9 @@ function homeDistance(
  * Whether a rule for `host` conflicts with the winning rule. A wider wildcard does not, because it
  * is meant for other services.
  */
-function rivals(
+function conflictsWith(
   host: string,
-  { hosts }: Ruling<unknown>,
+  { hosts }: HostRule<unknown>,
   service: Pick<Service, "hosts">,
 ): boolean {
   return service.hosts.includes(host) || hosts.includes(host);
@@ -171,7 +175,7 @@ function rivals(
 /**
  * Merges subsets and sorts them by name. `lost` describes duplicate names with different labels.
  */
-function subsetsOf(destinations: readonly Ruling<Destination>[]) {
+function subsetsOf(destinations: readonly HostRule<DestinationRuleContent>[]) {
   const found = new Map<string, { labels: Readonly<Record<string, string>>; of: string }>();
   const policies = new Map<string, TrafficPolicy>();
   const lost: string[] = [];
@@ -195,23 +199,25 @@ function subsetsOf(destinations: readonly Ruling<Destination>[]) {
 /** Returns the traffic policies of each host. `lost` describes policies that apply to no host. */
 function policiesOf(
   { hosts }: Pick<Service, "hosts">,
-  destinations: readonly Ruling<Destination>[],
+  destinations: readonly HostRule<DestinationRuleContent>[],
   subsets: ReadonlyMap<string, TrafficPolicy>,
 ): { readonly policies?: ReadonlyMap<string, HostPolicies>; readonly lost: readonly string[] } {
-  const saying = destinations.filter(({ content }) => content.trafficPolicy !== undefined);
-  if (saying.length === 0 && subsets.size === 0) return { lost: [] };
+  const withPolicy = destinations.filter(({ content }) => content.trafficPolicy !== undefined);
+  if (withPolicy.length === 0 && subsets.size === 0) return { lost: [] };
   const policies = new Map<string, HostPolicies>();
   const followed = new Set<string>();
   const before = new Map<string, string>();
   for (const host of hosts) {
-    const mine = destinations.filter((one) => covers(one.hosts[0]!, host));
-    const first = mine[0];
-    const voice = saying.find((one) => first !== undefined && isBeside(one, first));
-    for (const one of saying) if (mine.includes(one)) before.set(one.name, (voice ?? first)!.name);
-    if (voice !== undefined) followed.add(voice.name);
-    const whole = voice?.content.trafficPolicy;
+    const applicable = destinations.filter((one) => covers(one.hosts[0]!, host));
+    const first = applicable[0];
+    const winner = withPolicy.find((one) => first !== undefined && isMergedWith(one, first));
+    for (const one of withPolicy) {
+      if (applicable.includes(one)) before.set(one.name, (winner ?? first)!.name);
+    }
+    if (winner !== undefined) followed.add(winner.name);
+    const whole = winner?.content.trafficPolicy;
     policies.set(host, {
-      of: voice?.name ?? "",
+      of: winner?.name ?? "",
       subsets,
       ...(whole === undefined ? {} : { whole }),
     });
@@ -223,6 +229,9 @@ function policiesOf(
 }
 
 /** Whether Istio would merge the two rules, which it does for the same host and namespace. */
-function isBeside(one: Ruling<Destination>, other: Ruling<Destination>): boolean {
+function isMergedWith(
+  one: HostRule<DestinationRuleContent>,
+  other: HostRule<DestinationRuleContent>,
+): boolean {
   return one.hosts[0] === other.hosts[0] && namespaceOf(one.name) === namespaceOf(other.name);
 }

@@ -23,18 +23,18 @@ export interface UnmatchedVirtualService {
 }
 
 /** Looks up services by host. */
-export interface Homes {
+export interface ServiceLookup {
   /** Returns the hosts of all services. */
   hosts(): Iterable<string>;
   /** Returns the service that owns the host. */
-  at(host: string): Service | undefined;
+  ownerOf(host: string): Service | undefined;
   /** Whether any service has HTTP on port 80. */
-  readonly usual: boolean;
+  readonly hasHttpOn80: boolean;
 }
 
-export interface StraysOptions {
+export interface UnmatchedOptions {
   readonly rules: TrafficRules;
-  readonly homes: Homes;
+  readonly services: ServiceLookup;
   /** The clients' namespace. If absent, only objects exported to all namespaces apply. */
   readonly client?: string;
   /** The cluster's service domain. Its services may exist without being known to Pinnace. */
@@ -42,54 +42,63 @@ export interface StraysOptions {
 }
 
 /** The default port for hosts that have no service. */
-const USUAL_PORT: ServicePort = { name: "http", number: 80, protocol: "HTTP" };
+const DEFAULT_PORT: ServicePort = { name: "http", number: 80, protocol: "HTTP" };
 
 /** Whether the service uses HTTP on port 80. */
-export function hasUsualPort({ ports }: Service): boolean {
-  return ports.some((port) => port.number === USUAL_PORT.number && protocolClass(port) === "http");
+export function hasDefaultHttpPort({ ports }: Service): boolean {
+  return ports.some((port) =>
+    port.number === DEFAULT_PORT.number && protocolClass(port) === "http"
+  );
 }
 
 /** Returns each VirtualService that has hosts without a service once, in no particular order. */
-export function straysOf(options: StraysOptions): readonly UnmatchedVirtualService[] {
+export function unmatchedVirtualServices(
+  options: UnmatchedOptions,
+): readonly UnmatchedVirtualService[] {
   const { rules, client = "" } = options;
-  const lost = [...rules.ruledHosts()].filter((host) => isLost(host, options.homes));
-  const byRule = Map.groupBy(lost, (host) => {
-    const { virtualService, ruled = [] } = rules.of({ hosts: [host], namespace: client });
+  const unmatchedHosts = [...rules.routedHosts()].filter((host) =>
+    isUnmatched(host, options.services)
+  );
+  const byRule = Map.groupBy(unmatchedHosts, (host) => {
+    const { virtualService, ruleKey = [] } = rules.of({ hosts: [host], namespace: client });
     // If the rule that names the host does not apply, a wildcard rule must not take its place. The
     // wildcard is served as a host of its own.
-    return ruled.includes(host) ? virtualService : undefined;
+    return ruleKey.includes(host) ? virtualService : undefined;
   });
   return [...byRule].flatMap(([name, hosts]) =>
     name === undefined ? [] : [
-      strayOf(name, hosts.sort(), options),
+      unmatchedServiceOf(name, hosts.sort(), options),
     ]
-  ).filter((stray) => stray !== undefined);
+  ).filter((unmatched) => unmatched !== undefined);
 }
 
 /** Whether no service has the host or, for a wildcard, any host that it matches. */
-function isLost(host: string, homes: Homes): boolean {
-  if (homes.at(host) !== undefined) return false;
+function isUnmatched(host: string, services: ServiceLookup): boolean {
+  if (services.ownerOf(host) !== undefined) return false;
   if (!host.startsWith("*")) return true;
   const end = host.slice(1);
-  for (const one of homes.hosts()) if (one.endsWith(end)) return false;
+  for (const one of services.hosts()) if (one.endsWith(end)) return false;
   return true;
 }
 
-function strayOf(
+function unmatchedServiceOf(
   name: string,
   hosts: readonly string[],
-  options: StraysOptions,
+  options: UnmatchedOptions,
 ): UnmatchedVirtualService | undefined {
-  const { rules, homes, client = "" } = options;
+  const { rules, services, client = "" } = options;
   const traffic = rules.of({ hosts, namespace: client });
-  const wanted = portsFor(hosts, homes);
-  const ports = wanted.filter((port) => leads(traffic, port));
+  const wanted = portsFor(hosts, services);
+  const ports = wanted.filter((port) => hasRouteFor(traffic, port));
   // Skip VirtualServices that involve only in-cluster services.
-  if (hosts.every((host) => host.endsWith(`.${options.domain}`)) && !leadsHere(traffic, homes)) {
+  if (
+    hosts.every((host) => host.endsWith(`.${options.domain}`)) &&
+    !routesToKnownService(traffic, services)
+  ) {
     return undefined;
   }
   const where = hosts.join(", ");
-  const nowhere = traffic.http.length > 0 && wanted.length === 0
+  const unservedHttp = traffic.http.length > 0 && wanted.length === 0
     ? [
       `requests for ${where}, which no service declares: such hosts are served on port 80, ` +
       `but no service uses HTTP on that port (VirtualService ${name})`,
@@ -104,7 +113,7 @@ function strayOf(
   return {
     key: `VirtualService ${name}`,
     service: {
-      ...NOTHING,
+      ...EMPTY_SERVICE,
       name: name.slice(name.indexOf("/") + 1),
       namespace: namespaceOf(name),
       hosts,
@@ -114,12 +123,12 @@ function strayOf(
       ...traffic,
       streams: [],
       subsets: new Map(),
-      unserved: [...traffic.unserved, ...nowhere, ...streams],
+      unserved: [...traffic.unserved, ...unservedHttp, ...streams],
     },
   };
 }
 
-const NOTHING: Omit<Service, "name" | "namespace" | "hosts" | "ports"> = {
+const EMPTY_SERVICE: Omit<Service, "name" | "namespace" | "hosts" | "ports"> = {
   addresses: [],
   location: "MESH_EXTERNAL",
   resolution: "STATIC",
@@ -131,12 +140,14 @@ const NOTHING: Omit<Service, "name" | "namespace" | "hosts" | "ports"> = {
   aliases: [],
 };
 
-function portsFor(hosts: readonly string[], homes: Homes): readonly ServicePort[] {
+function portsFor(hosts: readonly string[], services: ServiceLookup): readonly ServicePort[] {
   const ports = new Map<number, ServicePort>();
-  if (homes.usual) ports.set(USUAL_PORT.number, USUAL_PORT);
+  if (services.hasHttpOn80) ports.set(DEFAULT_PORT.number, DEFAULT_PORT);
   for (const host of hosts) {
-    const wide = wildcardsOf(host).map((one) => homes.at(one)).find((one) => one !== undefined);
-    for (const port of wide?.ports ?? []) {
+    const wildcardService = wildcardsOf(host).map((one) => services.ownerOf(one)).find((one) =>
+      one !== undefined
+    );
+    for (const port of wildcardService?.ports ?? []) {
       if (protocolClass(port) === "http") ports.set(port.number, port);
     }
   }
@@ -144,13 +155,13 @@ function portsFor(hosts: readonly string[], homes: Homes): readonly ServicePort[
 }
 
 /** Whether any route applies to the port. */
-function leads({ http }: Traffic, { number }: ServicePort): boolean {
+function hasRouteFor({ http }: Traffic, { number }: ServicePort): boolean {
   return http.some(({ matches }) =>
     matches.length === 0 || matches.some(({ port }) => port === undefined || port === number)
   );
 }
 
 /** Whether any route leads to a known service. */
-function leadsHere({ http }: Traffic, homes: Homes): boolean {
-  return http.some(({ to }) => to.some(({ host }) => homes.at(host) !== undefined));
+function routesToKnownService({ http }: Traffic, services: ServiceLookup): boolean {
+  return http.some(({ to }) => to.some(({ host }) => services.ownerOf(host) !== undefined));
 }

@@ -15,16 +15,16 @@ export function unservedPolicies(
   { policies }: Traffic,
   serves: (setting: string) => boolean,
 ): string[] {
-  const texts = new Set<string>();
+  const descriptions = new Set<string>();
   for (const { of, whole, subsets } of policies?.values() ?? []) {
     const add = (policy: TrafficPolicy | undefined, what: string) => {
       const names = new Set(settingsOf(policy).filter((name) => !serves(name)));
-      if (names.size > 0) texts.add(`${what} (${[...names].join(", ")})`);
+      if (names.size > 0) descriptions.add(`${what} (${[...names].join(", ")})`);
     };
     add(whole, `the trafficPolicy of DestinationRule ${of}`);
     for (const [subset, policy] of subsets) add(policy, `the trafficPolicy of subset ${subset}`);
   }
-  return [...texts];
+  return [...descriptions];
 }
 
 /**
@@ -43,15 +43,15 @@ function settingsOf(policy: TrafficPolicy | undefined): readonly string[] {
   const { portLevelSettings, connectionPool, loadBalancer, outlierDetection, ...rest } = policy;
   const { tcp, http } = connectionPool ?? {};
   const balancing = isFailover(policy) ? [] : [
-    ...given({ ...loadBalancer, consistentHash: undefined }, "loadBalancer."),
-    ...given(loadBalancer?.consistentHash, "loadBalancer.consistentHash."),
-    ...given({ outlierDetection }, ""),
+    ...nonDefaultFields({ ...loadBalancer, consistentHash: undefined }, "loadBalancer."),
+    ...nonDefaultFields(loadBalancer?.consistentHash, "loadBalancer.consistentHash."),
+    ...nonDefaultFields({ outlierDetection }, ""),
   ];
   return [
-    ...given(tcp, "connectionPool.tcp."),
-    ...given(http, "connectionPool.http."),
+    ...nonDefaultFields(tcp, "connectionPool.tcp."),
+    ...nonDefaultFields(http, "connectionPool.http."),
     ...balancing,
-    ...given(rest, ""),
+    ...nonDefaultFields(rest, ""),
     ...portLevelSettings.flatMap(({ port: _, ...own }) =>
       settingsOf({ ...own, portLevelSettings: [] })
     ),
@@ -59,8 +59,8 @@ function settingsOf(policy: TrafficPolicy | undefined): readonly string[] {
 }
 
 /** Returns the prefixed names of the fields that are set to a non-default value. */
-function given(of: object | undefined, prefix: string): string[] {
-  const silent: readonly unknown[] = [
+function nonDefaultFields(of: object | undefined, prefix: string): string[] {
+  const defaults: readonly unknown[] = [
     undefined,
     0,
     false,
@@ -70,6 +70,6 @@ function given(of: object | undefined, prefix: string): string[] {
     "ROUND_ROBIN",
   ];
   return Object.entries(of ?? {}).filter(([, value]) =>
-    !silent.includes(value) && !(Array.isArray(value) && value.length === 0)
+    !defaults.includes(value) && !(Array.isArray(value) && value.length === 0)
   ).map(([name]) => prefix + name);
 }

@@ -6,17 +6,17 @@
 import type { Traffic } from "../served_service.ts";
 
 /** Describes the route features that are not in `served`, for use in findings. */
-export function unservedAsks(
+export function unservedRouteFeatures(
   { http, virtualService }: Traffic,
   served: ReadonlySet<string> = NOTHING,
 ): string[] {
-  return http.flatMap(({ asks, to }) => {
-    const names = Object.keys(asks ?? {}).filter((name) => name !== "of" && !served.has(name));
+  return http.flatMap(({ features, to }) => {
+    const names = Object.keys(features ?? {}).filter((name) => name !== "of" && !served.has(name));
     if (to.some(({ headers }) => headers !== undefined)) names.push("destination headers");
     if (names.length === 0) return [];
-    const where = asks === undefined ? "a route" : asks.of;
-    const nowhere = names.includes("redirect") || names.includes("directResponse");
-    const outcome = nowhere ? ": matching requests fail" : "";
+    const where = features === undefined ? "a route" : features.of;
+    const fails = names.includes("redirect") || names.includes("directResponse");
+    const outcome = fails ? ": matching requests fail" : "";
     return [`the ${names.join(", ")} of ${where} (VirtualService ${virtualService})${outcome}`];
   });
 }

@@ -6,26 +6,26 @@
  * @module
  */
 import type { Destination, Duration, Headers, VirtualService } from "../../wire/messages.ts";
-import { MAX_TIME, millisecondsOf } from "../shared/durations.ts";
-import { type ClientPlace, hasLabels } from "../client_place.ts";
-import { asksOf } from "./route_asks.ts";
+import { MAX_DURATION_MS, millisecondsOf } from "../shared/durations.ts";
+import { type ClientWorkload, hasLabels } from "../client_place.ts";
+import { featuresOf } from "./route_asks.ts";
 import type { Target } from "./route_target.ts";
 import type {
   HttpMatch,
   HttpRoute,
   StreamRoute,
-  TextMatch,
   Traffic,
+  ValueMatch,
   WeightedTarget,
 } from "../served_service.ts";
 
 /** The routes of a VirtualService. */
 export type VirtualRoutes = Pick<Traffic, "http" | "streams" | "unserved">;
 
-type WrittenRoute = VirtualService["http"][number];
-type WrittenMatch = WrittenRoute["match"][number];
-type Written = NonNullable<WrittenMatch["uri"]>;
-type WrittenTarget = Pick<WrittenRoute["route"][number], "destination" | "weight"> & {
+type IstioRoute = VirtualService["http"][number];
+type IstioMatch = IstioRoute["match"][number];
+type IstioStringMatch = NonNullable<IstioMatch["uri"]>;
+type IstioTarget = Pick<IstioRoute["route"][number], "destination" | "weight"> & {
   readonly headers?: Headers;
 };
 type TcpMatch = VirtualService["tcp"][number]["match"][number];
@@ -38,24 +38,27 @@ type TlsMatch = VirtualService["tls"][number]["match"][number];
 export function routesOf(
   object: VirtualService,
   fullHost: (host: string) => string,
-  client: ClientPlace = NOWHERE,
+  client: ClientWorkload = UNKNOWN_CLIENT,
 ): VirtualRoutes {
   const reader = new RouteReader(fullHost, client);
   const hosts = object.hosts.map(fullHost);
-  const isFor = (match: AnyMatch) => isOfMesh(match) && isFrom(match, client);
+  const applies = (match: AnyMatch) => appliesToMesh(match) && matchesSource(match, client);
   const http = object.http.flatMap((route, index) => reader.http(route, `http route ${index + 1}`));
   const streams = [
     ...object.tcp.flatMap(({ match, route }, index) => {
-      const matches = match.filter(isFor).map((one) => ({ port: one.port, odd: oddTcp(one) }));
+      const matches = match.filter(applies).map((one) => ({
+        port: one.port,
+        odd: unsupportedTcpField(one),
+      }));
       return match.length > 0 && matches.length === 0
         ? []
         : reader.stream("tcp", matches, route, `tcp route ${index + 1}`);
     }),
     ...object.tls.flatMap(({ match, route }, index) => {
-      const matches = match.filter((one) => isFor(one) && isOf(one, hosts, fullHost))
+      const matches = match.filter((one) => applies(one) && overlapsHosts(one, hosts, fullHost))
         .map((one) => ({
           port: one.port,
-          odd: oddTls(one),
+          odd: unsupportedTlsField(one),
           ...namesOf(one.sniHosts.map(fullHost), hosts),
         }));
       return match.length > 0 && matches.length === 0
@@ -67,10 +70,10 @@ export function routesOf(
 }
 
 /** A client that reports no namespace or labels. */
-const NOWHERE: ClientPlace = { labels: {} };
+const UNKNOWN_CLIENT: ClientWorkload = { labels: {} };
 
 /** The source conditions common to HTTP, TCP and TLS matches. */
-type AnyMatch = Pick<WrittenMatch, "gateways" | "sourceLabels" | "sourceNamespace">;
+type AnyMatch = Pick<IstioMatch, "gateways" | "sourceLabels" | "sourceNamespace">;
 
 /** A TCP or TLS match, with its port (0 for any) and the name of any unsupported condition. */
 interface StreamMatch {
@@ -84,43 +87,46 @@ interface StreamMatch {
 class RouteReader {
   readonly unserved: string[] = [];
   readonly #fullHost: (host: string) => string;
-  readonly #client: ClientPlace;
+  readonly #client: ClientWorkload;
 
-  constructor(fullHost: (host: string) => string, client: ClientPlace) {
+  constructor(fullHost: (host: string) => string, client: ClientWorkload) {
     this.#fullHost = fullHost;
     this.#client = client;
   }
 
-  http(route: WrittenRoute, what: string): HttpRoute[] {
-    const written = route.match.filter((one) => isOfMesh(one) && isFrom(one, this.#client));
-    if (written.length === 0 && route.match.length > 0) return [];
+  http(route: IstioRoute, what: string): HttpRoute[] {
+    const specs = route.match.filter((one) =>
+      appliesToMesh(one) && matchesSource(one, this.#client)
+    );
+    if (specs.length === 0 && route.match.length > 0) return [];
     const { redirect, directResponse, delegate } = route;
     if (delegate !== undefined) {
       this.unserved.push(`the delegate of ${what}: matching requests fail`);
     }
-    const leads = redirect === undefined && directResponse === undefined && delegate === undefined;
-    const to = leads ? this.#targets(route.route) : [];
-    const asks = delegate === undefined
-      ? asksOf(route, what, (destination) => this.#target(destination))
+    const forwards = redirect === undefined && directResponse === undefined &&
+      delegate === undefined;
+    const to = forwards ? this.#targets(route.route) : [];
+    const features = delegate === undefined
+      ? featuresOf(route, what, (destination) => this.#target(destination))
       : undefined;
     const timeout = this.#timeout(route.timeout, what);
     return [{
-      matches: written.map(matchOf),
+      matches: specs.map(matchOf),
       to,
       ...(timeout === undefined ? {} : { timeout }),
-      ...(asks === undefined ? {} : { asks }),
+      ...(features === undefined ? {} : { features }),
     }];
   }
 
   stream(
     kind: StreamRoute["kind"],
     matches: readonly StreamMatch[],
-    route: readonly WrittenTarget[],
+    route: readonly IstioTarget[],
     what: string,
   ): StreamRoute[] {
     const to = this.#targets(route);
     if (matches.length === 0) return [{ kind, to }];
-    const made = (targets: StreamRoute["to"], { port, names }: StreamMatch) => ({
+    const build = (targets: StreamRoute["to"], { port, names }: StreamMatch) => ({
       kind,
       to: targets,
       ...(port === 0 ? {} : { port }),
@@ -134,31 +140,31 @@ class RouteReader {
       );
     }
     return [
-      ...matches.filter((one) => one.odd === undefined).map((one) => made(to, one)),
-      ...odd.map((one) => made([], one)),
+      ...matches.filter((one) => one.odd === undefined).map((one) => build(to, one)),
+      ...odd.map((one) => build([], one)),
     ];
   }
 
   /** Returns the timeout in milliseconds, at least 1, or undefined if there is none. */
-  #timeout(written: Duration | undefined, what: string): number | undefined {
-    if (written === undefined) return undefined;
-    const ms = millisecondsOf(written);
+  #timeout(specs: Duration | undefined, what: string): number | undefined {
+    if (specs === undefined) return undefined;
+    const ms = millisecondsOf(specs);
     if (!(ms > 0)) return undefined;
-    if (ms > MAX_TIME) {
+    if (ms > MAX_DURATION_MS) {
       this.unserved.push(`a timeout above 24 hours: the timeout of ${what} is capped at 24 hours`);
     }
     // Envoy treats less than a millisecond as no timeout.
-    return Math.min(Math.max(ms, 1), MAX_TIME);
+    return Math.min(Math.max(ms, 1), MAX_DURATION_MS);
   }
 
-  #targets(written: readonly WrittenTarget[]): WeightedTarget[] {
-    const targets = written.flatMap(({ destination, weight, headers }) => {
+  #targets(specs: readonly IstioTarget[]): WeightedTarget[] {
+    const targets = specs.flatMap(({ destination, weight, headers }) => {
       if (destination === undefined) return [];
       const changes = headers?.request ?? headers?.response;
       return [{
         ...this.#target(destination),
         // A single destination may omit its weight.
-        weight: written.length === 1 ? 1 : weight,
+        weight: specs.length === 1 ? 1 : weight,
         ...(changes === undefined ? {} : { headers: headers! }),
       }];
     });
@@ -175,16 +181,16 @@ class RouteReader {
 }
 
 /** Whether the path match is case-insensitive. `ignoreUriCase` does not apply to regexes. */
-function anyCase({ ignoreUriCase, uri }: WrittenMatch): boolean {
+function anyCase({ ignoreUriCase, uri }: IstioMatch): boolean {
   return ignoreUriCase && (uri?.exact !== undefined || uri?.prefix !== undefined);
 }
 
-function oddTcp({ destinationSubnets, sourceSubnet }: TcpMatch): string | undefined {
+function unsupportedTcpField({ destinationSubnets, sourceSubnet }: TcpMatch): string | undefined {
   if (destinationSubnets.length > 0) return "destinationSubnets";
   return sourceSubnet === "" ? undefined : "sourceSubnet";
 }
 
-function oddTls({ destinationSubnets }: TlsMatch): string | undefined {
+function unsupportedTlsField({ destinationSubnets }: TlsMatch): string | undefined {
   return destinationSubnets.length > 0 ? "destinationSubnets" : undefined;
 }
 
@@ -195,7 +201,7 @@ function namesOf(names: readonly string[], hosts: readonly string[]): Pick<Strea
 }
 
 /** Whether the match's SNI names may overlap the hosts. A match without names always may. */
-function isOf(
+function overlapsHosts(
   { sniHosts }: TlsMatch,
   hosts: readonly string[],
   fullHost: (host: string) => string,
@@ -211,18 +217,21 @@ export function covers(wildcard: string, host: string): boolean {
 }
 
 /** Whether the client satisfies the match's source conditions. */
-function isFrom({ sourceLabels, sourceNamespace }: AnyMatch, client: ClientPlace): boolean {
+function matchesSource(
+  { sourceLabels, sourceNamespace }: AnyMatch,
+  client: ClientWorkload,
+): boolean {
   return hasLabels(client, sourceLabels) &&
     (sourceNamespace === "" || sourceNamespace === client.namespace);
 }
 
 /** Whether the match applies to the mesh. xDS clients are never gateways. */
-function isOfMesh({ gateways }: { readonly gateways: readonly string[] }): boolean {
+function appliesToMesh({ gateways }: { readonly gateways: readonly string[] }): boolean {
   return gateways.length === 0 || gateways.includes("mesh");
 }
 
 /** Converts an HTTP match. The result accepts every request that the original accepts. */
-function matchOf(match: WrittenMatch): HttpMatch {
+function matchOf(match: IstioMatch): HttpMatch {
   const { uri, method, authority, scheme, port } = match;
   const wanted = Object.entries(match.headers);
   if (authority !== undefined) wanted.push([":authority", authority]);
@@ -230,12 +239,14 @@ function matchOf(match: WrittenMatch): HttpMatch {
   const without = Object.entries(match.withoutHeaders);
   const queryParams = Object.entries(match.queryParams);
   return {
-    ...(uri === undefined ? {} : { path: textOf(uri) }),
+    ...(uri === undefined ? {} : { path: valueMatchOf(uri) }),
     ...(anyCase(match) ? { anyCase: true } : {}),
-    ...(method === undefined ? {} : { method: looseText(method) }),
-    headers: textsOf(wanted, lowerCase),
-    ...(without.length === 0 ? {} : { without: textsOf(without, lowerCase) }),
-    ...(queryParams.length === 0 ? {} : { queryParams: textsOf(queryParams, (name) => name) }),
+    ...(method === undefined ? {} : { method: lenientValueMatch(method) }),
+    headers: valueMatchesOf(wanted, lowerCase),
+    ...(without.length === 0 ? {} : { without: valueMatchesOf(without, lowerCase) }),
+    ...(queryParams.length === 0
+      ? {}
+      : { queryParams: valueMatchesOf(queryParams, (name) => name) }),
     ...(port === 0 ? {} : { port }),
   };
 }
@@ -244,20 +255,20 @@ function lowerCase(name: string): string {
   return name.toLowerCase();
 }
 
-function textsOf(
-  written: readonly (readonly [string, Written])[],
+function valueMatchesOf(
+  specs: readonly (readonly [string, IstioStringMatch])[],
   nameOf: (name: string) => string,
-): Readonly<Record<string, TextMatch>> {
-  return Object.fromEntries(written.map(([name, text]) => [nameOf(name), looseText(text)]));
+): Readonly<Record<string, ValueMatch>> {
+  return Object.fromEntries(specs.map(([name, text]) => [nameOf(name), lenientValueMatch(text)]));
 }
 
 /** Istio treats the invalid regex `*` as a presence check everywhere except in a path. */
-function looseText(text: Written): TextMatch {
-  return text.regex === "*" ? { kind: "present" } : textOf(text);
+function lenientValueMatch(text: IstioStringMatch): ValueMatch {
+  return text.regex === "*" ? { kind: "present" } : valueMatchOf(text);
 }
 
 /** An empty StringMatch is a presence check. */
-function textOf({ exact, prefix, regex }: Written): TextMatch {
+function valueMatchOf({ exact, prefix, regex }: IstioStringMatch): ValueMatch {
   if (exact !== undefined) return { kind: "exact", value: exact };
   if (prefix !== undefined) return { kind: "prefix", value: prefix };
   if (regex !== undefined) return { kind: "regex", value: regex };

@@ -25,7 +25,7 @@ export interface DomainClaim {
 }
 
 /** The result of resolving domain conflicts. */
-export interface SettledDomains {
+export interface ResolvedDomains {
   /** The names granted to each claim, in claim order. */
   readonly granted: readonly (readonly string[])[];
   /** One finding for each service that lost a name. */
@@ -40,7 +40,7 @@ export function domainsOf(service: Service, ports: readonly number[]): Domain[] 
     for (const text of names) if (!texts.has(text)) texts.set(text, rank);
   };
   add(hosts, 0);
-  add(addresses.flatMap(oneAddress), 0);
+  add(addresses.flatMap(singleAddress), 0);
   add(aliases, 1);
   add([name, `${name}.${namespace}`, `${name}.${namespace}.svc`], 2);
   return [...texts].flatMap(([text, rank]) => [
@@ -50,7 +50,7 @@ export function domainsOf(service: Service, ports: readonly number[]): Domain[] 
 }
 
 /** Returns the address without its prefix length, or nothing if it is a range of several. */
-function oneAddress(address: string): string[] {
+function singleAddress(address: string): string[] {
   const slash = address.indexOf("/");
   if (slash < 0) return [address];
   const bits = ipaddr.IPv6.isValid(address.slice(0, slash)) ? "128" : "32";
@@ -66,15 +66,17 @@ interface Owner {
  * Grants each name, compared case-insensitively, to one claim. The lowest rank wins, then a service
  * in `namespace`, then the first key. `where` is used in findings, for example "port 80".
  */
-export function settleDomains(
+export function resolveDomains(
   claims: readonly DomainClaim[],
   namespace: string,
   where: string,
-): SettledDomains {
-  const home = claims.map(({ key }) => key.startsWith(`${namespace}/`));
+): ResolvedDomains {
+  const inDefaultNamespace = claims.map(({ key }) => key.startsWith(`${namespace}/`));
   const better = (a: Owner, b: Owner) => {
     if (a.rank !== b.rank) return a.rank < b.rank;
-    if (home[a.claim] !== home[b.claim]) return home[a.claim]!;
+    if (inDefaultNamespace[a.claim] !== inDefaultNamespace[b.claim]) {
+      return inDefaultNamespace[a.claim]!;
+    }
     return claims[a.claim]!.key < claims[b.claim]!.key;
   };
   const owners = new Map<string, Owner>();
@@ -95,13 +97,13 @@ export function settleDomains(
       if (owner === claim) got.set(folded, got.get(folded) ?? text);
       else if (claims[owner]!.key !== key) lost.set(text, claims[owner]!.key);
     }
-    if (lost.size > 0) findings.push(domainsLost(key, lost, where));
+    if (lost.size > 0) findings.push(domainTakenFinding(key, lost, where));
     return [...got.values()];
   });
   return { granted, findings };
 }
 
-function domainsLost(
+function domainTakenFinding(
   key: string,
   lost: ReadonlyMap<string, string>,
   where: string,

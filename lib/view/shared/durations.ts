@@ -9,7 +9,7 @@ import type { Duration } from "../../wire/messages.ts";
  * The longest duration served: 24 hours, in milliseconds. Clients reject durations that overflow
  * their clocks.
  */
-export const MAX_TIME = 24 * 60 * 60 * 1000;
+export const MAX_DURATION_MS = 24 * 60 * 60 * 1000;
 
 /** Converts milliseconds to a Duration. */
 export function durationOf(ms: number): Duration {
@@ -23,11 +23,11 @@ export function millisecondsOf({ seconds, nanos }: Duration): number {
 }
 
 /**
- * Clamps a duration to between 1 ms and {@link MAX_TIME}. Returns undefined if it is missing or not
+ * Clamps a duration to between 1 ms and {@link MAX_DURATION_MS}. Returns undefined if it is missing or not
  * positive.
  */
 export function clampedDuration(time: Duration | undefined): Duration | undefined {
   if (time === undefined) return undefined;
   const ms = millisecondsOf(time);
-  return ms > 0 ? durationOf(Math.min(Math.max(ms, 1), MAX_TIME)) : undefined;
+  return ms > 0 ? durationOf(Math.min(Math.max(ms, 1), MAX_DURATION_MS)) : undefined;
 }

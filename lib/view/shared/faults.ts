@@ -17,19 +17,22 @@ export const FAULT_FILTER = "envoy.filters.http.fault";
 /** Returns the fault filter's config, or undefined if neither the delay nor the abort is usable. */
 export function faultOf(
   { delay, abort }: HTTPFaultInjection,
-  refuse: (what: string) => void,
+  onUnsupported: (what: string) => void,
 ): Partially<HttpFault> | undefined {
-  const made = { delay: delay && delayOf(delay, refuse), abort: abort && abortOf(abort, refuse) };
-  return made.delay === undefined && made.abort === undefined ? undefined : made;
+  const fault = {
+    delay: delay && delayOf(delay, onUnsupported),
+    abort: abort && abortOf(abort, onUnsupported),
+  };
+  return fault.delay === undefined && fault.abort === undefined ? undefined : fault;
 }
 
 function delayOf(
   { fixedDelay, percentage, percent }: NonNullable<HTTPFaultInjection["delay"]>,
-  refuse: (what: string) => void,
+  onUnsupported: (what: string) => void,
 ): Partially<HttpFault>["delay"] {
   const time = clampedDuration(fixedDelay);
   if (time === undefined) {
-    refuse("the fault delay, which needs a positive fixedDelay");
+    onUnsupported("the fault delay, which needs a positive fixedDelay");
     return undefined;
   }
   return { fixedDelay: time, percentage: fractionOf(percentage?.value ?? percent) };
@@ -37,18 +40,20 @@ function delayOf(
 
 function abortOf(
   { httpStatus, grpcStatus, percentage }: NonNullable<HTTPFaultInjection["abort"]>,
-  refuse: (what: string) => void,
+  onUnsupported: (what: string) => void,
 ): Partially<HttpFault>["abort"] {
   const share = fractionOf(percentage?.value ?? 0);
-  if (httpStatus !== undefined && isStatus(httpStatus)) return { httpStatus, percentage: share };
+  if (httpStatus !== undefined && isHttpStatus(httpStatus)) {
+    return { httpStatus, percentage: share };
+  }
   const code = grpcStatus === undefined ? undefined : GRPC_STATUS.get(grpcStatus.toUpperCase());
   if (code !== undefined) return { grpcStatus: code, percentage: share };
-  refuse("the fault abort, which needs a valid HTTP or gRPC status");
+  onUnsupported("the fault abort, which needs a valid HTTP or gRPC status");
   return undefined;
 }
 
 /** Whether Envoy can respond with this HTTP status. */
-export function isStatus(status: number): boolean {
+export function isHttpStatus(status: number): boolean {
   return status >= 200 && status < 600;
 }
 

@@ -13,7 +13,7 @@ export function isIpAddress(text: string): boolean {
 }
 
 /** Replaces each DNS endpoint with its current addresses, and adds its name to `lookUps`. */
-export function lookedUp(
+export function resolveEndpoints(
   endpoints: readonly Endpoint[],
   addresses: Addresses,
   lookUps: Set<string>,

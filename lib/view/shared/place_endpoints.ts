@@ -10,13 +10,13 @@ import { formatHostPort } from "../../base/host_port.ts";
 import type { Locality } from "../../wire/messages.ts";
 
 /** The network address of an endpoint. */
-export type Place =
+export type EndpointAddress =
   | { readonly kind: "socket"; readonly address: string; readonly port: number }
   /** A Unix domain socket. A leading `@` marks an abstract socket. */
   | { readonly kind: "pipe"; readonly path: string };
 
-export interface PlacedEndpoint {
-  readonly place: Place;
+export interface WeightedEndpoint {
+  readonly place: EndpointAddress;
   /** At least 1. */
   readonly weight: number;
   /** Whether the endpoint should receive no new traffic. */
@@ -30,10 +30,10 @@ export interface EndpointGroup {
   readonly priority: number;
   /** Sum of the endpoints' weights. The total over all groups is below 2^32. */
   readonly weight: number;
-  readonly endpoints: readonly PlacedEndpoint[];
+  readonly endpoints: readonly WeightedEndpoint[];
 }
 
-export interface Placement {
+export interface GroupedEndpoints {
   /** Sorted by priority, then by locality. */
   readonly groups: readonly EndpointGroup[];
   /** Addresses (`host:port`) listed more than once. The first occurrence is used. */
@@ -49,18 +49,18 @@ export interface Placement {
 const MAX_WEIGHT = 2 ** 32 - 1;
 
 /** Groups the endpoints that serve a port. */
-export function placeEndpoints(
+export function groupEndpoints(
   service: Service,
   port: ServicePort,
   endpoints: readonly Endpoint[] = service.endpoints,
-): Placement {
+): GroupedEndpoints {
   const repeated: string[] = [];
   const seen = new Set<string>();
-  const listed: { readonly endpoint: Endpoint; readonly place: Place }[] = [];
+  const listed: { readonly endpoint: Endpoint; readonly place: EndpointAddress }[] = [];
   for (const endpoint of endpoints) {
-    const place = placeOf(endpoint, port);
+    const place = addressOf(endpoint, port);
     if (place === undefined) continue;
-    const text = placeText(place);
+    const text = addressKey(place);
     if (seen.has(text)) repeated.push(text);
     else listed.push({ endpoint, place });
     seen.add(text);
@@ -69,8 +69,8 @@ export function placeEndpoints(
   const healthy = listed.length === 0 ? 1 : (listed.length - draining) / listed.length;
   // As for Istio sinks, draining never removes the last endpoint.
   const drainIgnored = draining > 0 && (healthy === 0 || healthy < (service.minHealthy ?? 0));
-  const weigh = weigher(listed.map(({ endpoint }) => endpoint.weight ?? 1));
-  const groups = new Groups(service.failover ?? []);
+  const weigh = weightScaler(listed.map(({ endpoint }) => endpoint.weight ?? 1));
+  const groups = new LocalityGroups(service.failover ?? []);
   for (const { endpoint, place } of listed) {
     groups.add(endpoint.locality, {
       place,
@@ -82,7 +82,7 @@ export function placeEndpoints(
 }
 
 /** Returns undefined if the endpoint lists its ports and this one is not among them. */
-function placeOf({ address, ports }: Endpoint, port: ServicePort): Place | undefined {
+function addressOf({ address, ports }: Endpoint, port: ServicePort): EndpointAddress | undefined {
   if (address.startsWith("unix://")) return { kind: "pipe", path: address.slice(7) };
   if (Object.hasOwn(ports, port.name)) {
     return { kind: "socket", address, port: ports[port.name]! };
@@ -92,7 +92,7 @@ function placeOf({ address, ports }: Endpoint, port: ServicePort): Place | undef
 }
 
 /** Returns the canonical form of an address. */
-function placeText(place: Place): string {
+function addressKey(place: EndpointAddress): string {
   if (place.kind === "pipe") return `unix://${place.path}`;
   const { address, port } = place;
   const host = ipaddr.IPv6.isValid(address) ? ipaddr.IPv6.parse(address).toString() : address;
@@ -100,7 +100,7 @@ function placeText(place: Place): string {
 }
 
 /** Returns a function that scales weights down if their sum would overflow. */
-function weigher(weights: readonly number[]): (weight: number) => number {
+function weightScaler(weights: readonly number[]): (weight: number) => number {
   const sum = weights.reduce((total, weight) => total + weight, 0);
   if (sum <= MAX_WEIGHT) return (weight) => weight;
   const factor = (MAX_WEIGHT - weights.length) / sum;
@@ -108,15 +108,15 @@ function weigher(weights: readonly number[]): (weight: number) => number {
 }
 
 /** Groups endpoints by locality. */
-class Groups {
+class LocalityGroups {
   readonly #failover: readonly string[];
-  readonly #byLocality = new Map<string, PlacedEndpoint[]>();
+  readonly #byLocality = new Map<string, WeightedEndpoint[]>();
 
   constructor(failover: readonly string[]) {
     this.#failover = failover;
   }
 
-  add(locality: string, endpoint: PlacedEndpoint): void {
+  add(locality: string, endpoint: WeightedEndpoint): void {
     const text = localityText(localityOf(locality));
     const group = this.#byLocality.get(text);
     if (group === undefined) this.#byLocality.set(text, [endpoint]);

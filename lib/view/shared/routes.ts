@@ -11,14 +11,14 @@ import type {
   RouteMatch,
   StringMatcher,
 } from "../../wire/messages.ts";
-import type { Mirror, RouteAsks } from "../rules/route_asks.ts";
-import type { HttpMatch, TextMatch } from "../served_service.ts";
+import type { Mirror, RouteFeatures } from "../rules/route_asks.ts";
+import type { HttpMatch, ValueMatch } from "../served_service.ts";
 import {
   clusterOf,
   type ClusterShare,
   clusterShares,
-  type Directed,
-  wholeShare,
+  defaultShare,
+  type RoutedService,
 } from "./targets.ts";
 
 /** A route of one port, before client-specific translation. */
@@ -29,7 +29,7 @@ export interface PortRoute {
   /** Milliseconds. Absent means no timeout. */
   readonly timeout?: number;
   /** Further request handling, such as retries and rewrites. */
-  readonly asks?: RouteAsks;
+  readonly features?: RouteFeatures;
   readonly mirrors?: readonly MirrorCluster[];
 }
 
@@ -49,32 +49,32 @@ export interface PortRoutes {
 }
 
 /** Returns the routes for a port. If none applies to it, all requests go to the service. */
-export function portRoutes(directed: Directed, port: ServicePort): PortRoutes {
+export function portRoutes(directed: RoutedService, port: ServicePort): PortRoutes {
   const routes: PortRoute[] = [];
   const missing: string[] = [];
   const missingMirrors: string[] = [];
-  for (const { matches, to, timeout, asks } of directed.traffic.http) {
+  for (const { matches, to, timeout, features } of directed.traffic.http) {
     const here = matches.filter((match) => match.port === undefined || match.port === port.number);
     if (here.length === 0 && matches.length > 0) continue;
     const found = clusterShares(directed, port, to);
     missing.push(...found.missing);
-    const mirrors = mirrorsOf(directed, port, asks?.mirrors ?? []);
+    const mirrors = mirrorsOf(directed, port, features?.mirrors ?? []);
     missingMirrors.push(...mirrors.missing);
     const rest = {
       shares: found.shares,
       ...(timeout === undefined ? {} : { timeout }),
-      ...(asks === undefined ? {} : { asks }),
+      ...(features === undefined ? {} : { features }),
       ...(mirrors.clusters.length === 0 ? {} : { mirrors: mirrors.clusters }),
     };
     if (matches.length === 0) routes.push({ match: ANY, ...rest });
     else for (const match of here) routes.push({ match: routeMatch(match), ...rest });
   }
   if (routes.length > 0) return { routes, missing, missingMirrors };
-  const whole = [{ match: ANY, shares: [wholeShare(directed, port)] }];
+  const whole = [{ match: ANY, shares: [defaultShare(directed, port)] }];
   return { routes: whole, missing, missingMirrors };
 }
 
-function mirrorsOf(directed: Directed, port: ServicePort, mirrors: readonly Mirror[]) {
+function mirrorsOf(directed: RoutedService, port: ServicePort, mirrors: readonly Mirror[]) {
   const clusters: MirrorCluster[] = [];
   const missing: string[] = [];
   for (const { to, percent } of mirrors) {
@@ -90,13 +90,13 @@ const ANY: Partially<RouteMatch> = { prefix: "/" };
 /** Converts a match to xDS. The method is matched as the `:method` header. */
 export function routeMatch(match: HttpMatch): Partially<RouteMatch> {
   const { path, anyCase, method, headers, without = {}, queryParams = {} } = match;
-  const wanted = byName(headers);
+  const wanted = sortedEntries(headers);
   if (method !== undefined) wanted.push([":method", method]);
   const matchers = [
     ...wanted.map(([name, text]) => headerMatch(name, text)),
-    ...byName(without).map(([name, text]) => withoutHeader(name, text)),
+    ...sortedEntries(without).map(([name, text]) => withoutHeader(name, text)),
   ];
-  const parameters = byName(queryParams).map(([name, text]) => queryMatch(name, text));
+  const parameters = sortedEntries(queryParams).map(([name, text]) => queryMatch(name, text));
   return {
     ...pathMatch(path),
     ...(anyCase === undefined ? {} : { caseSensitive: { value: false } }),
@@ -105,24 +105,24 @@ export function routeMatch(match: HttpMatch): Partially<RouteMatch> {
   };
 }
 
-function byName(texts: Readonly<Record<string, TextMatch>>): [string, TextMatch][] {
+function sortedEntries(texts: Readonly<Record<string, ValueMatch>>): [string, ValueMatch][] {
   return Object.entries(texts).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 /** Inverts a header match. A missing header counts as empty, unless the match is on presence. */
-function withoutHeader(name: string, text: TextMatch): Partially<HeaderMatcher> {
+function withoutHeader(name: string, text: ValueMatch): Partially<HeaderMatcher> {
   const matcher = { ...headerMatch(name, text), invertMatch: true };
   return matcher.stringMatch === undefined
     ? matcher
     : { ...matcher, treatMissingHeaderAsEmpty: true };
 }
 
-function queryMatch(name: string, text: TextMatch): Partially<QueryParameterMatcher> {
+function queryMatch(name: string, text: ValueMatch): Partially<QueryParameterMatcher> {
   const stringMatch = stringMatchOf(text);
   return stringMatch === undefined ? { name, presentMatch: true } : { name, stringMatch };
 }
 
-function pathMatch(path: TextMatch | undefined): Partially<RouteMatch> {
+function pathMatch(path: ValueMatch | undefined): Partially<RouteMatch> {
   switch (path?.kind) {
     case "exact":
       return { path: path.value };
@@ -135,7 +135,7 @@ function pathMatch(path: TextMatch | undefined): Partially<RouteMatch> {
   }
 }
 
-function headerMatch(name: string, text: TextMatch): Partially<HeaderMatcher> {
+function headerMatch(name: string, text: ValueMatch): Partially<HeaderMatcher> {
   const stringMatch = stringMatchOf(text);
   return stringMatch === undefined ? { name, presentMatch: true } : { name, stringMatch };
 }
@@ -144,7 +144,7 @@ function headerMatch(name: string, text: TextMatch): Partially<HeaderMatcher> {
  * Returns undefined if any value matches. Avoids empty prefixes and expressions, which some clients
  * reject.
  */
-function stringMatchOf(text: TextMatch): Partially<StringMatcher> | undefined {
+function stringMatchOf(text: ValueMatch): Partially<StringMatcher> | undefined {
   switch (text.kind) {
     case "exact":
       return { exact: text.value };

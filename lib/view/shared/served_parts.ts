@@ -13,7 +13,7 @@ export function isHidden({ exportTo }: Service): boolean {
 }
 
 /** Whether the service uses DNS resolution. */
-export function isLookedUp({ resolution }: Service): boolean {
+export function usesDns({ resolution }: Service): boolean {
   return resolution === "DNS" || resolution === "DNS_ROUND_ROBIN";
 }
 
@@ -23,7 +23,7 @@ export function isLookedUp({ resolution }: Service): boolean {
  * returned unchanged.
  */
 export function destinations(service: Service): readonly Service[] {
-  if (!isHostItself(service)) return [service];
+  if (!resolvesOwnHosts(service)) return [service];
   const own = service.hosts.map((host): Endpoint => ({ ...NO_ENDPOINT, address: host }));
   return service.hosts.map((host, index) => ({
     ...service,
@@ -37,8 +37,8 @@ export function destinations(service: Service): readonly Service[] {
  * Whether the service's hosts act as its endpoints. This is never so with a workload selector, even
  * one that matches nothing.
  */
-export function isHostItself(service: Service): boolean {
-  return isLookedUp(service) && service.endpoints.length === 0 &&
+export function resolvesOwnHosts(service: Service): boolean {
+  return usesDns(service) && service.endpoints.length === 0 &&
     service.workloadSelector === undefined;
 }
 
@@ -63,21 +63,21 @@ export function endpointsWith(
  */
 export function unservedFindings(
   { key, traffic }: ServedService,
-  whom = "",
+  clientName = "",
   own: readonly string[] = [],
 ): ViewFinding[] {
   const { unserved, overruled = [] } = traffic;
-  const find = (who: string) => (what: string) => ({
+  const find = (clients: string) => (what: string) => ({
     key,
     rule: "view/unserved-traffic",
-    message: `${who} do not get ${what}`,
+    message: `${clients} do not get ${what}`,
   });
   const findings = [
     ...unserved.map(find("xDS clients")),
-    ...[...new Set(own)].map(find(whom)),
+    ...[...new Set(own)].map(find(clientName)),
   ];
   if (overruled.length === 0) return findings;
-  const shown = overruled.slice(0, MOST_OVERRULED);
+  const shown = overruled.slice(0, MAX_LISTED_RULES);
   const more = overruled.length - shown.length;
   if (more > 0) shown.push(`and ${more} more`);
   const message = `several rules apply to its hosts, and some are ignored: ${shown.join("; ")}`;
@@ -85,4 +85,4 @@ export function unservedFindings(
 }
 
 /** The maximum number of rules listed in one finding. */
-const MOST_OVERRULED = 10;
+const MAX_LISTED_RULES = 10;

@@ -34,8 +34,8 @@ export function streamTargets(
 ): readonly WeightedTarget[] | undefined {
   const routes = routesOfPort(traffic, port);
   if (protocolClass(port) !== "tls") return routes[0]?.to;
-  if (routes.length === 0 || !isRuled(host!, traffic)) return undefined;
-  return routes.find((route) => isFor(route, host!))?.to ?? [];
+  if (routes.length === 0 || !hasRoutes(host!, traffic)) return undefined;
+  return routes.find((route) => matchesHost(route, host!))?.to ?? [];
 }
 
 /**
@@ -49,12 +49,12 @@ export function nameGroups(
 ): GroupedNames {
   const routes = routesOfPort(traffic, port);
   if (routes.length === 0) return { groups: [{ hosts, aliases }], unrouted: [] };
-  const whole = { hosts: hosts.filter((host) => !isRuled(host, traffic)), aliases: [] };
-  const ruled = hosts.filter((host) => isRuled(host, traffic));
+  const whole = { hosts: hosts.filter((host) => !hasRoutes(host, traffic)), aliases: [] };
+  const ruleKey = hosts.filter((host) => hasRoutes(host, traffic));
   const taken = new Set<string>();
   const groups = routes.map((route): NameGroup => {
-    const names = ruled.flatMap((host) =>
-      isFor(route, host) ? [host] : route.names!.filter((name) => covers(host, name))
+    const names = ruleKey.flatMap((host) =>
+      matchesHost(route, host) ? [host] : route.names!.filter((name) => covers(host, name))
     );
     const own = names.filter((name) => !taken.has(name));
     for (const name of own) taken.add(name);
@@ -63,7 +63,7 @@ export function nameGroups(
   // Aliases follow the first host.
   const named = [whole, ...groups].filter((group) => group.hosts.length > 0)
     .map((group) => group.hosts.includes(hosts[0]!) ? { ...group, aliases } : group);
-  return { groups: named, unrouted: ruled.filter((host) => !taken.has(host)) };
+  return { groups: named, unrouted: ruleKey.filter((host) => !taken.has(host)) };
 }
 
 function routesOfPort({ streams }: Traffic, port: ServicePort): readonly StreamRoute[] {
@@ -75,10 +75,10 @@ function routesOfPort({ streams }: Traffic, port: ServicePort): readonly StreamR
 }
 
 /** Whether the VirtualService in effect applies to the host. */
-function isRuled(host: string, { ruled }: Traffic): boolean {
-  return ruled === undefined || ruled.some((one) => covers(one, host));
+function hasRoutes(host: string, { ruleKey }: Traffic): boolean {
+  return ruleKey === undefined || ruleKey.some((one) => covers(one, host));
 }
 
-function isFor({ names }: StreamRoute, host: string): boolean {
+function matchesHost({ names }: StreamRoute, host: string): boolean {
   return names === undefined || names.some((name) => covers(name, host));
 }

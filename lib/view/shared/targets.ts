@@ -32,7 +32,7 @@ export interface Shares {
 }
 
 /** A service with its traffic rules. */
-export interface Directed {
+export interface RoutedService {
   readonly service: Service;
   readonly traffic: Traffic;
   /** Other services that routes may lead to, by host. */
@@ -48,7 +48,7 @@ export interface Destination {
   readonly subsets: Traffic["subsets"];
   readonly policies?: Traffic["policies"];
   /** The port to use if a target names none. Absent means the port that was called. */
-  readonly usualPort?: number;
+  readonly defaultPort?: number;
 }
 
 /**
@@ -69,7 +69,7 @@ export function destinationsByHost(
     const service = served(other).find(({ hosts }) => hosts.includes(host));
     if (service === undefined) continue;
     const [only, ...more] = other.ports;
-    const usual = only === undefined || more.length > 0 ? {} : { usualPort: only.number };
+    const usual = only === undefined || more.length > 0 ? {} : { defaultPort: only.number };
     found.set(host, {
       service,
       subsets,
@@ -87,20 +87,20 @@ function ownDestination(service: Service, { subsets, policies }: Traffic): Desti
 const MAX_WEIGHT = 2 ** 32 - 1;
 
 /** Returns the name of the cluster that holds all endpoints of a service port. */
-export function wholeCluster(service: Service, port: ServicePort): string {
+export function defaultCluster(service: Service, port: ServicePort): string {
   return clusterName(service.hosts[0]!, port.number);
 }
 
 /** Resolves the targets of a route on this port to weighted clusters. */
 export function clusterShares(
-  directed: Directed,
+  routed: RoutedService,
   port: ServicePort,
   targets: readonly WeightedTarget[],
 ): Shares {
   const missing: string[] = [];
   const found = new Map<string, ClusterShare>();
   targets.forEach((target, index) => {
-    const place = clusterOf(directed, port, target);
+    const place = clusterOf(routed, port, target);
     if ("lack" in place) {
       missing.push(place.lack);
       return;
@@ -121,32 +121,38 @@ export function clusterShares(
 }
 
 /** Returns a share that sends all traffic to the service's own cluster for the port. */
-export function wholeShare({ service, traffic }: Directed, port: ServicePort): ClusterShare {
+export function defaultShare({ service, traffic }: RoutedService, port: ServicePort): ClusterShare {
   const policy = policyFor(traffic.policies?.get(service.hosts[0]!), port.number);
-  const cluster = wholeCluster(service, port);
+  const cluster = defaultCluster(service, port);
   return { cluster, weight: 1, ...(policy === undefined ? {} : { policy }) };
 }
 
 /** A resolved cluster, or a description of the missing host, port or subset. */
-export type Found =
+export type ClusterLookup =
   | { readonly cluster: string; readonly policy?: ClusterPolicy }
   | { readonly lack: string };
 
 /** Resolves one target of a route on the called port. */
 export function clusterOf(
-  { service, traffic, others, routesOnly }: Directed,
+  { service, traffic, others, routesOnly }: RoutedService,
   called: ServicePort,
   { host, subset, port }: Target,
-): Found {
+): ClusterLookup {
   const own = routesOnly === undefined && service.hosts.includes(host);
-  const there: Destination | undefined = own ? ownDestination(service, traffic) : others?.get(host);
-  if (there === undefined || there.service.ports.length === 0) return { lack: `host ${host}` };
+  const destination: Destination | undefined = own
+    ? ownDestination(service, traffic)
+    : others?.get(host);
+  if (destination === undefined || destination.service.ports.length === 0) {
+    return { lack: `host ${host}` };
+  }
   const lacks = (what: string) => ({ lack: own ? `its ${what}` : `${what} of ${host}` });
-  const number = port ?? there.usualPort ?? called.number;
-  if (!there.service.ports.some((one) => one.number === number)) return lacks(`port ${number}`);
-  if (subset !== undefined && !there.subsets.has(subset)) return lacks(`subset ${subset}`);
-  const name = there.service.hosts[0]!;
-  const policy = policyFor(there.policies?.get(name), number, subset);
+  const number = port ?? destination.defaultPort ?? called.number;
+  if (!destination.service.ports.some((one) => one.number === number)) {
+    return lacks(`port ${number}`);
+  }
+  if (subset !== undefined && !destination.subsets.has(subset)) return lacks(`subset ${subset}`);
+  const name = destination.service.hosts[0]!;
+  const policy = policyFor(destination.policies?.get(name), number, subset);
   return {
     cluster: clusterName(name, number, subset),
     ...(policy === undefined ? {} : { policy }),
@@ -160,7 +166,7 @@ export function missingTargets(
   mirrors: Iterable<string> = [],
 ): ViewFinding[] {
   const rule = "view/missing-target";
-  const [targets, copies] = [missing, mirrors].map((texts) => [...new Set(texts)]);
+  const [targets, mirrored] = [missing, mirrors].map((texts) => [...new Set(texts)]);
   const absent = (lacks: readonly string[]) =>
     `${lacks.join(", ")}, which ${lacks.length === 1 ? "does" : "do"} not exist`;
   return [
@@ -170,10 +176,10 @@ export function missingTargets(
       message: `traffic is routed to ${absent(targets!)}; ` +
         "it goes to the remaining destinations, or fails if there are none",
     }]),
-    ...(copies!.length === 0 ? [] : [{
+    ...(mirrored!.length === 0 ? [] : [{
       key,
       rule,
-      message: `requests are mirrored to ${absent(copies!)}; those mirrors are skipped`,
+      message: `requests are mirrored to ${absent(mirrored!)}; those mirrors are skipped`,
     }]),
   ];
 }

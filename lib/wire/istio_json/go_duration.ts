@@ -16,7 +16,7 @@ const UNITS: Readonly<Record<string, bigint>> = {
 };
 
 /** The smallest number of nanoseconds that overflows a Go duration, about 292 years. */
-const BEYOND = 1n << 63n;
+const OVERFLOW = 1n << 63n;
 
 /**
  * Returns the nanoseconds in a string such as `30ms`, `1h30m`, `-1.5s` or `0`, or undefined if Go
@@ -36,10 +36,10 @@ export function parseGoDuration(text: string): bigint | undefined {
     if (nanos === undefined) return undefined;
     // Go adds in 64 bits and checks for overflow only afterwards.
     total = BigInt.asUintN(64, total + nanos);
-    if (total > BEYOND) return undefined;
+    if (total > OVERFLOW) return undefined;
   }
   if (sign === "-") return -total;
-  return total === BEYOND ? undefined : total;
+  return total === OVERFLOW ? undefined : total;
 }
 
 /** Converts one number and its unit to nanoseconds. */
@@ -48,9 +48,9 @@ function partNanos(match: RegExpExecArray, hasDigits: boolean): bigint | undefin
   const unit = Object.hasOwn(UNITS, unitName!) ? UNITS[unitName!] : undefined;
   if (!hasDigits || unit === undefined || whole!.length > 19) return undefined;
   const number = BigInt(whole!);
-  if (number > BEYOND / unit) return undefined;
+  if (number > OVERFLOW / unit) return undefined;
   const nanos = number * unit + fractionNanos(fraction, unit);
-  return nanos > BEYOND ? undefined : nanos;
+  return nanos > OVERFLOW ? undefined : nanos;
 }
 
 /** Like Go, computes the fraction in floating point and ignores digits that overflow 63 bits. */
@@ -58,9 +58,9 @@ function fractionNanos(digits: string, unit: bigint): bigint {
   let number = 0n;
   let scale = 1;
   for (const digit of digits) {
-    if (number > (BEYOND - 1n) / 10n) break;
+    if (number > (OVERFLOW - 1n) / 10n) break;
     const next = number * 10n + BigInt(digit);
-    if (next > BEYOND) break;
+    if (next > OVERFLOW) break;
     number = next;
     scale *= 10;
   }

@@ -11,11 +11,12 @@ export interface GoTime {
 }
 
 /** Go accepts a one-digit hour, a comma before the fraction, and zone offsets up to 24:60. */
-const FORM = /^(\d{4})-(\d\d)-(\d\d)T(\d\d?):(\d\d):(\d\d)(?:[.,](\d+))?(?:Z|([-+])(\d\d):(\d\d))$/;
+const TIME_PATTERN =
+  /^(\d{4})-(\d\d)-(\d\d)T(\d\d?):(\d\d):(\d\d)(?:[.,](\d+))?(?:Z|([-+])(\d\d):(\d\d))$/;
 
 /** Parses a string such as `2020-01-31T12:00:00.5Z`. Returns undefined if Go would reject it. */
 export function parseGoTime(text: string): GoTime | undefined {
-  const match = FORM.exec(text);
+  const match = TIME_PATTERN.exec(text);
   if (match === null) return undefined;
   const [year, month, day, hour, minute, second] = match.slice(1, 7).map(Number) as SixNumbers;
   const [zoneHour, zoneMinute] = [Number(match[9] ?? 0), Number(match[10] ?? 0)];
@@ -24,9 +25,9 @@ export function parseGoTime(text: string): GoTime | undefined {
   date.setUTCFullYear(year, month - 1, day);
   if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) return undefined;
   const offset = (match[8] === "-" ? -1 : 1) * (zoneHour * 60 + zoneMinute) * 60;
-  const ofDay = (hour * 60 + minute) * 60 + second;
+  const secondOfDay = (hour * 60 + minute) * 60 + second;
   return {
-    seconds: date.getTime() / 1000 + ofDay - offset,
+    seconds: date.getTime() / 1000 + secondOfDay - offset,
     nanos: Number((match[7] ?? "").slice(0, 9).padEnd(9, "0")),
   };
 }

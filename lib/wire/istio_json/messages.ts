@@ -7,7 +7,7 @@ import protobuf from "protobufjs/light.js";
 import { nearest } from "../../base/nearest.ts";
 import { WireError } from "../wire_error.ts";
 import { isMapping } from "../../base/is_mapping.ts";
-import type { Place, Reader } from "./problems.ts";
+import type { ParseContext, Reader } from "./problems.ts";
 import { enumReader, keyReader, scalarReader } from "./scalars.ts";
 import type { JsonTypes, ReaderOf } from "./type_lookup.ts";
 import { wellKnownReader } from "./well_known.ts";
@@ -61,23 +61,23 @@ class FieldsReader {
     });
   }
 
-  readonly read: Reader = (value, place) => {
+  readonly read: Reader = (value, context) => {
     if (value === null) return {};
     if (!isMapping(value)) {
-      return place.mustBe("a mapping", value, () => `its fields are ${this.#names().join(", ")}`);
+      return context.mustBe("a mapping", value, () => `its fields are ${this.#names().join(", ")}`);
     }
     const out: Record<string, unknown> = {};
-    let oneofs: Map<string, Member> | undefined;
+    let oneofs: Map<string, OneofMember> | undefined;
     for (const key of Object.keys(value)) {
       const part = value[key];
       const field = this.#byKey.get(key);
-      if (field === undefined) this.#unknown(key, place);
-      else if (isOutspelled(field, key, value)) tellOfSpellings(field, key, place);
+      if (field === undefined) this.#unknown(key, context);
+      else if (isShadowedSpelling(field, key, value)) reportDuplicateSpelling(field, key, context);
       else if (part !== undefined && (part !== null || field.takesNull)) {
-        const item = place.within(key, field.read, part);
+        const item = context.within(key, field.read, part);
         if (field.oneof !== undefined) {
           oneofs ??= new Map();
-          if (!wins({ key, field }, oneofs, out, place)) continue;
+          if (!resolveOneof({ key, field }, oneofs, out, context)) continue;
         }
         out[field.name] = item;
       }
@@ -89,14 +89,14 @@ class FieldsReader {
     return this.type.fieldsArray.map(({ name }) => name);
   }
 
-  #unknown(key: string, place: Place): void {
+  #unknown(key: string, context: ParseContext): void {
     const message = () => `${this.type.name} has no field \`${key}\``;
-    place.unknownField(key, message, () => unknownHint(key, this.type));
+    context.unknownField(key, message, () => unknownHint(key, this.type));
   }
 }
 
 /** A oneof member and the key that it was written with. */
-interface Member {
+interface OneofMember {
   readonly key: string;
   readonly field: FieldReader;
 }
@@ -105,11 +105,11 @@ interface Member {
  * Returns whether `member` overrides the members of its oneof read so far. Reports the conflict,
  * and removes an overridden member from `out`.
  */
-function wins(
-  member: Member,
-  oneofs: Map<string, Member>,
+function resolveOneof(
+  member: OneofMember,
+  oneofs: Map<string, OneofMember>,
   out: Record<string, unknown>,
-  place: Place,
+  context: ParseContext,
 ): boolean {
   const oneof = member.field.oneof!;
   const other = oneofs.get(oneof);
@@ -119,7 +119,7 @@ function wins(
   }
   const isLast = member.field.rank > other.field.rank;
   const [winner, loser] = isLast ? [member, other] : [other, member];
-  place.conflict(
+  context.conflict(
     loser.key,
     () => `only one of \`${loser.key}\` and \`${winner.key}\` may be set; Istio uses the latter`,
     () => `remove \`${loser.key}\``,
@@ -132,25 +132,25 @@ function wins(
 /**
  * Whether `key` is the snake_case spelling of a field also set in camelCase, so Istio ignores it.
  */
-function isOutspelled({ name, protoName }: FieldReader, key: string, value: Fields): boolean {
+function isShadowedSpelling({ name, protoName }: FieldReader, key: string, value: Fields): boolean {
   return key === protoName && name !== protoName && value[name] !== undefined;
 }
 
-function tellOfSpellings({ name }: FieldReader, key: string, place: Place): void {
+function reportDuplicateSpelling({ name }: FieldReader, key: string, context: ParseContext): void {
   const message = () => `\`${key}\` and \`${name}\` are the same field; Istio uses the latter`;
-  place.conflict(key, message, () => `remove \`${key}\``);
+  context.conflict(key, message, () => `remove \`${key}\``);
 }
 
 /** Suggests the nested message that an unknown field belongs in, or a similar field name. */
 function unknownHint(key: string, type: protobuf.Type): string | undefined {
   const names = type.fieldsArray.map(({ name }) => name);
   const plain = protobuf.util.camelCase(key);
-  const within = type.fieldsArray.filter(({ resolvedType }) =>
+  const parents = type.fieldsArray.filter(({ resolvedType }) =>
     resolvedType instanceof protobuf.Type && Object.hasOwn(resolvedType.fields, plain)
   );
-  if (within.length === 1) return `move it under \`${within[0]!.name}\``;
-  const meant = nearest(key, names);
-  return meant === undefined ? undefined : `did you mean ${meant}?`;
+  if (parents.length === 1) return `move it under \`${parents[0]!.name}\``;
+  const suggestion = nearest(key, names);
+  return suggestion === undefined ? undefined : `did you mean ${suggestion}?`;
 }
 
 function fieldReader(field: protobuf.Field, rank: number, readerOf: ReaderOf): FieldReader {
@@ -172,25 +172,25 @@ function itemReader({ resolvedType, type }: protobuf.Field, readerOf: ReaderOf):
   const typeName = resolvedType.fullName.slice(1);
   // Resolve lazily because the type may be recursive.
   let reader: Reader | undefined;
-  return (value, place) => place.nested(reader ??= readerOf(typeName), value);
+  return (value, context) => context.nested(reader ??= readerOf(typeName), value);
 }
 
 function listReader(item: Reader): Reader {
-  return (value, place) => {
-    if (Array.isArray(value)) return value.map((one, index) => place.within(index, item, one));
-    return place.mustBe("a list", value, () => "start each item with `- `");
+  return (value, context) => {
+    if (Array.isArray(value)) return value.map((one, index) => context.within(index, item, one));
+    return context.mustBe("a list", value, () => "start each item with `- `");
   };
 }
 
-function mapReader(item: Reader, readKey: (key: string, place: Place) => unknown): Reader {
-  return (value, place) => {
-    if (!isMapping(value)) return place.mustBe("a mapping", value);
+function mapReader(item: Reader, readKey: (key: string, context: ParseContext) => unknown): Reader {
+  return (value, context) => {
+    if (!isMapping(value)) return context.mustBe("a mapping", value);
     const out: Record<string, unknown> = Object.create(null);
     for (const key of Object.keys(value)) {
-      const name = String(readKey(key, place));
+      const name = String(readKey(key, context));
       // If two keys parse to the same number (5 and " 5"), Go picks one at random.
-      if (name in out) place.refuse(`has the key ${name} twice, with different spellings`);
-      out[name] = place.within(key, item, value[key]);
+      if (name in out) context.reject(`has the key ${name} twice, with different spellings`);
+      out[name] = context.within(key, item, value[key]);
     }
     return out;
   };

@@ -29,7 +29,7 @@ export const MAX_PROBLEMS = 50;
 const MAX_DEPTH = 100;
 
 /** Ranks problems, so that values Istio rejects outrank fields it ignores. */
-const GRAVITY: Readonly<Record<JsonProblem["kind"], number>> = {
+const SEVERITY: Readonly<Record<JsonProblem["kind"], number>> = {
   conflict: 1,
   "unknown-field": 2,
   value: 3,
@@ -39,15 +39,15 @@ const GRAVITY: Readonly<Record<JsonProblem["kind"], number>> = {
  * Converts a value for the codec. If it is invalid, reports why to the context and returns
  * undefined.
  */
-export type Reader = (value: unknown, place: Place) => unknown;
+export type Reader = (value: unknown, context: ParseContext) => unknown;
 
 /** The path to the value being read, and the problems found so far. */
-export class Place {
+export class ParseContext {
   readonly problems: JsonProblem[] = [];
   readonly #path: (string | number)[] = [];
   #depth = 0;
-  #refused = false;
-  #gravest = 0;
+  #rejected = false;
+  #maxSeverity = 0;
 
   /**
    * `numbers` is "as written" if numbers were parsed from source text, in which case a large
@@ -56,8 +56,8 @@ export class Place {
   constructor(readonly numbers: "as written" | "doubles" = "as written") {}
 
   /** Whether any problem other than a conflict was found, including those over the limit. */
-  get refused(): boolean {
-    return this.#refused;
+  get rejected(): boolean {
+    return this.#rejected;
   }
 
   /** Reads a child value at `key`. */
@@ -71,7 +71,7 @@ export class Place {
   /** Reads a nested message, enforcing the depth limit. */
   nested(read: Reader, value: unknown): unknown {
     if (this.#depth === MAX_DEPTH) {
-      return this.refuse(`is nested more than ${MAX_DEPTH} messages deep, which proxies reject`);
+      return this.reject(`is nested more than ${MAX_DEPTH} messages deep, which proxies reject`);
     }
     this.#depth++;
     const result = read(value, this);
@@ -84,11 +84,11 @@ export class Place {
    * problem is recorded.
    */
   mustBe(expected: string, value: unknown, hint?: () => string | undefined): undefined {
-    return this.refuse(`must be ${expected}, not ${describe(value)}`, hint);
+    return this.reject(`must be ${expected}, not ${describe(value)}`, hint);
   }
 
   /** Rejects the current value. The message is the value's name followed by `what`. */
-  refuse(what: string, hint?: () => string | undefined): undefined {
+  reject(what: string, hint?: () => string | undefined): undefined {
     this.#add("value", this.#path, () => `${nameOf(this.#path)} ${what}`, hint);
   }
 
@@ -108,19 +108,19 @@ export class Place {
     message: () => string,
     hint?: () => string | undefined,
   ): void {
-    if (kind !== "conflict") this.#refused = true;
-    const isGraver = GRAVITY[kind] > this.#gravest;
-    if (isGraver) this.#gravest = GRAVITY[kind];
+    if (kind !== "conflict") this.#rejected = true;
+    const isMoreSevere = SEVERITY[kind] > this.#maxSeverity;
+    if (isMoreSevere) this.#maxSeverity = SEVERITY[kind];
     if (this.problems.length === MAX_PROBLEMS) {
-      if (!isGraver) return;
+      if (!isMoreSevere) return;
       this.problems.pop(); // Make room so that lesser problems cannot hide a more severe one.
     }
-    const meant = hint?.();
+    const hintText = hint?.();
     this.problems.push({
       kind,
       path: [...path],
       message: message(),
-      ...(meant === undefined ? {} : { hint: meant }),
+      ...(hintText === undefined ? {} : { hint: hintText }),
     });
   }
 }

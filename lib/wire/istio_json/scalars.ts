@@ -7,7 +7,7 @@
 import type protobuf from "protobufjs";
 import { nearest } from "../../base/nearest.ts";
 import { WireError } from "../wire_error.ts";
-import type { Place, Reader } from "./problems.ts";
+import type { ParseContext, Reader } from "./problems.ts";
 
 export function scalarReader(type: string): Reader {
   const reader = SCALARS.get(type);
@@ -16,14 +16,14 @@ export function scalarReader(type: string): Reader {
 }
 
 /** Returns a reader for map keys, which are always strings in JSON whatever their protobuf type. */
-export function keyReader(type: string): (key: string, place: Place) => unknown {
+export function keyReader(type: string): (key: string, context: ParseContext) => unknown {
   if (type === "string") return (key) => key.toWellFormed();
   const range = INTEGERS.get(type);
   if (range === undefined) throw new WireError(`unsupported map key type ${type}`);
-  return (key, place) => {
+  return (key, context) => {
     const plain = /^".*"$/.test(key) ? key.slice(1, -1) : key;
     return integerOf(plain.replaceAll(/^[ \t\r\n]+|[ \t\r\n]+$/g, ""), range) ??
-      place.refuse(
+      context.reject(
         `must have keys that are ${rangeOf("numbers", range)}, not ${JSON.stringify(key)}`,
       );
   };
@@ -32,16 +32,16 @@ export function keyReader(type: string): (key: string, place: Place) => unknown 
 /** Returns a reader that accepts the enum's names and any 32-bit integer. */
 export function enumReader(type: protobuf.Enum): Reader {
   const names = Object.keys(type.values);
-  return (value, place) => {
+  return (value, context) => {
     if (value === null) return 0;
     if (typeof value === "string") {
       if (Object.hasOwn(type.values, value)) return value;
     } else if (isInteger(value) && value >= INT32.low && value <= INT32.high) {
       return type.valuesById[value] ?? value;
     }
-    return place.mustBe(`one of ${names.join(", ")}`, value, () => {
-      const meant = typeof value === "string" ? nearest(value, names) : undefined;
-      return meant === undefined ? undefined : `did you mean ${meant}?`;
+    return context.mustBe(`one of ${names.join(", ")}`, value, () => {
+      const suggestion = typeof value === "string" ? nearest(value, names) : undefined;
+      return suggestion === undefined ? undefined : `did you mean ${suggestion}?`;
     });
   };
 }
@@ -67,20 +67,20 @@ const INTEGERS: ReadonlyMap<string, Limits> = new Map([
 /** Returns a reader that accepts integers as numbers or as strings of digits. */
 function integerReader(limits: Limits): Reader {
   const expected = `a ${rangeOf("number", limits)}`;
-  return (value, place) => {
+  return (value, context) => {
     if (value === null) return 0;
     const isNumber = isInteger(value);
-    const isExact = place.numbers === "doubles" || Number.isSafeInteger(value);
+    const isExact = context.numbers === "doubles" || Number.isSafeInteger(value);
     if (isNumber && value >= limits.low && value <= limits.high) {
       // -0 normally becomes 0. But Go writes the double as "-0", which unsigned types reject.
-      if (place.numbers === "doubles" && limits.low === 0n && Object.is(value, -0)) {
-        return place.mustBe(expected, value);
+      if (context.numbers === "doubles" && limits.low === 0n && Object.is(value, -0)) {
+        return context.mustBe(expected, value);
       }
       if (isExact) return value + 0;
-      return place.refuse("is too large to be exact as a number", () => "quote the value");
+      return context.reject("is too large to be exact as a number", () => "quote the value");
     }
-    if (typeof value !== "string") return place.mustBe(expected, value);
-    return integerOf(trimmed(value), limits) ?? place.mustBe(expected, value);
+    if (typeof value !== "string") return context.mustBe(expected, value);
+    return integerOf(trimmed(value), limits) ?? context.mustBe(expected, value);
   };
 }
 
@@ -110,17 +110,17 @@ function trimmed(text: string): string {
 
 /** Returns a reader that accepts numbers, numeric strings, "NaN", "Infinity" and "-Infinity". */
 function floatReader(round: (value: number) => number): Reader {
-  return (value, place) => {
+  return (value, context) => {
     if (value === null) return 0;
     if (value === "NaN" || value === "Infinity" || value === "-Infinity") return Number(value);
     const number = typeof value === "string" ? floatOf(trimmed(value)) : value;
-    if (typeof number !== "number") return place.mustBe("a number", value);
+    if (typeof number !== "number") return context.mustBe("a number", value);
     const rounded = round(number);
     if (Number.isFinite(rounded)) return rounded;
     if (typeof value === "string" || Number.isFinite(number)) {
-      return place.refuse("is out of range for its type");
+      return context.reject("is out of range for its type");
     }
-    return refuseNonFinite(place, value);
+    return rejectNonFinite(context, value);
   };
 }
 
@@ -130,16 +130,16 @@ function floatOf(text: string): number | undefined {
 }
 
 /** Rejects YAML's `.nan` and `.inf`, because Istio converts YAML to JSON, which lacks them. */
-export function refuseNonFinite(place: Place, value: unknown): undefined {
+export function rejectNonFinite(context: ParseContext, value: unknown): undefined {
   const hint = Number.isNaN(value) ? '"NaN"' : value === Infinity ? '"Infinity"' : '"-Infinity"';
-  return place.mustBe("a finite number", value, () => `use ${hint} with the quotes`);
+  return context.mustBe("a finite number", value, () => `use ${hint} with the quotes`);
 }
 
-const text: Reader = (value, place) => {
+const text: Reader = (value, context) => {
   if (value === null) return "";
   // Go replaces lone surrogates with U+FFFD.
   if (typeof value === "string") return value.toWellFormed();
-  return place.mustBe("a string", value, () => quoteHint(value));
+  return context.mustBe("a string", value, () => quoteHint(value));
 };
 
 /** Returns a hint for a value that YAML parsed as a number or boolean instead of a string. */
@@ -150,10 +150,10 @@ export function quoteHint(value: unknown): string | undefined {
   return typeof value === "boolean" ? `use "${value}" with the quotes` : undefined;
 }
 
-const flag: Reader = (value, place) => {
+const boolReader: Reader = (value, context) => {
   if (value === null) return false;
   if (typeof value === "boolean") return value;
-  return place.mustBe("true or false", value, () => {
+  return context.mustBe("true or false", value, () => {
     const plain = typeof value === "string" ? value.trim().toLowerCase() : "";
     if (["true", "yes", "on"].includes(plain)) return "use true without quotes";
     return ["false", "no", "off"].includes(plain) ? "use false without quotes" : undefined;
@@ -161,7 +161,7 @@ const flag: Reader = (value, place) => {
 };
 
 /** Accepts padded standard base64 or, like Go's JSON decoder, a list of numbers. */
-const bytes: Reader = (value, place) => {
+const bytes: Reader = (value, context) => {
   if (value === null) return new Uint8Array(0);
   if (Array.isArray(value)) {
     if (value.every((one) => one === null || (isInteger(one) && one >= 0 && one <= 255))) {
@@ -173,7 +173,7 @@ const bytes: Reader = (value, place) => {
       return Uint8Array.fromBase64(plain);
     }
   }
-  return place.mustBe("base64-encoded bytes", value, () => base64Hint(value));
+  return context.mustBe("base64-encoded bytes", value, () => base64Hint(value));
 };
 
 function base64Hint(value: unknown): string | undefined {
@@ -188,7 +188,7 @@ const SCALARS: ReadonlyMap<string, Reader> = new Map<string, Reader>([
   ...[...INTEGERS].map(([type, limits]) => [type, integerReader(limits)] as const),
   ["double", floatReader((value) => value)],
   ["float", floatReader(Math.fround)],
-  ["bool", flag],
+  ["bool", boolReader],
   ["string", text],
   ["bytes", bytes],
 ]);

@@ -6,8 +6,8 @@
 import { parseGoDuration } from "./go_duration.ts";
 import { parseGoTime } from "./go_time.ts";
 import { isMapping } from "../../base/is_mapping.ts";
-import type { Place, Reader } from "./problems.ts";
-import { refuseNonFinite, scalarReader } from "./scalars.ts";
+import type { ParseContext, Reader } from "./problems.ts";
+import { rejectNonFinite, scalarReader } from "./scalars.ts";
 import type { JsonTypes, ReaderOf } from "./type_lookup.ts";
 
 /**
@@ -27,10 +27,10 @@ const ANY = "google.protobuf.Any";
 /** Empty has no special representation, but Istio requires it under `value` inside an Any. */
 const EMPTY = "google.protobuf.Empty";
 
-const duration: Reader = (value, place) => {
+const duration: Reader = (value, context) => {
   const nanos = typeof value === "string" ? parseGoDuration(value) : undefined;
   if (nanos === undefined) {
-    return place.mustBe("a duration such as 30s or 1h30m", value, () => durationHint(value));
+    return context.mustBe("a duration such as 30s or 1h30m", value, () => durationHint(value));
   }
   return { seconds: Number(nanos / SECOND), nanos: Number(nanos % SECOND) };
 };
@@ -56,8 +56,8 @@ function durationHint(value: unknown): string {
     ? undefined
     : OTHER_UNITS[short];
   if (write !== undefined) return `use ${write(Number(count))}`;
-  const closed = plain.replaceAll(/\s/g, "").toLowerCase();
-  if (closed !== plain && parseGoDuration(closed) !== undefined) return `use ${closed}`;
+  const compact = plain.replaceAll(/\s/g, "").toLowerCase();
+  if (compact !== plain && parseGoDuration(compact) !== undefined) return `use ${compact}`;
   return "valid units are h, m, s, ms, us and ns";
 }
 
@@ -71,45 +71,45 @@ function shortUnit(_: string, word: string): string {
   return short[word] ?? word;
 }
 
-const timestamp: Reader = (value, place) => {
+const timestamp: Reader = (value, context) => {
   const time = typeof value === "string" ? parseGoTime(value) : undefined;
-  return time ?? place.mustBe("a timestamp such as 2020-01-31T12:00:00Z", value);
+  return time ?? context.mustBe("a timestamp such as 2020-01-31T12:00:00Z", value);
 };
 
-const dynamicValue: Reader = (value, place) => {
+const dynamicValue: Reader = (value, context) => {
   if (value === null) return { nullValue: "NULL_VALUE" };
   if (typeof value === "boolean") return { boolValue: value };
   if (typeof value === "string") return { stringValue: value.toWellFormed() };
-  if (Array.isArray(value)) return { listValue: place.nested(list, value) };
-  if (isMapping(value)) return { structValue: place.nested(struct, value) };
-  if (typeof value !== "number") return place.mustBe("a JSON value", value);
-  return Number.isFinite(value) ? { numberValue: value } : refuseNonFinite(place, value);
+  if (Array.isArray(value)) return { listValue: context.nested(list, value) };
+  if (isMapping(value)) return { structValue: context.nested(struct, value) };
+  if (typeof value !== "number") return context.mustBe("a JSON value", value);
+  return Number.isFinite(value) ? { numberValue: value } : rejectNonFinite(context, value);
 };
 
-const list: Reader = (value, place) => {
-  if (!Array.isArray(value)) return place.mustBe("a list", value);
-  const item: Reader = (one) => place.nested(dynamicValue, one);
-  return { values: value.map((one, index) => place.within(index, item, one)) };
+const list: Reader = (value, context) => {
+  if (!Array.isArray(value)) return context.mustBe("a list", value);
+  const item: Reader = (one) => context.nested(dynamicValue, one);
+  return { values: value.map((one, index) => context.within(index, item, one)) };
 };
 
-const struct: Reader = (value, place) => {
-  if (!isMapping(value)) return place.mustBe("a mapping", value);
-  const item: Reader = (one) => place.nested(dynamicValue, one);
+const struct: Reader = (value, context) => {
+  if (!isMapping(value)) return context.mustBe("a mapping", value);
+  const item: Reader = (one) => context.nested(dynamicValue, one);
   const fields: Record<string, unknown> = Object.create(null);
   for (const key of Object.keys(value)) {
-    fields[key.toWellFormed()] = place.within(key, item, value[key]);
+    fields[key.toWellFormed()] = context.within(key, item, value[key]);
   }
   return { fields };
 };
 
 function wrapper(type: string): Reader {
   const read = scalarReader(type);
-  return (value, place) => ({ value: read(value, place) });
+  return (value, context) => ({ value: read(value, context) });
 }
 
 /** Wraps a reader so that null becomes an empty message. */
 function orEmpty(read: Reader): Reader {
-  return (value, place) => value === null ? {} : read(value, place);
+  return (value, context) => value === null ? {} : read(value, context);
 }
 
 const WELL_KNOWN: ReadonlyMap<string, Reader> = new Map<string, Reader>([
@@ -128,34 +128,38 @@ const WELL_KNOWN: ReadonlyMap<string, Reader> = new Map<string, Reader>([
  * goes under `value`.
  */
 function anyReader(types: JsonTypes, readerOf: ReaderOf): Reader {
-  return orEmpty((value, place) => {
-    if (!isMapping(value)) return place.mustBe("a mapping with `@type`", value);
+  return orEmpty((value, context) => {
+    if (!isMapping(value)) return context.mustBe("a mapping with `@type`", value);
     const { "@type": typeUrl, ...rest } = value;
     if (typeof typeUrl !== "string") {
-      return place.refuse("must specify its message type in `@type`", () => TYPE_HINT);
+      return context.reject("must specify its message type in `@type`", () => TYPE_HINT);
     }
     const name = typeUrl.slice(typeUrl.lastIndexOf("/") + 1);
     if (types.messageType(name) === undefined) {
       const unknown = `has an unknown type: ${typeUrl}`;
-      return place.refuse(unknown, () => types.hint(name));
+      return context.reject(unknown, () => types.hint(name));
     }
     const message = WELL_KNOWN.has(name) || name === ANY || name === EMPTY
-      ? valueOf(rest, readerOf(name), place)
-      : place.nested(readerOf(name), rest);
+      ? valueOf(rest, readerOf(name), context)
+      : context.nested(readerOf(name), rest);
     // A rejected message is incomplete and cannot be encoded.
-    return place.refused ? undefined : { typeUrl, value: types.pack(name, message as object) };
+    return context.rejected ? undefined : { typeUrl, value: types.pack(name, message as object) };
   });
 }
 
 const TYPE_HINT = "for example type.googleapis.com/google.protobuf.Duration";
 
-function valueOf(rest: Readonly<Record<string, unknown>>, read: Reader, place: Place): unknown {
+function valueOf(
+  rest: Readonly<Record<string, unknown>>,
+  read: Reader,
+  context: ParseContext,
+): unknown {
   for (const key of Object.keys(rest)) {
     if (key === "value") continue;
     const message = () => `unknown field \`${key}\` in an Any of this type`;
-    place.unknownField(key, message, () => "only `@type` and `value` are allowed");
+    context.unknownField(key, message, () => "only `@type` and `value` are allowed");
   }
-  if (!Object.hasOwn(rest, "value")) return place.refuse("must have `value` as well as `@type`");
-  const nested: Reader = (one) => place.nested(read, one);
-  return place.within("value", nested, rest["value"]);
+  if (!Object.hasOwn(rest, "value")) return context.reject("must have `value` as well as `@type`");
+  const nested: Reader = (one) => context.nested(read, one);
+  return context.within("value", nested, rest["value"]);
 }

@@ -1,20 +1,25 @@
 import { assertEquals } from "@std/assert";
-import { fit, widthOf } from "../../../lib/cli/output/text_width.ts";
-import { duration, paint, screenOf, visible } from "../../../lib/cli/output/terminal.ts";
+import { truncateToWidth, widthOf } from "../../../lib/cli/output/text_width.ts";
+import { duration, escapeControls, paint, screenOf } from "../../../lib/cli/output/terminal.ts";
 import { cell, tableLines, textLine } from "../../../lib/cli/output/text_table.ts";
 
 Deno.test("terminal: nothing that a terminal acts on gets through", () => {
-  assertEquals(visible("a\x1b[31mb\x07\r\n\tc"), "a\\u{1b}[31mb\\u{7}\\r\\n\\tc");
-  assertEquals(visible("x\u009b2Jy"), "x\\u{9b}2Jy"); // the one-byte CSI
-  assertEquals(visible("abc\u202ecba\u2066"), "abc\\u{202e}cba\\u{2066}");
-  assertEquals(visible("line\u2028end"), "line\\u{2028}end");
-  assertEquals(visible("\u{e0041}\ud800"), "\\u{e0041}\ufffd");
-  assertEquals(visible("päge 世界"), "päge 世界");
+  assertEquals(escapeControls("a\x1b[31mb\x07\r\n\tc"), "a\\u{1b}[31mb\\u{7}\\r\\n\\tc");
+  assertEquals(escapeControls("x\u009b2Jy"), "x\\u{9b}2Jy"); // the one-byte CSI
+  assertEquals(escapeControls("abc\u202ecba\u2066"), "abc\\u{202e}cba\\u{2066}");
+  assertEquals(escapeControls("line\u2028end"), "line\\u{2028}end");
+  assertEquals(escapeControls("\u{e0041}\ud800"), "\\u{e0041}\ufffd");
+  assertEquals(escapeControls("päge 世界"), "päge 世界");
 });
 
 Deno.test("terminal: wide characters take two cells, combining marks none", () => {
   assertEquals([widthOf("abc"), widthOf("世界"), widthOf("e\u0301"), widthOf("🚢")], [3, 4, 1, 2]);
-  assertEquals([fit("abcdef", 4), fit("abc", 3), fit("世界人", 4), fit("x", 0)], [
+  assertEquals([
+    truncateToWidth("abcdef", 4),
+    truncateToWidth("abc", 3),
+    truncateToWidth("世界人", 4),
+    truncateToWidth("x", 0),
+  ], [
     "abc…",
     "abc",
     "世…",
@@ -24,7 +29,10 @@ Deno.test("terminal: wide characters take two cells, combining marks none", () =
 
 Deno.test("terminal: measures and truncates emoji by grapheme", () => {
   assertEquals([widthOf("©"), widthOf("👍🏽"), widthOf("©\ufe0f")], [1, 2, 2]);
-  assertEquals([fit("👍🏽👍🏽", 3), fit("©\ufe0f©\ufe0f", 3)], ["👍🏽…", "©\ufe0f…"]);
+  assertEquals([truncateToWidth("👍🏽👍🏽", 3), truncateToWidth("©\ufe0f©\ufe0f", 3)], [
+    "👍🏽…",
+    "©\ufe0f…",
+  ]);
 });
 
 Deno.test("terminal: colours are there where they are wanted", () => {
@@ -48,13 +56,13 @@ Deno.test("terminal: once its reader has gone a screen says so, and writes no mo
     },
   });
   await screen.write("abc"); // in two goes
-  assertEquals([writes, screen.gone.aborted], [2, false]);
+  assertEquals([writes, screen.closed.aborted], [2, false]);
   await screen.write("d");
   await screen.write("e");
-  assertEquals([writes, screen.gone.aborted], [3, true]);
+  assertEquals([writes, screen.closed.aborted], [3, true]);
 });
 
-const COLUMNS = [{ title: "NAME", least: 6 }, { title: "STATE" }, { title: "WHY", least: 5 }];
+const COLUMNS = [{ title: "NAME", minWidth: 6 }, { title: "STATE" }, { title: "WHY", minWidth: 5 }];
 
 Deno.test("table: columns are as wide as what they hold, empty ones are left out", () => {
   const rows = [["a", "up", ""], ["longer", cell("waiting", "bad"), ""]];

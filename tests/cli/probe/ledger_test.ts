@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { ProbeLedger } from "../../../lib/cli/probe/ledger.ts";
+import { SubscriptionTracker } from "../../../lib/cli/probe/ledger.ts";
 import type { ProbedPush } from "../../../lib/cli/probe/push.ts";
 import { xdsType, type XdsTypeName } from "../../../lib/model/xds_type.ts";
 
@@ -19,38 +19,38 @@ function push(
 }
 
 Deno.test("probe ledger: a type asked for whole is answered by any push", () => {
-  const ledger = new ProbeLedger([{ typeUrl: "a" }, { typeUrl: "b" }]);
-  ledger.take(push("a", []), false);
-  assertEquals(ledger.standing(), { asked: 2, answered: 1, missing: ["b"], absent: [] });
-  ledger.take(push("other", ["x"]), false);
-  assertEquals(ledger.standing().missing, ["b"]);
+  const ledger = new SubscriptionTracker([{ typeUrl: "a" }, { typeUrl: "b" }]);
+  ledger.record(push("a", []), false);
+  assertEquals(ledger.progress(), { asked: 2, answered: 1, missing: ["b"], absent: [] });
+  ledger.record(push("other", ["x"]), false);
+  assertEquals(ledger.progress().missing, ["b"]);
 });
 
 Deno.test("probe ledger: endpoints may come a few at a time, and are missing until they came", () => {
-  const ledger = new ProbeLedger([{ typeUrl: EDS, names: ["a", "b"] }]);
-  assertEquals(ledger.standing().missing, ["EDS a", "EDS b"]);
-  ledger.take(push(EDS, ["a"]), false);
-  assertEquals(ledger.standing(), { asked: 1, answered: 0, missing: ["EDS b"], absent: [] });
-  ledger.take(push(EDS, ["b"]), false);
-  assertEquals(ledger.standing(), { asked: 1, answered: 1, missing: [], absent: [] });
+  const ledger = new SubscriptionTracker([{ typeUrl: EDS, names: ["a", "b"] }]);
+  assertEquals(ledger.progress().missing, ["EDS a", "EDS b"]);
+  ledger.record(push(EDS, ["a"]), false);
+  assertEquals(ledger.progress(), { asked: 1, answered: 0, missing: ["EDS b"], absent: [] });
+  ledger.record(push(EDS, ["b"]), false);
+  assertEquals(ledger.progress(), { asked: 1, answered: 1, missing: [], absent: [] });
 });
 
 Deno.test("probe ledger: a whole answer of clusters says by silence what is not there", () => {
-  const ledger = new ProbeLedger([{ typeUrl: CDS, names: ["a", "b"] }]);
-  ledger.take(push(CDS, ["a"]), false);
-  assertEquals(ledger.standing(), { asked: 1, answered: 0, missing: [], absent: ["CDS b"] });
-  ledger.take(push(CDS, ["a", "b"]), false);
-  assertEquals(ledger.standing().answered, 1);
-  ledger.take(push(CDS, ["b"]), false);
-  assertEquals(ledger.standing().absent, ["CDS a"]);
+  const ledger = new SubscriptionTracker([{ typeUrl: CDS, names: ["a", "b"] }]);
+  ledger.record(push(CDS, ["a"]), false);
+  assertEquals(ledger.progress(), { asked: 1, answered: 0, missing: [], absent: ["CDS b"] });
+  ledger.record(push(CDS, ["a", "b"]), false);
+  assertEquals(ledger.progress().answered, 1);
+  ledger.record(push(CDS, ["b"]), false);
+  assertEquals(ledger.progress().absent, ["CDS a"]);
 });
 
 Deno.test("probe ledger: a difference says what is gone, and is silent on the rest", () => {
-  const ledger = new ProbeLedger([{ typeUrl: CDS, names: ["a", "b"] }]);
-  ledger.take(push(CDS, ["a"], { incremental: true }), false);
-  assertEquals(ledger.standing().missing, ["CDS b"]);
-  ledger.take(push(CDS, [], { incremental: true, removed: ["b", "a"] }), false);
-  assertEquals(ledger.standing(), {
+  const ledger = new SubscriptionTracker([{ typeUrl: CDS, names: ["a", "b"] }]);
+  ledger.record(push(CDS, ["a"], { incremental: true }), false);
+  assertEquals(ledger.progress().missing, ["CDS b"]);
+  ledger.record(push(CDS, [], { incremental: true, removed: ["b", "a"] }), false);
+  assertEquals(ledger.progress(), {
     asked: 1,
     answered: 0,
     missing: [],
@@ -59,21 +59,21 @@ Deno.test("probe ledger: a difference says what is gone, and is silent on the re
 });
 
 Deno.test("probe ledger: names that are found are asked for from then on, those let go no longer", () => {
-  const ledger = new ProbeLedger([{ typeUrl: EDS, names: [] }]);
-  assertEquals(ledger.standing(), { asked: 0, answered: 0, missing: [], absent: [] });
-  ledger.rename(new Map([[EDS, ["a"]], ["other", ["x"]]]));
-  assertEquals(ledger.standing(), { asked: 1, answered: 0, missing: ["EDS a"], absent: [] });
-  ledger.take(push(EDS, ["a"]), false);
-  ledger.rename(new Map([[EDS, ["a", "b"]]]));
-  assertEquals(ledger.standing().missing, ["EDS b"]);
-  ledger.rename(new Map([[EDS, []]]));
-  assertEquals(ledger.standing(), { asked: 0, answered: 0, missing: [], absent: [] });
+  const ledger = new SubscriptionTracker([{ typeUrl: EDS, names: [] }]);
+  assertEquals(ledger.progress(), { asked: 0, answered: 0, missing: [], absent: [] });
+  ledger.setNames(new Map([[EDS, ["a"]], ["other", ["x"]]]));
+  assertEquals(ledger.progress(), { asked: 1, answered: 0, missing: ["EDS a"], absent: [] });
+  ledger.record(push(EDS, ["a"]), false);
+  ledger.setNames(new Map([[EDS, ["a", "b"]]]));
+  assertEquals(ledger.progress().missing, ["EDS b"]);
+  ledger.setNames(new Map([[EDS, []]]));
+  assertEquals(ledger.progress(), { asked: 0, answered: 0, missing: [], absent: [] });
 });
 
 Deno.test("probe ledger: of what is refused nothing more is waited for, until it is accepted", () => {
-  const ledger = new ProbeLedger([{ typeUrl: EDS, names: ["a", "b"] }]);
-  ledger.take(push(EDS, ["a"]), true);
-  assertEquals(ledger.standing(), { asked: 1, answered: 1, missing: [], absent: [] });
-  ledger.take(push(EDS, ["a"]), false);
-  assertEquals(ledger.standing().missing, ["EDS b"]);
+  const ledger = new SubscriptionTracker([{ typeUrl: EDS, names: ["a", "b"] }]);
+  ledger.record(push(EDS, ["a"]), true);
+  assertEquals(ledger.progress(), { asked: 1, answered: 1, missing: [], absent: [] });
+  ledger.record(push(EDS, ["a"]), false);
+  assertEquals(ledger.progress().missing, ["EDS b"]);
 });

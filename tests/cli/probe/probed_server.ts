@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { observers } from "../../../lib/server/session/session_info.ts";
+import { combineObservers } from "../../../lib/server/session/session_info.ts";
 import { collectionResolver, typeUrlResolver } from "../../../lib/protocol/resolve.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
@@ -44,7 +44,7 @@ export class ProbedServer implements AsyncDisposable {
     this.sessions = new Sessions({
       targets: this.cache,
       sender: this.#sender,
-      observer: observers(),
+      observer: combineObservers(),
       clock: systemClock,
     });
     const collections = collectionResolver({ unknownCollection: "error" });
@@ -127,7 +127,7 @@ export class KeptScreen implements Screen {
     return this.isTerminal ? { columns: this.columns, rows: this.rows } : undefined;
   }
 
-  get gone(): AbortSignal {
+  get closed(): AbortSignal {
     return this.#gone.signal;
   }
 

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { observers } from "../../../lib/server/session/session_info.ts";
+import { combineObservers } from "../../../lib/server/session/session_info.ts";
 import { readConfig } from "../../../lib/cli/read_config.ts";
-import { VIEW_MAKERS } from "../../../lib/view/view_makers.ts";
+import { VIEW_BUILDERS } from "../../../lib/view/view_makers.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import { xdsResolvers } from "../../../lib/protocol/xds/resolver.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
@@ -39,10 +39,10 @@ export class ViewedServer implements AsyncDisposable {
     this.sessions = new Sessions({
       targets: this.#cache,
       sender: this.#sender,
-      observer: observers(),
+      observer: combineObservers(),
       clock: systemClock,
       views: new ClientViews({
-        makers: VIEW_MAKERS,
+        builders: VIEW_BUILDERS,
         addresses: NO_ADDRESSES,
         onReady: () => this.sessions.refresh(),
         slices: systemSlices(),

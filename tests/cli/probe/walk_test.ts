@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { ProbedPush } from "../../../lib/cli/probe/push.ts";
-import { ProbeWalk, type Wanted } from "../../../lib/cli/probe/walk.ts";
+import { type NamesByType, ProbeWalk } from "../../../lib/cli/probe/walk.ts";
 import { xdsType, xdsTypeByUrl, type XdsTypeName } from "../../../lib/model/xds_type.ts";
 import {
   aggregateClusterCodec,
@@ -52,7 +52,7 @@ const routes = (...clusters: string[]) =>
   });
 
 /** Names by short name of their type, without types of which none is wanted. */
-function short(wanted: Wanted): Record<string, readonly string[]> {
+function short(wanted: NamesByType): Record<string, readonly string[]> {
   return Object.fromEntries(
     [...wanted].filter(([, names]) => names.length > 0)
       .map(([typeUrl, names]) => [xdsTypeByUrl(typeUrl)!.shortName, names]),
@@ -78,46 +78,46 @@ Deno.test("probe walk: what each kind of client begins with", () => {
 Deno.test("probe walk: endpoints go by the name that the cluster says, else by the cluster's", () => {
   const walk = new ProbeWalk({ as: "envoy", targets: [] });
   const dns = clusterCodec.pack({ name: "dns", type: "STRICT_DNS" });
-  const wanted = walk.take(push("Cluster", { a: eds("a"), b: eds("b", "of-b"), dns }));
+  const wanted = walk.record(push("Cluster", { a: eds("a"), b: eds("b", "of-b"), dns }));
   assertEquals(short(wanted), { EDS: ["a", "of-b"] });
 });
 
 Deno.test("probe walk: a whole answer says what is gone, a difference what changed", () => {
   const whole = new ProbeWalk({ as: "envoy", targets: [] });
-  whole.take(push("Cluster", { a: eds("a"), b: eds("b") }));
-  assertEquals(short(whole.take(push("Cluster", { b: eds("b") }))), { EDS: ["b"] });
+  whole.record(push("Cluster", { a: eds("a"), b: eds("b") }));
+  assertEquals(short(whole.record(push("Cluster", { b: eds("b") }))), { EDS: ["b"] });
 
   const delta = new ProbeWalk({ as: "envoy", targets: [] });
   const incremental = true;
-  delta.take(push("Cluster", { a: eds("a"), b: eds("b") }, { incremental }));
-  const more = delta.take(push("Cluster", { c: eds("c") }, { incremental, removed: ["a"] }));
+  delta.record(push("Cluster", { a: eds("a"), b: eds("b") }, { incremental }));
+  const more = delta.record(push("Cluster", { c: eds("c") }, { incremental, removed: ["a"] }));
   assertEquals(short(more), { EDS: ["b", "c"] });
 });
 
 Deno.test("probe walk: an Envoy follows no clusters of routes; it has them all", () => {
   const walk = new ProbeWalk({ as: "envoy", targets: [] });
-  walk.take(push("Listener", { l: proxied("80") }));
-  assertEquals(short(walk.take(push("RouteConfiguration", { "80": routes("c") }))), {
+  walk.record(push("Listener", { l: proxied("80") }));
+  assertEquals(short(walk.record(push("RouteConfiguration", { "80": routes("c") }))), {
     RDS: ["80", "default"],
   });
 });
 
 Deno.test("probe walk: a gRPC program goes from its target to its endpoints, and back when routes change", () => {
   const walk = new ProbeWalk({ as: "grpc", targets: ["t"] });
-  assertEquals(short(walk.take(push("Listener", { t: listener("r") }))), { RDS: ["r"] });
-  assertEquals(short(walk.take(push("RouteConfiguration", { r: routes("a", "b", "a") }))), {
+  assertEquals(short(walk.record(push("Listener", { t: listener("r") }))), { RDS: ["r"] });
+  assertEquals(short(walk.record(push("RouteConfiguration", { r: routes("a", "b", "a") }))), {
     RDS: ["r"],
     CDS: ["a", "b"],
   });
-  walk.take(push("Cluster", { a: eds("a"), b: eds("b") }));
-  assertEquals(short(walk.take(push("RouteConfiguration", { r: routes("b") }))), {
+  walk.record(push("Cluster", { a: eds("a"), b: eds("b") }));
+  assertEquals(short(walk.record(push("RouteConfiguration", { r: routes("b") }))), {
     RDS: ["r"],
     CDS: ["b"],
     EDS: ["b"],
   });
-  assertEquals(short(walk.take(push("Listener", {}))), {});
+  assertEquals(short(walk.record(push("Listener", {}))), {});
   // What was let go is not remembered: it has to come again.
-  assertEquals(short(walk.take(push("Listener", { t: listener("r") }))), { RDS: ["r"] });
+  assertEquals(short(walk.record(push("Listener", { t: listener("r") }))), { RDS: ["r"] });
 });
 
 Deno.test("probe walk: routes that a listener has within lead to clusters too", () => {
@@ -126,7 +126,7 @@ Deno.test("probe walk: routes that a listener has within lead to clusters too", 
   const any = listenerCodec.pack({
     apiListener: { apiListener: httpConnectionManagerCodec.pack({ routeConfig }) },
   });
-  assertEquals(short(walk.take(push("Listener", { t: any }))), { CDS: ["c"] });
+  assertEquals(short(walk.record(push("Listener", { t: any }))), { CDS: ["c"] });
 });
 
 Deno.test("probe walk: clusters of clusters are asked for, in a circle too", () => {
@@ -139,14 +139,14 @@ Deno.test("probe walk: clusters of clusters are asked for, in a circle too", () 
         typedConfig: aggregateClusterCodec.pack({ clusters }),
       },
     });
-  walk.take(push("Listener", { t: listener("r") }));
-  walk.take(push("RouteConfiguration", { r: routes("top") }));
-  assertEquals(short(walk.take(push("Cluster", { top: group("top", "x", "y") }))), {
+  walk.record(push("Listener", { t: listener("r") }));
+  walk.record(push("RouteConfiguration", { r: routes("top") }));
+  assertEquals(short(walk.record(push("Cluster", { top: group("top", "x", "y") }))), {
     RDS: ["r"],
     CDS: ["top", "x", "y"],
   });
   const all = { top: group("top", "x", "y"), x: eds("x"), y: group("y", "top", "z") };
-  assertEquals(short(walk.take(push("Cluster", all))), {
+  assertEquals(short(walk.record(push("Cluster", all))), {
     RDS: ["r"],
     CDS: ["top", "x", "y", "z"],
     EDS: ["x"],
@@ -155,8 +155,8 @@ Deno.test("probe walk: clusters of clusters are asked for, in a circle too", () 
 
 Deno.test("probe walk: a Dubbo application asks for endpoints by the clusters of its routes", () => {
   const walk = new ProbeWalk({ as: "dubbo", targets: [] });
-  walk.take(push("Listener", { l: proxied("r") }));
-  assertEquals(short(walk.take(push("RouteConfiguration", { r: routes("c") }))), {
+  walk.record(push("Listener", { l: proxied("r") }));
+  assertEquals(short(walk.record(push("RouteConfiguration", { r: routes("c") }))), {
     RDS: ["r", "default"],
     EDS: ["c"],
   });
@@ -165,13 +165,13 @@ Deno.test("probe walk: a Dubbo application asks for endpoints by the clusters of
 Deno.test("probe walk: what is no such message leads nowhere", () => {
   const walk = new ProbeWalk({ as: "envoy", targets: [] });
   const broken = { typeUrl: clusterCodec.typeUrl, value: Uint8Array.of(255) };
-  assertEquals(short(walk.take(push("Cluster", { broken, a: eds("a") }))), { EDS: ["a"] });
+  assertEquals(short(walk.record(push("Cluster", { broken, a: eds("a") }))), { EDS: ["a"] });
 });
 
 Deno.test("probe walk: each client looks where it would in a listener", () => {
   const of = (as: "envoy" | "grpc" | "dubbo", any: Any) => {
     const walk = new ProbeWalk({ as, targets: as === "grpc" ? ["l"] : [] });
-    return short(walk.take(push("Listener", { l: any })));
+    return short(walk.record(push("Listener", { l: any })));
   };
   assertEquals(of("grpc", proxied("80")), {});
   assertEquals(of("envoy", listener("80")), {});

@@ -43,7 +43,7 @@ async function run(
   const [out, err] = [new KeptScreen(), new KeptScreen()];
   const { signal } = new AbortController();
   const all = { config: `${dir.path}/p.yaml`, ...OPTIONS, ...options };
-  const code = await renderAsWith(all, { out, err, look, signal });
+  const code = await renderAsWith(all, { out, err, lookup: look, signal });
   return { code, out: out.text, err: err.text };
 }
 
@@ -144,7 +144,7 @@ Deno.test("render as: told to stop while names are looked up, it does", async ()
     return new Promise<never>(() => {});
   };
   const options = { config: `${dir.path}/p.yaml`, ...OPTIONS, as: "dubbo", resolve: true } as const;
-  const done = renderAsWith(options, { out, err, look, signal: told.signal });
+  const done = renderAsWith(options, { out, err, lookup: look, signal: told.signal });
   await looking.promise;
   told.abort();
   await assertRejects(() => done, DOMException);
@@ -177,7 +177,7 @@ Deno.test("render as: on a terminal it shows how many names are looked up, and c
   const [out, err] = [new KeptScreen(), new KeptScreen({ isTerminal: true })];
   const options = { config: `${dir.path}/p.yaml`, ...OPTIONS, as: "dubbo", resolve: true } as const;
   const look = () => Promise.resolve(["192.0.2.7"]);
-  await renderAsWith(options, { out, err, look, signal: new AbortController().signal });
+  await renderAsWith(options, { out, err, lookup: look, signal: new AbortController().signal });
   const cleared = "\r\x1b[K";
   assertStringIncludes(err.text, `${cleared}looking names up: 1 of 2${cleared}`);
   assert(!err.text.endsWith("of 2"), err.text);

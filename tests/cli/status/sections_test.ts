@@ -13,13 +13,13 @@ function section(title: string, rows: number): Section {
 Deno.test("status sections: where there is room for all, all is shown", () => {
   const all = ["head 1", "head 2", "", "A", "A columns", "A 1", "", "B", "B columns", "B 1"];
   const sections = [section("A", 1), section("B", 1)];
-  assertEquals(sectionLines(HEAD, sections, { turn: 3, titleLine }), all);
-  assertEquals(sectionLines(HEAD, sections, { rows: all.length, turn: 3, titleLine }), all);
+  assertEquals(sectionLines(HEAD, sections, { rotation: 3, titleLine }), all);
+  assertEquals(sectionLines(HEAD, sections, { rows: all.length, rotation: 3, titleLine }), all);
 });
 
 Deno.test("status sections: a long one leaves the others their share, and says how much is left out", () => {
   const sections = [section("A", 200), section("B", 1), section("C", 3)];
-  assertEquals(sectionLines(HEAD, sections, { rows: 16, turn: 5, titleLine }), [
+  assertEquals(sectionLines(HEAD, sections, { rows: 16, rotation: 5, titleLine }), [
     ...HEAD,
     ...["A 196 more", "A columns", "A 1", "A 2", "A 3", "A 4"],
     ...["B", "B columns", "B 1"],
@@ -32,7 +32,7 @@ Deno.test("status sections: on a screen too small for all each has its turn, and
   const seen = new Set<string>();
   for (let turn = 0; turn < 4; turn++) {
     for (let rows = 4; rows < 60; rows++) {
-      const lines = sectionLines(HEAD, sections, { rows, turn, titleLine });
+      const lines = sectionLines(HEAD, sections, { rows, rotation: turn, titleLine });
       assert(lines.length <= rows, `${lines.length} of ${rows}`);
       if (rows === 8) lines.forEach((line) => seen.add(line[0]!));
     }
@@ -42,7 +42,7 @@ Deno.test("status sections: on a screen too small for all each has its turn, and
 
 Deno.test("status sections: a long head leaves room for a section", () => {
   const head = Array.from({ length: 20 }, (_, at) => `head ${at}`);
-  assertEquals(sectionLines(head, [section("A", 2)], { rows: 7, turn: 0, titleLine }), [
+  assertEquals(sectionLines(head, [section("A", 2)], { rows: 7, rotation: 0, titleLine }), [
     ...["head 0", "head 1", "… 18 more lines"],
     ...["A", "A columns", "A 1", "A 2"],
   ]);

@@ -1,13 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { loadOnce } from "../testdata/load_once.ts";
-import { checkPeerPlaces } from "../../../lib/config/settings/peers.ts";
+import { checkPeerReferences } from "../../../lib/config/settings/peers.ts";
 import { formatFinding } from "../../../lib/model/finding.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { malformed, normalise, wrong } from "../testdata/settings_input.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
 
 const places = (yaml: string) =>
-  checkPeerPlaces(normalise(yaml)).map(({ severity, path, message, hint }) =>
+  checkPeerReferences(normalise(yaml)).map(({ severity, path, message, hint }) =>
     `${severity} ${path.join(".")}: ${message}; ${hint}`
   );
 

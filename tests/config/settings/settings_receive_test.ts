@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { checkReceivePlace } from "../../../lib/config/settings/receive.ts";
+import { checkReceiveAddress } from "../../../lib/config/settings/receive.ts";
 import { hints, malformed, normalise, wrong } from "../testdata/settings_input.ts";
 
 const at = (more: string, address = "0.0.0.0:9901") =>
@@ -142,7 +142,8 @@ Deno.test("receive: forms that are none are said with what would be right", () =
 });
 
 Deno.test("receive: it has an address of its own", () => {
-  const places = (yaml: string) => checkReceivePlace(normalise(yaml)).map(({ message }) => message);
+  const places = (yaml: string) =>
+    checkReceiveAddress(normalise(yaml)).map(({ message }) => message);
   assertEquals(places('receive: "127.0.0.1:15010"'), [
     "127.0.0.1:15010 is the address of `listen` as well",
   ]);

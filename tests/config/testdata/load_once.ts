@@ -6,7 +6,7 @@
 import type { Finding } from "../../../lib/model/finding.ts";
 import type { ServiceRecord } from "../../../lib/model/service.ts";
 import type { Settings } from "../../../lib/model/settings.ts";
-import type { OwnResource } from "../../../lib/config/converter.ts";
+import type { GeneratedResource } from "../../../lib/config/converter.ts";
 import { ConfigReader, type ReaderOptions } from "../../../lib/config/load.ts";
 import type { LoadResult } from "../../../lib/config/worker/messages.ts";
 
@@ -19,7 +19,7 @@ export interface Loaded {
   /** Absent where nothing could be made of the configuration. */
   readonly settings?: Settings;
   /** What the services become, of each in turn. */
-  readonly resources: readonly OwnResource[];
+  readonly resources: readonly GeneratedResource[];
   readonly services: readonly ServiceRecord[];
 }
 

@@ -27,6 +27,6 @@ export const PLAIN_CONVERTER: Converter = {
   },
   convertManifest: (manifest, defaults) => convertManifest(manifest, defaults),
   conflicts,
-  checkTogether: () => [],
+  checkAcrossServices: () => [],
   analyse: () => [],
 };

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { isSureKey, meaningInYaml11 } from "../../../lib/config/yaml/plain_scalars.ts";
+import { isUnambiguousKey, meaningInYaml11 } from "../../../lib/config/yaml/plain_scalars.ts";
 
 Deno.test("plain scalars: what YAML 1.1 reads otherwise is told, and nothing else", () => {
   const told = (texts: string) => texts.split(" ").map(meaningInYaml11);
@@ -24,9 +24,9 @@ Deno.test("plain scalars: what YAML 1.1 reads otherwise is told, and nothing els
 
 Deno.test("plain scalars: a key is sure as a number in its plainest form, or as what is no number", () => {
   for (const key of ["0", "8080", "a", "1.2.3.4", "1.2.3.04", "91.2:3", "0.0.0.0/0", "-", "v1"]) {
-    assertEquals(isSureKey(key), true, key);
+    assertEquals(isUnambiguousKey(key), true, key);
   }
   for (const key of ["1.10", "08", "+1", "-1", "1e3", "0x10", ".5", "1."]) {
-    assertEquals(isSureKey(key), false, key);
+    assertEquals(isUnambiguousKey(key), false, key);
   }
 });

@@ -1,7 +1,7 @@
 /** Objects of tests for analysis, and what is said of them. */
 import { assertEquals } from "@std/assert";
 import { load } from "js-yaml";
-import { type Analysed, Analysis } from "../../../lib/convert/analysis/analyse.ts";
+import { Analysis, type AnalysisInput } from "../../../lib/convert/analysis/analyse.ts";
 import { encodeResource } from "../../../lib/convert/encode_resource.ts";
 import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
@@ -15,7 +15,7 @@ export interface Written {
 }
 
 /** The object as analysis takes it. */
-export function objectOf({ kind, name, namespace = "shop", spec }: Written): Analysed {
+export function objectOf({ kind, name, namespace = "shop", spec }: Written): AnalysisInput {
   const codec = specCodec(kind);
   const { message, problems } = readIstioJson(codec.typeName, spec);
   assertEquals(problems, []);

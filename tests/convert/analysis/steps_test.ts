@@ -4,11 +4,11 @@ import { DESTINATION_RULES } from "../../../lib/convert/analysis/destinations.ts
 import type { Facts } from "../../../lib/convert/analysis/facts.ts";
 import { factsOf } from "../../../lib/convert/analysis/read_facts.ts";
 import { REFERENCE_RULES } from "../../../lib/convert/analysis/references.ts";
-import { RIVAL_RULES } from "../../../lib/convert/analysis/rivals.ts";
-import { worldOf } from "../../../lib/convert/analysis/world.ts";
+import { OBJECT_CONFLICT_RULES } from "../../../lib/convert/analysis/rivals.ts";
+import { buildAnalysisIndex } from "../../../lib/convert/analysis/world.ts";
 import { CONTEXT, objectOf, type Written } from "./said.ts";
 
-const RULES = [...DESTINATION_RULES, ...RIVAL_RULES, ...REFERENCE_RULES];
+const RULES = [...DESTINATION_RULES, ...OBJECT_CONFLICT_RULES, ...REFERENCE_RULES];
 
 /** How often something is read of the objects by all rules. */
 function steps(objects: readonly Written[]): number {
@@ -24,7 +24,7 @@ function steps(objects: readonly Written[]): number {
   const facts = objects.map(objectOf).map(({ kind, resource }): Facts =>
     counted(factsOf(kind, resource, CONTEXT))
   );
-  const world = worldOf(facts, CONTEXT);
+  const world = buildAnalysisIndex(facts, CONTEXT);
   for (const rule of RULES) rule.check(world, () => {});
   return count;
 }

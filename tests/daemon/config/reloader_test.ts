@@ -38,7 +38,7 @@ class Bench {
         new Promise((resolve) => this.loads.push((id) => resolve(result(id, full)))),
     },
     publisher: {
-      taking: (_, { full = false, changedAt }) => {
+      takeInSlices: (_, { full = false, changedAt }) => {
         const refuse = this.refuse;
         this.refuse = undefined;
         if (refuse !== undefined) throw refuse;
@@ -57,12 +57,12 @@ Deno.test("reloader: lines that come after their load are taken, those of an old
   loads[0]!(1);
   await first;
   assertEquals(states.map(({ findings }) => findings), [[finding()]]);
-  assertEquals(reloader.place(1, [finding(3)]), true);
+  assertEquals(reloader.setPositions(1, [finding(3)]), true);
   assertEquals(reloader.state?.findings, [finding(3)]);
   const second = reloader.reload(2);
   loads[1]!(2);
   await second;
-  assertEquals(reloader.place(1, [finding(3)]), false);
+  assertEquals(reloader.setPositions(1, [finding(3)]), false);
   assertEquals(reloader.state?.findings, [finding()]);
 });
 
@@ -70,7 +70,7 @@ Deno.test("reloader: lines that overtake their load are not lost", async () => {
   const { reloader, loads, states } = new Bench();
   const load = reloader.reload(1);
   loads[0]!(1);
-  assertEquals(reloader.place(1, [finding(3)]), false); // the load is still on its way
+  assertEquals(reloader.setPositions(1, [finding(3)]), false); // the load is still on its way
   await load;
   assertEquals(states.map(({ findings }) => findings), [[finding(3)]]);
 });

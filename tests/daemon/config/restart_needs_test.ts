@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { RestartNeeds } from "../../../lib/daemon/config/restart_needs.ts";
+import { RestartTracker } from "../../../lib/daemon/config/restart_needs.ts";
 import { Log } from "../../../lib/log/log.ts";
 import { SETTINGS } from "../../snapshot/snapshots.ts";
 
@@ -10,21 +10,21 @@ function bench() {
     format: "text",
     sink: (line) => void lines.push(line.replace(/^\S+ /, "").replace(/ {2,}/g, " ").trimEnd()),
   });
-  const needs = new RestartNeeds(log.logger("config"));
+  const needs = new RestartTracker(log.logger("config"));
   needs.applied(SETTINGS);
   return { needs, said: () => lines.splice(0) };
 }
 
 Deno.test("restart needs: a change is said once, another again, its return as good news", () => {
   const { needs, said } = bench();
-  const waits = "WARN config a change of `admin` takes effect at the next start";
+  const warning = "WARN config a change of `admin` takes effect at the next start";
   const first = { ...SETTINGS, admin: "127.0.0.1:1" };
   needs.configured(first);
-  assertEquals(said(), [waits]);
+  assertEquals(said(), [warning]);
   needs.configured({ ...first, push: { ...first.push, guard: 0.9 } });
   assertEquals(said(), []);
   needs.configured({ ...first, admin: "127.0.0.1:2" });
-  assertEquals(said(), [waits]);
+  assertEquals(said(), [warning]);
   needs.configured(SETTINGS);
   assertEquals(said(), [
     "INFO config `admin` is as it was at the start; no restart is needed for it",
@@ -61,8 +61,8 @@ Deno.test("restart needs: the receiver waits for a start; sinks, peers and what 
     collections: [],
   } as const;
   needs.configured({ ...SETTINGS, receive });
-  const waits = "WARN config a change of `receive` takes effect at the next start";
-  assertEquals(said(), [waits]);
+  const warning = "WARN config a change of `receive` takes effect at the next start";
+  assertEquals(said(), [warning]);
   needs.configured({
     ...SETTINGS,
     receive: { ...receive, from: [{ source: "a", namespaces: [] }] },

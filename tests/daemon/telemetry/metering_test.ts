@@ -120,8 +120,8 @@ Deno.test("metering: sessions count pushes, answers, what was paced and what was
   sessions.sent(peer(1), push("t"), { bytes: 10, change: true });
   sessions.event(peer(1), ack("t"), 5);
   sessions.event(peer(1), nack("t"));
-  sessions.paced(peer(1));
-  sessions.overdue(peer(1), "clusters");
+  sessions.throttled(peer(1));
+  sessions.transitionOverdue(peer(1), "clusters");
   sessions.closed(peer(1));
   await has(metrics, [
     'pinnace_streams_opened_total{protocol="ads"} 1',

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { KnownDown } from "../../../lib/log/known_down.ts";
+import { DownTargets } from "../../../lib/log/known_down.ts";
 import { logLinks, logSessions, logSummaries } from "../../../lib/daemon/telemetry/peer_log.ts";
 import { bench } from "../../log/log_bench.ts";
 import { nack, peer } from "./session_events.ts";
@@ -40,11 +40,11 @@ Deno.test("log: a client that does not follow is one warning in a while, with wh
   const { log, lines } = bench();
   let now = 0;
   const sessions = logSessions(log, { now: () => now });
-  for (let i = 0; i < 3; i++) sessions.overdue(peer(1), "clusters");
+  for (let i = 0; i < 3; i++) sessions.transitionOverdue(peer(1), "clusters");
   assertEquals(lines.length, 1);
   assertMatch(lines[0]!, /^WARN .*did not follow .*phase=clusters$/);
   now = 10_000;
-  sessions.overdue(peer(1), "routes");
+  sessions.transitionOverdue(peer(1), "routes");
   assertMatch(lines[1]!, /phase=routes unsaid=2$/);
 });
 
@@ -85,7 +85,7 @@ Deno.test("log: a sink is said to be away once, and when it is back", () => {
 Deno.test("log: replicas of a sink that went away while they were down are forgotten", () => {
   const { log } = bench();
   let now = 0;
-  const down = new KnownDown(() => now);
+  const down = new DownTargets(() => now);
   const observer = logLinks(log, down);
   const stays = () => observer.down("mesh-a", "192.0.2.1:1", "refused", 30_000);
   for (let i = 0; i < 5000; i++) {

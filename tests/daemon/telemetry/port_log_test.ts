@@ -58,8 +58,8 @@ Deno.test("log: a port that died is an error, until it takes connections again",
 
 Deno.test("log: a port that waits for its TLS files is an error with the reason, until it is open", () => {
   const { log, lines } = bench();
-  const { waits, opened } = logPorts(log, "receive");
-  waits("[::]:9901", "the key is not that of the certificate");
+  const { waiting, opened } = logPorts(log, "receive");
+  waiting("[::]:9901", "the key is not that of the certificate");
   opened("[::]:9901");
   assertEquals(lines, [
     'ERROR listener  the port is not open; it is opened as soon as that is mended  receive="[::]:9901" reason="the key is not that of the certificate"',

@@ -29,7 +29,7 @@ Deno.test("source file: what is read is what was written, whatever changed on th
       for (const { kindName, entries, removed, told, namedBy } of changes) {
         const resources = Object.entries(entries).map(([name, text]) => ({
           resource: { name, version: text.repeat(4), bytes: new TextEncoder().encode(text) },
-          told: told === "" ? text : told,
+          upstreamVersion: told === "" ? text : told,
         }));
         const gone = removed.filter((name) => !(name in entries));
         const push = { kind: "accepted", head, resources, removed: gone, findings: [] } as const;

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { FileSourceStore } from "../../../lib/ingest/store/source_store.ts";
-import { disk, type NewFile } from "../../../lib/store/file_system.ts";
+import { disk, type WritableFile } from "../../../lib/store/file_system.ts";
 import { SimulatedDisk } from "../../store/simulated_disk.ts";
 import { changed, contentOf, large, stored } from "../sets.ts";
 
@@ -48,7 +48,7 @@ Deno.test("source store: small changes of a large set are small writes, and the 
 /** Counts the files that are open, and the bytes written. */
 function counted(files: SimulatedDisk): { opened: number; written: number } {
   const count = { opened: 0, written: 0 };
-  const wrap = (open: (path: string) => Promise<NewFile>) => async (path: string) => {
+  const wrap = (open: (path: string) => Promise<WritableFile>) => async (path: string) => {
     const file = await open(path);
     count.opened++;
     let isOpen = true;

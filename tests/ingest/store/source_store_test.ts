@@ -94,8 +94,8 @@ Deno.test("source store: a version that the source alone tells differently is sa
   await using store = await open(files);
   const one = stored("edge", { "a/b": "1", "a/c": "2" });
   await store.save(one);
-  const told = new Map(one.set.told.get("ServiceEntry")!).set("a/b", "other");
-  const two = { ...one, set: { ...one.set, told: new Map([["ServiceEntry", told]]) } };
+  const told = new Map(one.set.upstreamVersions.get("ServiceEntry")!).set("a/b", "other");
+  const two = { ...one, set: { ...one.set, upstreamVersions: new Map([["ServiceEntry", told]]) } };
   await store.save(two);
   assertEquals(await found(files), [contentOf(two)]);
 });

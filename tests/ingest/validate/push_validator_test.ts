@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
-import type { JudgeRequest } from "../../../lib/ingest/validate/messages.ts";
+import type { ValidationRequest } from "../../../lib/ingest/validate/messages.ts";
 import {
   ValidationWorker,
   ValidationWorkerError,
 } from "../../../lib/ingest/validate/push_validator.ts";
-import type { JudgeOptions, ValidationResult } from "../../../lib/ingest/received.ts";
+import type { ValidationOptions, ValidationResult } from "../../../lib/ingest/received.ts";
 import { mcpPush, mcpResource } from "../pushes.ts";
 import { HANG } from "../../hang.ts";
 
@@ -14,10 +14,10 @@ const script = (text: string) => new URL(`data:text/javascript,${encodeURICompon
 const FAILING = script('addEventListener("message", () => { throw new Error("made to fail"); });');
 const HANGING = script(`addEventListener("message", () => { ${HANG} });`);
 const start = (url: URL) => () => new Worker(url, { type: "module" });
-const OPTIONS: JudgeOptions = { protocol: "mcp", namespaces: [] };
+const OPTIONS: ValidationOptions = { protocol: "mcp", namespaces: [] };
 const { signal } = new AbortController();
 
-type Post = (message: JudgeRequest, transfer: Transferable[]) => void;
+type Post = (message: ValidationRequest, transfer: Transferable[]) => void;
 
 const push = (count: number, name = "svc") =>
   mcpPush(Array.from({ length: count }, (_, i) => mcpResource(`shop/${name}-${i}`)));
@@ -38,10 +38,10 @@ Deno.test("judge worker: a worker judges as this thread does", async () => {
   ];
   for (const bytes of pushes) {
     const before = bytes.slice();
-    assertEquals(await worker.judge(bytes, OPTIONS, signal), validatePush(bytes, OPTIONS));
+    assertEquals(await worker.validate(bytes, OPTIONS, signal), validatePush(bytes, OPTIONS));
     assertEquals(bytes, before, "the caller's bytes stay");
   }
-  const judgement = await worker.judge(pushes[0]!, OPTIONS, signal);
+  const judgement = await worker.validate(pushes[0]!, OPTIONS, signal);
   assert(judgement.kind === "accepted");
   const buffers = new Set(judgement.resources.map(({ resource }) => resource.bytes.buffer));
   assertEquals(buffers.size, 1);
@@ -57,7 +57,7 @@ Deno.test("judge worker: who sends little is not held up by those who send much"
   });
   const order: (string | undefined)[] = [];
   const ask = (count: number, name: string) =>
-    worker.judge(push(count, name), OPTIONS, signal).then((j) => order.push(firstName(j)));
+    worker.validate(push(count, name), OPTIONS, signal).then((j) => order.push(firstName(j)));
   await ask(1, "alone");
   assertEquals(workers, 0, "for a small push no worker is started");
   const all = [ask(2000, "first"), ask(2000, "second"), ask(100, "less"), ask(1, "small")];
@@ -72,7 +72,7 @@ Deno.test("judge worker: how many pushes one source has waiting holds up no othe
   await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const order: (string | undefined)[] = [];
   const ask = (name: string, queue: string) =>
-    worker.judge(push(50, name), { ...OPTIONS, queue }, signal)
+    worker.validate(push(50, name), { ...OPTIONS, queue }, signal)
       .then((judgement) => order.push(firstName(judgement)));
   const names = ["a0", "a1", "a2", "b0"];
   await Promise.all(names.map((name) => ask(name, name.slice(0, 1))));
@@ -82,14 +82,14 @@ Deno.test("judge worker: how many pushes one source has waiting holds up no othe
 Deno.test("judge worker: its deadline is for the worker, not for the wait", async () => {
   const slow = script(`addEventListener("message", ({ data }) => setTimeout(() => {
     const judgement = { kind: "unreadable", message: "seen" };
-    postMessage({ kind: "judged", id: data.id, judgement });
+    postMessage({ kind: "validated", id: data.id, result: judgement });
   }, 400));`);
   await using worker = new ValidationWorker({
     createWorker: start(slow),
     small: 0,
     deadline: 3000,
   });
-  const all = Array.from({ length: 10 }, () => worker.judge(push(2), OPTIONS, signal));
+  const all = Array.from({ length: 10 }, () => worker.validate(push(2), OPTIONS, signal));
   const kinds = (await Promise.all(all)).map(({ kind }) => kind);
   assertEquals(kinds, new Array(10).fill("unreadable"));
 });
@@ -101,7 +101,7 @@ Deno.test("judge worker: what nobody waits for any more is not piled up in the w
     createWorker: () => {
       const started = start(REAL)();
       const post = started.postMessage.bind(started) as Post;
-      started.postMessage = ((message: JudgeRequest, transfer: Transferable[]) => {
+      started.postMessage = ((message: ValidationRequest, transfer: Transferable[]) => {
         noted.push(message.bytes.length);
         post(message, transfer);
       }) as Worker["postMessage"];
@@ -111,12 +111,12 @@ Deno.test("judge worker: what nobody waits for any more is not piled up in the w
   const large = push(2000);
   for (let i = 0; i < 20; i++) {
     const gone = new AbortController();
-    const asked = worker.judge(large, OPTIONS, gone.signal);
+    const asked = worker.validate(large, OPTIONS, gone.signal);
     gone.abort(new Error("the stream ended"));
     await assertRejects(() => asked, Error, "the stream ended");
   }
   assertEquals(worker.waiting, 1);
-  assertEquals(firstName(await worker.judge(push(2, "last"), OPTIONS, signal)), "shop/last-0");
+  assertEquals(firstName(await worker.validate(push(2, "last"), OPTIONS, signal)), "shop/last-0");
   assertEquals(noted, [large.length, push(2, "last").length]);
 });
 
@@ -124,24 +124,24 @@ Deno.test("judge worker: one that dies is our failure, not the push's, and is re
   let url = FAILING;
   await using worker = new ValidationWorker({ createWorker: () => start(url)(), small: 0 });
   await assertRejects(
-    () => worker.judge(push(2), OPTIONS, signal),
+    () => worker.validate(push(2), OPTIONS, signal),
     ValidationWorkerError,
     "made to fail",
   );
   url = REAL;
-  assertEquals(firstName(await worker.judge(push(2), OPTIONS, signal)), "shop/svc-0");
+  assertEquals(firstName(await worker.validate(push(2), OPTIONS, signal)), "shop/svc-0");
 });
 
 Deno.test("judge worker: an error of ours while judging is no judgement, in the worker or here", async () => {
   for (const small of [0, 1 << 20]) {
     await using worker = new ValidationWorker({ createWorker: start(REAL), small });
-    const broken = { protocol: "mcp" } as JudgeOptions;
+    const broken = { protocol: "mcp" } as ValidationOptions;
     await assertRejects(
-      () => worker.judge(push(2), broken, signal),
+      () => worker.validate(push(2), broken, signal),
       ValidationWorkerError,
       "undefined",
     );
-    assertEquals(firstName(await worker.judge(push(2), OPTIONS, signal)), "shop/svc-0");
+    assertEquals(firstName(await worker.validate(push(2), OPTIONS, signal)), "shop/svc-0");
   }
 });
 
@@ -150,13 +150,13 @@ Deno.test("judge worker: one that hangs is replaced", async () => {
   const createWorker = () => start(url)();
   await using worker = new ValidationWorker({ createWorker, small: 0, deadline: 300 });
   await assertRejects(
-    () => worker.judge(push(2), OPTIONS, signal),
+    () => worker.validate(push(2), OPTIONS, signal),
     ValidationWorkerError,
     "within 0.3 s",
   );
   url = FAILING; // answers at once, so the next is not the one that hangs
   await assertRejects(
-    () => worker.judge(push(2), OPTIONS, signal),
+    () => worker.validate(push(2), OPTIONS, signal),
     ValidationWorkerError,
     "made to fail",
   );
@@ -165,9 +165,9 @@ Deno.test("judge worker: one that hangs is replaced", async () => {
 Deno.test("judge worker: who gives up does not wait, and does not stop the next", async () => {
   await using worker = new ValidationWorker({ createWorker: start(REAL), small: 0 });
   const gone = new AbortController();
-  const first = worker.judge(push(2000), OPTIONS, gone.signal);
-  const second = worker.judge(push(2, "second"), OPTIONS, gone.signal);
-  const third = worker.judge(push(2, "third"), OPTIONS, signal);
+  const first = worker.validate(push(2000), OPTIONS, gone.signal);
+  const second = worker.validate(push(2, "second"), OPTIONS, gone.signal);
+  const third = worker.validate(push(2, "third"), OPTIONS, signal);
   gone.abort(new Error("the stream ended"));
   await assertRejects(() => first, Error, "the stream ended");
   await assertRejects(() => second, Error, "the stream ended");
@@ -176,10 +176,13 @@ Deno.test("judge worker: who gives up does not wait, and does not stop the next"
 
 Deno.test("judge worker: disposing it ends what is under way", async () => {
   const worker = new ValidationWorker({ createWorker: start(HANGING), small: 0 });
-  const asked = [worker.judge(push(2), OPTIONS, signal), worker.judge(push(2), OPTIONS, signal)];
+  const asked = [
+    worker.validate(push(2), OPTIONS, signal),
+    worker.validate(push(2), OPTIONS, signal),
+  ];
   const ends = asked.map((one) => assertRejects(() => one, DOMException, "has ended"));
   await Promise.resolve();
   await worker[Symbol.asyncDispose]();
   await Promise.all(ends);
-  await assertRejects(() => worker.judge(push(1), OPTIONS, signal), DOMException);
+  await assertRejects(() => worker.validate(push(1), OPTIONS, signal), DOMException);
 });

@@ -10,7 +10,7 @@ import {
 import { convertManifest } from "../../../lib/convert/manifest/manifest.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL, TRIGGER_COLLECTION } from "../../../lib/model/kind.ts";
 import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
-import type { JudgeOptions, ValidationResult } from "../../../lib/ingest/received.ts";
+import type { ValidationOptions, ValidationResult } from "../../../lib/ingest/received.ts";
 import { isKindName, specCodec } from "../../../lib/wire/istio.ts";
 import { discoveryResponseCodec, mcpResourceCodec } from "../../../lib/wire/messages.ts";
 import { objectsOf } from "../../interop/validation/samples.ts";
@@ -26,9 +26,9 @@ import {
 } from "../pushes.ts";
 import { runs } from "../../scale.ts";
 
-const MCP: JudgeOptions = { protocol: "mcp", namespaces: [] };
-const SOTW: JudgeOptions = { protocol: "sotw", namespaces: [] };
-const DELTA: JudgeOptions = { protocol: "delta", namespaces: [] };
+const MCP: ValidationOptions = { protocol: "mcp", namespaces: [] };
+const SOTW: ValidationOptions = { protocol: "sotw", namespaces: [] };
+const DELTA: ValidationOptions = { protocol: "delta", namespaces: [] };
 
 function accepted(judgement: ValidationResult): Extract<ValidationResult, { kind: "accepted" }> {
   assert(judgement.kind === "accepted", JSON.stringify(judgement));
@@ -64,7 +64,10 @@ Deno.test("judge: what a Pinnace sends comes out as it went in, in all three pro
     assertEquals(judgement.head.incremental, removed.length > 0);
     assertEquals(judgement.removed, removed);
     assertEquals(judgement.resources.map(({ resource }) => resource), resources);
-    assertEquals(judgement.resources.map(({ told }) => told), resources.map((r) => r.version));
+    assertEquals(
+      judgement.resources.map(({ upstreamVersion: told }) => told),
+      resources.map((r) => r.version),
+    );
   }
 });
 
@@ -91,7 +94,7 @@ Deno.test("judge: a resource of another source gets our version and keeps its bo
   }]);
   const [one] = accepted(validatePush(push, MCP)).resources;
   const { metadata: written, body } = mcpResourceCodec.decode(one!.resource.bytes);
-  assertEquals(one!.told, "v-shop/orders");
+  assertEquals(one!.upstreamVersion, "v-shop/orders");
   assertEquals(written!.version, one!.resource.version);
   assert(/^[0-9a-f]{16}$/.test(one!.resource.version));
   assertEquals(written!.createTime, metadata.createTime);
@@ -186,7 +189,7 @@ Deno.test("judge: each fault refuses the push by its rule", () => {
 });
 
 Deno.test("judge: a source may fill its namespaces only", () => {
-  const options: JudgeOptions = { protocol: "mcp", namespaces: ["shop", "team-*"] };
+  const options: ValidationOptions = { protocol: "mcp", namespaces: ["shop", "team-*"] };
   accepted(validatePush(mcpPush([mcpResource("shop/a"), mcpResource("team-1/a")]), options));
   const push = mcpPush([mcpResource("shop/a"), mcpResource("kube-system/a")]);
   const { findings, message } = refused(validatePush(push, options));
@@ -286,7 +289,7 @@ Deno.test("judge: in xDS, each resource must be MCP's, readable, and called the 
     assertEquals(findings.map((f) => [f.rule, f.subject]), [["receive/resource", "resources[0]"]]);
   }
   const judgement = accepted(validatePush(deltaPush([mcpResource("a/b")], ["a/c"]), DELTA));
-  assertEquals(judgement.resources[0]!.told, "d-a/b");
+  assertEquals(judgement.resources[0]!.upstreamVersion, "d-a/b");
   const renamed = deltaPush([mcpResource("a/b")]).slice();
   const at = renamed.findLastIndex((byte) => byte === "b".charCodeAt(0));
   renamed[at] = "c".charCodeAt(0);

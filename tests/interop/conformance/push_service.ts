@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { answer } from "../../../lib/net/grpc/one_request.ts";
+import { respond } from "../../../lib/net/grpc/one_request.ts";
 import type { PushServer } from "../../../lib/net/grpc/server.ts";
 import {
   type EndStatus,
@@ -34,7 +34,7 @@ export function addPushService(server: PushServer): void {
     await delay(asked?.responseDelayMs);
     if (asked?.error !== undefined) return stream.end(statusOf(asked.error));
     const info = { requests: [requestAny("UnaryRequest", bytes)] };
-    answer(stream, encodeResponse(asked?.responseData, info));
+    respond(stream, encodeResponse(asked?.responseData, info));
   });
   server.addCall(`${SERVICE}/ServerStream`, async (stream, bytes) => {
     const asked = decode<StreamRequest>("ServerStreamRequest", bytes).responseDefinition;

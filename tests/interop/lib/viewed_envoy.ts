@@ -6,9 +6,9 @@
  */
 import { request } from "node:http";
 import type { JsonObject } from "../../../lib/wire/proto_json.ts";
-import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
+import { envoyTranslator } from "../../../lib/view/envoy/envoy_recipe.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
-import { makerOf } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder } from "../../../lib/view/view_maker.ts";
 import { resourcesOf } from "../../view/envoy/envoy_world.ts";
 import { catalogueOf, type World } from "../../view/world.ts";
 import { Envoy } from "./envoy.ts";
@@ -16,7 +16,7 @@ import { inline } from "./static_envoy.ts";
 
 /** Starts an Envoy with the listeners, routes, clusters and endpoints of this world; resolves once it serves. */
 export async function viewedEnvoy(world: World): Promise<Envoy> {
-  const view = makerOf(envoyRecipe).make(catalogueOf(world), NO_ADDRESSES);
+  const view = createViewBuilder(envoyTranslator).build(catalogueOf(world), NO_ADDRESSES);
   const envoy = await Envoy.run(inline(resourcesOf(view)) as JsonObject);
   try {
     await envoy.ready();

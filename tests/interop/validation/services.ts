@@ -9,14 +9,14 @@ import { normaliseService } from "../../../lib/config/services/normalise.ts";
 import { serviceSchema } from "../../../lib/config/services/schema.ts";
 import { convertService } from "../../../lib/convert/convert.ts";
 import { renderResource } from "../../../lib/convert/render.ts";
-import type { OwnKind } from "../../../lib/model/own_names.ts";
+import type { GeneratedKind } from "../../../lib/model/own_names.ts";
 import { mcpResourceCodec } from "../../../lib/wire/messages.ts";
 import { Chance } from "./chance.ts";
 
 /** An object that a service became, as both forms say it. */
 export interface Made {
   readonly title: string;
-  readonly kind: OwnKind;
+  readonly kind: GeneratedKind;
   readonly question: unknown;
 }
 

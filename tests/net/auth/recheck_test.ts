@@ -40,7 +40,7 @@ Deno.test("tls: a connection ends when its authority is withdrawn or its certifi
   const said: string[] = [];
   let ahead = 0;
   await using bench = await Bench.open({ ...mutual, ca: authority.cert + stranger.cert }, {
-    onPutOut: (_, why) => said.push(why),
+    onEvicted: (_, why) => said.push(why),
     wallClock: () => Date.now() + ahead,
   });
   await using below = await authority.subordinate("Below");

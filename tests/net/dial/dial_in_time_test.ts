@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { dialInTime } from "../../../lib/net/dial/dial_in_time.ts";
+import { dialWithTimeout } from "../../../lib/net/dial/dial_in_time.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
 import { FakeClock, FakeStream, settle } from "../fakes.ts";
 
@@ -8,7 +8,7 @@ function attempt(signal = new AbortController().signal) {
   const clock = new FakeClock();
   const opening = Promise.withResolvers<PushStream>();
   let given: AbortSignal | undefined;
-  const dialled = dialInTime((signal) => {
+  const dialled = dialWithTimeout((signal) => {
     given = signal;
     return opening.promise;
   }, { deadline: 5000, clock, signal });

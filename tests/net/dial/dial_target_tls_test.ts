@@ -2,7 +2,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { once } from "node:events";
 import net from "node:net";
 import { dialStream } from "../../../lib/net/dial/dial.ts";
-import { systemAuthorities } from "../../../lib/net/tls/system_roots.ts";
+import { readSystemCas } from "../../../lib/net/tls/system_roots.ts";
 import { TlsFilesError } from "../../../lib/net/tls/tls_files.ts";
 import { Authority, DAY, LONG_AGO, type Pair, stamp, TempFolder } from "../tls/certificates.ts";
 import { PATH, Serving } from "../../server/serving.ts";
@@ -110,10 +110,10 @@ Deno.test("dial target: without a ca the system's authorities count, which know 
 Deno.test("dial target: the system's authorities are those that SSL_CERT_FILE names, where it does", async () => {
   await using folder = await (await TempFolder.create()).writeTls({ ca: authority.cert });
   const at = (path: string) => () => path;
-  const system = await systemAuthorities(at(folder.at("ca.crt")));
+  const system = await readSystemCas(at(folder.at("ca.crt")));
   assertEquals(system, authority.cert);
   await assertRejects(
-    () => systemAuthorities(at(folder.at("no.crt"))),
+    () => readSystemCas(at(folder.at("no.crt"))),
     TlsFilesError,
     "SSL_CERT_FILE: ",
   );

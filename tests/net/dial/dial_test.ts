@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { once } from "node:events";
 import net from "node:net";
 import { DialError, dialStream } from "../../../lib/net/dial/dial.ts";
-import { LARGEST_WRITE } from "../../../lib/net/grpc/pieces.ts";
+import { MAX_WRITE_SIZE } from "../../../lib/net/grpc/pieces.ts";
 import { type PushStream, StreamOverError } from "../../../lib/net/grpc/push_stream.ts";
 import {
   bytes,
@@ -73,7 +73,7 @@ Deno.test("dial: a stream carries messages both ways, in pieces, whole", async (
   const message = messageOf(...pieces, bytes(700_000));
   const taken: number[] = [];
   await stream.write(message, (count) => taken.push(count));
-  assert(taken.every((count) => count <= LARGEST_WRITE));
+  assert(taken.every((count) => count <= MAX_WRITE_SIZE));
   assertEquals(taken.reduce((sum, count) => sum + count, 0), message.length + 5);
   await until(() => answers.length === 1, "the answer came");
   await stream.write(messageOf(bytes(3)));

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { DnsCache } from "../../../lib/net/dns/dns_cache.ts";
-import { SharedLookUps } from "../../../lib/net/dns/shared_lookups.ts";
+import { SharedLookups } from "../../../lib/net/dns/shared_lookups.ts";
 import { FakeClock, settle } from "../../base/fake_clock.ts";
 
 /** An address book whose resolver is the test. */
@@ -59,7 +59,7 @@ Deno.test("address book: a wanted name is looked up at once; its addresses are s
     "fe80::1%eth0",
   ]);
   assertEquals(desk.book.get("a.example"), undefined);
-  assertEquals(desk.book.want(["a.example"]), 0);
+  assertEquals(desk.book.setNames(["a.example"]), 0);
   await settle();
   assertEquals(desk.book.get("a.example"), ["192.0.2.10", "192.0.2.9", "2001:db8::1"]);
   assertEquals([desk.book.get("b.example"), desk.book.status("b.example")], [undefined, undefined]);
@@ -69,7 +69,7 @@ Deno.test("address book: a wanted name is looked up at once; its addresses are s
 Deno.test("address book: names are looked up again every 30 s, and only what changed is told, once", async () => {
   await using desk = new Desk();
   for (const name of ["a", "b", "c"]) desk.zone.set(name, ["192.0.2.1"]);
-  desk.book.want(["a", "b", "c"]);
+  desk.book.setNames(["a", "b", "c"]);
   await settle();
   desk.zone.set("a", ["192.0.2.2"]);
   desk.zone.set("c", ["192.0.2.3", "192.0.2.4"]);
@@ -87,7 +87,7 @@ Deno.test("address book: the time between look-ups is a tenth more or less", asy
     await using desk = new Desk();
     desk.random = random;
     desk.zone.set("a", ["192.0.2.1"]);
-    desk.book.want(["a"]);
+    desk.book.setNames(["a"]);
     await desk.clock.advance(40_000);
     const [, again] = desk.times("a");
     assert(again! >= least && again! <= most, `${again}`);
@@ -98,7 +98,7 @@ Deno.test("address book: a name that is not found is looked up again sooner, eac
   await using desk = new Desk();
   desk.random = 0; // the whole delay
   desk.zone.set("a", ["192.0.2.1"]);
-  desk.book.want(["a", "b"]);
+  desk.book.setNames(["a", "b"]);
   desk.zone.set("b", new Error("ENOTFOUND"));
   await settle();
   assertEquals(desk.book.status("b"), { failure: "ENOTFOUND" });
@@ -123,7 +123,7 @@ Deno.test("address book: a name that is not found is looked up again sooner, eac
 Deno.test("address book: a name that fails is told once until it is found, and listed with the reason", async () => {
   await using desk = new Desk();
   desk.zone.set("a.example", ["192.0.2.1"]).set("b.example", new Error("no such name"));
-  desk.book.want(["a.example", "b.example"]);
+  desk.book.setNames(["a.example", "b.example"]);
   await settle();
   assertEquals(desk.book.failing(), [["b.example", { failure: "no such name" }]]);
   await desk.clock.advance(5000);
@@ -140,9 +140,9 @@ Deno.test("address book: a name that fails is told once until it is found, and l
 Deno.test("address book: what is not wanted any more is forgotten, also while it is looked up", async () => {
   await using desk = new Desk();
   desk.zone.set("a", ["192.0.2.1"]);
-  desk.book.want(["a", "hangs"]);
+  desk.book.setNames(["a", "hangs"]);
   await settle();
-  desk.book.want(["b"]);
+  desk.book.setNames(["b"]);
   desk.zone.set("b", ["192.0.2.2"]);
   desk.hanging.get("hangs")!.resolve(["192.0.2.3"]);
   await desk.clock.advance(100_000);
@@ -154,9 +154,9 @@ Deno.test("address book: what is not wanted any more is forgotten, also while it
 Deno.test("address book: of more names than it takes those known stay, and it says how many are left out", async () => {
   await using desk = new Desk(3);
   for (const name of ["a", "b", "c", "d", "e"]) desk.zone.set(name, ["192.0.2.1"]);
-  assertEquals(desk.book.want(["a", "b"]), 0);
+  assertEquals(desk.book.setNames(["a", "b"]), 0);
   await settle();
-  assertEquals(desk.book.want(["e", "d", "c", "b"]), 1);
+  assertEquals(desk.book.setNames(["e", "d", "c", "b"]), 1);
   await desk.clock.advance(1000);
   assertEquals(["a", "b", "c", "d", "e"].filter((name) => desk.book.get(name)), ["b", "d", "e"]);
 });
@@ -165,7 +165,7 @@ Deno.test("address book: a few look-ups run at once, and names that hang hold up
   await using desk = new Desk();
   const hanging = Array.from({ length: 20 }, (_, i) => `hangs-${i}`);
   desk.zone.set("good", ["192.0.2.1"]);
-  desk.book.want([...hanging, "good"]);
+  desk.book.setNames([...hanging, "good"]);
   await settle();
   assertEquals(desk.asked.length, 8);
   await desk.clock.advance(10_000);
@@ -179,7 +179,7 @@ Deno.test("address book: a few look-ups run at once, and names that hang hold up
 Deno.test("address book: of hundreds of names that hang some wait, and all are looked up once others are given up", async () => {
   await using desk = new Desk();
   const hanging = Array.from({ length: 300 }, (_, i) => `hangs-${i}`);
-  desk.book.want(hanging);
+  desk.book.setNames(hanging);
   let most = 0;
   for (
     let seconds = 0;
@@ -202,7 +202,7 @@ Deno.test("address book: ten thousand names are told in a few batches, and cost 
   await using desk = new Desk();
   const names = Array.from({ length: 10_000 }, (_, i) => `s${i}.example`);
   for (const name of names) desk.zone.set(name, ["192.0.2.1"]);
-  assertEquals(desk.book.want(names), 0);
+  assertEquals(desk.book.setNames(names), 0);
   for (let i = 0; i < 40 && desk.told.flat().length < names.length; i++) {
     await desk.clock.advance(250);
   }
@@ -212,18 +212,18 @@ Deno.test("address book: ten thousand names are told in a few batches, and cost 
 
 Deno.test("address book: after its end nothing is looked up or told", async () => {
   const desk = new Desk();
-  desk.book.want(["hangs"]);
+  desk.book.setNames(["hangs"]);
   await settle();
   await desk.book[Symbol.asyncDispose]();
   desk.hanging.get("hangs")!.resolve(["192.0.2.1"]);
-  desk.book.want(["a"]);
+  desk.book.setNames(["a"]);
   await desk.clock.advance(100_000);
   assertEquals([desk.asked.length, desk.told], [1, []]);
 });
 
 Deno.test("address book: with the look-ups of the process an address is its own", async () => {
   const clock = new FakeClock();
-  const lookUps = new SharedLookUps(() => Promise.reject(new Error("not asked for")), clock);
+  const lookUps = new SharedLookups(() => Promise.reject(new Error("not asked for")), clock);
   const told: string[] = [];
   await using book = new DnsCache({
     resolve: (host) => lookUps.find(host),
@@ -231,7 +231,7 @@ Deno.test("address book: with the look-ups of the process an address is its own"
     random: Math.random,
     onChange: (names) => told.push(...names),
   });
-  book.want(["192.0.2.1", "2001:db8::1"]);
+  book.setNames(["192.0.2.1", "2001:db8::1"]);
   await settle();
   assertEquals([book.get("192.0.2.1"), book.get("2001:db8::1")], [["192.0.2.1"], ["2001:db8::1"]]);
   assertEquals(told, ["192.0.2.1", "2001:db8::1"]);
@@ -241,12 +241,12 @@ Deno.test("address book: a name is pending until something came of it, 5 s at mo
   await using desk = new Desk();
   const pending = () => ["found", "lost", "hangs"].filter((name) => desk.book.pending(name));
   desk.zone.set("found", ["192.0.2.1"]);
-  desk.book.want(["found", "hangs"]);
+  desk.book.setNames(["found", "hangs"]);
   assertEquals(pending(), ["found", "hangs"]);
   await desk.clock.advance(300);
   assertEquals([pending(), desk.told.length, desk.tried], [["hangs"], 1, 0]);
   desk.zone.set("lost", new Error("ENOTFOUND"));
-  desk.book.want(["found", "hangs", "lost"]);
+  desk.book.setNames(["found", "hangs", "lost"]);
   assertEquals(pending(), ["lost", "hangs"]);
   await desk.clock.advance(300);
   assertEquals([pending(), desk.told.length, desk.tried], [["hangs"], 1, 1]);

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { SharedLookUps } from "../../../lib/net/dns/shared_lookups.ts";
+import { SharedLookups } from "../../../lib/net/dns/shared_lookups.ts";
 import { connectTcp } from "../../../lib/net/dial/tcp.ts";
 import { FakeClock, settle } from "../fakes.ts";
 
@@ -9,7 +9,7 @@ class Bench {
   readonly running = new Map<string, PromiseWithResolvers<readonly string[]>>();
   readonly begun: string[] = [];
   most = 0;
-  readonly lookUps = new SharedLookUps((host) => {
+  readonly lookUps = new SharedLookups((host) => {
     this.begun.push(host);
     if (host.startsWith("good")) return Promise.resolve(["192.0.2.1"]);
     const answer = Promise.withResolvers<readonly string[]>();

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { answering } from "../../../lib/net/grpc/answering.ts";
+import { requestResponseHandler } from "../../../lib/net/grpc/answering.ts";
 import type { EndStatus } from "../../../lib/net/grpc/push_stream.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import type { Message } from "../../../lib/wire/compose.ts";
@@ -29,9 +29,9 @@ function open(stream: FakeStream, most?: number) {
   let now = 0;
   const sender = new Sender({ now: () => now++ });
   const answered: string[] = [];
-  const handler = answering({
+  const handler = requestResponseHandler({
     sender,
-    largest: 10,
+    maxRequestBytes: 10,
     ...(most === undefined ? {} : { most }),
     answer: (bytes): Uint8Array | EndStatus => {
       const text = decode(bytes);

@@ -55,7 +55,7 @@ Deno.test("call limits: a stream that is over makes room for another", async () 
 
 Deno.test("call limits: where it is we who ask, the peer may be silent", async () => {
   await using serving = await Serving.start(() => {}, { bounds: { firstRequest: 1000 } });
-  serving.server.addStream("/test.Service/Sink", () => {}, { weAsk: true });
+  serving.server.addStream("/test.Service/Sink", () => {}, { outbound: true });
   await using caller = new Caller(serving.port);
   const asked = caller.call("/test.Service/Sink");
   assertEquals((await caller.call().ended()).code, STATUS_CODES.DEADLINE_EXCEEDED);
@@ -66,9 +66,9 @@ Deno.test("unacked watch: each push has the whole time, whatever the wall clock 
   const watch = new UnackedWatch(100);
   const status = { type: "t", pending: true, acks: 0, nacks: 0, parked: 0 };
   const session = { oldestUnacked: -1e9, bytesSent: 0, subscriptions: () => [status] };
-  assertEquals([0, 99].map((now) => watch.overdue(session, now)), [false, false]);
+  assertEquals([0, 99].map((now) => watch.isOverdue(session, now)), [false, false]);
   session.oldestUnacked = 1e9;
-  assertEquals([100, 199, 200].map((now) => watch.overdue(session, now)), [false, false, true]);
+  assertEquals([100, 199, 200].map((now) => watch.isOverdue(session, now)), [false, false, true]);
   status.pending = false;
-  assertEquals(watch.overdue(session, 300), false);
+  assertEquals(watch.isOverdue(session, 300), false);
 });

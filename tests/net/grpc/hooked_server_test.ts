@@ -29,7 +29,7 @@ Deno.test("grpc-js internals: a server that makes its HTTP/2 server otherwise is
 
 Deno.test("grpc-js internals: a call opened outside its stream's event is refused", () => {
   const hooked = new HookedServer({ "grpc.enable_channelz": 0 });
-  assertThrows(() => hooked.below(), GrpcInternalsError, "opens calls in another way");
+  assertThrows(() => hooked.transport(), GrpcInternalsError, "opens calls in another way");
   hooked.close();
 });
 
@@ -44,7 +44,7 @@ Deno.test("grpc-js internals: a session ends with its connection", async () => {
   let session: Http2Session | undefined;
   hooked.server.addService({ [PATH]: rawMethod(PATH, true) }, {
     [PATH]: () => {
-      const { stream } = hooked.below();
+      const { stream } = hooked.transport();
       session = stream.session;
       stream.respond({ ":status": 200 });
       stream.write(new Uint8Array(30_000));

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { grpcWrites, LARGEST_WRITE } from "../../../lib/net/grpc/pieces.ts";
+import { grpcWrites, MAX_WRITE_SIZE } from "../../../lib/net/grpc/pieces.ts";
 import { bytes, concat } from "../http2/frames.ts";
 import { runs } from "../../scale.ts";
 
@@ -20,14 +20,14 @@ function framed(pieces: readonly Uint8Array[]): Uint8Array {
 Deno.test("pieces: a message of any pieces becomes its gRPC frame, in bounded writes", () => {
   const size = fc.oneof(
     fc.integer({ min: 0, max: 200 }),
-    fc.integer({ min: 0, max: 3 * LARGEST_WRITE }),
-    fc.constantFrom(16_383, 16_384, LARGEST_WRITE - 5, LARGEST_WRITE, LARGEST_WRITE + 1),
+    fc.integer({ min: 0, max: 3 * MAX_WRITE_SIZE }),
+    fc.constantFrom(16_383, 16_384, MAX_WRITE_SIZE - 5, MAX_WRITE_SIZE, MAX_WRITE_SIZE + 1),
   );
   fc.assert(
     fc.property(fc.array(size, { maxLength: 12 }), (sizes) => {
       const pieces = sizes.map((length, i) => new Uint8Array(length).fill(i + 1));
       const writes = [...grpcWrites(messageOf(pieces))];
-      assert(writes.every((write) => write.length > 0 && write.length <= LARGEST_WRITE));
+      assert(writes.every((write) => write.length > 0 && write.length <= MAX_WRITE_SIZE));
       assertEquals(concat(...writes), framed(pieces));
     }),
     runs(200),
@@ -37,7 +37,7 @@ Deno.test("pieces: a message of any pieces becomes its gRPC frame, in bounded wr
 Deno.test("pieces: many tiny pieces become few writes", () => {
   const pieces = Array.from({ length: 10_000 }, (_, i) => bytes(30, i));
   const writes = [...grpcWrites(messageOf(pieces))];
-  assertEquals(writes.length, Math.ceil((300_000 + 5) / LARGEST_WRITE));
+  assertEquals(writes.length, Math.ceil((300_000 + 5) / MAX_WRITE_SIZE));
 });
 
 Deno.test("pieces: large pieces are shared, not copied", () => {

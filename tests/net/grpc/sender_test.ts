@@ -1,6 +1,11 @@
 import { setImmediate } from "node:timers";
 import { assert, assertEquals } from "@std/assert";
-import { Sender, type SenderOptions, type SendHooks, TURN } from "../../../lib/net/grpc/sender.ts";
+import {
+  Sender,
+  type SenderOptions,
+  type SendHooks,
+  TIME_SLICE,
+} from "../../../lib/net/grpc/sender.ts";
 import { StreamOverError } from "../../../lib/net/grpc/push_stream.ts";
 import type { Message } from "../../../lib/wire/compose.ts";
 import { FakeStream, settle } from "../fakes.ts";
@@ -316,7 +321,7 @@ Deno.test("sender: 5,000 streams woken together are all served, a few in each tu
     return sender.attach(new FakeStream(), () => {
       if (!due) return undefined;
       due = false;
-      now += TURN / 64;
+      now += TIME_SLICE / 64;
       asked.set(turn, (asked.get(turn) ?? 0) + 1);
       return { pieces: [], length: 0 };
     });

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import http2 from "node:http2";
 import { gzipSync } from "node:zlib";
 import * as grpc from "@grpc/grpc-js";
-import { LARGEST_WRITE } from "../../../lib/net/grpc/pieces.ts";
+import { MAX_WRITE_SIZE } from "../../../lib/net/grpc/pieces.ts";
 import { type PushStream, StreamOverError } from "../../../lib/net/grpc/push_stream.ts";
 import { CallError } from "../../../lib/net/grpc/server.ts";
 import {
@@ -87,7 +87,7 @@ Deno.test("server: a message of many pieces arrives whole and is told of as it i
   const taken: number[] = [];
   await stream.write(message, (count) => taken.push(count));
   assertEquals(taken.reduce((sum, count) => sum + count, 0), message.length + 5);
-  assert(taken.every((count) => count <= LARGEST_WRITE));
+  assert(taken.every((count) => count <= MAX_WRITE_SIZE));
   assertEquals(stream.progress.taken, message.length + 5);
   await until(() => call.received.length === 1, "it came");
   assertEquals(Uint8Array.from(call.received[0]!), concat(...message.pieces));

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { listen } from "../../../lib/net/listen/listener.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
-import { tidied } from "../../../lib/net/grpc/tidy_headers.ts";
+import { fixHeaders } from "../../../lib/net/grpc/tidy_headers.ts";
 import {
   concat,
   FrameFlag,
@@ -14,7 +14,7 @@ import {
 import { now, RawPeer, until } from "../sockets.ts";
 
 Deno.test("tidy headers: status OK travels without a message", () => {
-  assertEquals(tidied({ "grpc-status": 0, "grpc-message": "OK", x: "y" }), {
+  assertEquals(fixHeaders({ "grpc-status": 0, "grpc-message": "OK", x: "y" }), {
     "grpc-status": 0,
     x: "y",
   });
@@ -22,11 +22,11 @@ Deno.test("tidy headers: status OK travels without a message", () => {
 
 Deno.test("tidy headers: the message of an error stays", () => {
   const trailers = { "grpc-status": 3, "grpc-message": "no%20such%20type" };
-  assertEquals(tidied(trailers), trailers);
+  assertEquals(fixHeaders(trailers), trailers);
 });
 
 Deno.test("tidy headers: binary values are base64 without padding, others are left alone", () => {
-  assertEquals(tidied({ "a-bin": "YQ==", "b-bin": ["YWI=", "YWJj"], c: "YQ==" }), {
+  assertEquals(fixHeaders({ "a-bin": "YQ==", "b-bin": ["YWI=", "YWJj"], c: "YQ==" }), {
     "a-bin": "YQ",
     "b-bin": ["YWI", "YWJj"],
     c: "YQ==",
@@ -34,8 +34,8 @@ Deno.test("tidy headers: binary values are base64 without padding, others are le
 });
 
 Deno.test("tidy headers: a status that grpc-js found no number for is an unsupported media type", () => {
-  assertEquals(tidied({ ":status": undefined }), { ":status": 415 });
-  assertEquals(tidied({ ":status": 200 }), { ":status": 200 });
+  assertEquals(fixHeaders({ ":status": undefined }), { ":status": 415 });
+  assertEquals(fixHeaders({ ":status": 200 }), { ":status": 200 });
 });
 
 Deno.test("tidy headers: a stream that is gone before grpc-js sees it is left unanswered", async () => {

@@ -159,13 +159,13 @@ Deno.test("gate: writers wait for room, get their turns in order, and never wait
   await using bench = await Bench.open("server");
   bench.far.pause();
   const order: number[] = [];
-  bench.gate.whenRoom(() => order.push(0));
+  bench.gate.whenWritable(() => order.push(0));
   assertEquals(order, [0]); // there is room at once
   while (!bench.gate.writableNeedDrain || !bench.gate.blocked) {
     bench.gate.write(new Uint8Array(100_000));
     await new Promise((resolve) => setTimeout(resolve, 0));
   }
-  for (const i of [1, 2, 3]) bench.gate.whenRoom(() => order.push(i));
+  for (const i of [1, 2, 3]) bench.gate.whenWritable(() => order.push(i));
   await new Promise((resolve) => setTimeout(resolve, 50));
   assertEquals(order, [0]);
   bench.far.resume();
@@ -176,10 +176,10 @@ Deno.test("gate: writers wait for room, get their turns in order, and never wait
     bench.gate.write(new Uint8Array(100_000));
     await new Promise((resolve) => setTimeout(resolve, 0));
   }
-  bench.gate.whenRoom(() => order.push(4));
+  bench.gate.whenWritable(() => order.push(4));
   bench.gate.destroy();
   await until(() => order.length === 5, "who waited hears of it");
-  bench.gate.whenRoom(() => order.push(5));
+  bench.gate.whenWritable(() => order.push(5));
   assertEquals(order.at(-1), 5);
 });
 

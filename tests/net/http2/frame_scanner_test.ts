@@ -6,7 +6,11 @@ import {
   type Side,
   type ViolationReason,
 } from "../../../lib/net/http2/frame_rules.ts";
-import { DEBUG_BYTES, FrameScanner, type Scanned } from "../../../lib/net/http2/frame_scanner.ts";
+import {
+  DEBUG_BYTES,
+  FrameScanner,
+  type ScanResult,
+} from "../../../lib/net/http2/frame_scanner.ts";
 import {
   bytes,
   concat,
@@ -31,10 +35,10 @@ function scan(
   scanner: FrameScanner,
   chunks: readonly Uint8Array[],
   now = 0,
-): { passed: Uint8Array; dropped: number; end: Pick<Scanned, "drain" | "violation"> } {
+): { passed: Uint8Array; dropped: number; end: Pick<ScanResult, "drain" | "violation"> } {
   const passed: Uint8Array[] = [];
   let dropped = 0;
-  let end: Pick<Scanned, "drain" | "violation"> = {};
+  let end: Pick<ScanResult, "drain" | "violation"> = {};
   for (const chunk of chunks) {
     const scanned = scanner.inbound(chunk, now);
     passed.push(...scanned.pass.map((piece) => piece.slice()));

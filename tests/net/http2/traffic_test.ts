@@ -46,6 +46,6 @@ Deno.test("traffic: limits.unacked starts at delivery, and later pushes do not e
   const watch = new UnackedWatch(1000);
   const subscriptions = () => [{ type: "a", pending: true, acks: 0, nacks: 0, parked: 0 }];
   const session = { oldestUnacked: 1, bytesSent: 300, subscriptions };
-  const overdue = [0, 1, 2, 3, 4].map((i) => watch.overdue(session, 1000 * i, 100 * i));
+  const overdue = [0, 1, 2, 3, 4].map((i) => watch.isOverdue(session, 1000 * i, 100 * i));
   assertEquals(overdue, [false, false, false, false, true]);
 });

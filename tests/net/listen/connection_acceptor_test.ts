@@ -44,8 +44,8 @@ class Bench implements AsyncDisposable {
 
 for (const cap of ["unfinished", "connections"] as const) {
   Deno.test(`doorkeeper: an address that leaves connections half-open keeps no other out: ${cap}`, async () => {
-    const room = new ConnectionLimiter(cap === "connections" ? 100 : Infinity);
-    await using bench = new Bench({ maxUnfinished: cap === "unfinished" ? 100 : 1000, room });
+    const limiter = new ConnectionLimiter(cap === "connections" ? 100 : Infinity);
+    await using bench = new Bench({ maxUnfinished: cap === "unfinished" ? 100 : 1000, limiter });
     const hog = bench.open("192.0.2.1", 100);
     assertEquals(bench.refused, []);
     const [other] = bench.open("192.0.2.2");
@@ -55,12 +55,12 @@ for (const cap of ["unfinished", "connections"] as const) {
     assertEquals(again!.destroyed, true);
     assertEquals(bench.refused.at(-1), `${cap} 192.0.2.1`);
     await settle();
-    assertEquals(room.taken, 100, "what gave way is counted off once");
+    assertEquals(limiter.taken, 100, "what gave way is counted off once");
   });
 }
 
 Deno.test("doorkeeper: where many addresses have few each, those that came first go on", async () => {
-  await using bench = new Bench({ maxUnfinished: 100, room: new ConnectionLimiter(Infinity) });
+  await using bench = new Bench({ maxUnfinished: 100, limiter: new ConnectionLimiter(Infinity) });
   for (let i = 0; i < 20; i++) bench.open(`192.0.2.${i}`, 5);
   const [late] = bench.open("198.51.100.1");
   assertEquals(late!.destroyed, true);

@@ -96,7 +96,7 @@ Deno.test("listener: connections without a preface have a cap of their own", asy
 for (const reason of ["connections", "address"] as const) {
   Deno.test(`listener: there is a cap for ${reason}, and those that are open count`, async () => {
     await using bench = new Bench(
-      reason === "connections" ? { room: new ConnectionLimiter(2) } : { maxPerAddress: 2 },
+      reason === "connections" ? { limiter: new ConnectionLimiter(2) } : { maxPerAddress: 2 },
     );
     await using first = await bench.dial(PREFACE);
     await using _second = await bench.dial(PREFACE);
@@ -113,9 +113,9 @@ for (const reason of ["connections", "address"] as const) {
 }
 
 Deno.test("listener: ports share the room, what is kept for another port included", async () => {
-  const room = new ConnectionLimiter(8); // a quarter of a half is kept for each of two
-  await using one = new Bench({ room });
-  await using other = new Bench({ room });
+  const limiter = new ConnectionLimiter(8); // a quarter of a half is kept for each of two
+  await using one = new Bench({ limiter });
+  await using other = new Bench({ limiter });
   await using peers = new AsyncDisposableStack();
   for (let i = 0; i < 7; i++) peers.use(await one.dial(PREFACE));
   await until(() => one.gates.length === 7, "seven are handed over");
@@ -125,7 +125,7 @@ Deno.test("listener: ports share the room, what is kept for another port include
   await until(() => other.gates.length === 1, "the other port lets one in");
   await using second = await other.dial(PREFACE);
   await until(() => second.closed, "that was the last");
-  assertEquals([one.said, other.said, room.taken], [
+  assertEquals([one.said, other.said, limiter.taken], [
     ["refused connections 127.0.0.1"],
     ["refused connections 127.0.0.1"],
     8,

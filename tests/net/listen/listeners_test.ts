@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { Listeners, type PortObserver } from "../../../lib/net/listen/listeners.ts";
-import { refuseIdle } from "../../../lib/net/listen/waiting_port.ts";
+import { throwIfIdle } from "../../../lib/net/listen/waiting_port.ts";
 import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
 import { ListenError } from "../../../lib/net/listen/listener.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
@@ -16,7 +16,7 @@ const QUIET: PortObserver = {
   exposed: quiet,
   dead: quiet,
   revived: quiet,
-  waits: quiet,
+  waiting: quiet,
   opened: quiet,
 };
 
@@ -28,10 +28,14 @@ const PORT = {
   unproven: false,
 } as const;
 
-function makeListeners(room: ConnectionLimiter, server: PushServer, refused: string[]): Listeners {
+function makeListeners(
+  limiter: ConnectionLimiter,
+  server: PushServer,
+  refused: string[],
+): Listeners {
   return new Listeners({
     server,
-    room,
+    limiter,
     folder: Deno.cwd(),
     hooks: { refused: (reason) => void refused.push(reason) },
     ports: QUIET,
@@ -46,12 +50,12 @@ function dial(listeners: Listeners): RawPeer {
 }
 
 Deno.test("listeners: those of peers and those of sources share one room of connections", async () => {
-  const room = new ConnectionLimiter(2);
+  const limiter = new ConnectionLimiter(2);
   const refused: string[] = [];
   await using peers = new PushServer({ now });
   await using sources = new PushServer({ now });
-  await using listen = makeListeners(room, peers, refused);
-  await using receive = makeListeners(room, sources, refused);
+  await using listen = makeListeners(limiter, peers, refused);
+  await using receive = makeListeners(limiter, sources, refused);
   await listen.configure([PORT]);
   await receive.configure([PORT]);
   await using _one = dial(listen);
@@ -74,7 +78,7 @@ Deno.test("listeners: a port without TLS files that can be used waits for them, 
     hooks: {},
     ports: {
       ...QUIET,
-      waits: (address, reason) => void told.push(`${address} waits: ${reason}`),
+      waiting: (address, reason) => void told.push(`${address} waits: ${reason}`),
       opened: (address) => void told.push(`${address} opened`),
     },
     retry: 10,
@@ -84,8 +88,11 @@ Deno.test("listeners: a port without TLS files that can be used waits for them, 
   const [waiting, open] = listeners.ports;
   assertEquals([waiting!.alive, open!.alive], [false, true]);
   assertEquals([waiting!.address, waiting!.configured], ["localhost:0", "localhost:0"]);
-  assertMatch(waiting!.waits!, /^cannot listen on localhost:0 with TLS: .*tls\.crt does not exist/);
-  assertEquals(told, [`localhost:0 waits: ${waiting!.waits}`]);
+  assertMatch(
+    waiting!.waitingReason!,
+    /^cannot listen on localhost:0 with TLS: .*tls\.crt does not exist/,
+  );
+  assertEquals(told, [`localhost:0 waits: ${waiting!.waitingReason}`]);
 
   const pair = await authority.issue({ names: "DNS:localhost" });
   await files.writeTls({ key: pair.key });
@@ -95,7 +102,7 @@ Deno.test("listeners: a port without TLS files that can be used waits for them, 
   await until(() => listeners.ports[0]!.alive, "it is open");
   assertEquals(told.slice(2), ["localhost:0 opened"]);
   const [opened, other] = listeners.ports;
-  assertEquals(opened!.waits, undefined);
+  assertEquals(opened!.waitingReason, undefined);
   assertEquals(opened!.tls?.subject, "localhost");
   assertEquals(other!.address, open!.address); // it was left alone
 });
@@ -126,7 +133,7 @@ Deno.test("listeners: what a port waits for may change, and what its files are i
     hooks: {},
     ports: {
       ...QUIET,
-      waits: (_, reason) => void reasons.push(reason),
+      waiting: (_, reason) => void reasons.push(reason),
       tlsProblem: (_, problem) => void problems.push(problem?.message ?? "none"),
     },
     retry: 10,
@@ -141,26 +148,26 @@ Deno.test("listeners: what a port waits for may change, and what its files are i
 });
 
 Deno.test("listeners: where every port waits and nobody is dialled there is nothing to start for", () => {
-  const [open, waits] = [{}, { waits: "cannot listen on a:1" }];
+  const [open, waitingReason] = [{}, { waitingReason: "cannot listen on a:1" }];
   const none = { sinks: [], pull: [] };
   const sink = { name: "a", address: "a:1", headers: {}, heartbeat: 1, collections: [], wave: 1 };
-  refuseIdle({ listen: [], receive: [] }, none);
-  refuseIdle({ listen: [waits], receive: [open] }, none);
-  refuseIdle({ listen: [waits, open], receive: [] }, none);
-  refuseIdle({ listen: [waits], receive: [waits] }, { sinks: [sink], pull: [] });
-  const idle = (ports: Parameters<typeof refuseIdle>[0]) => {
+  throwIfIdle({ listen: [], receive: [] }, none);
+  throwIfIdle({ listen: [waitingReason], receive: [open] }, none);
+  throwIfIdle({ listen: [waitingReason, open], receive: [] }, none);
+  throwIfIdle({ listen: [waitingReason], receive: [waitingReason] }, { sinks: [sink], pull: [] });
+  const idle = (ports: Parameters<typeof throwIfIdle>[0]) => {
     try {
-      refuseIdle(ports, none);
+      throwIfIdle(ports, none);
     } catch (error) {
       return error instanceof ListenError ? error.message : error;
     }
   };
   assertEquals(
-    idle({ listen: [waits], receive: [waits] }),
+    idle({ listen: [waitingReason], receive: [waitingReason] }),
     "cannot listen on a:1; `listen` in the configuration changes it",
   );
   assertEquals(
-    idle({ listen: [], receive: [waits] }),
+    idle({ listen: [], receive: [waitingReason] }),
     "cannot listen on a:1; `receive` in the configuration changes it",
   );
 });

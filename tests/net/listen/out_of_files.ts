@@ -18,7 +18,7 @@ const listener = await listen(
   {
     now: () => performance.now(),
     prefaceDeadline: 600_000,
-    ...(Deno.args[0] === "uncapped" ? { room: new ConnectionLimiter(Infinity) } : {}),
+    ...(Deno.args[0] === "uncapped" ? { limiter: new ConnectionLimiter(Infinity) } : {}),
     watchEvery: 100,
     hooks: {
       dead: () => say("dead"),

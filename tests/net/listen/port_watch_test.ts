@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { once } from "node:events";
 import net from "node:net";
 import { listen } from "../../../lib/net/listen/listener.ts";
-import { connectionsThatFit } from "../../../lib/net/listen/open_files.ts";
+import { maxConnectionsForFileLimit } from "../../../lib/net/listen/open_files.ts";
 import { PortWatch, type PortWatchOptions } from "../../../lib/net/listen/port_watch.ts";
 import { PREFACE } from "../http2/frames.ts";
 import { now, RawPeer, until } from "../sockets.ts";
@@ -166,13 +166,13 @@ Deno.test("listener: with the cap it has by default a process does not run out o
 Deno.test("open files: the cap leaves room for what is no connection, and is none where nothing is known", () => {
   const limits = (soft: string) => () =>
     `Limit\nMax open files            ${soft}   4096   files\n`;
-  assertEquals(connectionsThatFit(limits("64")), 16);
-  assertEquals(connectionsThatFit(limits("256")), 64);
-  assertEquals(connectionsThatFit(limits("20000")), 18_000);
-  assertEquals(connectionsThatFit(limits("unlimited")), Infinity);
-  assertEquals(connectionsThatFit(() => "nothing of the kind"), Infinity);
+  assertEquals(maxConnectionsForFileLimit(limits("64")), 16);
+  assertEquals(maxConnectionsForFileLimit(limits("256")), 64);
+  assertEquals(maxConnectionsForFileLimit(limits("20000")), 18_000);
+  assertEquals(maxConnectionsForFileLimit(limits("unlimited")), Infinity);
+  assertEquals(maxConnectionsForFileLimit(() => "nothing of the kind"), Infinity);
   assertEquals(
-    connectionsThatFit(() => {
+    maxConnectionsForFileLimit(() => {
       throw new Deno.errors.NotCapable("no");
     }),
     Infinity,

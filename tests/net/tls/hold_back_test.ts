@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import net from "node:net";
 import { secureClient } from "../../../lib/net/tls/client_tls.ts";
-import { shakeHands } from "../../../lib/net/tls/server_handshake.ts";
+import { secureServer } from "../../../lib/net/tls/server_handshake.ts";
 import { Authority } from "./certificates.ts";
 import { bytes } from "../http2/frames.ts";
 import { until } from "../sockets.ts";
@@ -37,7 +37,7 @@ class Pair implements AsyncDisposable {
     listener.close();
     const policy = { certificate: "require", allow: [], now: Date.now } as const;
     const [{ socket: near }, far] = await Promise.all([
-      shakeHands(into.on("error", () => {}), server, policy),
+      secureServer(into.on("error", () => {}), server, policy),
       secureClient(out.on("error", () => {}), material, AbortSignal.timeout(5000)),
     ]);
     return new Pair([into, out], near, far);

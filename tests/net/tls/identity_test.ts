@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { X509Certificate } from "node:crypto";
 import fc from "fast-check";
-import { certificateNames, namesHost } from "../../../lib/net/tls/identity.ts";
+import { certificateNames, matchesHostname } from "../../../lib/net/tls/identity.ts";
 import { Authority } from "./certificates.ts";
 import { runs } from "../../scale.ts";
 
@@ -88,7 +88,7 @@ Deno.test("identity: a host is named in full, by a wildcard for its first label,
   };
   for (
     const host of ["a.example", "A.Example", "a.example.", "x.b.example", "10.0.0.1", "2001:DB8::1"]
-  ) assert(namesHost(names, host), host);
+  ) assert(matchesHostname(names, host), host);
   for (
     const host of [
       "b.example",
@@ -100,5 +100,5 @@ Deno.test("identity: a host is named in full, by a wildcard for its first label,
       "10.0.0.2",
       "",
     ]
-  ) assert(!namesHost(names, host), host);
+  ) assert(!matchesHostname(names, host), host);
 });

@@ -1,7 +1,7 @@
 import { assert } from "@std/assert";
 import net from "node:net";
 import tls from "node:tls";
-import { holdBack } from "../../../lib/net/tls/runtime_handle.ts";
+import { propagateBackpressure } from "../../../lib/net/tls/runtime_handle.ts";
 import { Authority } from "./certificates.ts";
 import {
   bytes,
@@ -37,7 +37,7 @@ Deno.test("tls: a client that takes nothing takes a bounded part, goes on when i
   const huge = frame(FrameType.windowUpdate, 0, 0, Uint8Array.of(0x7f, 0, 0, 0));
   socket.write(concat(PREFACE, widest, huge, headers(1, grpcRequest(PATH))));
   await until(() => serving.streams.length === 1, "the stream is open");
-  holdBack(socket, raw);
+  propagateBackpressure(socket, raw);
   socket.pause();
   const stream = serving.streams[0]!;
   const total = 64 * 1024 * 1024;

@@ -108,11 +108,11 @@ Deno.test("mcp sink: whatever a source sends, it is answered or ends the stream,
         const nonces = messages.filter((m) => m.type === collection).slice(0, unanswered);
         for (const { nonce } of nonces) machine.settle(collection, nonce);
       }
-      machine.goOn();
+      machine.stopWaiting();
       let written = 0;
       for (let r = machine.next(); r !== undefined; r = machine.next()) {
         requestResourcesCodec.encode(r);
-        machine.goOn();
+        machine.stopWaiting();
         written++;
       }
       assertEquals(written, 2 + answers); // both are asked for

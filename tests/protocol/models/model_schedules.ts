@@ -179,7 +179,7 @@ function meshConfigMachine(prefix: string, incremental: boolean): StreamMachine<
     // On the wire of the incremental form, everything there is adds to what the client says it holds.
     next: () => incremental ? additive(machine.next()) : machine.next(),
     status: () => machine.status(),
-    answers: () => machine.answers(),
+    replySummary: () => machine.replySummary(),
   };
 }
 

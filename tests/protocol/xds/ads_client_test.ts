@@ -115,10 +115,10 @@ function take(machine: AdsClientMachine, step: Step, waiting: Map<string, string
   } else if (step.refuse !== undefined) {
     const { nonce, code = 3, message = "", type = waiting.get(nonce)! } = step.refuse;
     machine.settle(urlOf(type), nonce, { code, message, details: [] });
-  } else if (step.ask !== undefined) machine.ask(typeOf(step.ask));
+  } else if (step.ask !== undefined) machine.subscribe(typeOf(step.ask));
   else if (step.rename !== undefined) {
-    for (const [type, names] of Object.entries(step.rename)) machine.rename(urlOf(type), names);
-  } else if (step.goOn !== undefined) machine.goOn();
+    for (const [type, names] of Object.entries(step.rename)) machine.setNames(urlOf(type), names);
+  } else if (step.goOn !== undefined) machine.stopWaiting();
   else if (step.status !== undefined) compare(machine, step.status);
   else throw new Error(`unknown step ${key}`);
 }
@@ -216,6 +216,6 @@ Deno.test("ads client: what a server says is bounded", () => {
 
 Deno.test("ads client: a type that is not asked for by name cannot be renamed", () => {
   const machine = new AdsClientMachine({ variant: "sotw", node: NODE, types: [{ typeUrl: "t" }] });
-  assertThrows(() => machine.rename("t", ["a"]), TypeError, '"t" is not asked for by name');
-  assertThrows(() => machine.rename("u", ["a"]), TypeError, '"u" is not asked for by name');
+  assertThrows(() => machine.setNames("t", ["a"]), TypeError, '"t" is not asked for by name');
+  assertThrows(() => machine.setNames("u", ["a"]), TypeError, '"u" is not asked for by name');
 });

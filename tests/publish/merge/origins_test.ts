@@ -18,7 +18,7 @@ function owners(origins: Collections): Record<string, string> {
 Deno.test("origins: who gives what is followed; our own is nobody's", () => {
   const union = new Union({ merge: "refuse" });
   const origins = new Origins(union);
-  const now = () => owners(origins.now());
+  const now = () => owners(origins.current());
   union.set("", entries(entry("own/o")));
   union.set("edge", entries(entry("e/a"), entry("e/b")));
   assertEquals(now(), { "e/a": "edge", "e/b": "edge" });
@@ -28,8 +28,8 @@ Deno.test("origins: who gives what is followed; our own is nobody's", () => {
   assertEquals(now(), { "e/a": "other", "e/b": "edge", "o/z": "other" });
   union.set("", entries(entry("own/o"), entry("e/b", { hosts: ["mine.example.com"] })));
   assertEquals(now(), { "e/a": "other", "o/z": "other" });
-  const before = origins.now();
-  assertStrictEquals(origins.now(), before, "nothing changed");
+  const before = origins.current();
+  assertStrictEquals(origins.current(), before, "nothing changed");
 });
 
 Deno.test("origins: what was served of each source is found in a snapshot", () => {
@@ -37,7 +37,7 @@ Deno.test("origins: what was served of each source is found in a snapshot", () =
   union.set("", entries(entry("own/o")));
   union.set("edge", entries(entry("e/a"), entry("e/b")));
   union.set("other", entries(entry("e/a", { hosts: ["another.example.com"] }), entry("o/z")));
-  const found = servedBySource(union.collections, new Origins(union).now());
+  const found = servedBySource(union.collections, new Origins(union).current());
   const names = [...found].map(([source, kinds]) =>
     `${source}: ${Array.from(kinds.get("ServiceEntry")!, ({ name }) => name).join(" ")}`
   );
@@ -84,10 +84,10 @@ for (const merge of ["refuse", "endpoints"] satisfies MergeMode[]) {
             if (collections === undefined) parts.delete(part);
             else parts.set(part, collections);
             union.set(part, collections ?? (part === "" ? entries() : undefined));
-            origins.now();
+            origins.current();
           }
-          const before = owners(origins.now());
-          const bySource = servedBySource(union.collections, origins.now());
+          const before = owners(origins.current());
+          const bySource = servedBySource(union.collections, origins.current());
           const again = new Union({ merge, served: union.collections });
           again.set("", parts.get("") ?? entries());
           const there = order.filter((part) => parts.has(part));
@@ -95,8 +95,8 @@ for (const merge of ["refuse", "endpoints"] satisfies MergeMode[]) {
             again.set(part, limitToNames(parts.get(part)!, bySource.get(part) ?? new Map()));
           }
           for (const part of there) again.set(part, parts.get(part)!);
-          again.settle();
-          const after = owners(new Origins(again).now());
+          again.finishRestore();
+          const after = owners(new Origins(again).current());
           assertEquals({ ...after, ...before }, after);
         },
       ),

@@ -2,10 +2,10 @@
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { Union } from "../../../lib/publish/merge/union.ts";
 import { entries, entry } from "./entries.ts";
-import { at, owners, served, shared, texts, unite } from "./unions.ts";
+import { at, createMerger, owners, served, shared, texts } from "./unions.ts";
 
 Deno.test("union: an entry where a limited source has no say takes the host from it, even if it comes later", () => {
-  const union = unite({ edge: [entry("b/x", { hosts: ["h"] })] });
+  const union = createMerger({ edge: [entry("b/x", { hosts: ["h"] })] });
   union.allow("edge", ["b", "b-*"]);
   union.set("hub", entries(entry("shop/y", { hosts: ["h"] })));
   assertEquals(owners(union), ["shop/y hub"]);
@@ -28,7 +28,7 @@ Deno.test("union: an entry where a limited source has no say takes the host from
 });
 
 Deno.test("union: of two sources limited to namespaces of their own, who had the host first keeps it", () => {
-  const union = unite({ b: [entry("b/x", { hosts: ["h"] })] });
+  const union = createMerger({ b: [entry("b/x", { hosts: ["h"] })] });
   union.allow("b", ["b"]);
   union.allow("a", ["a"]);
   union.set("a", entries(entry("a/x", { hosts: ["h"] })));
@@ -38,7 +38,7 @@ Deno.test("union: of two sources limited to namespaces of their own, who had the
 });
 
 Deno.test("union: a limited source that is in the way of no entry elsewhere any more goes before one that is", () => {
-  const union = unite({
+  const union = createMerger({
     "": [entry("n/own", { hosts: ["taken"] })],
     m: [entry("m/x", { hosts: ["h", "j"] })],
     u: [entry("u/x", { hosts: ["h", "k"] })],
@@ -53,7 +53,7 @@ Deno.test("union: a limited source that is in the way of no entry elsewhere any 
 });
 
 Deno.test("union: an entry that changes while it comes to be in the way of one elsewhere goes last", () => {
-  const union = unite({
+  const union = createMerger({
     "": [entry("n/own", { hosts: ["taken"] })],
     p: [entry("p/x", { hosts: ["h"] }), entry("e/x", { hosts: ["other"] })],
     d: [entry("p/y", { hosts: ["h"] })],
@@ -97,7 +97,7 @@ Deno.test("union: our own configuration is not limited", () => {
 
 Deno.test("union, merging: a limited source gives its endpoints to no entry where it has no say", () => {
   const own = shared("shop/orders", ["10.0.0.1"]);
-  const union = unite({ "": [own] }, "endpoints");
+  const union = createMerger({ "": [own] }, "endpoints");
   union.allow("edge", ["b"]);
   union.set("edge", entries(shared("b/x", ["10.6.6.6"])));
   assertEquals(served(union), ["shop/orders : 10.0.0.1"]);

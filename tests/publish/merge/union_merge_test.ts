@@ -17,9 +17,10 @@ import {
   type WorkloadEntry,
 } from "../../../lib/wire/messages.ts";
 import { decoded, entries, entry } from "./entries.ts";
-import { served, shared, unite } from "./unions.ts";
+import { createMerger, served, shared } from "./unions.ts";
 
-const united = (parts: Readonly<Record<string, readonly Resource[]>>) => unite(parts, "endpoints");
+const united = (parts: Readonly<Record<string, readonly Resource[]>>) =>
+  createMerger(parts, "endpoints");
 
 Deno.test("union, merging: the first entry gets the endpoints of the others; when one leaves, it shrinks", () => {
   const union = united({

@@ -5,7 +5,7 @@ import { Union } from "../../../lib/publish/merge/union.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { resource } from "../../snapshot/snapshots.ts";
 import { decoded, entries, entry } from "./entries.ts";
-import { at, owners, texts, unite } from "./unions.ts";
+import { at, createMerger, owners, texts } from "./unions.ts";
 
 Deno.test("union: every kind is there, and of one that one part alone has it is that part's own object", () => {
   const union = new Union({ merge: "refuse" });
@@ -24,7 +24,7 @@ Deno.test("union: every kind is there, and of one that one part alone has it is 
 const NOTHING = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 Deno.test("union: collections and their map are the same objects while nothing changes", () => {
-  const union = unite({ "": [entry("n/a")], edge: [entry("n/b")] });
+  const union = createMerger({ "": [entry("n/a")], edge: [entry("n/b")] });
   const { collections } = union;
   union.set("edge", entries(entry("n/b")));
   union.set("other", entries());
@@ -39,7 +39,7 @@ Deno.test("union: collections and their map are the same objects while nothing c
 
 Deno.test("union: a collection stays the same object where a part goes that gave nothing to it", () => {
   const [x, y] = [entry("n/x"), entry("n/y")];
-  const union = unite({ a: [x], b: [y], c: [x] });
+  const union = createMerger({ a: [x], b: [y], c: [x] });
   union.set("b", undefined);
   const collection = union.collections.get("ServiceEntry");
   union.set("c", undefined);
@@ -47,13 +47,16 @@ Deno.test("union: a collection stays the same object where a part goes that gave
 });
 
 Deno.test("union: a kind that there is not is a mistake of who sets it, and changes nothing", () => {
-  const union = unite({ "": [entry("n/a")] });
+  const union = createMerger({ "": [entry("n/a")] });
   assertThrows(() => union.set("edge", new Map([["Ingress", NOTHING]])), TypeError, "Ingress");
   assertEquals(owners(union), ["n/a "]);
 });
 
 Deno.test("union: a name stays with who had it first, and goes to the next when that one gives it up", () => {
-  const union = unite({ b: [entry("n/x", at("10.0.0.2"))], a: [entry("n/x", at("10.0.0.1"))] });
+  const union = createMerger({
+    b: [entry("n/x", at("10.0.0.2"))],
+    a: [entry("n/x", at("10.0.0.1"))],
+  });
   union.set("c", entries(entry("n/x", at("10.0.0.3"))));
   assertEquals(owners(union), ["n/x b"]);
   union.set("b", entries(entry("n/x", at("10.0.0.4"))));
@@ -78,7 +81,7 @@ Deno.test("union: a name is contested in any kind, and only within it", () => {
 });
 
 Deno.test("union: a contested name is a finding that says who has it, who is left out, what to do", () => {
-  const union = unite({ a: [entry("n/x")], b: [entry("n/x", at("10.0.0.1"))] });
+  const union = createMerger({ a: [entry("n/x")], b: [entry("n/x", at("10.0.0.1"))] });
   union.set("c", entries(entry("n/x", at("10.0.0.2"))));
   assertEquals(texts(union), [
     'warning: n/x: ServiceEntry n/x is served as source "a" has it, which had it first; what comes from ' +
@@ -91,12 +94,12 @@ Deno.test("union: a contested name is a finding that says who has it, who is lef
 });
 
 Deno.test("union: a contested name with equal content is a finding as well, a mild one", () => {
-  const union = unite({ a: [entry("n/x")], b: [entry("n/x")] });
+  const union = createMerger({ a: [entry("n/x")], b: [entry("n/x")] });
   assertMatch(texts(union).join(), /^warning: .*equal content.*"a".*"b".*served once/);
 });
 
 Deno.test("union: what a person writes in an own file replaces what a source gives under that name", () => {
-  const union = unite({ edge: [entry("n/x"), entry("n/y")] });
+  const union = createMerger({ edge: [entry("n/x"), entry("n/y")] });
   union.set("", entries(entry("n/x", at("10.0.0.1"))));
   assertEquals(owners(union), ["n/x ", "n/y edge"]);
   assertMatch(
@@ -121,7 +124,7 @@ Deno.test("union: after a restart a name goes to who was served, until parts beg
   unmatched.set("b", entries(entry("n/x", at("10.0.0.3"))));
   assertEquals(owners(unmatched), ["n/x a"], "else the order of the parts counts");
   const settled = start();
-  settled.settle();
+  settled.finishRestore();
   settled.set("b", entries(ofB));
   assertEquals(owners(settled), ["n/x a"]);
   const changed = start();
@@ -149,7 +152,7 @@ Deno.test("union: after a restart an entry that is as it was served goes before 
 });
 
 Deno.test("union: of entries with one host the first is served, whatever namespace or capitals", () => {
-  const union = unite({
+  const union = createMerger({
     a: [entry("n/x", { hosts: ["Shop.example.com", "other"] })],
     b: [entry("m/y", { hosts: ["more", "shop.EXAMPLE.com"] })],
   });
@@ -166,7 +169,7 @@ Deno.test("union: of entries with one host the first is served, whatever namespa
 });
 
 Deno.test("union: wildcards are contested by their text alone", () => {
-  const union = unite({
+  const union = createMerger({
     a: [entry("n/x", { hosts: ["*.example.com"] })],
     b: [entry("n/y", { hosts: ["shop.example.com"] })],
   });
@@ -178,13 +181,13 @@ Deno.test("union: wildcards are contested by their text alone", () => {
 
 Deno.test("union: equal hosts within one part are that part's own affair", () => {
   const twins = [entry("n/x", { hosts: ["h"] }), entry("n/y", { hosts: ["h"] })];
-  const union = unite({ a: twins, b: [entry("n/b")] });
+  const union = createMerger({ a: twins, b: [entry("n/b")] });
   assertEquals(owners(union), ["n/b b", "n/x a", "n/y a"]);
   assertEquals(texts(union), []);
 });
 
 Deno.test("union: whoever wants a host of an entry that is there gets none of it, its own hosts included", () => {
-  const union = unite({
+  const union = createMerger({
     a: [entry("n/x", { hosts: ["h1"] })],
     b: [entry("n/y", { hosts: ["h2"] })],
   });
@@ -193,7 +196,7 @@ Deno.test("union: whoever wants a host of an entry that is there gets none of it
 });
 
 Deno.test("union: an entry that wants one host more keeps the one it has, if no one has the other", () => {
-  const union = unite({
+  const union = createMerger({
     "": [entry("n/own", { hosts: ["h3"] })],
     a: [entry("n/v", { hosts: ["other"] })],
     b: [entry("n/x", { hosts: ["h1"] })],
@@ -205,7 +208,7 @@ Deno.test("union: an entry that wants one host more keeps the one it has, if no 
 });
 
 Deno.test("union: an entry that is left out for its name claims no host", () => {
-  const union = unite({
+  const union = createMerger({
     a: [entry("n/x", { hosts: ["h1"] })],
     b: [entry("n/x", { hosts: ["h2"] })],
     c: [entry("n/y", { hosts: ["h2"] })],
@@ -216,7 +219,7 @@ Deno.test("union: an entry that is left out for its name claims no host", () => 
 });
 
 Deno.test("union: our own entry takes its hosts from a source's", () => {
-  const union = unite({ edge: [entry("n/x", { hosts: ["h"] })] });
+  const union = createMerger({ edge: [entry("n/x", { hosts: ["h"] })] });
   union.set("", entries(entry("n/own", { hosts: ["h"] })));
   assertEquals(owners(union), ["n/own "]);
   assertMatch(texts(union).join(), /n\/x of source "edge" .*"h" is that of n\/own of our own conf/);
@@ -224,7 +227,7 @@ Deno.test("union: our own entry takes its hosts from a source's", () => {
 
 Deno.test("union: bytes that are no ServiceEntry have no hosts, and are served as they are", () => {
   const broken = resource("n/broken", "not a message");
-  const union = unite({ a: [broken], b: [entry("n/y"), resource("n/empty", "")] });
+  const union = createMerger({ a: [broken], b: [entry("n/y"), resource("n/empty", "")] });
   assertEquals(owners(union), ["n/broken a", "n/empty b", "n/y b"]);
   assertStrictEquals(union.collections.get("ServiceEntry")!.get("n/broken"), broken);
 });
@@ -234,7 +237,7 @@ Deno.test("union: findings are bounded, and say how many more there are", () => 
   const hosts = Array.from({ length: 70 }, (_, i) => i);
   const ofHosts = (part: string) =>
     hosts.map((i) => entry(`n/${part}-${i}`, { hosts: [`host-${i}`] }));
-  const union = unite({
+  const union = createMerger({
     a: [...names.map((name) => entry(name)), ...ofHosts("a")],
     b: [...names.map((name) => entry(name, at("10.0.0.1"))), ...ofHosts("b")],
   });

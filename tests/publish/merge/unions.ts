@@ -20,7 +20,7 @@ export function texts(union: Union): string[] {
 }
 
 /** A union of these parts, in this order. */
-export function unite(
+export function createMerger(
   parts: Readonly<Record<string, readonly Resource[]>>,
   merge: MergeMode = "refuse",
 ): Union {

@@ -10,7 +10,7 @@ import { xdsResolvers } from "../../../lib/protocol/xds/resolver.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { SnapshotCache } from "../../../lib/snapshot/cache.ts";
 import { emptySnapshot, makeSnapshot } from "../../../lib/snapshot/snapshot.ts";
-import { answerTo } from "../../../lib/server/services/client_status.ts";
+import { clientStatusResponse } from "../../../lib/server/services/client_status.ts";
 import { ClientWatch } from "../../../lib/server/services/client_watch.ts";
 import { deltaCodec, mcpCodec, sotwCodec } from "../../../lib/server/session/codecs.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
@@ -19,7 +19,7 @@ import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
 import { ServingState } from "../../../lib/net/grpc/serving_state.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";
-import { addSideServices } from "../../../lib/server/services/side_services.ts";
+import { addAuxiliaryServices } from "../../../lib/server/services/side_services.ts";
 import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import {
@@ -101,12 +101,13 @@ class Bench implements Disposable {
 
   answer(
     request: Partially<ClientStatusRequest> = {},
-    { address = "127.0.0.1", largest }: { address?: string; largest?: number } = {},
+    { address = "127.0.0.1", maxResponseBytes }: { address?: string; maxResponseBytes?: number } =
+      {},
   ): Uint8Array | EndStatus {
-    return answerTo(clientStatusRequestCodec.encode(request), address, {
+    return clientStatusResponse(clientStatusRequestCodec.encode(request), address, {
       sessions: () => this.sessions.list(),
       watch: this.watch,
-      ...(largest === undefined ? {} : { largest }),
+      ...(maxResponseBytes === undefined ? {} : { maxResponseBytes }),
     });
   }
 
@@ -304,7 +305,7 @@ Deno.test("client status: node matchers choose clients; one that cannot be used 
   assertEquals(ids({ nodeMatchers: [{ nodeId: { exact: "no" } }] }), []);
   const refused = bench.answer({ nodeMatchers: [{ nodeId: { safeRegex: { regex: "(" } } }] });
   assertEquals((refused as EndStatus).code, "INVALID_ARGUMENT");
-  const none = answerTo(Uint8Array.of(10, 99), "::1", {
+  const none = clientStatusResponse(Uint8Array.of(10, 99), "::1", {
     sessions: () => bench.sessions.list(),
     watch: bench.watch,
   });
@@ -330,14 +331,15 @@ Deno.test("client status: where all is too much, contents go first, then names, 
   const names = Array.from({ length: 20 }, (_, i) => `name-${i}`);
   await client.send({ typeUrl: EDS, resourceNames: names });
   await client.settle(names);
-  const told = (largest: number) => bench.tell({}, { largest })[0]!.genericXdsConfigs;
+  const told = (maxResponseBytes: number) =>
+    bench.tell({}, { maxResponseBytes })[0]!.genericXdsConfigs;
   assert(told(100_000).every(({ xdsConfig }) => xdsConfig !== undefined));
   assertEquals(
     told(7000).map(({ name, xdsConfig }) => [name !== "", xdsConfig]),
     Array(20).fill([true, undefined]),
   );
   assertEquals(told(1000).map(brief).length, 1);
-  const refused = bench.answer({}, { largest: 100 }) as EndStatus;
+  const refused = bench.answer({}, { maxResponseBytes: 100 }) as EndStatus;
   assertEquals(refused.code, "RESOURCE_EXHAUSTED");
   assertStringIncludes(refused.message, "node_matchers");
 });
@@ -358,7 +360,7 @@ Deno.test("client status: asked once or on a stream, over a connection", async (
   await bench.publish("a@1");
   await bench.sotw("envoy-1", 1).send({ typeUrl: CDS });
   await using server = new PushServer({ now });
-  addSideServices(server, {
+  addAuxiliaryServices(server, {
     state: new ServingState(true),
     sender: bench.sender,
     clients: { sessions: () => bench.sessions.list(), watch: bench.watch },

@@ -1,6 +1,9 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { briefNode } from "../../../lib/server/session/brief_node.ts";
-import { NodeMatcherError, nodeTest } from "../../../lib/server/services/node_matching.ts";
+import {
+  compileNodeMatchers,
+  NodeMatcherError,
+} from "../../../lib/server/services/node_matching.ts";
 import {
   clientStatusRequestCodec,
   deltaDiscoveryRequestCodec,
@@ -25,7 +28,7 @@ function node(parts: Partially<Node>): Node {
 }
 
 function fits(parts: Partially<Node>, ...matchers: readonly Partially<NodeMatcher>[]): boolean {
-  return nodeTest(read(...matchers))(briefNode(node(parts)));
+  return compileNodeMatchers(read(...matchers))(briefNode(node(parts)));
 }
 
 function withMetadata(fields: Record<string, Value>): Partially<Node> {
@@ -118,7 +121,7 @@ Deno.test("node matching: metadata by path, of every type of value", () => {
 
 Deno.test("node matching: what cannot be used is named", () => {
   const refused = (matcher: Partially<NodeMatcher>, ...others: Partially<NodeMatcher>[]) =>
-    assertThrows(() => nodeTest(read(...others, matcher)), NodeMatcherError).message;
+    assertThrows(() => compileNodeMatchers(read(...others, matcher)), NodeMatcherError).message;
   assertStringIncludes(refused({ nodeId: {} }, {}), "node_matchers[1].node_id");
   assertStringIncludes(refused({ nodeId: { safeRegex: { regex: "(" } } }), "safe_regex");
   assertStringIncludes(refused({ nodeId: { safeRegex: { regex: "a(?!b)" } } }), "safe_regex");
@@ -128,7 +131,11 @@ Deno.test("node matching: what cannot be used is named", () => {
   assertStringIncludes(refused({ nodeMetadatas: [{ path: [{ key: "a" }] }] }), "no value");
   assertStringIncludes(refused({ nodeMetadatas: [{ path: [{}], value: {} }] }), "path[0]");
   assertStringIncludes(refused(at("a", {})), "says nothing");
-  assertThrows(() => nodeTest(read(...Array(101).fill({}))), NodeMatcherError, "at most 100");
+  assertThrows(
+    () => compileNodeMatchers(read(...Array(101).fill({}))),
+    NodeMatcherError,
+    "at most 100",
+  );
 });
 
 Deno.test("node matching: a pattern that others would try for ever is tried in time", () => {
@@ -140,12 +147,12 @@ Deno.test("node matching: expressions are bounded before they are compiled, alon
   const regexes = (count: number, regex: string) =>
     read(...Array<Partially<NodeMatcher>>(count).fill({ nodeId: { safeRegex: { regex } } }));
   const refused = (count: number, regex: string) =>
-    assertThrows(() => nodeTest(regexes(count, regex)), NodeMatcherError).message;
+    assertThrows(() => compileNodeMatchers(regexes(count, regex)), NodeMatcherError).message;
   assertStringIncludes(refused(1, ".{1000}".repeat(142)), "too large");
   assertStringIncludes(refused(1, ".{200}"), "too large");
   assertStringIncludes(refused(100, ".{100}"), "all expressions together");
   assertStringIncludes(refused(1, "((a{100}){100}){100}"), "every RE2 takes");
-  nodeTest(regexes(100, "edge-[0-9]+\\.example\\.com"));
+  compileNodeMatchers(regexes(100, "edge-[0-9]+\\.example\\.com"));
 });
 
 Deno.test("brief node: what is kept is bounded, whatever is sent", () => {

@@ -10,7 +10,7 @@ import { listen, type Listener } from "../../../lib/net/listen/listener.ts";
 import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
 import { ServingState } from "../../../lib/net/grpc/serving_state.ts";
-import { addSideServices } from "../../../lib/server/services/side_services.ts";
+import { addAuxiliaryServices } from "../../../lib/server/services/side_services.ts";
 import {
   healthCheckRequestCodec,
   healthCheckResponseCodec,
@@ -45,7 +45,7 @@ class Side implements AsyncDisposable {
     this.server = server;
     this.#listener = listener;
     this.caller = new Caller(listener.address.port);
-    addSideServices(server, { state: this.state, sender: this.#sender });
+    addAuxiliaryServices(server, { state: this.state, sender: this.#sender });
     server.addStream(`/${ADS}/StreamAggregatedResources`, (stream) => stream.end());
     addCertificateService(server); // which only says why not
   }

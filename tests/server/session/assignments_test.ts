@@ -63,7 +63,7 @@ function namesFor(assignments: Assignments, peer: PeerFacts): string[] {
 
 Deno.test("assignments: an object that names a revision goes to istiods of that revision alone", () => {
   const assignments = new Assignments();
-  assignments.take(publicationOf(snapshotOf(ALL)));
+  assignments.update(publicationOf(snapshotOf(ALL)));
   assertEquals(namesFor(assignments, istiod("canary")), ["all", "canary"]);
   assertEquals(namesFor(assignments, istiod("stable")), ["all", "stable"]);
   assertEquals(namesFor(assignments, istiod("other")), ["all"]);
@@ -71,7 +71,7 @@ Deno.test("assignments: an object that names a revision goes to istiods of that 
 
 Deno.test("assignments: a sink that says no revision may be a relay and gets everything", () => {
   const assignments = new Assignments();
-  assignments.take(publicationOf(snapshotOf(ALL)));
+  assignments.update(publicationOf(snapshotOf(ALL)));
   assertEquals(namesFor(assignments, PEER), ["all", "canary", "stable"]);
   const sink: PeerFacts = { ...PEER, protocol: "mcp", metadata: {}, sink: "mesh-a" };
   assertEquals(namesFor(assignments, sink), ["all", "canary", "stable"]);
@@ -79,7 +79,7 @@ Deno.test("assignments: a sink that says no revision may be a relay and gets eve
 
 Deno.test("assignments: a client that is served directly is of no revision", () => {
   const assignments = new Assignments();
-  assignments.take(publicationOf(snapshotOf(ALL)));
+  assignments.update(publicationOf(snapshotOf(ALL)));
   const envoy: PeerFacts = { ...PEER, userAgent: "envoy", metadata: {} };
   assertEquals(namesFor(assignments, envoy), ["all"]);
 });
@@ -92,7 +92,7 @@ Deno.test("assignments: a rule says of which revision its peers are", () => {
     revision: "stable",
   };
   const assignments = new Assignments();
-  assignments.take(publicationOf(snapshotOf(ALL, [rule])));
+  assignments.update(publicationOf(snapshotOf(ALL, [rule])));
   const sink: PeerFacts = { ...PEER, protocol: "mcp", metadata: {}, sink: "mesh-a" };
   assertEquals(namesFor(assignments, sink), ["all", "stable"]);
 });
@@ -100,29 +100,29 @@ Deno.test("assignments: a rule says of which revision its peers are", () => {
 Deno.test("assignments: without objects that name a revision nothing is filtered, nor asked again", () => {
   const assignments = new Assignments();
   const snapshot = snapshotOf([gateway("all")]);
-  assignments.take(publicationOf(snapshot));
+  assignments.update(publicationOf(snapshot));
   const { rules } = assignments;
   assertStrictEquals(assignments.snapshotOf(assignments.assign(istiod("canary"))), snapshot);
-  assignments.take(publicationOf(snapshotOf([gateway("all"), gateway("more")])));
+  assignments.update(publicationOf(snapshotOf([gateway("all"), gateway("more")])));
   assertStrictEquals(assignments.rules, rules);
 });
 
 Deno.test("assignments: peers are asked again when a revision comes into use or goes", () => {
   const assignments = new Assignments();
-  assignments.take(publicationOf(snapshotOf([gateway("all")])));
+  assignments.update(publicationOf(snapshotOf([gateway("all")])));
   const before = assignments.rules;
-  assignments.take(publicationOf(snapshotOf(ALL)));
+  assignments.update(publicationOf(snapshotOf(ALL)));
   const used = assignments.rules;
   assertEquals(before === used, false);
   assertEquals(namesFor(assignments, istiod("canary")), ["all", "canary"]);
-  assignments.take(publicationOf(snapshotOf([gateway("all"), gateway("canary", "canary")])));
+  assignments.update(publicationOf(snapshotOf([gateway("all"), gateway("canary", "canary")])));
   assertEquals(assignments.rules === used, false);
   assertEquals(namesFor(assignments, istiod("stable")), ["all"]);
 });
 
 Deno.test("assignments: peers of one revision share what they get, and so do all of revisions that nothing names", () => {
   const assignments = new Assignments();
-  assignments.take(publicationOf(snapshotOf(ALL)));
+  assignments.update(publicationOf(snapshotOf(ALL)));
   const of = (revision: string) => assignments.snapshotOf(assignments.assign(istiod(revision)));
   assertStrictEquals(of("canary"), of("canary"));
   assertStrictEquals(of("one"), of("two"));

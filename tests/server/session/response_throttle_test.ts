@@ -40,7 +40,7 @@ class Bench implements Disposable {
     clock: this.clock,
     observer: {
       ...quietObserver,
-      paced: () => void this.paced++,
+      throttled: () => void this.paced++,
     },
   });
 

@@ -57,7 +57,7 @@ class Bench implements Disposable {
           void this.seen.push(
             latency === undefined ? event.kind : `${event.kind} after ${latency}`,
           ),
-        cut: () => void this.seen.push("cut"),
+        stalled: () => void this.seen.push("cut"),
         closed: (_session, reason) => void this.seen.push(`closed ${reason}`),
       },
     });

@@ -14,7 +14,7 @@ import { now } from "../../net/sockets.ts";
 const everyone: SourceRegistry = {
   connect: ({ name, namespaces = [] }) => ({
     ...{ name, namespaces, cautious: false },
-    held: () => ({}),
+    initialVersions: () => ({}),
     take: () => Promise.resolve({ ok: true }),
     refused: () => {},
     [Symbol.dispose]: () => {},
@@ -33,10 +33,10 @@ Deno.test("receiver door: who came with a token that is taken away is put out, a
     folder: folder.path,
     ports: {
       ...{ tlsProblem() {}, rotated() {}, exposed() {}, dead() {}, revived() {} },
-      ...{ waits() {}, opened() {} },
+      ...{ waiting() {}, opened() {} },
     },
     registry: everyone,
-    judge,
+    validate: judge,
     sender,
     observer: { opened() {}, push() {}, acked() {}, nacked() {}, closed() {}, denied() {} },
     tokenProblem: (source) => void problems.push(source),

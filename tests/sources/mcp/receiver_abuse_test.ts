@@ -31,7 +31,7 @@ Deno.test("receiver: a source that sends more than can be kept is ended, by numb
     new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
   const cases = [{ messages: 3, bytes: 1e9 }, { messages: 1e6, bytes: 6500 }];
   for (const inbox of cases) {
-    await using bench = await Bench.start({ judge: never, inbox });
+    await using bench = await Bench.start({ validate: never, inbox });
     await using source = new RawSource(bench.serving.port);
     for (let i = 0; i < 3; i++) source.push("n".repeat(900));
     await until(() => bench.receiver.list()[0]?.bytesReceived! > 5000, "three came");
@@ -45,7 +45,7 @@ Deno.test("receiver: a source that sends more than can be kept is ended, by numb
 Deno.test("receiver: where sources together send more than can be kept, the one with the most is ended", async () => {
   const never: PushValidator = (_, __, signal) =>
     new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
-  await using bench = await Bench.start({ judge: never, room: 5000 });
+  await using bench = await Bench.start({ validate: never, maxQueuedBytes: 5000 });
   await using one = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   await using two = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-2" });
   one.push("n".repeat(900));
@@ -95,7 +95,7 @@ Deno.test("receiver: a push that could not be judged is refused for now, and the
   const clock = new FakeClock();
   await using bench = await Bench.start({
     clock,
-    judge: () => Promise.reject(new Error("the worker died")),
+    validate: () => Promise.reject(new Error("the worker died")),
   });
   await using source = new RawSource(bench.serving.port);
   source.push("1");
@@ -111,7 +111,7 @@ Deno.test("receiver: a push that could not be judged is refused for now, and the
 Deno.test("receiver: what was not asked for is not judged", async () => {
   let judged = 0;
   await using bench = await Bench.start({
-    judge: (...args) => {
+    validate: (...args) => {
       judged++;
       return judge(...args);
     },

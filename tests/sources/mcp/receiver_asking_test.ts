@@ -172,7 +172,7 @@ Deno.test("receiver: a push beyond our limit says nothing against its collection
 Deno.test("receiver: a push that came and still waits to be judged is an answer, though the connection is lost", async () => {
   const judging = Promise.withResolvers<void>();
   await using bench = await Bench.start({
-    judge: async (...args) => {
+    validate: async (...args) => {
       await judging.promise;
       return await judge(...args);
     },

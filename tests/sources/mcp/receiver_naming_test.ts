@@ -5,7 +5,7 @@ import { Bench, ENTRIES, RawSource } from "./receiving_bench.ts";
 Deno.test("receiver: a name once proved cannot be taken by saying it", async () => {
   let tokens = new TokenIndex([["edge-a", "secret"]]);
   await using bench = await Bench.start({
-    naming: { tokens: () => tokens, unproven: true, from: [] },
+    naming: { tokens: () => tokens, allowUnauthenticated: true, from: [] },
   });
   await using proved = new RawSource(bench.serving.port, { authorization: "Bearer secret" });
   await proved.hears(`? ${ENTRIES}`);
@@ -20,7 +20,7 @@ Deno.test("receiver: a name once proved cannot be taken by saying it", async () 
 Deno.test("receiver: a stream ends when its token is withdrawn or replaced, and no other does", async () => {
   let tokens = new TokenIndex([["edge-a", "a"], ["edge-b", "b"], ["edge-c", "c"]]);
   await using bench = await Bench.start({
-    naming: { tokens: () => tokens, unproven: true, from: [] },
+    naming: { tokens: () => tokens, allowUnauthenticated: true, from: [] },
   });
   await using sources = new AsyncDisposableStack();
   const [a, b, c, other] = [

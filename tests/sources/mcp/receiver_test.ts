@@ -70,7 +70,11 @@ Deno.test("receiver: requests come first, each push is answered after it was sav
 
 Deno.test("receiver: who may not come hears why, and nobody is connected", async () => {
   const from = [{ source: "edge-*", namespaces: ["shop"] }];
-  const naming = { tokens: () => new TokenIndex([["edge-a", "secret"]]), unproven: false, from };
+  const naming = {
+    tokens: () => new TokenIndex([["edge-a", "secret"]]),
+    allowUnauthenticated: false,
+    from,
+  };
   await using bench = await Bench.start({ naming });
   const cases = [
     [{}, 16, /client certificate or a token/],
@@ -164,7 +168,7 @@ Deno.test("receiver: what an ended stream was still saving is not acknowledged, 
 Deno.test("receiver: a trigger is answered while a push is judged", async () => {
   const judging = Promise.withResolvers<void>();
   await using bench = await Bench.start({
-    judge: async (...args) => {
+    validate: async (...args) => {
       await judging.promise;
       return await judge(...args);
     },
@@ -198,7 +202,7 @@ Deno.test("receiver: a source that leaves while its push is judged leaves nothin
   const judging = Promise.withResolvers<void>();
   let aborted = false;
   await using bench = await Bench.start({
-    judge: async (bytes, options, signal) => {
+    validate: async (bytes, options, signal) => {
       signal.addEventListener("abort", () => aborted = true);
       await judging.promise;
       return await judge(bytes, options, signal);
@@ -222,7 +226,7 @@ Deno.test("receiver: a source that leaves while its push is judged leaves nothin
 Deno.test("receiver: disposing it while a push is judged ends the streams and waits for the judge", async () => {
   const judging = Promise.withResolvers<void>();
   const bench = await Bench.start({
-    judge: async (bytes, options, signal) => {
+    validate: async (bytes, options, signal) => {
       await judging.promise;
       return await judge(bytes, options, signal);
     },

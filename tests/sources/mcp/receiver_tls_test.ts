@@ -48,7 +48,7 @@ Deno.test("receiver: over TLS a certificate names the source, else a token does,
   await using bench = await Bench.start({
     naming: {
       tokens: () => new TokenIndex([["edge-a", "secret"]]),
-      unproven: false,
+      allowUnauthenticated: false,
       from: [
         { source: "spiffe://example.org/edge/*", namespaces: ["shop"] },
         { source: "*.edge.example", namespaces: ["edge"] },

@@ -19,7 +19,7 @@ import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";
 import { SinkDialer } from "../../../lib/sinks/mcp/dialer.ts";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
-import type { SourceIntroduction, SourceRegistry } from "../../../lib/ingest/registry.ts";
+import type { SourceRegistry, SourceStreamInfo } from "../../../lib/ingest/registry.ts";
 import {
   mcpResourceCodec,
   type RequestResources,
@@ -61,9 +61,9 @@ export const judge: PushValidator = (bytes) => {
   };
   const resources = push.resources.map(({ metadata }) => ({
     resource: resourceOf(metadata!.name, "ours"),
-    told: metadata!.version,
+    upstreamVersion: metadata!.version,
   }));
-  const bad = resources.find(({ told }) => told === "bad");
+  const bad = resources.find(({ upstreamVersion }) => upstreamVersion === "bad");
   const judgement: ValidationResult = bad === undefined
     ? {
       kind: "accepted",
@@ -83,7 +83,7 @@ export class Bench implements AsyncDisposable {
   readonly receiver: Receiver;
   readonly sender: Sender;
   readonly sources = new Map<string, Kept>();
-  readonly connected: SourceIntroduction[] = [];
+  readonly connected: SourceStreamInfo[] = [];
   readonly log: string[] = [];
   cautious = false;
   /** Where set, a push cannot be saved, for this reason. */
@@ -97,10 +97,10 @@ export class Bench implements AsyncDisposable {
     this.sender = new Sender({ now });
     this.receiver = new Receiver({
       instance: "receiver-1",
-      naming: { tokens: () => new TokenIndex([]), unproven: true, from: [] },
+      naming: { tokens: () => new TokenIndex([]), allowUnauthenticated: true, from: [] },
       collections: [ENTRIES, WORKLOADS],
       registry: this.#registry(),
-      judge,
+      validate: judge,
       sender: this.sender,
       clock: systemClock,
       observer: {
@@ -146,7 +146,7 @@ export class Bench implements AsyncDisposable {
         return {
           name: source.name,
           namespaces: source.namespaces ?? [],
-          held: (collection) => kept.held.get(collection) ?? {},
+          initialVersions: (collection) => kept.held.get(collection) ?? {},
           cautious: this.cautious,
           take: async (push, signal) => {
             await this.saving;
@@ -154,7 +154,7 @@ export class Bench implements AsyncDisposable {
             if (signal.aborted) return { ok: false, message: "too late" };
             const { head: { type, incremental }, resources, removed } = push;
             const set = incremental ? { ...kept.held.get(type) } : {};
-            for (const { resource, told } of resources) set[resource.name] = told;
+            for (const { resource, upstreamVersion: told } of resources) set[resource.name] = told;
             for (const name of removed) delete set[name];
             kept.held.set(type, set);
             return { ok: true };
@@ -252,9 +252,9 @@ export class OwnSource implements AsyncDisposable {
           if (event.kind === "ack") this.events.push(`ack ${event.type}`);
           if (event.kind === "nack") this.events.push(`nack ${event.type} ${event.message}`);
         },
-        cut() {},
-        paced() {},
-        overdue() {},
+        stalled() {},
+        throttled() {},
+        transitionOverdue() {},
         closed: (_, reason) => void this.events.push(`closed ${reason ?? "left"}`),
       },
     });

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { sourceRule } from "../../../lib/model/identity_pattern.ts";
 import { matchesPattern } from "../../../lib/base/pattern.ts";
 import {
-  isProven,
+  isAuthenticated,
   nameSource,
   type NamingOptions,
   type SourceNaming,
@@ -32,7 +32,7 @@ function name(dialled: Dialled, options: Partial<NamingOptions> = {}): SourceNam
       ...(token === undefined ? {} : { authorization: [`Bearer ${token}`] }),
       ...(instance === undefined ? {} : { "x-pinnace-instance": [instance] }),
     },
-  }, { tokens: () => TOKENS, unproven: true, from: [], ...options });
+  }, { tokens: () => TOKENS, allowUnauthenticated: true, from: [], ...options });
 }
 
 function named(dialled: Dialled, options: Partial<NamingOptions> = {}) {
@@ -59,13 +59,16 @@ Deno.test("source name: the certificate's SPIFFE URI first, then its DNS name, t
   assertEquals(named({ ...all, uris: [], dnsNames: [] }), ["token", "edge-b"]);
   assertEquals(named({ instance: "edge-fra-1" }), ["instance", "edge-fra-1"]);
   assertEquals(named({}), ["address", "192.0.2.7"]);
-  assertEquals(["uri", "dns", "token", "instance", "address"].map((by) => isProven(by as "uri")), [
-    true,
-    true,
-    true,
-    false,
-    false,
-  ]);
+  assertEquals(
+    ["uri", "dns", "token", "instance", "address"].map((by) => isAuthenticated(by as "uri")),
+    [
+      true,
+      true,
+      true,
+      false,
+      false,
+    ],
+  );
 });
 
 Deno.test("source name: what a source calls itself is told along, whatever it is named by", () => {
@@ -86,7 +89,7 @@ Deno.test("source name: whether a source heeds what is held it says by a header 
   const resumes = (metadata: Readonly<Record<string, readonly string[]>>) => {
     const peer = { address: "192.0.2.7", port: 4321 };
     const naming = nameSource({ peer, metadata }, {
-      ...{ tokens: () => new TokenIndex([]), unproven: true, from: [] },
+      ...{ tokens: () => new TokenIndex([]), allowUnauthenticated: true, from: [] },
     });
     return naming.kind === "named" && naming.resumes;
   };
@@ -103,11 +106,14 @@ Deno.test("source name: an address is named without its IPv4-mapped form", () =>
 
 Deno.test("source name: where identity must be proved, neither header nor address will do", () => {
   for (const dialled of [{}, { instance: "edge-a" }, { uris: [], instance: "x" }]) {
-    const { code, message } = denied(dialled, { unproven: false });
+    const { code, message } = denied(dialled, { allowUnauthenticated: false });
     assertEquals(code, "UNAUTHENTICATED");
     assertMatch(message, /client certificate or a token/);
   }
-  assertEquals(named({ token: "aaaa-secret" }, { unproven: false }), ["token", "edge-a"]);
+  assertEquals(named({ token: "aaaa-secret" }, { allowUnauthenticated: false }), [
+    "token",
+    "edge-a",
+  ]);
 });
 
 Deno.test("source name: a wrong token is refused, even where none is needed", () => {

@@ -1,14 +1,14 @@
 import { assertEquals } from "@std/assert";
-import { Retries } from "../../../lib/base/pace.ts";
-import { Unsaved } from "../../../lib/sources/mcp/unsaved.ts";
+import { RetryBackoff } from "../../../lib/base/pace.ts";
+import { UnsavedPushes } from "../../../lib/sources/mcp/unsaved.ts";
 import { FakeClock } from "../../net/fakes.ts";
 
-function start(retries = new Retries({ first: 1000, most: 8000 })) {
+function start(retries = new RetryBackoff({ initial: 1000, max: 8000 })) {
   const clock = new FakeClock();
   const over = new AbortController();
   const ended: string[] = [];
   const end = (reason: string) => void ended.push(reason);
-  const unsaved = new Unsaved({ clock, retries, signal: over.signal, end });
+  const unsaved = new UnsavedPushes({ clock, retries, signal: over.signal, end });
   return { clock, over, ended, unsaved };
 }
 

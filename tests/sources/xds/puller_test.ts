@@ -210,11 +210,11 @@ Deno.test("pull: unchanged servers are left alone, changed ones dialled anew, th
   await using bench = new PullBench();
   const other = { ...TARGET, url: "xds://other.example:15010", host: "other.example" };
   await bench.start(TARGET, other);
-  const { namespaces, headers, ...rest } = TARGET;
-  bench.pulls.configure([{ headers: { "x-site": "ber" }, namespaces, ...rest }, { ...other }]);
+  const { headers, ...rest } = TARGET;
+  bench.pulls.configure([{ headers: { "x-site": "ber" }, ...rest }, { ...other }]);
   await bench.rest();
   assertEquals(bench.streams.map((s) => s.signal.aborted), [true, false, false]);
-  bench.pulls.configure([{ headers: { "x-site": "ber" }, namespaces, ...rest }]);
+  bench.pulls.configure([{ headers: { "x-site": "ber" }, ...rest }]);
   await bench.rest();
   assertEquals(bench.streams.map((s) => s.signal.aborted), [true, true, false]);
   assertEquals(bench.pulls.status().map(({ url }) => url), [TARGET.url]);

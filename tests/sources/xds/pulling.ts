@@ -11,9 +11,9 @@ import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
 import type { ValidationResult } from "../../../lib/ingest/received.ts";
 import type {
   SourceConnection,
-  SourceIntroduction,
   SourceRegistry,
-  Taken,
+  SourceStreamInfo,
+  TakeResult,
 } from "../../../lib/ingest/registry.ts";
 import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
 import { type PullContext, PullLink, type PullTarget } from "../../../lib/sources/xds/link.ts";
@@ -48,13 +48,13 @@ type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 export class MemoryRegistry implements SourceRegistry {
   readonly sets = new Map<string, Map<string, Map<string, string>>>();
   readonly log: string[] = [];
-  readonly introductions: SourceIntroduction[] = [];
+  readonly introductions: SourceStreamInfo[] = [];
   connected = 0;
   refuse: string | undefined;
   /** What takes come to, in place of being kept. */
   fault: string | undefined;
 
-  connect(source: SourceIntroduction): SourceConnection | { readonly refused: string } {
+  connect(source: SourceStreamInfo): SourceConnection | { readonly refused: string } {
     this.introductions.push(source);
     if (this.refuse !== undefined) return { refused: this.refuse };
     this.connected++;
@@ -64,7 +64,7 @@ export class MemoryRegistry implements SourceRegistry {
       name: source.name,
       namespaces: [],
       cautious: false,
-      held: (type) => Object.fromEntries(kinds.get(type.split("/").at(-1)!) ?? []),
+      initialVersions: (type) => Object.fromEntries(kinds.get(type.split("/").at(-1)!) ?? []),
       take: (judgement) => this.#take(kinds, judgement),
       refused: ({ head, message }) => void this.log.push(`refused ${head.nonce}: ${message}`),
       [Symbol.dispose]: () => void this.connected--,
@@ -76,14 +76,14 @@ export class MemoryRegistry implements SourceRegistry {
     return [...this.sets.get(url)?.get(kind)?.keys() ?? []].sort();
   }
 
-  async #take(kinds: Map<string, Map<string, string>>, judgement: Accepted): Promise<Taken> {
+  async #take(kinds: Map<string, Map<string, string>>, judgement: Accepted): Promise<TakeResult> {
     await Promise.resolve();
     if (this.fault !== undefined) return { ok: false, message: this.fault };
     const { head, kindName, resources, removed } = judgement;
     this.log.push(`took ${head.nonce}`);
     const set = new Map(head.incremental ? kinds.get(kindName!) : []);
     for (const name of removed) set.delete(name);
-    for (const { resource, told } of resources) set.set(resource.name, told);
+    for (const { resource, upstreamVersion: told } of resources) set.set(resource.name, told);
     kinds.set(kindName!, set);
     return { ok: true };
   }
@@ -166,7 +166,7 @@ export class PullBench implements AsyncDisposable {
     this.pulls = new TaskSet((target) =>
       new PullLink(target, {
         registry: this.registry,
-        judge: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
+        validate: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
         sender: this.sender,
         clock: this.clock,
         random: () => 0,

@@ -86,12 +86,12 @@ Deno.test("pull knowledge: a server without ADS, or one that refuses whatever is
 
 Deno.test("pull knowledge: a server that has little is asked until that is found", () => {
   const knowledge = sotw();
-  const serves = "networking.istio.io/v1/VirtualService";
+  const hasClient = "networking.istio.io/v1/VirtualService";
   for (let streams = 0;; streams++) {
     assert(streams < 15, "it is found");
     const asked = knowledge.types(0).map(({ typeUrl }) => typeUrl);
     const unanswered = knowledge.oneByOne ? asked.slice(0, 1) : asked;
-    if (unanswered[0] === serves) break;
+    if (unanswered[0] === hasClient) break;
     assert(knowledge.learn(ended("INVALID_ARGUMENT", { answered: false, unanswered }), 0));
   }
 });
@@ -100,7 +100,7 @@ Deno.test("pull knowledge: all is forgotten when the server was away", () => {
   const broken: StreamEnd[] = [ended(undefined), ended("UNAVAILABLE")];
   for (const end of [...broken, { kind: "silent", reason: "nothing" }] as const) {
     const knowledge = sotw();
-    knowledge.serves(OLDEST);
+    knowledge.recordServed(OLDEST);
     const unanswered = [NEWEST, OLDER];
     knowledge.learn(ended("INVALID_ARGUMENT", { unanswered }), 0);
     assertEquals([knowledge.oneByOne, entryType(knowledge)], [true, OLDEST]);
@@ -132,16 +132,23 @@ Deno.test("pull knowledge: a server can teach only so much, whatever it does", (
 
 Deno.test("pull knowledge: other versions are tried from newest to oldest, what was found first", () => {
   const knowledge = new ServerCapabilities();
-  assertEquals([knowledge.after(NEWEST), knowledge.after(OLDER), knowledge.after(OLDEST)], [
+  assertEquals([
+    knowledge.fallbackFor(NEWEST),
+    knowledge.fallbackFor(OLDER),
+    knowledge.fallbackFor(OLDEST),
+  ], [
     OLDER,
     OLDEST,
     undefined,
   ]);
-  assertEquals(knowledge.after("unknown.istio.io/v1/Kind"), undefined);
-  knowledge.serves(OLDEST);
-  assertEquals([entryType(knowledge), knowledge.after(OLDEST), knowledge.after(NEWEST)], [
-    OLDEST,
-    NEWEST,
-    OLDER,
-  ]);
+  assertEquals(knowledge.fallbackFor("unknown.istio.io/v1/Kind"), undefined);
+  knowledge.recordServed(OLDEST);
+  assertEquals(
+    [entryType(knowledge), knowledge.fallbackFor(OLDEST), knowledge.fallbackFor(NEWEST)],
+    [
+      OLDEST,
+      NEWEST,
+      OLDER,
+    ],
+  );
 });

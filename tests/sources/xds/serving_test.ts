@@ -6,7 +6,7 @@ import { KINDS } from "../../../lib/model/kind.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
 import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
 import type { PullTarget } from "../../../lib/sources/xds/link.ts";
-import { takesFromUs } from "../../../lib/sources/xds/node.ts";
+import { hasAdsClient } from "../../../lib/sources/xds/node.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
 import { discoveryResponseCodec } from "../../../lib/wire/messages.ts";
 import { converted } from "../../ingest/pushes.ts";
@@ -69,10 +69,10 @@ Deno.test("pull, served: from oneself nothing is taken", async () => {
 Deno.test("pull, served: of two that pull from each other, the one whose name comes later gives way", async () => {
   await using a = await Upstream.start("a");
   await using b = await Upstream.start("b");
-  const serves = (nodeId: string, address: string) =>
-    takesFromUs(b.sessions.list(), nodeId, address);
+  const hasClient = (nodeId: string, address: string) =>
+    hasAdsClient(b.sessions.list(), nodeId, address);
   await using ofA = new Downstream("a");
-  await using ofB = new Downstream("b", { serves });
+  await using ofB = new Downstream("b", { hasClient });
   a.publish(converted(3, "a"));
   b.publish(converted(3, "b"));
   ofA.pulls.configure([at(b.port)]);
@@ -109,7 +109,7 @@ Deno.test("pull, served: tiers that pull from each other come to rest, and send 
   await using ofA = new Downstream("a");
   await using ofB = new Downstream("b");
   const own = { a: converted(4), b: [] as Resource[] };
-  const unite = (
+  const createMerger = (
     upstream: Upstream,
     mine: Resource[],
     downstream: Downstream,
@@ -121,8 +121,8 @@ Deno.test("pull, served: tiers that pull from each other come to rest, and send 
     upstream.publish([...mine, ...pulled.filter(({ name }) => !names.has(name))]);
   };
   const publish = () => {
-    unite(a, own.a, ofA, at(b.port));
-    unite(b, own.b, ofB, at(a.port));
+    createMerger(a, own.a, ofA, at(b.port));
+    createMerger(b, own.b, ofB, at(a.port));
   };
   for (const [{ registry }] of [[ofA], [ofB]] as const) {
     const connect = registry.connect.bind(registry);

@@ -3,7 +3,7 @@ import { KINDS } from "../../../lib/model/kind.ts";
 import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
 import type { ValidationResult } from "../../../lib/ingest/received.ts";
 import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
-import { pullNodeId, takesFromUs } from "../../../lib/sources/xds/node.ts";
+import { hasAdsClient, pullNodeId } from "../../../lib/sources/xds/node.ts";
 import type { ProtocolName } from "../../../lib/server/session/session_info.ts";
 import { PullBench, SERVICE_ENTRY, sotwBench } from "./pulling.ts";
 
@@ -150,7 +150,7 @@ Deno.test("pull stream: from oneself nothing is taken", async () => {
 
 Deno.test("pull stream: of two that pull from each other, the one whose name comes later gives way", async () => {
   const clients = new Set(["a", "z"].map((name) => pullNodeId(name)));
-  await using bench = new PullBench({ serves: (id) => clients.has(id), instance: "m" });
+  await using bench = new PullBench({ hasClient: (id) => clients.has(id), instance: "m" });
   const stream = await bench.start();
   stream.respond("n1", ["shop/z@1"], { controlPlane: "z" });
   await bench.rest();
@@ -172,7 +172,7 @@ Deno.test("pull stream: only a client of ADS at the server's own address makes i
     { protocol: "ads", peer: { id: pullNodeId("z") }, address: "192.0.2.1:4001" },
   ];
   await using bench = new PullBench({
-    serves: (nodeId, address) => takesFromUs(sessions, nodeId, address),
+    hasClient: (nodeId, address) => hasAdsClient(sessions, nodeId, address),
     instance: "m",
   });
   const stream = await bench.start(); // of 192.0.2.1
@@ -252,7 +252,7 @@ Deno.test("pull stream: what could not be kept is NACKed and asked for again", a
 Deno.test("pull stream: a judge that fails ends the stream, with a reason, and is asked again", async () => {
   let works = false;
   await using bench = new PullBench({
-    judge: (bytes, options) =>
+    validate: (bytes, options) =>
       works
         ? Promise.resolve(validatePush(bytes, options))
         : Promise.reject(new Error("it crashed")),
@@ -271,7 +271,7 @@ Deno.test("pull stream: a stream that ends while its response is judged keeps no
   const judged = Promise.withResolvers<ValidationResult>();
   let given: ValidationResult | undefined;
   await using bench = new PullBench({
-    judge: (bytes, options) => {
+    validate: (bytes, options) => {
       given = validatePush(bytes, options);
       return judged.promise;
     },

@@ -6,8 +6,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
 import { XDS_TYPES, type XdsTypeName } from "../../../lib/model/xds_type.ts";
-import { dubboRecipe } from "../../../lib/view/dubbo/recipe.ts";
-import { makerOf, type XdsView } from "../../../lib/view/view_maker.ts";
+import { dubboTranslator } from "../../../lib/view/dubbo/recipe.ts";
+import { createViewBuilder, type XdsView } from "../../../lib/view/view_maker.ts";
 import { anyJson } from "../../../lib/wire/proto_json.ts";
 import { addressesOf, catalogueOf, readWorld } from "../world.ts";
 import { callsOf } from "./as_dubbo_reads.ts";
@@ -24,7 +24,7 @@ for (const name of cases.sort()) {
   Deno.test(`dubbo view: golden case ${name}`, () => {
     const folder = new URL(`${name}/`, CASES);
     const world = readWorld(Deno.readTextFileSync(new URL("in.yaml", folder)));
-    const view = makerOf(dubboRecipe).make(catalogueOf(world), addressesOf(world));
+    const view = createViewBuilder(dubboTranslator).build(catalogueOf(world), addressesOf(world));
     const text = dump(shown(view), { lineWidth: 100, noRefs: true });
     const out = new URL("out.yaml", folder);
     if (UPDATE) Deno.writeTextFileSync(out, text);

@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertNotEquals, assertThrows } from "@std/assert";
-import { dubboRecipe } from "../../../lib/view/dubbo/recipe.ts";
+import { dubboTranslator } from "../../../lib/view/dubbo/recipe.ts";
 import { emptyResource } from "../../../lib/view/dubbo/empty.ts";
 import { DUBBO_ROUTES } from "../../../lib/view/dubbo/listener.ts";
 import { dubboRoutes } from "../../../lib/view/dubbo/routes.ts";
 import { variantOf } from "../../../lib/view/dubbo/variant.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
-import { makerOf } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder } from "../../../lib/view/view_maker.ts";
 import { clusterLoadAssignmentCodec, routeConfigurationCodec } from "../../../lib/wire/messages.ts";
 import { catalogueOf } from "../world.ts";
 import { callsOf } from "./as_dubbo_reads.ts";
@@ -24,7 +24,7 @@ function provider(extra: Record<string, unknown> = {}) {
 }
 
 function viewOf(...services: readonly unknown[]) {
-  return makerOf(dubboRecipe).make(catalogueOf({ services }), NO_ADDRESSES);
+  return createViewBuilder(dubboTranslator).build(catalogueOf({ services }), NO_ADDRESSES);
 }
 
 Deno.test("dubbo view: whatever services come and go, the listener stays as it is", () => {

@@ -2,9 +2,9 @@
 import { load } from "js-yaml";
 import type { EnvoySettings } from "../../../lib/model/settings.ts";
 import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
-import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
+import { envoyTranslator } from "../../../lib/view/envoy/envoy_recipe.ts";
 import type { Catalogue } from "../../../lib/view/served_service.ts";
-import { makerOf, type XdsView } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder, type XdsView } from "../../../lib/view/view_maker.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import { anyJson, type JsonObject } from "../../../lib/wire/proto_json.ts";
 import { CONTEXT } from "../services.ts";
@@ -40,7 +40,7 @@ export function viewOfText(text: string): XdsView {
 
 /** What Envoys get of a catalogue. */
 export function viewOf(catalogue: Catalogue): XdsView {
-  return makerOf(envoyRecipe).make(catalogue, NO_ADDRESSES);
+  return createViewBuilder(envoyTranslator).build(catalogue, NO_ADDRESSES);
 }
 
 /** The resources of each type, by its short name; as JSON by name, in which what has its default is left out. */

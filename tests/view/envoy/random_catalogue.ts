@@ -5,12 +5,12 @@ import type {
   Catalogue,
   HttpMatch,
   ServedService,
-  TextMatch,
   Traffic,
+  ValueMatch,
   WeightedTarget,
 } from "../../../lib/view/served_service.ts";
 import { anEndpoint, aService, CONTEXT, streams } from "../services.ts";
-import { asks, policies } from "./random_policies.ts";
+import { features, policies } from "./random_policies.ts";
 
 const someOf = <T>(values: readonly T[], maxLength: number, minLength = 0) =>
   fc.uniqueArray(fc.constantFrom(...values), { minLength, maxLength });
@@ -60,7 +60,7 @@ const HOSTS = [
 ];
 const ADDRESSES = ["10.0.0.0/8", "10.1.0.0/16", "10.1.2.3", "10.1.9.9/16", "fd00::/8", "fd00::1"];
 
-const texts: fc.Arbitrary<TextMatch> = fc.oneof(
+const texts: fc.Arbitrary<ValueMatch> = fc.oneof(
   fc.record({
     kind: fc.constantFrom("exact" as const, "prefix" as const, "regex" as const),
     value: fc.constantFrom("", "/a", "a|b", "(?P<x>a)", "a(?=b)", "\\1", "[", "(?i)x", "a{2000}"),
@@ -88,7 +88,7 @@ const targets: fc.Arbitrary<WeightedTarget> = fc.record({
 }).map((target) => given(target) as WeightedTarget);
 
 const traffic: fc.Arbitrary<Traffic> = fc.record({
-  asks: fc.array(fc.option(asks, { nil: undefined }), { minLength: 3, maxLength: 3 }),
+  features: fc.array(fc.option(features, { nil: undefined }), { minLength: 3, maxLength: 3 }),
   policy: fc.option(policies, { nil: undefined }),
   subsets: fc.constantFrom(
     new Map(),
@@ -104,9 +104,11 @@ const traffic: fc.Arbitrary<Traffic> = fc.record({
   ),
   streams: streams(targets),
   unserved: fc.constant([]),
-}).map(({ asks, policy, http, ...rest }) => ({
+}).map(({ features, policy, http, ...rest }) => ({
   ...rest,
-  http: http.map((route, i) => asks[i] === undefined ? route : { ...route, asks: asks[i] }),
+  http: http.map((route, i) =>
+    features[i] === undefined ? route : { ...route, features: features[i] }
+  ),
   ...(policy === undefined
     ? {}
     : { policies: new Map(HOSTS.map((host) => [host.toLowerCase(), policy])) }),

@@ -1,6 +1,6 @@
 /** What routes ask and DestinationRules say, at random: right and wrong. */
 import fc from "fast-check";
-import { asksOf, type RouteAsks } from "../../../lib/view/rules/route_asks.ts";
+import { featuresOf, type RouteFeatures } from "../../../lib/view/rules/route_asks.ts";
 import type { HostPolicies } from "../../../lib/view/rules/traffic_policies.ts";
 import {
   type DestinationRule,
@@ -70,10 +70,10 @@ const routes: fc.Arbitrary<Route> = some<Route>({
 });
 
 /** What a route asks. */
-export const asks: fc.Arbitrary<RouteAsks | undefined> = routes.map((route) => {
+export const features: fc.Arbitrary<RouteFeatures | undefined> = routes.map((route) => {
   const bytes = virtualServiceCodec.encode({ http: [route] });
   const [http] = virtualServiceCodec.decode(bytes).http;
-  return asksOf(http!, "a route", ({ host, port }) => ({
+  return featuresOf(http!, "a route", ({ host, port }) => ({
     host,
     ...(port === undefined ? {} : { port: port.number }),
   }));

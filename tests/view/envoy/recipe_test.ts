@@ -1,10 +1,10 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import type { Service } from "../../../lib/model/service.ts";
-import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
+import { envoyTranslator } from "../../../lib/view/envoy/envoy_recipe.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import type { ServedService, Traffic } from "../../../lib/view/served_service.ts";
 import { PLAIN_TRAFFIC } from "../../../lib/view/rules/traffic_rules.ts";
-import { makerOf } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder } from "../../../lib/view/view_maker.ts";
 import type { JsonObject } from "../../../lib/wire/proto_json.ts";
 import { anEndpoint, aService, CONTEXT } from "../services.ts";
 import { resourcesOf } from "./envoy_world.ts";
@@ -18,7 +18,10 @@ function served(
 }
 
 function viewOf(...services: [string, ServedService][]) {
-  return makerOf(envoyRecipe).make({ services: new Map(services), context: CONTEXT }, NO_ADDRESSES);
+  return createViewBuilder(envoyTranslator).build(
+    { services: new Map(services), context: CONTEXT },
+    NO_ADDRESSES,
+  );
 }
 
 function rules(...services: [string, ServedService][]): string[] {
@@ -121,9 +124,9 @@ Deno.test("envoy recipe: what holds for several ports is said once", () => {
 });
 
 Deno.test("envoy recipe: what changes of one service leaves the resources of others as they are", () => {
-  const maker = makerOf(envoyRecipe);
+  const maker = createViewBuilder(envoyTranslator);
   const make = (...services: [string, ServedService][]) =>
-    maker.make({ services: new Map(services), context: CONTEXT }, NO_ADDRESSES);
+    maker.build({ services: new Map(services), context: CONTEXT }, NO_ADDRESSES);
   const other = served("a/other", {});
   const before = make(served("a/b", {}), other);
   const after = make(served("a/b", { endpoints: [anEndpoint("192.0.2.9")] }), other);
@@ -141,9 +144,9 @@ Deno.test("envoy recipe: what changes of one service leaves the resources of oth
 
 Deno.test("envoy recipe: routes put together from ready ones are those put together at once", () => {
   const services = ["a/x", "b/x", "default/x"].map((key) => served(key, {}));
-  const maker = makerOf(envoyRecipe);
+  const maker = createViewBuilder(envoyTranslator);
   const routesOf = (list: typeof services) =>
-    maker.make({ services: new Map(list), context: CONTEXT }, NO_ADDRESSES)
+    maker.build({ services: new Map(list), context: CONTEXT }, NO_ADDRESSES)
       .collections.get("RouteConfiguration")!.get("80")!;
   for (const list of [services.slice(0, 2), services, services.slice(1), services]) {
     const fresh = viewOf(...list).collections.get("RouteConfiguration")!.get("80")!;

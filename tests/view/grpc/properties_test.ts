@@ -2,7 +2,7 @@
 import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import type { Endpoint, Service, ServicePort } from "../../../lib/model/service.ts";
-import type { HttpMatch, TextMatch, WeightedTarget } from "../../../lib/view/served_service.ts";
+import type { HttpMatch, ValueMatch, WeightedTarget } from "../../../lib/view/served_service.ts";
 import type { ServedService, Traffic } from "../../../lib/view/served_service.ts";
 import type { ClusterLoadAssignment } from "../../../lib/wire/messages.ts";
 import { anEndpoint, aService, streams } from "../services.ts";
@@ -61,7 +61,7 @@ const services: fc.Arbitrary<Service> = fc.record({
   minHealthy: fc.constantFrom(0, 0.5, 1),
 }).map((given) => aService("shop/orders", given));
 
-const texts: fc.Arbitrary<TextMatch> = fc.oneof(
+const texts: fc.Arbitrary<ValueMatch> = fc.oneof(
   fc.record({
     kind: fc.constantFrom("exact" as const, "prefix" as const, "regex" as const),
     value: fc.constantFrom("", "/shop.Orders/Put", "a|b", "(?P<x>a)", "a(?=b)", "\\1", "[", "POST"),

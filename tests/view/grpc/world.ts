@@ -1,9 +1,9 @@
 /** Views of gRPC clients for tests: from services as people write them to decoded messages. */
 import type { Collection } from "../../../lib/snapshot/collection.ts";
-import { grpcRecipe } from "../../../lib/view/grpc/recipe.ts";
+import { grpcTranslator } from "../../../lib/view/grpc/recipe.ts";
 import type { ViewFinding } from "../../../lib/view/translator.ts";
 import type { Catalogue, ServedService } from "../../../lib/view/served_service.ts";
-import { makerOf, type XdsView } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder, type XdsView } from "../../../lib/view/view_maker.ts";
 import {
   type Cluster,
   clusterCodec,
@@ -42,7 +42,7 @@ export function viewOfWorld(world: GrpcWorld): GrpcView {
 
 /** The same as it is served. */
 export function xdsViewOfWorld(world: GrpcWorld): XdsView {
-  return makerOf(grpcRecipe).make(catalogueOf(world), addressesOf(world));
+  return createViewBuilder(grpcTranslator).build(catalogueOf(world), addressesOf(world));
 }
 
 /** The view of these services. */
@@ -52,7 +52,9 @@ export function viewOfServices(
 ): GrpcView {
   const sorted = services.map((served) => [served.key, served] as const).toSorted(byKey);
   const catalogue: Catalogue = { services: new Map(sorted), context: CONTEXT };
-  return decodeView(makerOf(grpcRecipe).make(catalogue, addressesOf({ services: [], addresses })));
+  return decodeView(
+    createViewBuilder(grpcTranslator).build(catalogue, addressesOf({ services: [], addresses })),
+  );
 }
 
 /** Decodes every resource of a view; each must have the name under which it is served. */

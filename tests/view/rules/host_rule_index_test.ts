@@ -6,7 +6,7 @@ import { toDestinationRules } from "../../../lib/convert/traffic.ts";
 import { withFailoverLabels } from "../../../lib/convert/failover.ts";
 import { emptySnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { unservedFindings } from "../../../lib/view/shared/served_parts.ts";
-import type { ClientPlace } from "../../../lib/view/client_place.ts";
+import type { ClientWorkload } from "../../../lib/view/client_place.ts";
 import { TrafficRules } from "../../../lib/view/rules/traffic_rules.ts";
 import {
   type DestinationRule,
@@ -29,13 +29,13 @@ interface World {
 }
 
 /** How traffic to `orders` is directed where there are these rules. */
-function trafficIn(world: World, client?: ClientPlace) {
+function trafficIn(world: World, client?: ClientWorkload) {
   return rulesIn(world, client).of(orders);
 }
 
 function rulesIn(
   { virtual = {}, rules = {}, created = {} }: World,
-  client?: ClientPlace,
+  client?: ClientWorkload,
 ): TrafficRules {
   const { collections } = emptySnapshot(SETTINGS);
   const metadata = (key: string) => {
@@ -50,7 +50,7 @@ function rulesIn(
     encodeResource(metadata(key), destinationRuleCodec.pack(body), timeOf(key))
   );
   const known = new TrafficRules(client);
-  known.take(
+  known.update(
     new Map([
       ["VirtualService", collections.get("VirtualService")!.patch(virtualServices, [])],
       ["DestinationRule", collections.get("DestinationRule")!.patch(destinationRules, [])],
@@ -157,7 +157,7 @@ Deno.test("rulings: how each object stands to a service is told, in the order in
     "shop/wide": leadingTo("own.c", { hosts: ["*.example.com"] }),
   };
   const rules = { "lab/x": { host: HOST }, "shop/orders": { host: HOST } };
-  const standings = rulesIn({ virtual, rules }).standings(orders);
+  const standings = rulesIn({ virtual, rules }).statuses(orders);
   assertEquals(standings.map(({ kind, name, standing }) => `${kind} ${name} ${standing}`), [
     "VirtualService lab/a followed",
     "VirtualService shop/orders overruled",
@@ -165,7 +165,7 @@ Deno.test("rulings: how each object stands to a service is told, in the order in
     "DestinationRule shop/orders followed",
     "DestinationRule lab/x followed",
   ]);
-  assertEquals(rulesIn({}).standings(orders), []);
+  assertEquals(rulesIn({}).statuses(orders), []);
 });
 
 Deno.test("rulings: subsets of the service's namespace go before others of the same name", () => {

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { Catalogues } from "../../../lib/view/catalogue.ts";
-import type { ClientPlace } from "../../../lib/view/client_place.ts";
+import { CatalogueBuilder } from "../../../lib/view/catalogue.ts";
+import type { ClientWorkload } from "../../../lib/view/client_place.ts";
 import { SidecarScopes } from "../../../lib/view/rules/sidecar_scopes.ts";
 import { readWorld, snapshotOf } from "../world.ts";
 
@@ -8,11 +8,11 @@ import { readWorld, snapshotOf } from "../world.ts";
 function seenIn(world: string) {
   const snapshot = snapshotOf(readWorld(world));
   const reaches = new SidecarScopes();
-  reaches.take(snapshot);
-  return (namespace?: string, labels: ClientPlace["labels"] = {}) => {
+  reaches.update(snapshot);
+  return (namespace?: string, labels: ClientWorkload["labels"] = {}) => {
     const place = namespace === undefined ? { labels } : { namespace, labels };
-    const reach = reaches.reachOf(place);
-    const { services } = new Catalogues(reach).of(snapshot);
+    const reach = reaches.scopeOf(place);
+    const { services } = new CatalogueBuilder(reach).build(snapshot);
     const seen = Array.from(services.values(), ({ key, traffic }) => {
       const to = traffic.http[0]?.to[0]?.host;
       return to === undefined ? key : `${key} to ${to}`;
@@ -102,8 +102,8 @@ Deno.test("reaches: what changes of limits is followed", () => {
   const world = (exportTo: string) =>
     snapshotOf(readWorld(SERVICES.replace("[80/HTTP]", `[80/HTTP], exportTo: ${exportTo}`)));
   const keys = ["['*']", "[lab]", "['*']", "[.]"].map((exportTo) => {
-    reaches.take(world(exportTo));
-    return reaches.reachOf(place)?.client;
+    reaches.update(world(exportTo));
+    return reaches.scopeOf(place)?.client;
   });
   assertEquals(keys, [undefined, { namespace: "lab", labels: {} }, undefined, {
     namespace: "",

@@ -2,8 +2,8 @@ import { assertEquals } from "@std/assert";
 import { encodeResource } from "../../../lib/convert/convert.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
-import { Catalogues } from "../../../lib/view/catalogue.ts";
-import { placeOf } from "../../../lib/view/client_place.ts";
+import { CatalogueBuilder } from "../../../lib/view/catalogue.ts";
+import { workloadOf } from "../../../lib/view/client_place.ts";
 import { Sidecars, type SidecarScope } from "../../../lib/view/rules/sidecars.ts";
 import { specCodec } from "../../../lib/wire/istio.ts";
 import { readWorld, snapshotOf } from "../world.ts";
@@ -21,7 +21,7 @@ function sidecars(written: Written): Sidecars {
     return encodeResource({ namespace, name, labels: {}, annotations: {} }, body);
   });
   const all = new Sidecars();
-  all.take(Collection.of(MCP_RESOURCE_TYPE_URL, resources));
+  all.update(Collection.of(MCP_RESOURCE_TYPE_URL, resources));
   return all;
 }
 
@@ -43,27 +43,27 @@ Deno.test("sidecars: a client sees what the one for it lets through, else that o
     "open/default": {},
     "closed/default": { egress: [["~/*"]] },
   });
-  const at = (namespace: string, labels = {}) => seen(all.reachOf({ namespace, labels }));
+  const at = (namespace: string, labels = {}) => seen(all.scopeOf({ namespace, labels }));
   assertEquals(at("shop", { app: "web", tier: "x" }), ["shop a.b", "shop c.d.b"]);
   assertEquals(at("shop", { app: "api" }), ["shop a.b", "shop c.d.b"]);
   assertEquals(at("other"), ["lab a.b"]);
   assertEquals(at("other", { app: "web" }), ["lab a.b"]);
   assertEquals(at("open"), SEEN);
   assertEquals(at("closed"), []);
-  assertEquals(seen(sidecars({}).reachOf({ namespace: "shop", labels: {} })), SEEN);
-  const key = (namespace: string) => all.reachOf({ namespace, labels: {} })?.key;
+  assertEquals(seen(sidecars({}).scopeOf({ namespace: "shop", labels: {} })), SEEN);
+  const key = (namespace: string) => all.scopeOf({ namespace, labels: {} })?.key;
   assertEquals(key("other"), key("another"), "who sees the same shares a view");
 });
 
 Deno.test("sidecars: a client says where it is by NAMESPACE, or by its id as Istio's proxies do", () => {
   const facts = { protocol: "xds" as const, metadata: {}, annotations: {}, identities: [] };
   const id = "sidecar~192.0.2.1~web-1.blue.shop~shop.svc.cluster.local";
-  assertEquals(placeOf({ ...facts, id }), { namespace: "shop", labels: {} });
+  assertEquals(workloadOf({ ...facts, id }), { namespace: "shop", labels: {} });
   const metadata = { NAMESPACE: "lab" };
   const labels = { app: "web" };
-  assertEquals(placeOf({ ...facts, id, metadata, labels }), { namespace: "lab", labels });
+  assertEquals(workloadOf({ ...facts, id, metadata, labels }), { namespace: "lab", labels });
   for (const id of ["", "web-1", "a~b", "sidecar~192.0.2.1~web~x"]) {
-    assertEquals(placeOf({ ...facts, id }), undefined, id);
+    assertEquals(workloadOf({ ...facts, id }), undefined, id);
   }
 });
 
@@ -77,14 +77,14 @@ virtualServices:
   shop/a: { hosts: [a.example.com], http: [{ route: [{ destination: { host: b.example.com } }] }] }
 `);
   const { key, sees } = sidecars({ "shop/default": { egress: [["./*"]] } })
-    .reachOf({ namespace: "shop", labels: {} })!;
+    .scopeOf({ namespace: "shop", labels: {} })!;
   const keys = (
     reach?: SidecarScope,
-  ) => [...new Catalogues(reach).of(snapshotOf(world)).services.keys()];
+  ) => [...new CatalogueBuilder(reach).build(snapshotOf(world)).services.keys()];
   assertEquals(keys({ key, sees }), ["lab/b", "shop/a"]);
   assertEquals(keys(), ["lab/b", "lab/c", "shop/a"]);
   const none = { ...world, virtualServices: {} };
-  const catalogues = new Catalogues({ key, sees });
-  assertEquals([...catalogues.of(snapshotOf(none)).services.keys()], ["shop/a"]);
-  assertEquals([...catalogues.of(snapshotOf(world)).services.keys()], ["lab/b", "shop/a"]);
+  const catalogues = new CatalogueBuilder({ key, sees });
+  assertEquals([...catalogues.build(snapshotOf(none)).services.keys()], ["shop/a"]);
+  assertEquals([...catalogues.build(snapshotOf(world)).services.keys()], ["lab/b", "shop/a"]);
 });

@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
-import { Catalogues } from "../../../lib/view/catalogue.ts";
+import { CatalogueBuilder } from "../../../lib/view/catalogue.ts";
 import type { SidecarScope } from "../../../lib/view/rules/sidecars.ts";
-import { envoyRecipe } from "../../../lib/view/envoy/envoy_recipe.ts";
-import { grpcRecipe } from "../../../lib/view/grpc/recipe.ts";
-import { dubboRecipe } from "../../../lib/view/dubbo/recipe.ts";
+import { envoyTranslator } from "../../../lib/view/envoy/envoy_recipe.ts";
+import { grpcTranslator } from "../../../lib/view/grpc/recipe.ts";
+import { dubboTranslator } from "../../../lib/view/dubbo/recipe.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
-import { makerOf } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder } from "../../../lib/view/view_maker.ts";
 import { readWorld, snapshotOf, type World } from "../world.ts";
 
 const WORLD = readWorld(`
@@ -36,7 +36,7 @@ virtualServices:
 `);
 
 function straysIn(world: World, reach?: SidecarScope): string[] {
-  const { services } = new Catalogues(reach).of(snapshotOf(world));
+  const { services } = new CatalogueBuilder(reach).build(snapshotOf(world));
   return [...services.values()].filter(({ routesOnly }) => routesOnly)
     .map(({ key, service: { hosts, ports } }) =>
       `${key} ${hosts.join()} ${ports.map(({ number }) => number).join()}`
@@ -65,8 +65,8 @@ Deno.test("strays: hosts without a service are served on port 80, under a wildca
 Deno.test("strays: where no service has HTTP on port 80 it is said that they are not served", () => {
   const [orders, , wild] = WORLD.services;
   const world = { ...WORLD, services: [orders, wild] };
-  const catalogue = new Catalogues().of(snapshotOf(world));
-  const { findings } = makerOf(envoyRecipe).make(catalogue, NO_ADDRESSES);
+  const catalogue = new CatalogueBuilder().build(snapshotOf(world));
+  const { findings } = createViewBuilder(envoyTranslator).build(catalogue, NO_ADDRESSES);
   const said = findings.filter(({ key }) => key === "VirtualService shop/api");
   assertEquals(said.map(({ rule, message }) => `${rule}: ${message}`), [
     "view/unserved-traffic: clients that are served by xDS do not get requests for " +
@@ -76,17 +76,17 @@ Deno.test("strays: where no service has HTTP on port 80 it is said that they are
 });
 
 Deno.test("strays: each kind of client gets their routes and no clusters; Dubbo applications nothing", () => {
-  const catalogue = new Catalogues().of(snapshotOf(WORLD));
-  const namesOf = (recipe: Parameters<typeof makerOf>[0]) => {
-    const { collections } = makerOf(recipe).make(catalogue, NO_ADDRESSES);
+  const catalogue = new CatalogueBuilder().build(snapshotOf(WORLD));
+  const namesOf = (recipe: Parameters<typeof createViewBuilder>[0]) => {
+    const { collections } = createViewBuilder(recipe).build(catalogue, NO_ADDRESSES);
     return [...collections].flatMap(([type, of]) =>
       [...of].filter(({ name }) => /api|more|a\.wild/.test(name)).map(({ name }) =>
         `${type} ${name}`
       )
     );
   };
-  assertEquals(namesOf(envoyRecipe as Parameters<typeof makerOf>[0]), []);
-  assertEquals(namesOf(grpcRecipe as Parameters<typeof makerOf>[0]), [
+  assertEquals(namesOf(envoyTranslator as Parameters<typeof createViewBuilder>[0]), []);
+  assertEquals(namesOf(grpcTranslator as Parameters<typeof createViewBuilder>[0]), [
     "Listener a.wild.example.com",
     "Listener a.wild.example.com:81",
     "Listener api.example.com",
@@ -96,13 +96,13 @@ Deno.test("strays: each kind of client gets their routes and no clusters; Dubbo 
     "RouteConfiguration a.wild.example.com:81",
     "RouteConfiguration api.example.com:80",
   ]);
-  assertEquals(namesOf(dubboRecipe as Parameters<typeof makerOf>[0]), []);
+  assertEquals(namesOf(dubboTranslator as Parameters<typeof createViewBuilder>[0]), []);
 });
 
 Deno.test("strays: they follow what they lead to and whoever takes their hosts, and stay the same object else", () => {
-  const catalogues = new Catalogues();
+  const catalogues = new CatalogueBuilder();
   const at = (world: World, key = "VirtualService shop/api") =>
-    catalogues.of(snapshotOf(world)).services.get(key);
+    catalogues.build(snapshotOf(world)).services.get(key);
   const first = at(WORLD)!;
   assertEquals(first.traffic.elsewhere?.get("orders.example.com")?.service.ports[0]?.number, 8080);
   const [orders, web, wild] = WORLD.services as Record<string, unknown>[];

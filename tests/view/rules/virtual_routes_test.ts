@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { ClientPlace } from "../../../lib/view/client_place.ts";
+import type { ClientWorkload } from "../../../lib/view/client_place.ts";
 import { routesOf } from "../../../lib/view/rules/virtual_routes.ts";
 import {
   type Partially,
@@ -7,7 +7,7 @@ import {
   virtualServiceCodec,
 } from "../../../lib/wire/messages.ts";
 
-function routesIn(object: Partially<VirtualService>, client?: ClientPlace) {
+function routesIn(object: Partially<VirtualService>, client?: ClientWorkload) {
   const bytes = virtualServiceCodec.encode({ hosts: ["a.b"], ...object });
   return routesOf(virtualServiceCodec.decode(bytes), (host) => host, client);
 }
@@ -69,7 +69,7 @@ Deno.test("virtual routes: a match by where a client is takes those that say tha
     tcp: [{ match: [{ port: 1, sourceLabels: { app: "web" } }], route: ROUTE }, { route: ROUTE }],
     tls: [{ match: [{ sniHosts: ["a.b"], sourceNamespace: "lab" }], route: ROUTE }],
   };
-  const at = (client?: ClientPlace) => {
+  const at = (client?: ClientWorkload) => {
     const { http, streams, unserved } = routesIn(object, client);
     assertEquals(unserved, []);
     const paths = http.map(({ matches }) =>
@@ -154,9 +154,9 @@ Deno.test("virtual routes: what a route asks is kept, and what asks nothing is n
     ],
   });
   const [asking, silent] = http;
-  assertEquals(Object.keys(asking!.asks!), ["of", "rewrite", "retries", "fault", "mirrors"]);
-  assertEquals(asking!.asks!.of, "http route 1");
-  assertEquals(asking!.asks!.mirrors, [
+  assertEquals(Object.keys(asking!.features!), ["of", "rewrite", "retries", "fault", "mirrors"]);
+  assertEquals(asking!.features!.of, "http route 1");
+  assertEquals(asking!.features!.mirrors, [
     { to: { host: "c.d", port: 81 }, percent: 10 },
     { to: { host: "e.f", subset: "v1" }, percent: 100 },
   ]);

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import fc from "fast-check";
-import { domainsOf, settleDomains } from "../../../lib/view/shared/domains.ts";
+import { domainsOf, resolveDomains } from "../../../lib/view/shared/domains.ts";
 import { aService } from "../services.ts";
 
 const texts = (...args: Parameters<typeof domainsOf>) => domainsOf(...args).map(({ text }) => text);
@@ -45,7 +45,7 @@ function settle(...services: ReturnType<typeof aService>[]) {
     key: `${service.namespace}/${service.name}`,
     domains: domainsOf(service, []),
   }));
-  return settleDomains(claims, "default", "port 80");
+  return resolveDomains(claims, "default", "port 80");
 }
 
 Deno.test("domains: a full host wins over an alias, an alias over a derived name, whoever comes first", () => {

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { envoyPattern, fitsPattern, re2Pattern } from "../../../lib/view/shared/pattern.ts";
+import { envoyPattern, matchesRe2, re2Pattern } from "../../../lib/view/shared/pattern.ts";
 
 Deno.test("grpc pattern: what RE2 takes is taken", () => {
   const taken = [
@@ -68,12 +68,12 @@ Deno.test("grpc pattern: what RE2 refuses is refused", () => {
 });
 
 Deno.test("grpc pattern: a text fits as a whole", () => {
-  assertEquals(fitsPattern("POST", re2Pattern("P.*")!), true);
-  assertEquals(fitsPattern("POST", re2Pattern("GET|POST")!), true);
-  assertEquals(fitsPattern("POST", re2Pattern("(?i)post")!), true);
-  assertEquals(fitsPattern("POST", re2Pattern("post")!), false);
-  assertEquals(fitsPattern("POST", re2Pattern("PO")!), false);
-  assertEquals(fitsPattern("POST", re2Pattern("(?P<m>POST)")!), true);
+  assertEquals(matchesRe2("POST", re2Pattern("P.*")!), true);
+  assertEquals(matchesRe2("POST", re2Pattern("GET|POST")!), true);
+  assertEquals(matchesRe2("POST", re2Pattern("(?i)post")!), true);
+  assertEquals(matchesRe2("POST", re2Pattern("post")!), false);
+  assertEquals(matchesRe2("POST", re2Pattern("PO")!), false);
+  assertEquals(matchesRe2("POST", re2Pattern("(?P<m>POST)")!), true);
 });
 
 /** Each is refused by one client at least, whatever others say. */
@@ -130,7 +130,7 @@ Deno.test("pattern: a stock Envoy is given what it takes, as it is written", () 
 Deno.test("pattern: one that others would try for ever is answered", () => {
   // Never by one that goes back: a test that ends is the proof.
   const pattern = re2Pattern(".*".repeat(80) + "x");
-  assertEquals(fitsPattern("P".repeat(400), pattern!), false);
+  assertEquals(matchesRe2("P".repeat(400), pattern!), false);
   assertEquals(re2Pattern(".*".repeat(200) + "x"), undefined);
-  assertEquals(fitsPattern("POST", ".*".repeat(200) + "x"), false);
+  assertEquals(matchesRe2("POST", ".*".repeat(200) + "x"), false);
 });

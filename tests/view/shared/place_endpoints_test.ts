@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import type { Endpoint, ServicePort } from "../../../lib/model/service.ts";
-import { placeEndpoints } from "../../../lib/view/shared/place_endpoints.ts";
+import { groupEndpoints } from "../../../lib/view/shared/place_endpoints.ts";
 import { aService } from "../services.ts";
 
 const HTTP: ServicePort = { name: "http-80", number: 80, protocol: "HTTP" };
@@ -19,7 +19,7 @@ function endpoint(address: string, extra: Partial<Endpoint> = {}): Endpoint {
 }
 
 function place(endpoints: Endpoint[], extra = {}, port = HTTP) {
-  return placeEndpoints(aService("a/b", { endpoints, ...extra }), port);
+  return groupEndpoints(aService("a/b", { endpoints, ...extra }), port);
 }
 
 Deno.test("place endpoints: by its own port, else the target port, else the service's; not where it names others only", () => {

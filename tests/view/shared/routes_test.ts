@@ -151,7 +151,7 @@ Deno.test("destinations: the only port of another service is meant where none is
     (one) => one.hosts.includes("unserved.example") ? [] : [one],
   );
   assertEquals(
-    Array.from(found, ([host, { usualPort }]) => [host, usualPort]),
+    Array.from(found, ([host, { defaultPort }]) => [host, defaultPort]),
     [
       ["b.example", undefined],
       ["c.example", undefined],

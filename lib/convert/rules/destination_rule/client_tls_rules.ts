@@ -4,22 +4,22 @@
  * @module
  */
 import type { ClientTLSSettings } from "../../../wire/istio.ts";
-import { enumerate, quote } from "../names.ts";
+import { formatNames, quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
 
 type TlsRule = PartRule<ClientTLSSettings>;
 
 const CONFIG_MAP = "configmap://";
 
-const FILES = ["clientCertificate", "privateKey", "caCertificates", "caCrl"] as const;
+const FILE_FIELDS = ["clientCertificate", "privateKey", "caCertificates", "caCrl"] as const;
 
-const credentialPlace: TlsRule = {
+const configMapNamespace: TlsRule = {
   id: "istio/tls-config-map",
   severity: "error",
   check: ({ credentialName }, report, { namespace }) => {
     if (!credentialName.startsWith(CONFIG_MAP)) return;
-    const [place = "", name = ""] = credentialName.slice(CONFIG_MAP.length).split("/");
-    if (place !== "" && name !== "" && place === namespace) return;
+    const [configNamespace = "", name = ""] = credentialName.slice(CONFIG_MAP.length).split("/");
+    if (configNamespace !== "" && name !== "" && configNamespace === namespace) return;
     report({
       path: ["credentialName"],
       message: `${quote(credentialName)} does not name a ConfigMap in namespace ${
@@ -30,19 +30,19 @@ const credentialPlace: TlsRule = {
   },
 };
 
-const unverified: TlsRule = {
+const skipVerify: TlsRule = {
   id: "istio/tls-skip-verify",
   severity: "error",
   check: (tls, report) => {
     if (tls.insecureSkipVerify?.value !== true) return;
     if (tls.mode !== "SIMPLE" && tls.mode !== "MUTUAL") return;
-    const contrary = [
+    const conflicting = [
       ...(tls.caCertificates !== "" ? ["caCertificates"] : []),
       // In MUTUAL mode the credential may contain only the client certificate.
       ...(tls.credentialName !== "" && tls.mode === "SIMPLE" ? ["credentialName"] : []),
       ...(tls.subjectAltNames.length > 0 ? ["subjectAltNames"] : []),
     ];
-    for (const name of contrary) {
+    for (const name of conflicting) {
       report({
         path: [name],
         message: `\`${name}\` conflicts with \`insecureSkipVerify\`, which disables verification`,
@@ -57,7 +57,7 @@ const credentialOrFiles: TlsRule = {
   severity: "error",
   check: (tls, report) => {
     if (!usesCredential(tls)) return;
-    for (const name of FILES) {
+    for (const name of FILE_FIELDS) {
       if (tls[name] === "") continue;
       report({
         path: [name],
@@ -89,21 +89,21 @@ const ignored: TlsRule = {
   severity: "warning",
   check: (tls, report) => {
     if (tls.mode !== "ISTIO_MUTUAL" && tls.mode !== "DISABLE") return;
-    const names = [...FILES, "credentialName" as const].filter((name) => tls[name] !== "");
+    const names = [...FILE_FIELDS, "credentialName" as const].filter((name) => tls[name] !== "");
     if (names.length === 0) return;
     report({
       path: [names[0]!],
       message: tls.mode === "DISABLE"
-        ? `mode DISABLE uses plaintext and ignores ${enumerate(names)}`
-        : `mode ISTIO_MUTUAL uses Istio's certificates and ignores ${enumerate(names)}`,
+        ? `mode DISABLE uses plaintext and ignores ${formatNames(names)}`
+        : `mode ISTIO_MUTUAL uses Istio's certificates and ignores ${formatNames(names)}`,
       hint: "use mode SIMPLE, or MUTUAL with your own certificate",
     });
   },
 };
 
 export const CLIENT_TLS_RULES: readonly TlsRule[] = [
-  credentialPlace,
-  unverified,
+  configMapNamespace,
+  skipVerify,
   credentialOrFiles,
   mutualFiles,
   ignored,

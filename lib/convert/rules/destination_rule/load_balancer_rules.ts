@@ -119,7 +119,7 @@ const warmupDuration: BalancerRule = {
 };
 
 /** Load balancers for which Istio applies warmup. */
-const WARMING: ReadonlySet<unknown> = new Set([
+const WARMUP_BALANCERS: ReadonlySet<unknown> = new Set([
   undefined,
   "UNSPECIFIED",
   "ROUND_ROBIN",
@@ -136,7 +136,9 @@ const warmupIgnored: BalancerRule = {
       : warmupDurationSecs !== undefined
       ? "warmupDurationSecs"
       : undefined;
-    if (name === undefined || (consistentHash === undefined && WARMING.has(simple))) return;
+    if (name === undefined || (consistentHash === undefined && WARMUP_BALANCERS.has(simple))) {
+      return;
+    }
     report({
       path: [name],
       message: `with ${consistentHash === undefined ? simple : "a consistent hash"}, ` +
@@ -158,7 +160,7 @@ export const LOAD_BALANCER_RULES: readonly BalancerRule[] = [
 ];
 
 /** Whether the deprecated `consistentHash.minimumRingSize` is set. */
-export function namesRingSize({ consistentHash }: LoadBalancerSettings): boolean {
+export function hasDeprecatedRingSize({ consistentHash }: LoadBalancerSettings): boolean {
   return consistentHash !== undefined && !isZero(consistentHash.minimumRingSize);
 }
 

@@ -18,9 +18,9 @@ const TOPOLOGY_LABELS: ReadonlySet<string> = new Set([
   "topology.istio.io/subzone",
 ]);
 
-const WHOLE = 100;
+const TOTAL_WEIGHT = 100;
 
-const either: BalancerRule = {
+const localityOrZoneAware: BalancerRule = {
   id: "istio/locality-or-zone-aware",
   severity: "error",
   check: ({ localityLbSetting, zoneAwareLbSetting }, report) => {
@@ -54,8 +54,8 @@ const weights: BalancerRule = {
     localityLbSetting?.distribute.forEach(({ to }, index) => {
       const path = ["localityLbSetting", "distribute", index, "to"];
       const entries = Object.entries(to);
-      const wrong = entries.filter(([, weight]) => weight < 1 || weight > WHOLE);
-      for (const [locality, weight] of wrong) {
+      const invalid = entries.filter(([, weight]) => weight < 1 || weight > TOTAL_WEIGHT);
+      for (const [locality, weight] of invalid) {
         report({
           path: [...path, locality],
           message: `invalid locality weight ${weight}`,
@@ -63,7 +63,7 @@ const weights: BalancerRule = {
         });
       }
       const total = entries.reduce((sum, [, weight]) => sum + weight, 0);
-      if (wrong.length > 0 || total === WHOLE) return;
+      if (invalid.length > 0 || total === TOTAL_WEIGHT) return;
       report({
         path,
         message: `locality weights add up to ${total}`,
@@ -132,7 +132,7 @@ const priorityLabels: BalancerRule = {
 };
 
 export const LOCALITY_RULES: readonly BalancerRule[] = [
-  either,
+  localityOrZoneAware,
   distributeOrFailover,
   weights,
   names,

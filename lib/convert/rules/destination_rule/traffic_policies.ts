@@ -5,7 +5,7 @@
  * @module
  */
 import type { DestinationRule, TrafficPolicy } from "../../../wire/istio.ts";
-import { type Placed, placed } from "../part_rules.ts";
+import { type Located, locateParts } from "../part_rules.ts";
 
 /** Settings that can be specified per port as well as per host. */
 export type PolicySettings = Pick<
@@ -19,20 +19,20 @@ export const SETTINGS = ["loadBalancer", "connectionPool", "outlierDetection", "
 /** Yields the top-level policy and the subset policies. */
 export function* policiesOf(
   { trafficPolicy, subsets }: DestinationRule,
-): Iterable<Placed<TrafficPolicy>> {
+): Iterable<Located<TrafficPolicy>> {
   if (trafficPolicy !== undefined) yield [["trafficPolicy"], trafficPolicy];
-  yield* placed(["subsets"], subsets, "trafficPolicy", (subset) => subset.trafficPolicy);
+  yield* locateParts(["subsets"], subsets, "trafficPolicy", (subset) => subset.trafficPolicy);
 }
 
 /** Returns a function that yields one setting from every policy, including port-level ones. */
 export function settingsOf<Name extends keyof PolicySettings>(
   name: Name,
-): (rule: DestinationRule) => Iterable<Placed<NonNullable<PolicySettings[Name]>>> {
+): (rule: DestinationRule) => Iterable<Located<NonNullable<PolicySettings[Name]>>> {
   return function* (rule) {
     for (const [path, policy] of policiesOf(rule)) {
       const settings: PolicySettings[Name] = policy[name];
       if (settings !== undefined) yield [[...path, name], settings as NonNullable<typeof settings>];
-      yield* placed(
+      yield* locateParts(
         [...path, "portLevelSettings"],
         policy.portLevelSettings,
         name,

@@ -7,7 +7,7 @@ import type { DestinationRule, TrafficPolicy } from "../../../wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";
 import { CLIENT_TLS_RULES } from "./client_tls_rules.ts";
 import { CONNECTION_POOL_RULES } from "./connection_pool_rules.ts";
-import { LOAD_BALANCER_RULES, namesRingSize } from "./load_balancer_rules.ts";
+import { hasDeprecatedRingSize, LOAD_BALANCER_RULES } from "./load_balancer_rules.ts";
 import { isDomain, quote } from "../names.ts";
 import { OUTLIER_DETECTION_RULES } from "./outlier_detection_rules.ts";
 import { forParts, type PartRule } from "../part_rules.ts";
@@ -17,7 +17,7 @@ import { policiesOf, SETTINGS, settingsOf } from "./traffic_policies.ts";
 
 type PolicyRule = PartRule<TrafficPolicy>;
 
-const NOTHING = {
+const EMPTY_POLICY = {
   message: "traffic policy is empty",
   hint: `set one of ${SETTINGS.join(", ")}, or remove it`,
 };
@@ -27,12 +27,12 @@ const empty: PolicyRule = {
   severity: "error",
   check: (policy, report) => {
     const names = [...SETTINGS, "tunnel", "proxyProtocol", "retryBudget"] as const;
-    const says = policy.portLevelSettings.length > 0 ||
+    const hasSettings = policy.portLevelSettings.length > 0 ||
       names.some((name) => policy[name] !== undefined);
-    if (!says) report({ path: [], ...NOTHING });
+    if (!hasSettings) report({ path: [], ...EMPTY_POLICY });
     policy.portLevelSettings.forEach((port, index) => {
       if (SETTINGS.some((name) => port[name] !== undefined)) return;
-      report({ path: ["portLevelSettings", index], ...NOTHING });
+      report({ path: ["portLevelSettings", index], ...EMPTY_POLICY });
     });
   },
 };
@@ -120,7 +120,7 @@ const ringSize: Rule<DestinationRule> = {
   severity: "warning",
   check: ({ spec: { trafficPolicy } }, report) => {
     const balancer = trafficPolicy?.loadBalancer;
-    if (balancer === undefined || !namesRingSize(balancer)) return;
+    if (balancer === undefined || !hasDeprecatedRingSize(balancer)) return;
     report({
       path: ["trafficPolicy", "loadBalancer", "consistentHash", "minimumRingSize"],
       message: "`minimumRingSize` is deprecated here",

@@ -8,7 +8,7 @@
 export const HTTP_CONNECTION_MANAGER = "envoy.filters.network.http_connection_manager";
 
 /** The deprecated name of {@link HTTP_CONNECTION_MANAGER}. */
-export const OLD_HTTP_CONNECTION_MANAGER = "envoy.http_connection_manager";
+export const DEPRECATED_HTTP_CONNECTION_MANAGER = "envoy.http_connection_manager";
 
 const HTTP_NAMES = [
   "buffer",
@@ -43,7 +43,7 @@ const NETWORK_NAMES = [
   "tcp_proxy",
 ];
 
-const NEW_NAMES: ReadonlyMap<string, string> = new Map([
+const CANONICAL_NAMES: ReadonlyMap<string, string> = new Map([
   ...HTTP_NAMES.map((name) => [`envoy.${name}`, `envoy.filters.http.${name}`] as const),
   ["envoy.http_dynamo_filter", "envoy.filters.http.dynamo"],
   ["envoy.rate_limit", "envoy.filters.http.ratelimit"],
@@ -56,6 +56,6 @@ const NEW_NAMES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns the canonical name for a deprecated filter name, or undefined for any other name. */
-export function newFilterName(name: string): string | undefined {
-  return NEW_NAMES.get(name);
+export function canonicalFilterName(name: string): string | undefined {
+  return CANONICAL_NAMES.get(name);
 }

@@ -6,15 +6,15 @@
  */
 import type { EnvoyFilter, EnvoyFilterEnvoyConfigObjectPatch } from "../../../wire/istio.ts";
 import {
+  canonicalFilterName,
+  DEPRECATED_HTTP_CONNECTION_MANAGER,
   HTTP_CONNECTION_MANAGER,
-  newFilterName,
-  OLD_HTTP_CONNECTION_MANAGER,
 } from "./envoy_filter_names.ts";
 import { ENVOY_PATCH_RULES } from "./envoy_patch_rules.ts";
 import { goRegexError } from "../syntax/go_regex.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
-import { enumerate, quote } from "../names.ts";
-import { forParts, type PartRule, type Placed } from "../part_rules.ts";
+import { formatNames, quote } from "../names.ts";
+import { forParts, type Located, type PartRule } from "../part_rules.ts";
 import type { Path, Rule } from "../rule.ts";
 import { selectorRules, workloadSelectorOf } from "../selectors.ts";
 
@@ -66,10 +66,10 @@ const incomplete: PartRule<ConfigPatch> = {
 };
 
 /** Istio ignores longer `proxyVersion` expressions. In bytes. */
-const LONGEST_VERSION = 1024;
+const MAX_VERSION_BYTES = 1024;
 
 function isLongVersion(version: string): boolean {
-  return new TextEncoder().encode(version).length > LONGEST_VERSION;
+  return new TextEncoder().encode(version).length > MAX_VERSION_BYTES;
 }
 
 const version: PartRule<ConfigPatch> = {
@@ -95,7 +95,7 @@ const longVersion: PartRule<ConfigPatch> = {
     if (!isLongVersion(match?.proxy?.proxyVersion ?? "")) return;
     report({
       path: ["match", "proxy", "proxyVersion"],
-      message: `a regular expression longer than ${LONGEST_VERSION} bytes is ignored`,
+      message: `a regular expression longer than ${MAX_VERSION_BYTES} bytes is ignored`,
       hint: "for example ^1\\.29.*",
     });
   },
@@ -104,7 +104,7 @@ const longVersion: PartRule<ConfigPatch> = {
 const OBJECT_MATCHES = ["listener", "routeConfiguration", "cluster", "waypoint"] as const;
 
 /** The match type allowed for each `applyTo`. Istio does not check the values missing here. */
-const MATCH_OF: ReadonlyMap<ConfigPatch["applyTo"], typeof OBJECT_MATCHES[number]> = new Map([
+const MATCH_TYPES: ReadonlyMap<ConfigPatch["applyTo"], typeof OBJECT_MATCHES[number]> = new Map([
   ["LISTENER", "listener"],
   ["FILTER_CHAIN", "listener"],
   ["NETWORK_FILTER", "listener"],
@@ -119,7 +119,7 @@ const objectMatch: PartRule<ConfigPatch> = {
   id: "istio/envoy-match-object",
   severity: "error",
   check: ({ applyTo, match }, report) => {
-    const wanted = MATCH_OF.get(applyTo);
+    const wanted = MATCH_TYPES.get(applyTo);
     if (wanted === undefined) return;
     const found = OBJECT_MATCHES.find((name) => match?.[name] !== undefined);
     if (found === undefined || match?.[wanted] !== undefined) return;
@@ -135,7 +135,7 @@ const FILTER_PATH: Path = ["match", "listener", "filterChain", "filter"];
 
 /** Returns the filter that a listener patch matches, if any. */
 function filterOf({ applyTo, match }: ConfigPatch) {
-  return MATCH_OF.get(applyTo) === "listener" ? match?.listener?.filterChain?.filter : undefined;
+  return MATCH_TYPES.get(applyTo) === "listener" ? match?.listener?.filterChain?.filter : undefined;
 }
 
 const filterMatch: PartRule<ConfigPatch> = {
@@ -158,7 +158,7 @@ const filterMatch: PartRule<ConfigPatch> = {
         message: `${patch.applyTo} does not support a subfilter match`,
         hint: "apply the patch to HTTP_FILTER, or remove `subFilter`",
       });
-    } else if (name !== HTTP_CONNECTION_MANAGER && name !== OLD_HTTP_CONNECTION_MANAGER) {
+    } else if (name !== HTTP_CONNECTION_MANAGER && name !== DEPRECATED_HTTP_CONNECTION_MANAGER) {
       report({
         path: [...FILTER_PATH, "name"],
         message: `filter ${quote(name)} has no subfilters`,
@@ -200,12 +200,12 @@ const filterName: PartRule<ConfigPatch> = {
       [[...FILTER_PATH, "subFilter", "name"], filter?.subFilter?.name],
     ] as const;
     for (const [path, name] of names) {
-      const now = newFilterName(name ?? "");
-      if (now === undefined) continue;
+      const canonical = canonicalFilterName(name ?? "");
+      if (canonical === undefined) continue;
       report({
         path,
         message: `filter name ${quote(name!)} is deprecated`,
-        hint: `use ${now}`,
+        hint: `use ${canonical}`,
       });
     }
   },
@@ -229,13 +229,13 @@ const operation: PartRule<ConfigPatch> = {
   id: "pinnace/envoy-operation",
   severity: "warning",
   check: ({ applyTo, patch }, report) => {
-    const useful = OPERATIONS.get(applyTo);
+    const effective = OPERATIONS.get(applyTo);
     const found = patch?.operation ?? "INVALID";
-    if (useful === undefined || found === "INVALID" || useful.includes(found)) return;
+    if (effective === undefined || found === "INVALID" || effective.includes(found)) return;
     report({
       path: ["patch", "operation"],
       message: `Istio ignores ${found} when the patch applies to ${applyTo}`,
-      hint: `use ${enumerate(useful.map(String))}`,
+      hint: `use ${formatNames(effective.map(String))}`,
     });
   },
 };
@@ -244,7 +244,12 @@ const operation: PartRule<ConfigPatch> = {
  * Operations whose result depends on the order of EnvoyFilters. If Istio ignores the operation,
  * `pinnace/envoy-operation` reports it instead.
  */
-const RELATIVE: readonly Operation[] = ["INSERT_BEFORE", "INSERT_AFTER", "REPLACE", "REMOVE"];
+const RELATIVE_OPERATIONS: readonly Operation[] = [
+  "INSERT_BEFORE",
+  "INSERT_AFTER",
+  "REPLACE",
+  "REMOVE",
+];
 
 /** Mirrors the `istioctl` analyzer IST0151. */
 const order: Rule<EnvoyFilter> = {
@@ -254,7 +259,7 @@ const order: Rule<EnvoyFilter> = {
     if (spec.priority !== 0) return;
     for (const [path, { applyTo, patch }] of patchesOf(spec)) {
       const found = patch?.operation ?? "INVALID";
-      if (!RELATIVE.includes(found)) continue;
+      if (!RELATIVE_OPERATIONS.includes(found)) continue;
       if (OPERATIONS.get(applyTo)?.includes(found) === false) continue;
       report({
         path: [...path, "patch", "operation"],
@@ -267,7 +272,7 @@ const order: Rule<EnvoyFilter> = {
 };
 
 /** Yields the patches to validate. Istio does not validate waypoint patches. */
-function* patchesOf({ configPatches }: EnvoyFilter): Iterable<Placed<ConfigPatch>> {
+function* patchesOf({ configPatches }: EnvoyFilter): Iterable<Located<ConfigPatch>> {
   for (const [index, patch] of configPatches.entries()) {
     if (patch.match?.context !== "WAYPOINT") yield [["configPatches", index], patch];
   }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { readEnvoyJson, unconfigured } from "../../../wire/envoy_json.ts";
+import { readEnvoyJson, unconfiguredExtensions } from "../../../wire/envoy_json.ts";
 import type { EnvoyFilterEnvoyConfigObjectPatch } from "../../../wire/istio.ts";
 import type { IstioJson, JsonProblem } from "../../../wire/istio_json.ts";
 import { quote } from "../names.ts";
@@ -13,7 +13,7 @@ import type { Path, Report } from "../rule.ts";
 type ConfigPatch = EnvoyFilterEnvoyConfigObjectPatch;
 
 /** The message type of the patch value for each `applyTo`. */
-const MESSAGES: ReadonlyMap<ConfigPatch["applyTo"], string> = new Map([
+const MESSAGE_TYPES: ReadonlyMap<ConfigPatch["applyTo"], string> = new Map([
   ["CLUSTER", "envoy.config.cluster.v3.Cluster"],
   ["LISTENER", "envoy.config.listener.v3.Listener"],
   ["ROUTE_CONFIGURATION", "envoy.config.route.v3.RouteConfiguration"],
@@ -33,27 +33,27 @@ const MESSAGES: ReadonlyMap<ConfigPatch["applyTo"], string> = new Map([
 const VALUE_PATH: Path = ["patch", "value"];
 
 /** A parsed patch value, cached because several rules use it. */
-interface Read extends IstioJson {
+interface ParsedValue extends IstioJson {
   readonly typeName: string;
 }
 
-const reads = new WeakMap<ConfigPatch, Read>();
+const parsedValues = new WeakMap<ConfigPatch, ParsedValue>();
 
 /** Parses the patch value. Returns undefined if there is no value or its type is unknown. */
-function readValue(configPatch: ConfigPatch): Read | undefined {
-  const typeName = MESSAGES.get(configPatch.applyTo);
+function parseValue(configPatch: ConfigPatch): ParsedValue | undefined {
+  const typeName = MESSAGE_TYPES.get(configPatch.applyTo);
   const value = configPatch.patch?.value;
   if (typeName === undefined || value === undefined) return undefined;
-  let read = reads.get(configPatch);
-  if (read === undefined) {
-    read = { typeName, ...readEnvoyJson(typeName, value) };
-    reads.set(configPatch, read);
+  let parsed = parsedValues.get(configPatch);
+  if (parsed === undefined) {
+    parsed = { typeName, ...readEnvoyJson(typeName, value) };
+    parsedValues.set(configPatch, parsed);
   }
-  return read;
+  return parsed;
 }
 
-function tell(configPatch: ConfigPatch, kind: JsonProblem["kind"], report: Report): void {
-  for (const problem of readValue(configPatch)?.problems ?? []) {
+function reportProblems(configPatch: ConfigPatch, kind: JsonProblem["kind"], report: Report): void {
+  for (const problem of parseValue(configPatch)?.problems ?? []) {
     if (problem.kind !== kind) continue;
     const { path, message, hint } = problem;
     report({ path: [...VALUE_PATH, ...path], message, ...(hint === undefined ? {} : { hint }) });
@@ -65,37 +65,37 @@ const value: PartRule<ConfigPatch> = {
   severity: "error",
   check: (configPatch, report) => {
     const { applyTo, patch } = configPatch;
-    if (patch?.value !== undefined && applyTo !== "INVALID" && !MESSAGES.has(applyTo)) {
+    if (patch?.value !== undefined && applyTo !== "INVALID" && !MESSAGE_TYPES.has(applyTo)) {
       report({
         path: ["applyTo"],
         message: `unsupported \`applyTo\` value ${applyTo}`,
         hint: "for example HTTP_FILTER or CLUSTER",
       });
     }
-    tell(configPatch, "value", report);
+    reportProblems(configPatch, "value", report);
   },
 };
 
 const field: PartRule<ConfigPatch> = {
   id: "istio/envoy-patch-field",
   severity: "warning",
-  check: (configPatch, report) => tell(configPatch, "unknown-field", report),
+  check: (configPatch, report) => reportProblems(configPatch, "unknown-field", report),
 };
 
 const conflict: PartRule<ConfigPatch> = {
   id: "pinnace/envoy-patch-conflict",
   severity: "warning",
-  check: (configPatch, report) => tell(configPatch, "conflict", report),
+  check: (configPatch, report) => reportProblems(configPatch, "conflict", report),
 };
 
 const typedConfig: PartRule<ConfigPatch> = {
   id: "istio/envoy-typed-config",
   severity: "warning",
   check: (configPatch, report) => {
-    const read = readValue(configPatch);
+    const parsed = parseValue(configPatch);
     // Istio runs this check only on values that parsed without problems.
-    if (read?.message === undefined) return;
-    for (const { path, name } of unconfigured(read.typeName, read.message)) {
+    if (parsed?.message === undefined) return;
+    for (const { path, name } of unconfiguredExtensions(parsed.typeName, parsed.message)) {
       report({
         path: [...VALUE_PATH, ...path],
         message: `${

@@ -9,7 +9,7 @@ import type {
   Telemetry,
 } from "../../../wire/istio.ts";
 import { quote } from "../names.ts";
-import { forParts, type PartRule, type Placed } from "../part_rules.ts";
+import { forParts, type Located, type PartRule } from "../part_rules.ts";
 import type { Rule } from "../rule.ts";
 
 const customMetric: PartRule<MetricsOverrides> = {
@@ -52,10 +52,10 @@ export const TELEMETRY_METRIC_RULES: readonly Rule<Telemetry>[] = forParts(
   overridesOf,
 );
 
-function* overridesOf({ metrics }: Telemetry): Iterable<Placed<MetricsOverrides>> {
+function* overridesOf({ metrics }: Telemetry): Iterable<Located<MetricsOverrides>> {
   for (const [index, { overrides }] of metrics.entries()) {
-    for (const [place, override] of overrides.entries()) {
-      yield [["metrics", index, "overrides", place], override];
+    for (const [overrideIndex, override] of overrides.entries()) {
+      yield [["metrics", index, "overrides", overrideIndex], override];
     }
   }
 }

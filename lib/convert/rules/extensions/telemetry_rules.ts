@@ -4,7 +4,7 @@
  * @module
  */
 import type { ProviderRef, Telemetry, TracingCustomTag } from "../../../wire/istio.ts";
-import { celFault } from "../syntax/cel.ts";
+import { findCelError } from "../syntax/cel.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { quote } from "../names.ts";
 import type { Rule } from "../rule.ts";
@@ -20,10 +20,10 @@ const provider: Rule<Telemetry> = {
         { providers }: { readonly providers: readonly ProviderRef[] },
         index,
       ) =>
-        providers.forEach(({ name }, place) => {
+        providers.forEach(({ name }, providerIndex) => {
           if (name !== "") return;
           report({
-            path: [section, index, "providers", place, "name"],
+            path: [section, index, "providers", providerIndex, "name"],
             message: "provider name is required",
             hint: "use one of the `extensionProviders` in the mesh config",
           });
@@ -56,11 +56,11 @@ const sampling: Rule<Telemetry> = {
   severity: "error",
   check: ({ spec }, report) => {
     spec.tracing.forEach(({ randomSamplingPercentage }, index) => {
-      const share = randomSamplingPercentage?.value ?? 0;
-      if (!(share < 0 || share > 100)) return;
+      const percentage = randomSamplingPercentage?.value ?? 0;
+      if (!(percentage < 0 || percentage > 100)) return;
       report({
         path: ["tracing", index, "randomSamplingPercentage"],
-        message: `invalid percentage ${share}`,
+        message: `invalid percentage ${percentage}`,
         hint: "use 0 to 100; 0.5 traces one request in 200",
       });
     });
@@ -75,7 +75,7 @@ const customTag: Rule<Telemetry> = {
       for (const name in customTags) {
         const path = ["tracing", index, "customTags", name];
         if (name === "") report({ path, message: "tag name is required" });
-        const missing = missingOf(customTags[name]!);
+        const missing = emptySourcePath(customTags[name]!);
         if (missing === undefined) continue;
         report({
           path: [...path, ...missing],
@@ -92,13 +92,13 @@ const filter: Rule<Telemetry> = {
   check: ({ spec }, report) => {
     spec.accessLogging.forEach(({ filter }, index) => {
       if (filter === undefined) return;
-      const fault = celFault(filter.expression);
-      if (fault === undefined) return;
+      const error = findCelError(filter.expression);
+      if (error === undefined) return;
       report({
         path: ["accessLogging", index, "filter", "expression"],
         message: filter.expression === ""
           ? "filter expression is required"
-          : `invalid CEL expression at character ${fault.at + 1}: ${fault.message}`,
+          : `invalid CEL expression at character ${error.at + 1}: ${error.message}`,
         hint: "for example response.code >= 500",
       });
     });
@@ -117,7 +117,7 @@ export const TELEMETRY_RULES: readonly Rule<Telemetry>[] = [
 ];
 
 /** Returns the path of the tag's value source if it is empty. */
-function missingOf({ literal, header, environment }: TracingCustomTag): string[] | undefined {
+function emptySourcePath({ literal, header, environment }: TracingCustomTag): string[] | undefined {
   if (literal?.value === "") return ["literal", "value"];
   if (header?.name === "") return ["header", "name"];
   return environment?.name === "" ? ["environment", "name"] : undefined;

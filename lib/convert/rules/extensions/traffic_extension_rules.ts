@@ -11,7 +11,7 @@ import { TARGET_RULES } from "../target_rules.ts";
 import { MATCH_PORT, WASM_RULES } from "./wasm_rules.ts";
 
 /** Maximum size of a Lua script, in bytes. */
-const SCRIPT_LENGTH = 65_536;
+const MAX_SCRIPT_BYTES = 65_536;
 
 const body: Rule<TrafficExtension> = {
   id: "istio/extension-body",
@@ -36,8 +36,8 @@ const script: Rule<TrafficExtension> = {
     const path = ["lua", "inlineCode"];
     const { inlineCode } = spec.lua;
     if (inlineCode === "") return report({ path, message: "Lua script is empty" });
-    if (new TextEncoder().encode(inlineCode).length <= SCRIPT_LENGTH) return;
-    report({ path, message: `Lua script exceeds ${SCRIPT_LENGTH} bytes` });
+    if (new TextEncoder().encode(inlineCode).length <= MAX_SCRIPT_BYTES) return;
+    report({ path, message: `Lua script exceeds ${MAX_SCRIPT_BYTES} bytes` });
   },
 };
 

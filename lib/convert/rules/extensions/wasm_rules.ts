@@ -25,8 +25,8 @@ export interface TrafficMatch {
 }
 
 const SCHEMES: ReadonlySet<string> = new Set(["", "file", "http", "https", "oci"]);
-const SECRET_LENGTH = 253;
-const NAME_LENGTH = 256;
+const MAX_SECRET_NAME_BYTES = 253;
+const MAX_NAME_BYTES = 256;
 const encoder = new TextEncoder();
 
 const url: PartRule<WasmModule> = {
@@ -62,11 +62,11 @@ const names: PartRule<WasmModule> = {
   id: "istio/wasm-name-length",
   severity: "error",
   check: ({ imagePullSecret, pluginName }, report) => {
-    if (isLonger(imagePullSecret, SECRET_LENGTH)) {
-      report({ path: ["imagePullSecret"], message: `name exceeds ${SECRET_LENGTH} bytes` });
+    if (exceedsBytes(imagePullSecret, MAX_SECRET_NAME_BYTES)) {
+      report({ path: ["imagePullSecret"], message: `name exceeds ${MAX_SECRET_NAME_BYTES} bytes` });
     }
-    if (isLonger(pluginName, NAME_LENGTH)) {
-      report({ path: ["pluginName"], message: `name exceeds ${NAME_LENGTH} bytes` });
+    if (exceedsBytes(pluginName, MAX_NAME_BYTES)) {
+      report({ path: ["pluginName"], message: `name exceeds ${MAX_NAME_BYTES} bytes` });
     }
   },
 };
@@ -80,8 +80,8 @@ const environment: PartRule<WasmModule> = {
       const path = ["vmConfig", "env", index];
       if (name === "") {
         report({ path: [...path, "name"], message: "variable name is required" });
-      } else if (isLonger(name, NAME_LENGTH)) {
-        report({ path: [...path, "name"], message: `name exceeds ${NAME_LENGTH} bytes` });
+      } else if (exceedsBytes(name, MAX_NAME_BYTES)) {
+        report({ path: [...path, "name"], message: `name exceeds ${MAX_NAME_BYTES} bytes` });
       }
       if (valueFrom === "INLINE" || value === "") return;
       report({
@@ -118,15 +118,15 @@ export const MATCH_PORT: PartRule<TrafficMatch> = {
  * treated as an image name.
  */
 function schemeOf(text: string): string | undefined {
-  const whole = parseGoRequestUrl(text);
+  const absolute = parseGoRequestUrl(text);
   const image = `http://${text}`;
-  const url = whole ?? parseGoRequestUrl(image);
-  if (url === undefined || parseGoUrl(whole === undefined ? image : text) === undefined) {
+  const url = absolute ?? parseGoRequestUrl(image);
+  if (url === undefined || parseGoUrl(absolute === undefined ? image : text) === undefined) {
     return undefined;
   }
   return url.scheme;
 }
 
-function isLonger(text: string, bytes: number): boolean {
+function exceedsBytes(text: string, bytes: number): boolean {
   return text.length * 3 > bytes && encoder.encode(text).length > bytes;
 }

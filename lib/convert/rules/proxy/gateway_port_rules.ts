@@ -92,15 +92,15 @@ const nameUnique: Rule<Gateway> = {
 
 /** Gateway port rules: those that check one server, and those that compare all servers. */
 export const GATEWAY_PORT_RULES: {
-  readonly ofServers: readonly ServerRule[];
-  readonly ofAll: readonly Rule<Gateway>[];
+  readonly perServer: readonly ServerRule[];
+  readonly perGateway: readonly Rule<Gateway>[];
 } = {
-  ofServers: [required, protocol, number, targetPort, name],
-  ofAll: [nameUnique],
+  perServer: [required, protocol, number, targetPort, name],
+  perGateway: [nameUnique],
 };
 
 /** Whether Istio accepts the server's port. If not, it skips the protocol-specific checks. */
-export function hasSoundPort({ port, bind }: Server): boolean {
+export function hasValidPort({ port, bind }: Server): boolean {
   return port !== undefined && parseProtocol(port.protocol) !== undefined &&
     (isPort(port.number) || (port.number === 0 && isUnix(bind))) &&
     port.targetPort === 0 && port.name !== "";

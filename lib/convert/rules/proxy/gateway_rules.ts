@@ -6,11 +6,11 @@
  */
 import type { Gateway, Server } from "../../../wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";
-import { GATEWAY_PORT_RULES, hasSoundPort } from "./gateway_port_rules.ts";
+import { GATEWAY_PORT_RULES, hasValidPort } from "./gateway_port_rules.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { isIstioLabel, quote, suggestLabel } from "../names.ts";
 import { checkNamespacedHost } from "../namespaced_hosts.ts";
-import { forParts, type PartRule, type Placed, placed } from "../part_rules.ts";
+import { forParts, type Located, locateParts, type PartRule } from "../part_rules.ts";
 import { isHttp, isTls } from "../protocols.ts";
 import type { Metadata, Rule } from "../rule.ts";
 import { SERVER_TLS_RULES } from "./server_tls_rules.ts";
@@ -19,14 +19,14 @@ import { checkUnixPath, isUnix } from "../syntax/unix_sockets.ts";
 type ServerRule = PartRule<Server>;
 
 /** Annotation that marks the Gateways that Istio generates from the Kubernetes Gateway API. */
-const SEMANTICS = "internal.istio.io/gateway-semantics";
+const SEMANTICS_ANNOTATION = "internal.istio.io/gateway-semantics";
 
 const name: Rule<Gateway> = {
   id: "istio/gateway-name",
   severity: "error",
   of: "metadata",
   check: ({ metadata }, report) => {
-    if (isIstioLabel(metadata.name) || isOfKubernetes(metadata)) return;
+    if (isIstioLabel(metadata.name) || isFromGatewayApi(metadata)) return;
     const suggestion = suggestLabel(metadata.name.replaceAll(".", "-"));
     report({
       path: ["name"],
@@ -62,7 +62,7 @@ const hosts: ServerRule = {
         hint: 'use "*" to accept the hosts of every VirtualService',
       });
     }
-    const use = { of: "gateway", none: isOfKubernetes(metadata) } as const;
+    const use = { of: "gateway", none: isFromGatewayApi(metadata) } as const;
     hosts.forEach((host, index) => checkNamespacedHost(["hosts", index], host, use, report));
   },
 };
@@ -86,7 +86,7 @@ const tls: ServerRule = {
   severity: "error",
   check: (server, report) => {
     const { port, tls } = server;
-    if (port === undefined || !hasSoundPort(server)) return;
+    if (port === undefined || !hasValidPort(server)) return;
     if (isTls(port.protocol) === (tls !== undefined)) return;
     if (tls === undefined) {
       return report({
@@ -96,9 +96,9 @@ const tls: ServerRule = {
       });
     }
     // On a plain HTTP port, `tls` can only configure the redirect to HTTPS.
-    const passes = tls.mode === "PASSTHROUGH" || tls.mode === "AUTO_PASSTHROUGH";
+    const isPassthrough = tls.mode === "PASSTHROUGH" || tls.mode === "AUTO_PASSTHROUGH";
     const files = tls.caCertificates + tls.privateKey + tls.serverCertificate;
-    if (isHttp(port.protocol) && passes && files === "") return;
+    if (isHttp(port.protocol) && isPassthrough && files === "") return;
     report({
       path: ["tls"],
       message: `port ${port.number} with protocol ${port.protocol} does not support TLS settings`,
@@ -141,20 +141,20 @@ export const GATEWAY_RULES: readonly Rule<Gateway>[] = [
   ...METADATA_RULES,
   name,
   servers,
-  ...forParts([...GATEWAY_PORT_RULES.ofServers, hosts, bind, tls], serversOf),
-  ...GATEWAY_PORT_RULES.ofAll,
+  ...forParts([...GATEWAY_PORT_RULES.perServer, hosts, bind, tls], serversOf),
+  ...GATEWAY_PORT_RULES.perGateway,
   ...forParts(
     SERVER_TLS_RULES,
-    ({ servers }: Gateway) => placed(["servers"], servers, "tls", (server) => server.tls),
+    ({ servers }: Gateway) => locateParts(["servers"], servers, "tls", (server) => server.tls),
   ),
   redirect,
   selector,
 ];
 
-function* serversOf({ servers }: Gateway): Iterable<Placed<Server>> {
+function* serversOf({ servers }: Gateway): Iterable<Located<Server>> {
   for (const [index, server] of servers.entries()) yield [["servers", index], server];
 }
 
-function isOfKubernetes({ annotations }: Metadata): boolean {
-  return annotations[SEMANTICS] === "gateway";
+function isFromGatewayApi({ annotations }: Metadata): boolean {
+  return annotations[SEMANTICS_ANNOTATION] === "gateway";
 }

@@ -5,7 +5,7 @@
  */
 import type { ProxyConfig } from "../../../wire/istio.ts";
 import type { Rule } from "../rule.ts";
-import { SELECTING_RULES } from "../target_rules.ts";
+import { SELECTOR_KIND_RULES } from "../target_rules.ts";
 
 const concurrency: Rule<ProxyConfig> = {
   id: "istio/proxy-concurrency",
@@ -20,4 +20,7 @@ const concurrency: Rule<ProxyConfig> = {
   },
 };
 
-export const PROXY_CONFIG_RULES: readonly Rule<ProxyConfig>[] = [...SELECTING_RULES, concurrency];
+export const PROXY_CONFIG_RULES: readonly Rule<ProxyConfig>[] = [
+  ...SELECTOR_KIND_RULES,
+  concurrency,
+];

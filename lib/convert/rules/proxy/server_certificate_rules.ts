@@ -4,13 +4,13 @@
  * @module
  */
 import type { ServerTLSSettings } from "../../../wire/istio.ts";
-import { enumerate } from "../names.ts";
+import { formatNames } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
 
 type TlsRule = PartRule<ServerTLSSettings>;
 
 /** Maximum certificates per server. Envoy uses one for each key type. */
-const CERTIFICATES = 2;
+const MAX_CERTIFICATES = 2;
 
 /** All fields that can supply a server's certificates. */
 const CERTIFICATE_FIELDS = [
@@ -67,7 +67,7 @@ const sources: TlsRule = {
     if (names.length < 2) return;
     report({
       path: [names[1]!],
-      message: `server certificates have more than one source: ${enumerate(names)}`,
+      message: `server certificates have more than one source: ${formatNames(names)}`,
       hint: "keep one of them",
     });
   },
@@ -77,7 +77,7 @@ const files: TlsRule = {
   id: "istio/tls-server-certificate",
   severity: "error",
   check: (tls, report) => {
-    if (!terminates(tls) || fetches(tls)) return;
+    if (!terminatesTls(tls) || usesCredential(tls)) return;
     const listed = tls.tlsCertificates.map((pair, index) =>
       [["tlsCertificates", index], pair] as const
     );
@@ -99,7 +99,7 @@ const clientCa: TlsRule = {
   severity: "error",
   check: (tls, report) => {
     if (tls.mode !== "MUTUAL" && tls.mode !== "OPTIONAL_MUTUAL") return;
-    if (fetches(tls) || tls.caCertificates !== "") return;
+    if (usesCredential(tls) || tls.caCertificates !== "") return;
     report({
       path: ["caCertificates"],
       message: `TLS mode ${tls.mode} requires a CA to verify clients`,
@@ -112,11 +112,13 @@ const tooMany: TlsRule = {
   id: "istio/tls-certificates-number",
   severity: "warning",
   check: (tls, report) => {
-    if (!terminates(tls) || fetches(tls) || tls.tlsCertificates.length <= CERTIFICATES) return;
+    if (
+      !terminatesTls(tls) || usesCredential(tls) || tls.tlsCertificates.length <= MAX_CERTIFICATES
+    ) return;
     report({
-      path: ["tlsCertificates", CERTIFICATES],
+      path: ["tlsCertificates", MAX_CERTIFICATES],
       message:
-        `a server can have at most ${CERTIFICATES} certificates, found ${tls.tlsCertificates.length}`,
+        `a server can have at most ${MAX_CERTIFICATES} certificates, found ${tls.tlsCertificates.length}`,
       hint: "use one for RSA and one for ECDSA; define separate servers for other hosts",
     });
   },
@@ -126,7 +128,9 @@ const crl: TlsRule = {
   id: "istio/tls-crl",
   severity: "error",
   check: (tls, report) => {
-    if (tls.caCrl === "" || tls.mode === "ISTIO_MUTUAL" || (terminates(tls) && fetches(tls))) {
+    if (
+      tls.caCrl === "" || tls.mode === "ISTIO_MUTUAL" || (terminatesTls(tls) && usesCredential(tls))
+    ) {
       return;
     }
     if (tls.credentialName !== "") {
@@ -157,11 +161,11 @@ export const SERVER_CERTIFICATE_RULES: readonly TlsRule[] = [
 ];
 
 /** Whether the server terminates TLS with user-supplied certificates. */
-function terminates({ mode }: ServerTLSSettings): boolean {
+function terminatesTls({ mode }: ServerTLSSettings): boolean {
   return mode === "SIMPLE" || mode === "MUTUAL" || mode === "OPTIONAL_MUTUAL";
 }
 
 /** Whether certificates are fetched by credential name. Istio then skips the file checks. */
-function fetches({ credentialName, credentialNames }: ServerTLSSettings): boolean {
+function usesCredential({ credentialName, credentialNames }: ServerTLSSettings): boolean {
   return credentialName !== "" || credentialNames.length > 0;
 }

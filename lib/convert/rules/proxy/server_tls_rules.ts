@@ -35,7 +35,7 @@ const CIPHER_SUITES: ReadonlySet<string> = new Set([
  * Matches a cipher name, as opposed to a cipher list operator, which Istio does not validate. Istio
  * treats the first byte as a character, so outside ASCII only U+05C0 to U+05FF count as operators.
  */
-const NAME = /^[0-9A-Za-z\u{80}-\u{5bf}\u{600}-\u{10ffff}]/u;
+const CIPHER_NAME = /^[0-9A-Za-z\u{80}-\u{5bf}\u{600}-\u{10ffff}]/u;
 
 const VERSIONS = ["TLSV1_0", "TLSV1_1", "TLSV1_2", "TLSV1_3"] as const;
 
@@ -87,13 +87,13 @@ const versions: TlsRule = {
   id: "pinnace/tls-versions",
   severity: "warning",
   check: ({ minProtocolVersion, maxProtocolVersion }, report) => {
-    const least = VERSIONS.findIndex((version) => version === minProtocolVersion);
-    const most = VERSIONS.findIndex((version) => version === maxProtocolVersion);
-    if (most < 0 || least <= most) return;
+    const minIndex = VERSIONS.findIndex((version) => version === minProtocolVersion);
+    const maxIndex = VERSIONS.findIndex((version) => version === maxProtocolVersion);
+    if (maxIndex < 0 || minIndex <= maxIndex) return;
     report({
       path: ["maxProtocolVersion"],
-      message: `minimum version ${VERSIONS[least]} is above maximum version ${
-        VERSIONS[most]
+      message: `minimum version ${VERSIONS[minIndex]} is above maximum version ${
+        VERSIONS[maxIndex]
       }: no client can connect`,
       hint: "swap the two, or remove one",
     });
@@ -112,7 +112,7 @@ export const SERVER_TLS_RULES: readonly TlsRule[] = [
  * Rules for settings that Sidecar listeners do not support; `istio/sidecar-ingress-tls` reports
  * those.
  */
-const NOT_OF_LISTENERS: ReadonlySet<string> = new Set([
+const GATEWAY_ONLY_RULES: ReadonlySet<string> = new Set([
   "istio/tls-istio-mutual",
   "istio/tls-certificate-sources",
   "istio/tls-certificates-number",
@@ -120,9 +120,9 @@ const NOT_OF_LISTENERS: ReadonlySet<string> = new Set([
 
 /** TLS rules for Sidecar ingress listeners. */
 export const LISTENER_TLS_RULES: readonly TlsRule[] = SERVER_TLS_RULES.filter(({ id }) =>
-  !NOT_OF_LISTENERS.has(id)
+  !GATEWAY_ONLY_RULES.has(id)
 );
 
 function isCipherSuite(suite: string): boolean {
-  return CIPHER_SUITES.has(suite) || !NAME.test(suite);
+  return CIPHER_SUITES.has(suite) || !CIPHER_NAME.test(suite);
 }

@@ -6,7 +6,7 @@
 import type { IstioEgressListener, Sidecar } from "../../../wire/istio.ts";
 import { quote } from "../names.ts";
 import { checkNamespacedHost } from "../namespaced_hosts.ts";
-import { forParts, type PartRule, type Placed } from "../part_rules.ts";
+import { forParts, type Located, type PartRule } from "../part_rules.ts";
 import { checkPortNumber } from "../ports.ts";
 import { forEachRepeated } from "../repeated.ts";
 import type { Rule } from "../rule.ts";
@@ -77,10 +77,10 @@ const hostRepeated: ListenerRule = {
   check: ({ hosts }, report, { namespace }) => {
     const known = new Map<string, Set<string>>();
     hosts.forEach((text, index) => {
-      const [place, host] = splitHost(text, namespace);
+      const [hostNamespace, host] = splitHost(text, namespace);
       if (host === undefined) return;
-      const seen = known.get(place) ?? new Set();
-      known.set(place, seen);
+      const seen = known.get(hostNamespace) ?? new Set();
+      known.set(hostNamespace, seen);
       const repeated = host === "*" ? seen.size > 0 : seen.has(host) || seen.has("*");
       seen.add(host);
       if (!repeated) return;
@@ -99,8 +99,8 @@ const everyHost: ListenerRule = {
   check: ({ hosts }, report, { namespace }) => {
     const listed = hosts.map((text) => splitHost(text, namespace))
       .filter(([, host]) => host !== undefined);
-    if (!listed.some(([place, host]) => place === "*" && host === "*")) return;
-    if (listed.every(([place]) => place === "*")) return;
+    if (!listed.some(([hostNamespace, host]) => hostNamespace === "*" && host === "*")) return;
+    if (listed.every(([hostNamespace]) => hostNamespace === "*")) return;
     report({
       path: ["hosts"],
       message: '"*/*" matches every host, so the other entries are redundant',
@@ -150,16 +150,19 @@ export const SIDECAR_EGRESS_RULES: readonly Rule<Sidecar>[] = [
   portUnique,
 ];
 
-function* listenersOf({ egress }: Sidecar): Iterable<Placed<IstioEgressListener>> {
+function* listenersOf({ egress }: Sidecar): Iterable<Located<IstioEgressListener>> {
   for (const [index, listener] of egress.entries()) yield [["egress", index], listener];
 }
 
 /**
  * Splits `namespace/host`. The host is undefined if there is no namespace or it is a `~` exclusion.
  */
-function splitHost(text: string, own: string): [namespace: string, host: string | undefined] {
+function splitHost(
+  text: string,
+  localNamespace: string,
+): [namespace: string, host: string | undefined] {
   const slash = text.indexOf("/");
   if (slash < 0 || text.startsWith("~")) return [text, undefined];
   const namespace = text.slice(0, slash);
-  return [namespace === "." ? own : namespace, text.slice(slash + 1)];
+  return [namespace === "." ? localNamespace : namespace, text.slice(slash + 1)];
 }

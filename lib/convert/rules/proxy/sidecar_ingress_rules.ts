@@ -6,7 +6,7 @@
 import type { IstioIngressListener, Sidecar } from "../../../wire/istio.ts";
 import { CONNECTION_POOL_RULES } from "../destination_rule/connection_pool_rules.ts";
 import { quote } from "../names.ts";
-import { forParts, type PartRule, type Placed, placed } from "../part_rules.ts";
+import { forParts, type Located, locateParts, type PartRule } from "../part_rules.ts";
 import { checkPortNumber, isPort } from "../ports.ts";
 import { isHttp, isTls } from "../protocols.ts";
 import { forEachRepeated } from "../repeated.ts";
@@ -66,7 +66,7 @@ const endpoint: ListenerRule = {
 };
 
 /** TLS fields that Gateway servers support but Sidecar listeners do not. */
-const TLS_FIELDS = [
+const GATEWAY_ONLY_TLS_FIELDS = [
   "subjectAltNames",
   "credentialName",
   "credentialNames",
@@ -78,7 +78,7 @@ const tls: ListenerRule = {
   severity: "error",
   check: ({ port, tls }, report) => {
     if (port === undefined || tls === undefined) return;
-    const unsupported = TLS_FIELDS.filter((name) => tls[name].length > 0);
+    const unsupported = GATEWAY_ONLY_TLS_FIELDS.filter((name) => tls[name].length > 0);
     for (const name of [...unsupported, ...(tls.httpsRedirect ? ["httpsRedirect"] : [])]) {
       report({
         path: ["tls", name],
@@ -136,15 +136,15 @@ export const SIDECAR_INGRESS_RULES: readonly Rule<Sidecar>[] = [
   portUnique,
   ...forParts(
     LISTENER_TLS_RULES,
-    ({ ingress }: Sidecar) => placed(["ingress"], ingress, "tls", (listener) => listener.tls),
+    ({ ingress }: Sidecar) => locateParts(["ingress"], ingress, "tls", (listener) => listener.tls),
   ),
   ...forParts(
     CONNECTION_POOL_RULES,
     ({ ingress }: Sidecar) =>
-      placed(["ingress"], ingress, "connectionPool", (listener) => listener.connectionPool),
+      locateParts(["ingress"], ingress, "connectionPool", (listener) => listener.connectionPool),
   ),
 ];
 
-function* listenersOf({ ingress }: Sidecar): Iterable<Placed<IstioIngressListener>> {
+function* listenersOf({ ingress }: Sidecar): Iterable<Located<IstioIngressListener>> {
   for (const [index, listener] of ingress.entries()) yield [["ingress", index], listener];
 }

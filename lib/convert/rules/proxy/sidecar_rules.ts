@@ -9,7 +9,7 @@ import { CONNECTION_POOL_RULES } from "../destination_rule/connection_pool_rules
 import { checkDestination } from "../virtual_service/destinations.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { isDomain, quote } from "../names.ts";
-import { forParts, type Placed } from "../part_rules.ts";
+import { forParts, type Located } from "../part_rules.ts";
 import type { Rule } from "../rule.ts";
 import { selectorRules, workloadSelectorOf } from "../selectors.ts";
 import { SIDECAR_EGRESS_RULES } from "./sidecar_egress_rules.ts";
@@ -92,7 +92,7 @@ export const SIDECAR_RULES: readonly Rule<Sidecar>[] = [
   ...SIDECAR_INGRESS_RULES,
   ...forParts(CONNECTION_POOL_RULES, function* (
     { inboundConnectionPool: pool }: Sidecar,
-  ): Iterable<Placed<NonNullable<Sidecar["inboundConnectionPool"]>>> {
+  ): Iterable<Located<NonNullable<Sidecar["inboundConnectionPool"]>>> {
     if (pool !== undefined) yield [["inboundConnectionPool"], pool];
   }),
   ...SIDECAR_EGRESS_RULES,

@@ -10,7 +10,7 @@ import { forParts, type PartRule } from "../part_rules.ts";
 import {
   checkAccounts,
   checkAddresses,
-  checkFilled,
+  checkNonEmpty,
   checkPorts,
   checkWildcards,
   type ValuesCheck,
@@ -18,26 +18,26 @@ import {
 import type { Rule } from "../rule.ts";
 
 /** The value check for each condition key. */
-const VALUES: ReadonlyMap<string, ValuesCheck> = new Map([
+const VALUE_CHECKS: ReadonlyMap<string, ValuesCheck> = new Map([
   ["source.ip", checkAddresses],
   ["remote.ip", checkAddresses],
-  ["source.namespace", checkFilled],
+  ["source.namespace", checkNonEmpty],
   ["source.serviceAccount", checkAccounts],
-  ["source.principal", checkFilled],
+  ["source.principal", checkNonEmpty],
   ["source.trustDomain", checkWildcards],
-  ["request.auth.principal", checkFilled],
-  ["request.auth.audiences", checkFilled],
-  ["request.auth.presenter", checkFilled],
+  ["request.auth.principal", checkNonEmpty],
+  ["request.auth.audiences", checkNonEmpty],
+  ["request.auth.presenter", checkNonEmpty],
   ["destination.ip", checkAddresses],
   ["destination.port", checkPorts],
-  ["connection.sni", checkFilled],
+  ["connection.sni", checkNonEmpty],
 ]);
 
 /** Key prefixes that require a name in brackets, as in `request.headers[name]`. */
 const BRACKETED = ["request.headers", "request.auth.claims", "experimental.envoy.filters."];
 
 /** Deprecated keys, with a hint for each. */
-const GONE: ReadonlyMap<string, string> = new Map([
+const DEPRECATED_KEYS: ReadonlyMap<string, string> = new Map([
   ["destination.namespace", "a policy applies to its own namespace"],
   ["destination.labels", "use `selector` to select workloads"],
   ["destination.name", "use `selector` to select workloads"],
@@ -60,13 +60,13 @@ const required: PartRule<Condition> = {
   },
 };
 
-const known: PartRule<Condition> = {
+const knownKey: PartRule<Condition> = {
   id: "istio/policy-condition-key",
   severity: "error",
   check: ({ key, values, notValues }, report) => {
-    if (key === "" || values.length + notValues.length === 0 || VALUES.has(key)) return;
+    if (key === "" || values.length + notValues.length === 0 || VALUE_CHECKS.has(key)) return;
     const path = ["key"];
-    const base = BRACKETED.find((one) => key.startsWith(one));
+    const base = BRACKETED.find((prefix) => key.startsWith(prefix));
     if (base !== undefined) {
       if (isBracketed(key)) return;
       const hint = base.endsWith(".") ? `${base}a.b[name]` : `${base}[name]`;
@@ -85,17 +85,19 @@ const values: PartRule<Condition> = {
   severity: "error",
   check: ({ key, values, notValues }, report) => {
     if (key === "") return;
-    const check = VALUES.get(key) ?? checkFilled;
+    const check = VALUE_CHECKS.get(key) ?? checkNonEmpty;
     check(["values"], values, report);
     check(["notValues"], notValues, report);
   },
 };
 
 export const CONDITION_RULES: readonly Rule<AuthorizationPolicy>[] = forParts(
-  [required, known, values],
+  [required, knownKey, values],
   ({ rules }: AuthorizationPolicy) =>
     rules.flatMap(({ when }, index) =>
-      when.map((condition, place) => [["rules", index, "when", place], condition] as const)
+      when.map((condition, conditionIndex) =>
+        [["rules", index, "when", conditionIndex], condition] as const
+      )
     ),
 );
 
@@ -106,8 +108,10 @@ function isBracketed(key: string): boolean {
 }
 
 function keyHint(key: string): string {
-  const gone = GONE.get(key.startsWith("destination.labels") ? "destination.labels" : key);
-  if (gone !== undefined) return gone;
-  const keys = [...VALUES.keys(), ...BRACKETED.slice(0, 2).map((base) => `${base}[…]`)];
+  const deprecatedHint = DEPRECATED_KEYS.get(
+    key.startsWith("destination.labels") ? "destination.labels" : key,
+  );
+  if (deprecatedHint !== undefined) return deprecatedHint;
+  const keys = [...VALUE_CHECKS.keys(), ...BRACKETED.slice(0, 2).map((base) => `${base}[…]`)];
   return nearest(key, keys) ?? `use one of ${keys.join(", ")}`;
 }

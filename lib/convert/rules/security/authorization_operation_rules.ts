@@ -4,28 +4,28 @@
  * @module
  */
 import type { AuthorizationPolicy, Operation } from "../../../wire/istio.ts";
-import { forParts, type PartRule, placed } from "../part_rules.ts";
-import { checkFilled, checkPorts, checkTemplates, type ValuesCheck } from "./policy_values.ts";
+import { forParts, locateParts, type PartRule } from "../part_rules.ts";
+import { checkNonEmpty, checkPorts, checkTemplates, type ValuesCheck } from "./policy_values.ts";
 import type { Rule } from "../rule.ts";
 
 const checkPaths: ValuesCheck = (path, values, report) => {
-  checkFilled(path, values, report);
+  checkNonEmpty(path, values, report);
   checkTemplates(path, values, report);
 };
 
 /** The value check for each field. */
-const VALUES: Readonly<Record<keyof Operation, ValuesCheck>> = {
-  hosts: checkFilled,
-  notHosts: checkFilled,
+const VALUE_CHECKS: Readonly<Record<keyof Operation, ValuesCheck>> = {
+  hosts: checkNonEmpty,
+  notHosts: checkNonEmpty,
   ports: checkPorts,
   notPorts: checkPorts,
-  methods: checkFilled,
-  notMethods: checkFilled,
+  methods: checkNonEmpty,
+  notMethods: checkNonEmpty,
   paths: checkPaths,
   notPaths: checkPaths,
 };
 
-const FIELDS = Object.keys(VALUES) as (keyof Operation)[];
+const FIELDS = Object.keys(VALUE_CHECKS) as (keyof Operation)[];
 
 const required: Rule<AuthorizationPolicy> = {
   id: "istio/policy-operation",
@@ -48,7 +48,7 @@ const values: PartRule<Operation> = {
   id: "istio/policy-operation-value",
   severity: "error",
   check: (operation, report) => {
-    for (const field of FIELDS) VALUES[field]([field], operation[field], report);
+    for (const field of FIELDS) VALUE_CHECKS[field]([field], operation[field], report);
   },
 };
 
@@ -80,7 +80,7 @@ export const OPERATION_RULES: readonly Rule<AuthorizationPolicy>[] = [
     [values, method],
     ({ rules }: AuthorizationPolicy) =>
       rules.flatMap(({ to }, index) => [
-        ...placed(["rules", index, "to"], to, "operation", ({ operation }) => operation),
+        ...locateParts(["rules", index, "to"], to, "operation", ({ operation }) => operation),
       ]),
   ),
 ];

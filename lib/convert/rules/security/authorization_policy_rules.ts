@@ -18,7 +18,7 @@ const DRY_RUN = "istio.io/dry-run";
 const GO_BOOLEAN = /^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/;
 
 /** Source fields that action CUSTOM does not support. */
-const NOT_CUSTOM = [
+const CUSTOM_UNSUPPORTED_FIELDS = [
   "principals",
   "notPrincipals",
   "requestPrincipals",
@@ -32,11 +32,11 @@ const NOT_CUSTOM = [
 ] as const;
 
 /** Condition keys that action CUSTOM does not support. */
-const NOT_CUSTOM_KEYS =
+const CUSTOM_UNSUPPORTED_KEYS =
   /^(?:source\.(?:namespace|serviceAccount|trustDomain|principal)$|request\.auth\.)/;
 
 /** Source fields that can be matched on TCP traffic. */
-const TCP_SOURCE = [
+const TCP_SOURCE_FIELDS = [
   "principals",
   "notPrincipals",
   "namespaces",
@@ -148,20 +148,20 @@ export const AUTHORIZATION_POLICY_RULES: readonly Rule<AuthorizationPolicy>[] = 
 
 function checkCustom({ from, when }: PolicyRule, index: number, report: Report): void {
   const hint = "check it in the external authorizer, or use ALLOW or DENY";
-  from.forEach(({ source }, place) => {
-    for (const field of NOT_CUSTOM) {
+  from.forEach(({ source }, itemIndex) => {
+    for (const field of CUSTOM_UNSUPPORTED_FIELDS) {
       if (source === undefined || source[field].length === 0) continue;
       report({
-        path: ["rules", index, "from", place, "source", field],
+        path: ["rules", index, "from", itemIndex, "source", field],
         message: `action CUSTOM does not support ${field}`,
         hint,
       });
     }
   });
-  when.forEach(({ key }, place) => {
-    if (!NOT_CUSTOM_KEYS.test(key)) return;
+  when.forEach(({ key }, itemIndex) => {
+    if (!CUSTOM_UNSUPPORTED_KEYS.test(key)) return;
     report({
-      path: ["rules", index, "when", place, "key"],
+      path: ["rules", index, "when", itemIndex, "key"],
       message: `action CUSTOM does not support ${quote(key)}`,
       hint,
     });
@@ -175,5 +175,5 @@ function deniesAllTcp({ from, to }: PolicyRule): boolean {
     return operations.every(({ ports, notPorts }) => ports.length + notPorts.length === 0);
   }
   return sources.length > 0 &&
-    sources.every((source) => TCP_SOURCE.every((field) => source[field].length === 0));
+    sources.every((source) => TCP_SOURCE_FIELDS.every((field) => source[field].length === 0));
 }

@@ -4,24 +4,24 @@
  * @module
  */
 import type { AuthorizationPolicy, Source } from "../../../wire/istio.ts";
-import { forParts, type PartRule, placed } from "../part_rules.ts";
+import { forParts, locateParts, type PartRule } from "../part_rules.ts";
 import {
   checkAccounts,
   checkAddresses,
-  checkFilled,
+  checkNonEmpty,
   checkTrustDomains,
   type ValuesCheck,
 } from "./policy_values.ts";
 import type { Rule } from "../rule.ts";
 
 /** The value check for each field. */
-const VALUES: Readonly<Record<keyof Source, ValuesCheck>> = {
-  principals: checkFilled,
-  notPrincipals: checkFilled,
-  requestPrincipals: checkFilled,
-  notRequestPrincipals: checkFilled,
-  namespaces: checkFilled,
-  notNamespaces: checkFilled,
+const VALUE_CHECKS: Readonly<Record<keyof Source, ValuesCheck>> = {
+  principals: checkNonEmpty,
+  notPrincipals: checkNonEmpty,
+  requestPrincipals: checkNonEmpty,
+  notRequestPrincipals: checkNonEmpty,
+  namespaces: checkNonEmpty,
+  notNamespaces: checkNonEmpty,
   serviceAccounts: checkAccounts,
   notServiceAccounts: checkAccounts,
   ipBlocks: checkAddresses,
@@ -32,7 +32,7 @@ const VALUES: Readonly<Record<keyof Source, ValuesCheck>> = {
   notTrustDomains: checkTrustDomains,
 };
 
-const FIELDS = Object.keys(VALUES) as (keyof Source)[];
+const FIELDS = Object.keys(VALUE_CHECKS) as (keyof Source)[];
 
 const required: Rule<AuthorizationPolicy> = {
   id: "istio/policy-source",
@@ -51,7 +51,7 @@ const required: Rule<AuthorizationPolicy> = {
   },
 };
 
-const together: PartRule<Source> = {
+const serviceAccountsExclusive: PartRule<Source> = {
   id: "istio/policy-service-account-alone",
   severity: "error",
   check: (source, report) => {
@@ -71,17 +71,17 @@ const values: PartRule<Source> = {
   id: "istio/policy-source-value",
   severity: "error",
   check: (source, report) => {
-    for (const field of FIELDS) VALUES[field]([field], source[field], report);
+    for (const field of FIELDS) VALUE_CHECKS[field]([field], source[field], report);
   },
 };
 
 export const SOURCE_RULES: readonly Rule<AuthorizationPolicy>[] = [
   required,
   ...forParts(
-    [together, values],
+    [serviceAccountsExclusive, values],
     ({ rules }: AuthorizationPolicy) =>
       rules.flatMap(({ from }, index) => [
-        ...placed(["rules", index, "from"], from, "source", ({ source }) => source),
+        ...locateParts(["rules", index, "from"], from, "source", ({ source }) => source),
       ]),
   ),
 ];

@@ -7,7 +7,12 @@
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
 import { isEqualFold, quote } from "../names.ts";
-import { isMembers, type JsonMembers, type JsonValue, readJson } from "../syntax/json_text.ts";
+import {
+  isJsonObject,
+  type JsonValue,
+  type OrderedJsonObject,
+  readJson,
+} from "../syntax/json_text.ts";
 
 export interface Jwks {
   /** Indices of the private and symmetric keys. */
@@ -15,9 +20,9 @@ export interface Jwks {
 }
 
 /** The encoding of a key member. */
-type Form = "text" | "bytes" | "texts" | "certificates";
+type Encoding = "text" | "bytes" | "texts" | "certificates";
 
-const COMMON: Readonly<Record<string, Form>> = {
+const COMMON_MEMBERS: Readonly<Record<string, Encoding>> = {
   kty: "text",
   alg: "text",
   kid: "text",
@@ -30,7 +35,7 @@ const COMMON: Readonly<Record<string, Form>> = {
 };
 
 /** Members by key type. Those in `public` are required. A key with `d` is a private key. */
-const TYPES: ReadonlyMap<string, { public: readonly string[]; private: readonly string[] }> =
+const KEY_TYPES: ReadonlyMap<string, { public: readonly string[]; private: readonly string[] }> =
   new Map([
     ["RSA", { public: ["e", "n"], private: ["dp", "dq", "p", "q", "qi"] }],
     ["EC", { public: ["crv", "x", "y"], private: [] }],
@@ -41,59 +46,67 @@ const TYPES: ReadonlyMap<string, { public: readonly string[]; private: readonly 
 /** The DER tag that every certificate starts with. */
 const SEQUENCE = 0x30;
 
-class Fault extends Error {}
+class JwksError extends Error {}
 
 /** Parses a key set. Returns an error message if it is invalid. */
 export function readJwks(text: string): Jwks | string {
   try {
     const value = readJson(text);
-    if (value === undefined || !isMembers(value)) throw new Fault("not a JSON object");
+    if (value === undefined || !isJsonObject(value)) throw new JwksError("not a JSON object");
     const keys = keysOf(value);
     const secret = keys.flatMap((key, index) => readKey(key, index) ? [index] : []);
     return { secret };
   } catch (error) {
-    if (error instanceof Fault) return error.message;
+    if (error instanceof JwksError) return error.message;
     throw error;
   }
 }
 
-function keysOf(set: JsonMembers): JsonValue[] {
+function keysOf(set: OrderedJsonObject): JsonValue[] {
   const lists = set.members.filter(([name]) => name === "keys").map(([, value]) => value);
   if (lists.length === 0) return [set];
   return lists.flatMap((list) => {
     if (list === null) return [];
-    if (!Array.isArray(list)) throw new Fault("`keys` is not a list");
+    if (!Array.isArray(list)) throw new JwksError("`keys` is not a list");
     return list as readonly JsonValue[];
   });
 }
 
 /**
- * Validates a key and returns whether it is private or symmetric. Throws {@link Fault} if invalid.
+ * Validates a key and returns whether it is private or symmetric. Throws {@link JwksError} if invalid.
  */
 function readKey(key: JsonValue, index: number): boolean {
-  const of = `of key ${index}`;
-  if (!isMembers(key)) throw new Fault(`key ${index} is not an object`);
-  const type = typeOf(key, of);
-  const known = TYPES.get(type);
+  const keyLabel = `of key ${index}`;
+  if (!isJsonObject(key)) throw new JwksError(`key ${index} is not an object`);
+  const type = typeOf(key, keyLabel);
+  const known = KEY_TYPES.get(type);
   if (known === undefined) {
-    throw new Fault(`\`kty\` ${of} is ${quote(type)}, not RSA, EC, OKP or oct`);
+    throw new JwksError(`\`kty\` ${keyLabel} is ${quote(type)}, not RSA, EC, OKP or oct`);
   }
   const hasPrivate = type !== "oct" && key.members.some(([name]) => isEqualFold(name, "d"));
   const required = hasPrivate ? [...known.public, "d"] : known.public;
   const bytes = new Set(hasPrivate ? [...required, ...known.private] : required);
   for (const [name, value] of key.members) {
-    const form = Object.hasOwn(COMMON, name) ? COMMON[name] : name === "crv" ? "text" : "bytes";
-    if (form === "bytes" && !bytes.has(name)) continue;
+    const encoding = Object.hasOwn(COMMON_MEMBERS, name)
+      ? COMMON_MEMBERS[name]
+      : name === "crv"
+      ? "text"
+      : "bytes";
+    if (encoding === "bytes" && !bytes.has(name)) continue;
     if (name === "crv" && !bytes.has(name)) continue;
-    if (!hasForm(form!, value)) throw new Fault(`\`${name}\` ${of} is not ${FORMS[form!]}`);
-    if (name === "kty" && value !== type) throw new Fault(`\`kty\` ${of} has conflicting values`);
+    if (!hasEncoding(encoding!, value)) {
+      throw new JwksError(`\`${name}\` ${keyLabel} is not ${ENCODING_NAMES[encoding!]}`);
+    }
+    if (name === "kty" && value !== type) {
+      throw new JwksError(`\`kty\` ${keyLabel} has conflicting values`);
+    }
   }
   const missing = required.find((name) => !key.members.some(([other]) => other === name));
-  if (missing !== undefined) throw new Fault(`\`${missing}\` ${of} is missing`);
+  if (missing !== undefined) throw new JwksError(`\`${missing}\` ${keyLabel} is missing`);
   return hasPrivate || type === "oct";
 }
 
-const FORMS: Readonly<Record<Form, string>> = {
+const ENCODING_NAMES: Readonly<Record<Encoding, string>> = {
   text: "a string",
   bytes: "base64",
   texts: "a list of strings",
@@ -103,31 +116,31 @@ const FORMS: Readonly<Record<Form, string>> = {
 /**
  * Returns the key type that Istio's library uses to pick a parser. It matches `kty` in any case.
  */
-function typeOf(key: JsonMembers, of: string): string {
+function typeOf(key: OrderedJsonObject, keyLabel: string): string {
   let type = "";
   for (const [name, value] of key.members) {
     if (!isEqualFold(name.replaceAll("\u212a", "k"), "kty") || value === null) continue;
-    if (typeof value !== "string") throw new Fault(`\`kty\` ${of} is not a string`);
+    if (typeof value !== "string") throw new JwksError(`\`kty\` ${keyLabel} is not a string`);
     type = value;
   }
   return type;
 }
 
-function hasForm(form: Form, value: JsonValue): boolean {
-  switch (form) {
+function hasEncoding(encoding: Encoding, value: JsonValue): boolean {
+  switch (encoding) {
     case "text":
-      return isText(value);
+      return isStringOrNull(value);
     case "bytes":
-      return isText(value) && isBase64(value ?? "");
+      return isStringOrNull(value) && isBase64(value ?? "");
     case "texts":
-      return value === null || (Array.isArray(value) && value.every(isText));
+      return value === null || (Array.isArray(value) && value.every(isStringOrNull));
     case "certificates":
       return value === null || (Array.isArray(value) && value.every(isCertificate));
   }
 }
 
 /** Whether the value is a string or null, which counts as an empty string. */
-function isText(value: JsonValue): value is string | null {
+function isStringOrNull(value: JsonValue): value is string | null {
   return value === null || typeof value === "string";
 }
 

@@ -7,9 +7,9 @@ import type { PeerAuthentication } from "../../../wire/istio.ts";
 import { isPort } from "../ports.ts";
 import { quote } from "../names.ts";
 import type { Rule } from "../rule.ts";
-import { SELECTING_RULES } from "../target_rules.ts";
+import { SELECTOR_KIND_RULES } from "../target_rules.ts";
 
-const portsOfWorkloads: Rule<PeerAuthentication> = {
+const portsRequireSelector: Rule<PeerAuthentication> = {
   id: "istio/mtls-ports-selector",
   severity: "error",
   check: ({ spec }, report) => {
@@ -39,7 +39,7 @@ const portNumber: Rule<PeerAuthentication> = {
 };
 
 export const PEER_AUTHENTICATION_RULES: readonly Rule<PeerAuthentication>[] = [
-  ...SELECTING_RULES,
-  portsOfWorkloads,
+  ...SELECTOR_KIND_RULES,
+  portsRequireSelector,
   portNumber,
 ];

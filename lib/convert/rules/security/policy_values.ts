@@ -11,13 +11,13 @@ import type { Path, Report } from "../rule.ts";
 export type ValuesCheck = (path: Path, values: readonly string[], report: Report) => void;
 
 /** Maximum number of service accounts in one list. */
-const MOST_ACCOUNTS = 16;
+const MAX_ACCOUNTS = 16;
 /** Maximum length of a service account, including its namespace, in bytes. */
-const ACCOUNT_LENGTH = 320;
+const MAX_ACCOUNT_BYTES = 320;
 const encoder = new TextEncoder();
 
 /** Reports empty values. */
-export const checkFilled: ValuesCheck = (path, values, report) => {
+export const checkNonEmpty: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
     if (value === "") report({ path: [...path, index], message: "an empty value matches nothing" });
   });
@@ -49,20 +49,20 @@ export const checkPorts: ValuesCheck = (path, values, report) => {
 
 /** Reports service accounts that are not `name` or `namespace/name`, or that exceed the limits. */
 export const checkAccounts: ValuesCheck = (path, values, report) => {
-  if (values.length > MOST_ACCOUNTS) {
+  if (values.length > MAX_ACCOUNTS) {
     report({
       path,
-      message: `${values.length} service accounts exceed the limit of ${MOST_ACCOUNTS}`,
+      message: `${values.length} service accounts exceed the limit of ${MAX_ACCOUNTS}`,
     });
   }
   values.forEach((value, index) => {
     const parts = value.split("/");
-    const formed = parts.length <= 2 && !parts.includes("") && !value.includes("*");
-    if (formed && encoder.encode(value).length <= ACCOUNT_LENGTH) return;
+    const wellFormed = parts.length <= 2 && !parts.includes("") && !value.includes("*");
+    if (wellFormed && encoder.encode(value).length <= MAX_ACCOUNT_BYTES) return;
     report({
       path: [...path, index],
-      message: formed
-        ? `service account exceeds ${ACCOUNT_LENGTH} bytes`
+      message: wellFormed
+        ? `service account exceeds ${MAX_ACCOUNT_BYTES} bytes`
         : `invalid service account ${quote(value)}`,
       hint: "use name or namespace/name, without wildcards",
     });
@@ -71,7 +71,7 @@ export const checkAccounts: ValuesCheck = (path, values, report) => {
 
 /** Reports values that are empty, have several wildcards, or have a wildcard in the middle. */
 export const checkWildcards: ValuesCheck = (path, values, report) => {
-  checkFilled(path, values, report);
+  checkNonEmpty(path, values, report);
   values.forEach((value, index) => {
     const star = value.indexOf("*");
     if (star < 0) return;
@@ -98,34 +98,36 @@ export const checkTrustDomains: ValuesCheck = (path, values, report) => {
   });
 };
 
-const ONE = "{*}";
-const REST = "{**}";
+const MATCH_ONE = "{*}";
+const MATCH_REST = "{**}";
 const LITERAL = /^[a-zA-Z0-9\-._~%!$&'()+,;:@=]+$/;
 
 /** Reports invalid path templates. `{*}` matches one segment and `{**}` matches the rest. */
 export const checkTemplates: ValuesCheck = (path, values, report) => {
   values.forEach((value, index) => {
-    const fault = templateFault(value);
-    if (fault === undefined) return;
+    const error = templateError(value);
+    if (error === undefined) return;
     report({
       path: [...path, index],
-      message: `${quote(value)}: ${fault}`,
+      message: `${quote(value)}: ${error}`,
       hint: "for example /orders/{*}/items or /files/{**}",
     });
   });
 };
 
-function templateFault(path: string): string | undefined {
-  const template = path.includes(ONE) || path.includes(REST);
+function templateError(path: string): string | undefined {
+  const template = path.includes(MATCH_ONE) || path.includes(MATCH_REST);
   let rest = false;
   for (const segment of path.replace(/^\/+/, "").replace(/\/+$/, "").split("/")) {
-    if (segment === ONE || segment === REST) {
-      if (rest) return `${REST} must be the last template operator`;
-      rest = segment === REST;
+    if (segment === MATCH_ONE || segment === MATCH_REST) {
+      if (rest) return `${MATCH_REST} must be the last template operator`;
+      rest = segment === MATCH_REST;
     } else if (/[{}]/.test(segment)) {
-      return `braces are allowed only as a whole segment: ${ONE} or ${REST}`;
+      return `braces are allowed only as a whole segment: ${MATCH_ONE} or ${MATCH_REST}`;
     } else if (template && !LITERAL.test(segment)) {
-      return `segment ${quote(segment)} is not allowed in a path with ${ONE} or ${REST}`;
+      return `segment ${
+        quote(segment)
+      } is not allowed in a path with ${MATCH_ONE} or ${MATCH_REST}`;
     }
   }
   return undefined;

@@ -32,7 +32,7 @@ const issuer: PartRule<JWTRule> = {
 const audience: PartRule<JWTRule> = {
   id: "istio/jwt-audience",
   severity: "error",
-  check: (rule, report) => checkFilled(["audiences"], rule.audiences, "an audience", report),
+  check: (rule, report) => checkNonEmpty(["audiences"], rule.audiences, "an audience", report),
 };
 
 const jwksUri: PartRule<JWTRule> = {
@@ -56,11 +56,11 @@ const jwks: PartRule<JWTRule> = {
   severity: "error",
   check: ({ jwks }, report) => {
     if (jwks === "") return;
-    const read = readJwks(jwks);
-    if (typeof read !== "string") return;
+    const parsed = readJwks(jwks);
+    if (typeof parsed !== "string") return;
     report({
       path: ["jwks"],
-      message: `invalid JWKS: ${read}`,
+      message: `invalid JWKS: ${parsed}`,
       hint: 'expected {"keys": [{"kty": "RSA", "e": "AQAB", "n": …}]}; put a URL in jwksUri',
     });
   },
@@ -71,9 +71,9 @@ const secretKey: PartRule<JWTRule> = {
   severity: "warning",
   check: ({ jwks }, report) => {
     if (jwks === "") return;
-    const read = readJwks(jwks);
-    if (typeof read === "string") return;
-    for (const index of read.secret) {
+    const parsed = readJwks(jwks);
+    if (typeof parsed === "string") return;
+    for (const index of parsed.secret) {
       report({
         path: ["jwks"],
         message: `key ${index} of the JWKS contains secret key material`,
@@ -91,8 +91,8 @@ const location: PartRule<JWTRule> = {
       if (name !== "") return;
       report({ path: ["fromHeaders", index, "name"], message: "header name is required" });
     });
-    checkFilled(["fromParams"], rule.fromParams, "a parameter", report);
-    checkFilled(["fromCookies"], rule.fromCookies, "a cookie", report);
+    checkNonEmpty(["fromParams"], rule.fromParams, "a parameter", report);
+    checkNonEmpty(["fromCookies"], rule.fromCookies, "a cookie", report);
   },
 };
 
@@ -134,8 +134,15 @@ export const REQUEST_AUTHENTICATION_RULES: readonly Rule<RequestAuthentication>[
   ),
 ];
 
-function checkFilled(path: Path, values: readonly string[], what: string, report: Report): void {
+function checkNonEmpty(
+  path: Path,
+  values: readonly string[],
+  description: string,
+  report: Report,
+): void {
   values.forEach((value, index) => {
-    if (value === "") report({ path: [...path, index], message: `${what} must not be empty` });
+    if (value === "") {
+      report({ path: [...path, index], message: `${description} must not be empty` });
+    }
   });
 }

@@ -4,12 +4,12 @@
  *
  * @module
  */
-import { CelFault, type CelToken, celTokens, checkNumber } from "./cel_tokens.ts";
+import { CelSyntaxError, type CelToken, celTokens, checkNumber } from "./cel_tokens.ts";
 
 /** Maximum expression length, in code points. */
-const LONGEST = 100_000;
+const MAX_LENGTH = 100_000;
 /** Maximum nesting depth of operations and of brackets. */
-const DEEPEST = 250;
+const MAX_DEPTH = 250;
 
 /** Reserved words, which cannot be identifiers. */
 const RESERVED: ReadonlySet<string> = new Set(
@@ -45,24 +45,24 @@ const PRODUCTS: ReadonlySet<string> = new Set(["*", "/", "%"]);
  * Returns the first syntax error and its offset in UTF-16 code units, or undefined if there is
  * none.
  */
-export function celFault(text: string): { message: string; at: number } | undefined {
-  if (text.length > LONGEST && [...text].length > LONGEST) {
-    return { message: `expression exceeds ${LONGEST} characters`, at: 0 };
+export function findCelError(text: string): { message: string; at: number } | undefined {
+  if (text.length > MAX_LENGTH && [...text].length > MAX_LENGTH) {
+    return { message: `expression exceeds ${MAX_LENGTH} characters`, at: 0 };
   }
   try {
-    new Reader(celTokens(text)).read();
+    new Parser(celTokens(text)).read();
     return undefined;
   } catch (error) {
-    if (error instanceof CelFault) return { message: error.message, at: error.at };
+    if (error instanceof CelSyntaxError) return { message: error.message, at: error.at };
     throw error;
   }
 }
 
-class Reader {
+class Parser {
   readonly #tokens: readonly CelToken[];
   #next = 0;
   /** Current recursion depth of each grammar rule. */
-  readonly #within = { expression: 0, relation: 0, sum: 0 };
+  readonly #recursion = { expression: 0, relation: 0, sum: 0 };
 
   constructor(tokens: Iterable<CelToken>) {
     this.#tokens = [...tokens];
@@ -76,10 +76,10 @@ class Reader {
   #expression(): Node {
     return this.#nested("expression", () => {
       const condition = this.#logic();
-      if (!this.#take("?")) return condition;
-      const yes = this.#logic();
-      this.#demand(":");
-      return this.#step(condition, yes, this.#expression());
+      if (!this.#accept("?")) return condition;
+      const consequent = this.#logic();
+      this.#expect(":");
+      return this.#operation(condition, consequent, this.#expression());
     });
   }
 
@@ -90,7 +90,7 @@ class Reader {
     for (;;) {
       const node = this.#relation(0);
       depth = Math.max(depth, node.depth);
-      if (!this.#take("||") && !this.#take("&&")) return chained ? { depth } : node;
+      if (!this.#accept("||") && !this.#accept("&&")) return chained ? { depth } : node;
       chained = true;
     }
   }
@@ -98,7 +98,9 @@ class Reader {
   #relation(binding: number): Node {
     return this.#nested("relation", () => {
       let left = this.#sum(0);
-      while (binding === 0 && this.#takeAny(RELATIONS)) left = this.#step(left, this.#relation(1));
+      while (binding === 0 && this.#acceptAny(RELATIONS)) {
+        left = this.#operation(left, this.#relation(1));
+      }
       return left;
     });
   }
@@ -108,23 +110,23 @@ class Reader {
    */
   #sum(binding: number): Node {
     return this.#nested("sum", () => {
-      let left = this.#signed();
+      let left = this.#unary();
       for (;;) {
-        if (binding < 2 && this.#takeAny(PRODUCTS)) left = this.#step(left, this.#sum(2));
-        else if (binding < 1 && this.#takeAny(SUMS)) left = this.#step(left, this.#sum(1));
+        if (binding < 2 && this.#acceptAny(PRODUCTS)) left = this.#operation(left, this.#sum(2));
+        else if (binding < 1 && this.#acceptAny(SUMS)) left = this.#operation(left, this.#sum(1));
         else return left;
       }
     });
   }
 
-  #signed(): Node {
+  #unary(): Node {
     let signs = 0;
     const sign = this.#token.text === "!" ? "!" : "-";
     // A single minus before a number is part of the literal.
     const literal = sign === "-" &&
       /^(?:int|float)$/.test(this.#tokens[this.#next + 1]?.kind ?? "");
     if (literal && this.#token.text === "-") return this.#member();
-    while (this.#take(sign)) signs++;
+    while (this.#accept(sign)) signs++;
     const node = this.#member();
     return signs % 2 === 0 ? node : { depth: node.depth };
   }
@@ -132,25 +134,25 @@ class Reader {
   #member(): Node {
     let node = this.#primary();
     for (;;) {
-      if (this.#take(".")) node = this.#fieldOf(node);
-      else if (this.#take("[")) {
+      if (this.#accept(".")) node = this.#fieldOf(node);
+      else if (this.#accept("[")) {
         if (this.#token.text === "?") this.#fail();
-        node = this.#step(node, this.#expression());
-        this.#demand("]");
+        node = this.#operation(node, this.#expression());
+        this.#expect("]");
       } else return node;
     }
   }
 
   #fieldOf(node: Node): Node {
     const name = this.#fieldName();
-    if (name.kind !== "name" || !this.#take("(")) {
-      return { field: true, depth: this.#step(node).depth };
+    if (name.kind !== "name" || !this.#accept("(")) {
+      return { field: true, depth: this.#operation(node).depth };
     }
     const args = this.#list(")", () => this.#expression(), false);
     if (Object.hasOwn(MACROS, name.text) && MACROS[name.text]!.includes(args.length)) {
       this.#checkVariable(name, args[0]!);
     }
-    return this.#step(node, ...args);
+    return this.#operation(node, ...args);
   }
 
   /**
@@ -158,21 +160,24 @@ class Reader {
    */
   #checkVariable(macro: CelToken, { name }: Node): void {
     if (name !== undefined && name !== "__result__") return;
-    throw new CelFault(`the first argument of ${macro.text}() must be an identifier`, macro.at);
+    throw new CelSyntaxError(
+      `the first argument of ${macro.text}() must be an identifier`,
+      macro.at,
+    );
   }
 
   #primary(): Node {
     const token = this.#token;
     switch (token.kind === "sign" ? token.text : token.kind) {
       case "name":
-        return this.#named("");
+        return this.#identifier("");
       case ".":
         this.#next++;
-        return this.#named(".");
+        return this.#identifier(".");
       case "(": {
         this.#next++;
         const node = this.#expression();
-        this.#demand(")");
+        this.#expect(")");
         return node;
       }
       case "[":
@@ -188,22 +193,24 @@ class Reader {
   /**
    * Parses an identifier, a call, or a message such as `a.B{c: 1}`, with an optional leading dot.
    */
-  #named(dot: string): Node {
+  #identifier(dot: string): Node {
     const start = this.#next;
     const name = this.#name();
     while (this.#token.text === "." && this.#tokens[this.#next + 1]?.kind === "name") {
       this.#next += 2;
     }
-    if (this.#take("{")) {
+    if (this.#accept("{")) {
       return deepest(this.#list("}", () => this.#entry(() => this.#field()), true));
     }
     this.#next = start + 1;
-    if (RESERVED.has(name.text)) throw new CelFault(`${name.text} is a reserved word`, name.at);
-    if (!this.#take("(")) return { name: dot + name.text, depth: 0 };
+    if (RESERVED.has(name.text)) {
+      throw new CelSyntaxError(`${name.text} is a reserved word`, name.at);
+    }
+    if (!this.#accept("(")) return { name: dot + name.text, depth: 0 };
     const args = this.#list(")", () => this.#expression(), false);
     if (dot + name.text === "has" && args.length === 1) {
       if (args[0]!.field) return { field: true, depth: args[0]!.depth };
-      throw new CelFault("has() requires a field selection, such as has(a.b)", name.at);
+      throw new CelSyntaxError("has() requires a field selection, such as has(a.b)", name.at);
     }
     return deepest(args);
   }
@@ -215,12 +222,12 @@ class Reader {
 
   #entry(key: () => Node): Node {
     const read = key();
-    this.#demand(":");
+    this.#expect(":");
     return deepest([read, this.#expression()]);
   }
 
   #literal(): Node {
-    const negative = this.#take("-");
+    const negative = this.#accept("-");
     const token = this.#token;
     const number = token.kind === "int" || token.kind === "float";
     const word = ["true", "false", "null"].includes(token.text) && token.kind === "sign";
@@ -237,25 +244,25 @@ class Reader {
     if (trailing && this.#token.text === "," && this.#tokens[this.#next + 1]?.text === end) {
       this.#next++;
     }
-    if (this.#take(end)) return items;
+    if (this.#accept(end)) return items;
     do {
       if (trailing && items.length > 0 && this.#token.text === end) break;
       items.push(item());
-    } while (this.#take(","));
-    this.#demand(end);
+    } while (this.#accept(","));
+    this.#expect(end);
     return items;
   }
 
-  #step(...parts: readonly Node[]): Node {
+  #operation(...parts: readonly Node[]): Node {
     const depth = deepest(parts).depth + 1;
-    if (depth > DEEPEST) this.#tooDeep();
+    if (depth > MAX_DEPTH) this.#tooDeep();
     return { depth };
   }
 
   #nested(rule: "expression" | "relation" | "sum", read: () => Node): Node {
-    if (++this.#within[rule] > DEEPEST) this.#tooDeep();
+    if (++this.#recursion[rule] > MAX_DEPTH) this.#tooDeep();
     const node = read();
-    this.#within[rule]--;
+    this.#recursion[rule]--;
     return node;
   }
 
@@ -272,30 +279,30 @@ class Reader {
     return this.#token.kind === "quoted" ? this.#tokens[this.#next++]! : this.#name();
   }
 
-  #take(sign: string): boolean {
+  #accept(sign: string): boolean {
     if (this.#token.kind !== "sign" || this.#token.text !== sign) return false;
     this.#next++;
     return true;
   }
 
-  #takeAny(signs: ReadonlySet<string>): boolean {
-    return signs.has(this.#token.text) && this.#take(this.#token.text);
+  #acceptAny(signs: ReadonlySet<string>): boolean {
+    return signs.has(this.#token.text) && this.#accept(this.#token.text);
   }
 
-  #demand(sign: string): void {
-    if (!this.#take(sign)) this.#fail(`expected ${sign}`);
+  #expect(sign: string): void {
+    if (!this.#accept(sign)) this.#fail(`expected ${sign}`);
   }
 
   #fail(reason?: string): never {
     const { kind, text, at } = this.#token;
-    const what = kind === "end"
+    const unexpected = kind === "end"
       ? "unexpected end of expression"
       : `unexpected ${text.slice(0, 20)}`;
-    throw new CelFault(reason ?? what, at);
+    throw new CelSyntaxError(reason ?? unexpected, at);
   }
 
   #tooDeep(): never {
-    throw new CelFault(`nesting exceeds ${DEEPEST} levels`, this.#token.at);
+    throw new CelSyntaxError(`nesting exceeds ${MAX_DEPTH} levels`, this.#token.at);
   }
 }
 

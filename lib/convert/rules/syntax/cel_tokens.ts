@@ -25,7 +25,7 @@ export interface CelToken {
 }
 
 /** A syntax error in a CEL expression. */
-export class CelFault extends Error {
+export class CelSyntaxError extends Error {
   /** Offset in UTF-16 code units. */
   readonly at: number;
 
@@ -37,7 +37,7 @@ export class CelFault extends Error {
 
 const ESCAPE = String
   .raw`\\(?:[abfnrtv"'\\?\x60]|[xX][0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8}|[0-3][0-7]{2})`;
-const TEXTS = [
+const STRINGS = [
   `"""(?:${ESCAPE}|[^\\\\])*?"""`,
   `'''(?:${ESCAPE}|[^\\\\])*?'''`,
   `"(?:${ESCAPE}|[^\\\\"\\n\\r])*"`,
@@ -50,8 +50,8 @@ const TEXTS = [
 
 const SPACE = /(?:[\t \r\n\f]+|\/\/[^\n]*)*/y;
 const TOKENS: readonly (readonly [CelToken["kind"], RegExp])[] = [
-  ["bytes", new RegExp(`[bB](?:${TEXTS})`, "uy")],
-  ["string", new RegExp(TEXTS, "uy")],
+  ["bytes", new RegExp(`[bB](?:${STRINGS})`, "uy")],
+  ["string", new RegExp(STRINGS, "uy")],
   ["quoted", /`[A-Za-z0-9_.\-/ ]+`/y],
   ["name", /[A-Za-z_][A-Za-z0-9_]*/y],
   [
@@ -64,20 +64,20 @@ const TOKENS: readonly (readonly [CelToken["kind"], RegExp])[] = [
 ];
 
 /** Keywords, which are tokenized as `sign` rather than `name`. */
-const WORDS: ReadonlySet<string> = new Set(["in", "true", "false", "null"]);
+const KEYWORDS: ReadonlySet<string> = new Set(["in", "true", "false", "null"]);
 
 const INT64_MAX = 2n ** 63n - 1n;
 const UINT64_MAX = 2n ** 64n - 1n;
 
 /**
- * Yields the tokens of an expression, then an `end` token. Throws {@link CelFault} on invalid
+ * Yields the tokens of an expression, then an `end` token. Throws {@link CelSyntaxError} on invalid
  * input.
  */
 export function* celTokens(text: string): Iterable<CelToken> {
   for (let at = skip(text, 0); at < text.length;) {
     const token = next(text, at);
     if (token === undefined) {
-      throw new CelFault(`unrecognized input ${JSON.stringify(text.slice(at, at + 8))}`, at);
+      throw new CelSyntaxError(`unrecognized input ${JSON.stringify(text.slice(at, at + 8))}`, at);
     }
     yield token;
     at = skip(text, at + token.text.length);
@@ -95,22 +95,22 @@ function next(text: string, at: number): CelToken | undefined {
     sticky.lastIndex = at;
     const found = sticky.exec(text)?.[0];
     if (found === undefined) continue;
-    const token = { kind: WORDS.has(found) ? "sign" : kind, text: found, at } as const;
+    const token = { kind: KEYWORDS.has(found) ? "sign" : kind, text: found, at } as const;
     if (kind === "string" || kind === "bytes") checkEscapes(token);
     if (kind === "uint" && BigInt(found.slice(0, -1)) > UINT64_MAX) {
-      throw new CelFault(`${found} does not fit in 64 bits`, at);
+      throw new CelSyntaxError(`${found} does not fit in 64 bits`, at);
     }
     return token;
   }
   return undefined;
 }
 
-/** Throws {@link CelFault} if a number is out of range for its type. */
+/** Throws {@link CelSyntaxError} if a number is out of range for its type. */
 export function checkNumber({ kind, text, at }: CelToken, negative: boolean): void {
   const fits = kind === "float"
     ? Number.isFinite(Number(text))
     : BigInt(text) <= (negative ? INT64_MAX + 1n : INT64_MAX);
-  if (!fits) throw new CelFault(`number ${text} is out of range`, at);
+  if (!fits) throw new CelSyntaxError(`number ${text} is out of range`, at);
 }
 
 /** Throws on a Unicode escape in a bytes literal, or one that is a surrogate or out of range. */
@@ -120,7 +120,9 @@ function checkEscapes({ kind, text, at }: CelToken): void {
     if (digits === undefined) continue;
     const long = escape[1] === "U";
     const code = parseInt(long ? digits : digits.slice(0, 4), 16);
-    const letter = code <= 0x10ffff && (code < 0xd800 || code > 0xdfff);
-    if (kind === "bytes" || !letter) throw new CelFault(`invalid Unicode escape ${escape}`, at);
+    const isScalar = code <= 0x10ffff && (code < 0xd800 || code > 0xdfff);
+    if (kind === "bytes" || !isScalar) {
+      throw new CelSyntaxError(`invalid Unicode escape ${escape}`, at);
+    }
   }
 }

@@ -8,7 +8,7 @@ import type { Path, Report } from "../rule.ts";
 
 const SECOND = 1_000_000_000n;
 const MILLISECOND = 1_000_000n;
-const LONGEST = 2n ** 63n - 1n;
+const MAX_NANOS = 2n ** 63n - 1n;
 
 /** Converts a duration to nanoseconds, saturating at the int64 limits as Go does. */
 export function toNanos({ seconds, nanos }: Duration): bigint {
@@ -41,6 +41,6 @@ export function checkDuration(path: Path, duration: Duration | undefined, report
 }
 
 function clamped(nanos: bigint): bigint {
-  if (nanos > LONGEST) return LONGEST;
-  return nanos < -LONGEST - 1n ? -LONGEST - 1n : nanos;
+  if (nanos > MAX_NANOS) return MAX_NANOS;
+  return nanos < -MAX_NANOS - 1n ? -MAX_NANOS - 1n : nanos;
 }

@@ -5,16 +5,16 @@
  */
 import { RE2JS } from "re2js";
 import { errorMessage } from "../../../base/error_message.ts";
-import { readRe2 } from "../../../model/re2_syntax.ts";
+import { parseRe2 } from "../../../model/re2_syntax.ts";
 
 /** Returns RE2's error message for an expression, or undefined if Go would compile it. */
 export function goRegexError(text: string): string | undefined {
   try {
     // Compile the bare form if possible, so that the cost depends on length, not on repeat counts.
-    RE2JS.compile(readRe2(text)?.bare ?? text);
+    RE2JS.compile(parseRe2(text)?.bare ?? text);
     return undefined;
   } catch (error) {
-    const said = errorMessage(error);
-    return said.replace(/^error parsing regexp: /, "");
+    const message = errorMessage(error);
+    return message.replace(/^error parsing regexp: /, "");
   }
 }

@@ -14,7 +14,7 @@ export interface GoUrl {
 }
 
 /** Whether to parse a URL reference or an HTTP request target. */
-type Use = "reference" | "request";
+type ParseMode = "reference" | "request";
 
 // deno-lint-ignore no-control-regex -- URLs cannot contain these characters
 const CONTROL = /[\u0000-\u001f\u007f]/;
@@ -23,7 +23,7 @@ const BAD_ESCAPE = /%(?![0-9a-fA-F]{2})/;
 /** Matches an escaped ASCII byte other than `%`. Hosts cannot contain these. */
 const ASCII_ESCAPE = /%(?!25)[0-7][0-9a-fA-F]/;
 /** Matches ASCII characters that are invalid in a host. Brackets and `<>"` are allowed. */
-const NOT_OF_HOST = /[^A-Za-z0-9\-_.~!$&'()*+,;=:[\]<>"%\u0080-\u{10ffff}]/u;
+const INVALID_HOST_CHAR = /[^A-Za-z0-9\-_.~!$&'()*+,;=:[\]<>"%\u0080-\u{10ffff}]/u;
 const USER_INFO = /^[A-Za-z0-9\-._:~!$&'()*+,;=%@]*$/;
 const PORT = /^(?::[0-9]*)?$/;
 
@@ -45,19 +45,19 @@ export function portOf(host: string): string {
   return /:([0-9]*)$/.exec(host)?.[1] ?? "";
 }
 
-function parse(text: string, use: Use): GoUrl | undefined {
+function parse(text: string, mode: ParseMode): GoUrl | undefined {
   if (CONTROL.test(text) || text.startsWith(":")) return undefined;
   if (text === "*") return { scheme: "", host: "" };
-  const [, written = "", rest = text] = SCHEME.exec(text) ?? [];
-  const scheme = written.toLowerCase();
+  const [, rawScheme = "", rest = text] = SCHEME.exec(text) ?? [];
+  const scheme = rawScheme.toLowerCase();
   const path = rest.replace(/\?.*$/s, "");
   if (!path.startsWith("/")) {
     if (scheme !== "") return { scheme, host: "" };
     const [segment = ""] = path.split("/", 1);
-    if (use === "request" || segment.includes(":")) return undefined;
+    if (mode === "request" || segment.includes(":")) return undefined;
   }
   const hasHost = path.startsWith("//") &&
-    (scheme !== "" || (use === "reference" && !path.startsWith("///")));
+    (scheme !== "" || (mode === "reference" && !path.startsWith("///")));
   if (!hasHost) return BAD_ESCAPE.test(path) ? undefined : { scheme, host: "" };
   const slash = path.indexOf("/", 2);
   const authority = slash < 0 ? path.slice(2) : path.slice(2, slash);
@@ -72,34 +72,34 @@ function parse(text: string, use: Use): GoUrl | undefined {
 function isHost(scheme: string, host: string): boolean {
   const bracket = host.lastIndexOf("[");
   if (bracket > 0) return false;
-  if (bracket === 0) return isLiteral(host);
+  if (bracket === 0) return isIpv6Literal(host);
   const strict = scheme === "http" || scheme === "https";
   const colon = strict ? host.indexOf(":") : host.lastIndexOf(":");
-  return (colon < 0 || PORT.test(host.slice(colon))) && isHostText(host);
+  return (colon < 0 || PORT.test(host.slice(colon))) && hasValidHostChars(host);
 }
 
 /** Whether this is a bracketed IPv6 address with an optional port. */
-function isLiteral(host: string): boolean {
+function isIpv6Literal(host: string): boolean {
   const end = host.lastIndexOf("]");
   if (end < 0 || !PORT.test(host.slice(end + 1))) return false;
   const address = host.slice(1, end);
   const zone = address.indexOf("%25");
-  if (zone < 0) return isHostText(address) && isIpv6(unescapeBytes(address));
-  return isHostText(address.slice(0, zone)) && isZone(address.slice(zone)) &&
+  if (zone < 0) return hasValidHostChars(address) && isIpv6(unescapeBytes(address));
+  return hasValidHostChars(address.slice(0, zone)) && isZone(address.slice(zone)) &&
     isIpv6(unescapeBytes(address));
 }
 
-function isHostText(text: string): boolean {
-  return !BAD_ESCAPE.test(text) && !ASCII_ESCAPE.test(text) && !NOT_OF_HOST.test(text);
+function hasValidHostChars(text: string): boolean {
+  return !BAD_ESCAPE.test(text) && !ASCII_ESCAPE.test(text) && !INVALID_HOST_CHAR.test(text);
 }
 
 /** Whether this is a valid IPv6 zone. It may escape `%`, a space or any ASCII host character. */
 function isZone(text: string): boolean {
-  if (BAD_ESCAPE.test(text) || NOT_OF_HOST.test(text)) return false;
+  if (BAD_ESCAPE.test(text) || INVALID_HOST_CHAR.test(text)) return false;
   return [...text.matchAll(/%([0-9a-fA-F]{2})/g)].every(([, digits]) => {
     const code = parseInt(digits!, 16);
     if (code === 0x25 || code === 0x20) return true;
-    return code < 0x80 && !NOT_OF_HOST.test(String.fromCharCode(code));
+    return code < 0x80 && !INVALID_HOST_CHAR.test(String.fromCharCode(code));
   });
 }
 

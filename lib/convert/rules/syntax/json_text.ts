@@ -6,38 +6,38 @@
  */
 
 /** A JSON object as an ordered list of members. */
-export interface JsonMembers {
+export interface OrderedJsonObject {
   readonly members: readonly (readonly [key: string, value: JsonValue])[];
 }
 
-export type JsonValue = JsonMembers | readonly JsonValue[] | string | number | boolean | null;
+export type JsonValue = OrderedJsonObject | readonly JsonValue[] | string | number | boolean | null;
 
 /** Maximum nesting depth, far beyond realistic input. Go's limit is 10,000. */
-const DEEPEST = 500;
+const MAX_DEPTH = 500;
 
 const SPACE = /[ \t\r\n]*/y;
 // deno-lint-ignore no-control-regex -- JSON strings cannot contain these characters
-const TEXT = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
+const STRING = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
 const NUMBER = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
-const WORD = /true|false|null/y;
+const KEYWORD = /true|false|null/y;
 
-class NoJson extends Error {}
+class InvalidJsonError extends Error {}
 
 /** Parses the JSON value at the start of a string. Returns undefined if it is invalid. */
 export function readJson(text: string): JsonValue | undefined {
   try {
-    return new Reader(text).value(0);
+    return new Parser(text).value(0);
   } catch (error) {
-    if (error instanceof NoJson) return undefined;
+    if (error instanceof InvalidJsonError) return undefined;
     throw error;
   }
 }
 
-export function isMembers(value: JsonValue): value is JsonMembers {
+export function isJsonObject(value: JsonValue): value is OrderedJsonObject {
   return typeof value === "object" && value !== null && "members" in value;
 }
 
-class Reader {
+class Parser {
   readonly #text: string;
   #at = 0;
 
@@ -46,7 +46,7 @@ class Reader {
   }
 
   value(depth: number): JsonValue {
-    if (depth > DEEPEST) throw new NoJson();
+    if (depth > MAX_DEPTH) throw new InvalidJsonError();
     this.#match(SPACE);
     switch (this.#text[this.#at]) {
       case "{":
@@ -56,18 +56,18 @@ class Reader {
       case '"':
         return this.#string();
     }
-    const word = this.#match(WORD);
+    const word = this.#match(KEYWORD);
     if (word !== undefined) return JSON.parse(word) as JsonValue;
     const number = Number(this.#match(NUMBER) ?? NaN);
     // Go rejects numbers that overflow a double.
-    if (!Number.isFinite(number)) throw new NoJson();
+    if (!Number.isFinite(number)) throw new InvalidJsonError();
     return number;
   }
 
   #member(depth: number): readonly [string, JsonValue] {
     const key = this.#string();
     this.#match(SPACE);
-    if (!this.#take(":")) throw new NoJson();
+    if (!this.#accept(":")) throw new InvalidJsonError();
     return [key, this.value(depth)];
   }
 
@@ -76,24 +76,24 @@ class Reader {
     this.#at++;
     const items: T[] = [];
     this.#match(SPACE);
-    if (this.#take(end)) return items;
+    if (this.#accept(end)) return items;
     do {
       this.#match(SPACE);
       items.push(item());
       this.#match(SPACE);
-    } while (this.#take(","));
-    if (!this.#take(end)) throw new NoJson();
+    } while (this.#accept(","));
+    if (!this.#accept(end)) throw new InvalidJsonError();
     return items;
   }
 
   #string(): string {
-    const text = this.#match(TEXT);
-    if (text === undefined) throw new NoJson();
+    const text = this.#match(STRING);
+    if (text === undefined) throw new InvalidJsonError();
     return JSON.parse(text) as string;
   }
 
-  #take(letter: string): boolean {
-    if (this.#text[this.#at] !== letter) return false;
+  #accept(char: string): boolean {
+    if (this.#text[this.#at] !== char) return false;
     this.#at++;
     return true;
   }

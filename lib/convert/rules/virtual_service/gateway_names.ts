@@ -6,7 +6,7 @@
 import { isDomain, isIstioLabel, quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";
 
-export interface GatewayUse {
+export interface GatewayNameOptions {
   /** Whether the object was generated from a Gateway API route, which allows any non-empty name. */
   readonly derived?: boolean;
 }
@@ -15,7 +15,7 @@ export interface GatewayUse {
 export function checkGatewayNames(
   path: Path,
   names: readonly string[],
-  { derived = false }: GatewayUse,
+  { derived = false }: GatewayNameOptions,
   report: Report,
 ): void {
   for (const [index, text] of names.entries()) {
@@ -39,12 +39,12 @@ export function checkGatewayNames(
  */
 export function legacyGatewayName(
   names: readonly string[],
-): { readonly index: number; readonly text: string; readonly better: string } | undefined {
+): { readonly index: number; readonly text: string; readonly replacement: string } | undefined {
   const index = names.findIndex((text) => !text.includes("/"));
   const text = names[index];
   if (text === undefined || !text.includes(".")) return undefined;
   const [name, namespace] = text.split(".");
-  return { index, text, better: `${namespace}/${name}` };
+  return { index, text, replacement: `${namespace}/${name}` };
 }
 
 const HINT = "use namespace/name, or mesh for sidecars";

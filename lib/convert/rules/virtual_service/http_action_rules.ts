@@ -7,10 +7,10 @@ import type { HTTPRoute } from "../../../wire/istio.ts";
 import { checkDestination } from "./destinations.ts";
 import { checkDuration } from "../syntax/durations.ts";
 import { checkHeaders, isAuthority, isHeaderName } from "./http_headers.ts";
-import { enumerate, quote } from "../names.ts";
+import { formatNames, quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
 import type { Path, Report } from "../rule.ts";
-import { checkExpression, checkRegexMatch } from "../string_matches.ts";
+import { checkRegex, checkRegexMatch } from "../string_matches.ts";
 
 const METHODS = [
   "GET",
@@ -40,16 +40,16 @@ const authority: PartRule<HTTPRoute> = {
   id: "istio/http-authority",
   severity: "error",
   check: ({ rewrite, headers }, report) => {
-    let written = (rewrite?.authority ?? "") !== "";
-    for (const how of ["set", "add"] as const) {
-      for (const [name, value] of Object.entries(headers?.request?.[how] ?? {})) {
+    let isSet = (rewrite?.authority ?? "") !== "";
+    for (const operation of ["set", "add"] as const) {
+      for (const [name, value] of Object.entries(headers?.request?.[operation] ?? {})) {
         if (!isAuthority(name)) continue;
-        if (written) {
-          const path = ["headers", "request", how, name];
+        if (isSet) {
+          const path = ["headers", "request", operation, name];
           report({ path, message: "the authority is set more than once", hint: "keep one" });
           return;
         }
-        written = value !== "";
+        isSet = value !== "";
       }
     }
   },
@@ -74,7 +74,7 @@ const cors: PartRule<HTTPRoute> = {
       report({
         path: at("allowMethods", index),
         message,
-        hint: `use one of ${enumerate(METHODS)}`,
+        hint: `use one of ${formatNames(METHODS)}`,
       });
     });
     for (const [key, names] of Object.entries({ allowHeaders, exposeHeaders })) {
@@ -105,14 +105,14 @@ const mirrors: PartRule<HTTPRoute> = {
         return report({ path, message: "mirror destination is required" });
       }
       checkDestination([...path, "destination"], destination, report);
-      checkShare([...path, "percentage"], percentage?.value, report);
+      checkPercentage([...path, "percentage"], percentage?.value, report);
     });
-    checkShare(["mirrorPercent"], mirrorPercent?.value, report);
-    checkShare(["mirrorPercentage"], mirrorPercentage?.value, report);
+    checkPercentage(["mirrorPercent"], mirrorPercent?.value, report);
+    checkPercentage(["mirrorPercentage"], mirrorPercentage?.value, report);
   },
 };
 
-function checkShare(path: Path, value: number | undefined, report: Report): void {
+function checkPercentage(path: Path, value: number | undefined, report: Report): void {
   if (value === undefined || !(value > 100 || value < 0)) return;
   report({ path, message: `invalid percentage ${value}`, hint: "use 0 to 100" });
 }
@@ -137,28 +137,34 @@ const redirect: PartRule<HTTPRoute> = {
   check: ({ redirect, match }, report) => {
     if (redirect === undefined) return;
     const { uri, prefixRewrite, authority, scheme, redirectCode, port, derivePort } = redirect;
-    const say = (key: string, message: string, hint?: string) =>
+    const reportField = (key: string, message: string, hint?: string) =>
       report({ path: ["redirect", key], message, ...(hint && { hint }) });
     if (uri !== "" && prefixRewrite !== "") {
-      return say("prefixRewrite", "a redirect cannot have both `uri` and `prefixRewrite`");
+      return reportField("prefixRewrite", "a redirect cannot have both `uri` and `prefixRewrite`");
     }
-    const others = match.some(({ uri }) => uri !== undefined && uri.prefix === undefined);
-    if (prefixRewrite !== "" && others) {
-      say("prefixRewrite", "`prefixRewrite` requires a prefix match", "match each `uri` by prefix");
+    const hasNonPrefixMatch = match.some(({ uri }) =>
+      uri !== undefined && uri.prefix === undefined
+    );
+    if (prefixRewrite !== "" && hasNonPrefixMatch) {
+      reportField(
+        "prefixRewrite",
+        "`prefixRewrite` requires a prefix match",
+        "match each `uri` by prefix",
+      );
     }
-    const says = uri !== "" || prefixRewrite !== "" || authority !== "" || scheme !== "" ||
+    const hasTarget = uri !== "" || prefixRewrite !== "" || authority !== "" || scheme !== "" ||
       port !== undefined || derivePort !== undefined;
-    if (!says) {
+    if (!hasTarget) {
       const message = "a redirect requires a uri, authority, scheme or port";
       report({ path: ["redirect"], message });
     }
     if (redirectCode !== 0 && (redirectCode < 300 || redirectCode > 399)) {
-      say("redirectCode", `invalid redirect code ${redirectCode}`, "use 300 to 399");
+      reportField("redirectCode", `invalid redirect code ${redirectCode}`, "use 300 to 399");
     }
     if (scheme !== "" && scheme !== "http" && scheme !== "https") {
-      say("scheme", `invalid redirect scheme ${quote(scheme)}`, "use http or https");
+      reportField("scheme", `invalid redirect scheme ${quote(scheme)}`, "use http or https");
     }
-    if (port !== undefined && port > 65535) say("port", `invalid port number ${port}`);
+    if (port !== undefined && port > 65535) reportField("port", `invalid port number ${port}`);
   },
 };
 
@@ -179,7 +185,7 @@ const rewrite: PartRule<HTTPRoute> = {
     const at = [...path, "uriRegexRewrite"];
     if (regex.match === "" || regex.rewrite === "") {
       report({ path: at, message: "both `match` and `rewrite` are required" });
-    } else checkExpression([...at, "match"], regex.match, report);
+    } else checkRegex([...at, "match"], regex.match, report);
   },
 };
 

@@ -5,7 +5,7 @@
  */
 import type { HTTPRoute } from "../../../wire/istio.ts";
 import { checkDuration } from "../syntax/durations.ts";
-import { enumerate, quote } from "../names.ts";
+import { formatNames, quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
 import type { Path, Report } from "../rule.ts";
 
@@ -117,7 +117,7 @@ const abortType: PartRule<HTTPRoute> = {
     const abort = fault?.abort;
     if (abort === undefined) return;
     const { grpcStatus, http2Error, httpStatus } = abort;
-    if ([grpcStatus, http2Error, httpStatus].some((how) => how !== undefined)) return;
+    if ([grpcStatus, http2Error, httpStatus].some((errorType) => errorType !== undefined)) return;
     report({
       path: ["fault", "abort"],
       message: "abort has no error type",
@@ -162,12 +162,12 @@ const retries: PartRule<HTTPRoute> = {
   check: ({ retries }, report) => {
     if (retries === undefined) return;
     const { attempts, perTryTimeout, retryOn, retryRemoteLocalities, backoff } = retries;
-    const more = perTryTimeout !== undefined || retryOn !== "" ||
+    const hasOtherSettings = perTryTimeout !== undefined || retryOn !== "" ||
       retryRemoteLocalities !== undefined;
     if (attempts < 0) {
       report({ path: ["retries", "attempts"], message: "attempts must not be negative" });
     }
-    if (attempts === 0 && more) {
+    if (attempts === 0 && hasOtherSettings) {
       const message = "0 attempts disables retries, but other retry settings are present";
       report({
         path: ["retries", "attempts"],
@@ -182,14 +182,14 @@ const retries: PartRule<HTTPRoute> = {
       report({
         path: ["retries", "retryOn"],
         message: `unknown retry condition ${quote(condition)}`,
-        hint: `use an HTTP status code or ${enumerate(RETRY_CONDITIONS)}, without spaces`,
+        hint: `use an HTTP status code or ${formatNames(RETRY_CONDITIONS)}, without spaces`,
       });
     }
   },
 };
 
 /** Mirrors the `istioctl` analyzer IST0002. */
-const oldPercent: PartRule<HTTPRoute> = {
+const deprecatedPercent: PartRule<HTTPRoute> = {
   id: "pinnace/fault-percent",
   severity: "warning",
   check: ({ fault }, report) => {
@@ -227,5 +227,5 @@ export const HTTP_FAULT_RULES: readonly PartRule<HTTPRoute>[] = [
   directResponse,
   responseSize,
   retries,
-  oldPercent,
+  deprecatedPercent,
 ];

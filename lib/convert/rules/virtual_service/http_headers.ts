@@ -28,7 +28,7 @@ export function isClaim(name: string): boolean {
 }
 
 /** Whether a route can match on this name: a header, a pseudo-header or a JWT claim. */
-export function isMatchedName(name: string): boolean {
+export function isMatchableName(name: string): boolean {
   return isClaim(name) || PSEUDO.includes(name) || TOKEN.test(name);
 }
 
@@ -42,29 +42,29 @@ export function checkHeaders(path: Path, headers: Headers | undefined, report: R
   for (const side of ["request", "response"] as const) {
     const changes = headers?.[side];
     if (changes === undefined) continue;
-    const addressable = side === "request";
-    for (const how of ["add", "set"] as const) {
-      for (const [name, value] of Object.entries(changes[how])) {
-        const at = [...path, side, how, name];
-        checkChanged(at, name, { addressable }, report);
+    const allowAuthority = side === "request";
+    for (const operation of ["add", "set"] as const) {
+      for (const [name, value] of Object.entries(changes[operation])) {
+        const at = [...path, side, operation, name];
+        checkModifiable(at, name, { allowAuthority }, report);
         checkValue(at, value, report);
       }
     }
     changes.remove.forEach((name, index) =>
-      checkChanged([...path, side, "remove", index], name, { addressable: false }, report)
+      checkModifiable([...path, side, "remove", index], name, { allowAuthority: false }, report)
     );
   }
 }
 
-function checkChanged(
+function checkModifiable(
   path: Path,
   name: string,
-  { addressable }: { readonly addressable: boolean },
+  { allowAuthority }: { readonly allowAuthority: boolean },
   report: Report,
 ): void {
   if (name === "") return report({ path, message: "header name is required" });
   const isInternal = name.startsWith(":") || isEqualFold(name, "host");
-  if (!isInternal || (addressable && isAuthority(name))) return;
+  if (!isInternal || (allowAuthority && isAuthority(name))) return;
   report({
     path,
     message: `header ${quote(name)} cannot be modified here`,

@@ -10,24 +10,24 @@ import type {
   VirtualService,
 } from "../../../wire/istio.ts";
 import { checkGatewayNames } from "./gateway_names.ts";
-import { isMatchedName } from "./http_headers.ts";
+import { isMatchableName } from "./http_headers.ts";
 import { checkLabels } from "../labels.ts";
 import { isIstioLabel, quote } from "../names.ts";
-import { forParts, type PartRule, type Placed } from "../part_rules.ts";
+import { forParts, type Located, type PartRule } from "../part_rules.ts";
 import { checkPortNumber } from "../ports.ts";
 import type { Path, Report, Rule } from "../rule.ts";
-import { checkRegexMatch, checkTextMatch } from "../string_matches.ts";
+import { checkRegexMatch, checkStringMatch } from "../string_matches.ts";
 
-const texts: PartRule<HTTPMatchRequest> = {
+const stringMatches: PartRule<HTTPMatchRequest> = {
   id: "istio/http-match",
   severity: "error",
   check: (match, report) => {
     // An empty URI prefix is allowed and matches every path.
     checkRegexMatch(["uri"], match.uri, report);
     for (const key of ["scheme", "method", "authority"] as const) {
-      checkTextMatch([key], match[key], report);
+      checkStringMatch([key], match[key], report);
     }
-    checkNamed(["queryParams"], match.queryParams, report);
+    checkNamedMatches(["queryParams"], match.queryParams, report);
   },
 };
 
@@ -37,14 +37,14 @@ const headers: PartRule<HTTPMatchRequest> = {
   check: ({ headers, withoutHeaders }, report) => {
     for (const [key, matches] of Object.entries({ headers, withoutHeaders })) {
       for (const name of Object.keys(matches)) {
-        if (isMatchedName(name)) continue;
+        if (isMatchableName(name)) continue;
         report({ path: [key, name], message: `invalid header name ${quote(name)}` });
       }
     }
-    checkNamed(["headers"], headers, report);
+    checkNamedMatches(["headers"], headers, report);
     // In `withoutHeaders`, "*" means any value and is not a regular expression.
     const others = Object.entries(withoutHeaders).filter(([, { regex }]) => regex !== "*");
-    checkNamed(["withoutHeaders"], Object.fromEntries(others), report);
+    checkNamedMatches(["withoutHeaders"], Object.fromEntries(others), report);
   },
 };
 
@@ -63,26 +63,26 @@ const source: PartRule<HTTPMatchRequest> = {
   },
 };
 
-function checkNamed(
+function checkNamedMatches(
   path: Path,
   matches: Readonly<Record<string, StringMatch>>,
   report: Report,
 ): void {
   for (const [name, match] of Object.entries(matches)) {
-    checkTextMatch([...path, name], match, report);
+    checkStringMatch([...path, name], match, report);
   }
 }
 
 /** Yields every match of the HTTP routes, with its path. */
 export function* matchesOf(
   routes: readonly Pick<HTTPRoute, "match">[],
-): Iterable<Placed<HTTPMatchRequest>> {
+): Iterable<Located<HTTPMatchRequest>> {
   for (const [index, { match }] of routes.entries()) {
-    for (const [at, one] of match.entries()) yield [["http", index, "match", at], one];
+    for (const [at, request] of match.entries()) yield [["http", index, "match", at], request];
   }
 }
 
 export const HTTP_MATCH_RULES: readonly Rule<VirtualService>[] = forParts(
-  [texts, headers, source],
+  [stringMatches, headers, source],
   ({ http }) => matchesOf(http),
 );

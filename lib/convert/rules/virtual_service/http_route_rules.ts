@@ -8,7 +8,7 @@ import type { HTTPRoute, VirtualService } from "../../../wire/istio.ts";
 import { HTTP_ACTION_RULES } from "./http_action_rules.ts";
 import { HTTP_FAULT_RULES } from "./http_fault_rules.ts";
 import { HTTP_MATCH_RULES } from "./http_match_rules.ts";
-import { forParts, type Placed } from "../part_rules.ts";
+import { forParts, type Located } from "../part_rules.ts";
 import type { Rule } from "../rule.ts";
 import { isSplit, SPLIT_HINT } from "./split_routes.ts";
 
@@ -19,24 +19,27 @@ const action: Rule<VirtualService> = {
     const isDelegate = hosts.length === 0;
     http.forEach((route, index) => {
       const path = ["http", index];
-      const say = (key: string, message: string) => report({ path: [...path, key], message });
+      const reportField = (key: string, message: string) =>
+        report({ path: [...path, key], message });
       if (!isDelegate && route.delegate !== undefined) {
         if (route.redirect !== undefined) {
-          say("redirect", "a delegating route cannot have a redirect");
+          reportField("redirect", "a delegating route cannot have a redirect");
         }
-        if (route.route.length > 0) say("route", "a delegating route cannot have destinations");
+        if (route.route.length > 0) {
+          reportField("route", "a delegating route cannot have destinations");
+        }
         return;
       }
       if (isDelegate && route.delegate !== undefined) {
-        say("delegate", "a delegate VirtualService cannot delegate further");
+        reportField("delegate", "a delegate VirtualService cannot delegate further");
       }
       if (route.mirror !== undefined && route.mirrors.length > 0) {
-        say("mirror", "a route cannot have both `mirror` and `mirrors`");
+        reportField("mirror", "a route cannot have both `mirror` and `mirrors`");
       }
-      for (const key of clashesOf(route)) {
-        say(key, `a route with a \`${answerOf(route)}\` cannot have \`${key}\``);
+      for (const key of conflictingFields(route)) {
+        reportField(key, `a route with a \`${responseFieldOf(route)}\` cannot have \`${key}\``);
       }
-      if (route.route.length > 0 || answerOf(route) !== undefined) return;
+      if (route.route.length > 0 || responseFieldOf(route) !== undefined) return;
       const hint = isSplit(http, index)
         ? SPLIT_HINT
         : "add a `route`, `redirect`, `directResponse` or `delegate`";
@@ -46,13 +49,13 @@ const action: Rule<VirtualService> = {
 };
 
 /** Returns the field that makes the route respond instead of forwarding, if any. */
-function answerOf({ redirect, directResponse }: HTTPRoute): string | undefined {
+function responseFieldOf({ redirect, directResponse }: HTTPRoute): string | undefined {
   if (redirect !== undefined) return "redirect";
   return directResponse === undefined ? undefined : "directResponse";
 }
 
-function clashesOf(route: HTTPRoute): string[] {
-  if (answerOf(route) === undefined) return [];
+function conflictingFields(route: HTTPRoute): string[] {
+  if (responseFieldOf(route) === undefined) return [];
   return [
     ...(route.route.length > 0 ? ["route"] : []),
     ...(["fault", "rewrite"] as const).filter((key) => route[key] !== undefined),
@@ -62,8 +65,8 @@ function clashesOf(route: HTTPRoute): string[] {
   ];
 }
 
-function httpOf({ http }: VirtualService): Iterable<Placed<HTTPRoute>> {
-  return http.entries().map(([index, route]): Placed<HTTPRoute> => [["http", index], route]);
+function httpOf({ http }: VirtualService): Iterable<Located<HTTPRoute>> {
+  return http.entries().map(([index, route]): Located<HTTPRoute> => [["http", index], route]);
 }
 
 export const HTTP_ROUTE_RULES: readonly Rule<VirtualService>[] = [

@@ -7,7 +7,7 @@ import type { L4MatchAttributes, TLSMatchAttributes, VirtualService } from "../.
 import { isAddress, isAddressOrPrefix } from "../syntax/addresses.ts";
 import { checkGatewayNames } from "./gateway_names.ts";
 import { checkLabels } from "../labels.ts";
-import { enumerate, isWildcardDomain, quote } from "../names.ts";
+import { formatNames, isWildcardDomain, quote } from "../names.ts";
 import { checkPortNumber } from "../ports.ts";
 import type { Path, Report, Rule } from "../rule.ts";
 import { isSplit, SPLIT_HINT } from "./split_routes.ts";
@@ -19,9 +19,9 @@ const tcp: Rule<VirtualService> = {
   check: ({ spec: { tcp } }, report) => {
     tcp.forEach(({ match, route }, index) => {
       const path = ["tcp", index];
-      match.forEach((one, at) => checkMatch([...path, "match", at], one, report));
+      match.forEach((item, at) => checkMatch([...path, "match", at], item, report));
       if (route.length > 0) return;
-      const hint = isSplit(tcp, index) ? SPLIT_HINT : ROUTE;
+      const hint = isSplit(tcp, index) ? SPLIT_HINT : ROUTE_HINT;
       report({ path, message: "route has no destination", hint });
     });
   },
@@ -37,14 +37,14 @@ const tls: Rule<VirtualService> = {
         const hint = "add match: [{ sniHosts: […] }]";
         report({ path, message: "a TLS route requires a match", hint });
       }
-      match.forEach((one, at) => {
-        const place = [...path, "match", at];
-        checkMatch(place, one, report);
-        if (one.sniHosts.length > 0) return;
-        report({ path: place, message: "a TLS match requires `sniHosts`" });
+      match.forEach((item, at) => {
+        const position = [...path, "match", at];
+        checkMatch(position, item, report);
+        if (item.sniHosts.length > 0) return;
+        report({ path: position, message: "a TLS match requires `sniHosts`" });
       });
       if (route.length > 0) return;
-      const hint = isSplit(tls, index) ? SPLIT_HINT : ROUTE;
+      const hint = isSplit(tls, index) ? SPLIT_HINT : ROUTE_HINT;
       report({ path, message: "route has no destination", hint });
     });
   },
@@ -61,11 +61,11 @@ const sniHosts: Rule<VirtualService> = {
       if (!isHost(host)) {
         if (isAddress(host)) continue;
         report({ path, message: `invalid SNI host ${quote(host)}` });
-      } else if (!spec.hosts.some((one) => isSubsetOf(host, one))) {
+      } else if (!spec.hosts.some((item) => isSubsetOf(host, item))) {
         report({
           path,
           message: `SNI host ${quote(host)} is not covered by the hosts of the VirtualService`,
-          hint: `its hosts are ${enumerate(spec.hosts)}`,
+          hint: `its hosts are ${formatNames(spec.hosts)}`,
         });
       }
     }
@@ -84,13 +84,13 @@ const sniAddress: Rule<VirtualService> = {
   },
 };
 
-const ROUTE = "add route: [{ destination: { host: … } }]";
+const ROUTE_HINT = "add route: [{ destination: { host: … } }]";
 
 function* sniHostsOf({ tls }: VirtualService): Iterable<readonly [Path, string]> {
   for (const [index, { match }] of tls.entries()) {
     for (const [at, { sniHosts }] of match.entries()) {
-      for (const [place, host] of sniHosts.entries()) {
-        yield [["tls", index, "match", at, "sniHosts", place], host];
+      for (const [position, host] of sniHosts.entries()) {
+        yield [["tls", index, "match", at, "sniHosts", position], host];
       }
     }
   }

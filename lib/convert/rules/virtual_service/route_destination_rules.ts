@@ -5,8 +5,8 @@
  */
 import type { RouteDestination, VirtualService } from "../../../wire/istio.ts";
 import { checkDestination } from "./destinations.ts";
-import type { Placed } from "../part_rules.ts";
-import { isDerived } from "./route_semantics.ts";
+import type { Located } from "../part_rules.ts";
+import { isFromGatewayApi } from "./route_semantics.ts";
 import type { Rule } from "../rule.ts";
 
 type Route = readonly Pick<RouteDestination, "destination" | "weight">[];
@@ -20,7 +20,7 @@ const destinations: Rule<VirtualService> = {
         const at = [...path, index];
         if (destination === undefined) report({ path: at, message: "destination is required" });
         // Objects generated from Gateway API routes use other forms of destination.
-        else if (!isDerived(metadata)) {
+        else if (!isFromGatewayApi(metadata)) {
           checkDestination([...at, "destination"], destination, report);
         }
       });
@@ -49,7 +49,7 @@ const weights: Rule<VirtualService> = {
   },
 };
 
-function* routesOf({ http, tcp, tls }: VirtualService): Iterable<Placed<Route>> {
+function* routesOf({ http, tcp, tls }: VirtualService): Iterable<Located<Route>> {
   for (const [key, routes] of Object.entries({ http, tcp, tls })) {
     for (const [index, { route }] of routes.entries()) yield [[key, index, "route"], route];
   }

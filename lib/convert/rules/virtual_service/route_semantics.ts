@@ -6,7 +6,7 @@
 import type { Metadata } from "../rule.ts";
 
 /** Whether the object is annotated as generated from a Gateway API route. */
-export function isDerived({ annotations }: Metadata): boolean {
+export function isFromGatewayApi({ annotations }: Metadata): boolean {
   const key = "internal.istio.io/route-semantics";
   return Object.hasOwn(annotations, key) && annotations[key] === "gateway";
 }

@@ -18,12 +18,12 @@ export const SPLIT_HINT =
 export function isSplit(routes: readonly RouteParts[], index: number): boolean {
   const item = routes[index]!;
   if (item.route.length > 0) return false;
-  const holdsRest = (other: RouteParts | undefined) =>
+  const hasMissingRoute = (other: RouteParts | undefined) =>
     other !== undefined && other.match.length === 0 && other.route.length > 0;
-  if (item.match.length > 0 && holdsRest(routes[index - 1])) return true;
+  if (item.match.length > 0 && hasMissingRoute(routes[index - 1])) return true;
   // Skip items that have neither match nor route, such as a lone rewrite or timeout.
   for (let next = index + 1; next < routes.length; next++) {
-    if (holdsRest(routes[next])) return true;
+    if (hasMissingRoute(routes[next])) return true;
     if (routes[next]!.match.length > 0 || routes[next]!.route.length > 0) return false;
   }
   return false;

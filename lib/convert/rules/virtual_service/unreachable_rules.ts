@@ -13,13 +13,13 @@ import type {
 import type { Rule } from "../rule.ts";
 
 /** The route fields that these rules use. */
-interface Matched {
+interface MatchedRoute {
   readonly name?: string;
   readonly match: readonly object[];
 }
 
 /** A match that an earlier one shadows. If `match` is undefined, the whole route is shadowed. */
-interface Lost {
+interface Shadowed {
   readonly route: number;
   readonly match?: number;
   /** Index of the shadowing route, or undefined if that is a catch-all route. */
@@ -31,7 +31,7 @@ const unreachable: Rule<VirtualService> = {
   severity: "warning",
   check: ({ spec: { http, tcp, tls } }, report) => {
     for (const [key, routes] of Object.entries({ http, tcp, tls })) {
-      for (const { route, match, by } of lostIn(routes)) {
+      for (const { route, match, by } of findShadowed(routes)) {
         if (match !== undefined && by !== undefined) continue;
         report({
           path: [key, route],
@@ -50,13 +50,13 @@ const ineffective: Rule<VirtualService> = {
   severity: "warning",
   check: ({ spec: { http, tcp, tls } }, report) => {
     for (const [key, routes] of Object.entries({ http, tcp, tls })) {
-      for (const { route, match, by } of lostIn(routes)) {
+      for (const { route, match, by } of findShadowed(routes)) {
         if (match === undefined || by === undefined) continue;
         const path = [key, route, "match", match];
         report({ path, message: `route ${by + 1} has the same match and comes first` });
       }
     }
-    for (const { route, match, by } of coveredIn(http)) {
+    for (const { route, match, by } of findCoveredPrefixes(http)) {
       report({
         path: ["http", route, "match", match, "uri"],
         message: `route ${by + 1} has a shorter prefix and comes first`,
@@ -66,82 +66,84 @@ const ineffective: Rule<VirtualService> = {
   },
 };
 
-function lostIn(routes: readonly Matched[]): Lost[] {
+function findShadowed(routes: readonly MatchedRoute[]): Shadowed[] {
   const seen = new Map<string, number>();
-  const lost: Lost[] = [];
-  let takesAll = false;
+  const shadowed: Shadowed[] = [];
+  let hasCatchAll = false;
   routes.forEach(({ match }, route) => {
     if (match.length === 0) {
-      if (takesAll) lost.push({ route, by: undefined });
-      takesAll = true;
+      if (hasCatchAll) shadowed.push({ route, by: undefined });
+      hasCatchAll = true;
       return;
     }
     let repeated = 0;
     match.forEach((one, index) => {
-      if (takesAll) return void lost.push({ route, match: index, by: undefined });
+      if (hasCatchAll) return void shadowed.push({ route, match: index, by: undefined });
       const key = canonicalJson({ ...one, name: "" });
       const by = seen.get(key);
       if (by === undefined) return void seen.set(key, route);
       repeated++;
-      lost.push({ route, match: index, by });
+      shadowed.push({ route, match: index, by });
     });
-    if (repeated === match.length) lost.push({ route, by: route });
+    if (repeated === match.length) shadowed.push({ route, by: route });
   });
-  return lost;
+  return shadowed;
 }
 
 /** A URI prefix match and its other conditions. */
-interface ByPrefix {
+interface PrefixMatch {
   readonly route: number;
   readonly match: number;
   readonly prefix: string;
   readonly port: number;
-  readonly texts: ReadonlyMap<string, string>;
+  readonly conditions: ReadonlyMap<string, string>;
 }
 
-function coveredIn(http: readonly HTTPRoute[]) {
+function findCoveredPrefixes(http: readonly HTTPRoute[]) {
   const all = http.flatMap(({ match }, route) =>
-    match.flatMap((one, index) => byPrefix(one, route, index))
+    match.flatMap((one, index) => toPrefixMatch(one, route, index))
   );
-  const reached = withoutRepeated(http, all);
-  return reached.flatMap((one, at) =>
-    reached.slice(at + 1).filter((later) => later.prefix !== one.prefix && covers(one, later))
+  const reachable = withoutShadowed(http, all);
+  return reachable.flatMap((one, at) =>
+    reachable.slice(at + 1).filter((later) => later.prefix !== one.prefix && covers(one, later))
       .map(({ route, match }) => ({ route, match, by: one.route }))
   );
 }
 
 /** Filters out the matches that are already reported as shadowed. */
-function withoutRepeated(http: readonly HTTPRoute[], all: readonly ByPrefix[]): ByPrefix[] {
-  const lost = new Set(lostIn(http).map(({ route, match }) => `${route} ${match}`));
-  return all.filter(({ route, match }) => !lost.has(`${route} ${match}`));
+function withoutShadowed(http: readonly HTTPRoute[], all: readonly PrefixMatch[]): PrefixMatch[] {
+  const shadowed = new Set(findShadowed(http).map(({ route, match }) => `${route} ${match}`));
+  return all.filter(({ route, match }) => !shadowed.has(`${route} ${match}`));
 }
 
-function byPrefix(request: HTTPMatchRequest, route: number, match: number): ByPrefix[] {
+function toPrefixMatch(request: HTTPMatchRequest, route: number, match: number): PrefixMatch[] {
   const prefix = request.uri?.prefix ?? "";
   if (prefix === "") return [];
   const { method, authority, headers, queryParams, withoutHeaders, port } = request;
-  const texts = new Map([
-    ["method", textOf(method) || "exact GET"],
-    ["authority", textOf(authority)],
+  const conditions = new Map([
+    ["method", matchKey(method) || "exact GET"],
+    ["authority", matchKey(authority)],
   ]);
-  for (const [what, named] of Object.entries({ headers, queryParams, withoutHeaders })) {
-    for (const [name, one] of Object.entries(named)) texts.set(`${what} ${name}`, textOf(one));
+  for (const [field, named] of Object.entries({ headers, queryParams, withoutHeaders })) {
+    for (const [name, one] of Object.entries(named)) {
+      conditions.set(`${field} ${name}`, matchKey(one));
+    }
   }
-  return [{ route, match, prefix, port, texts }];
+  return [{ route, match, prefix, port, conditions }];
 }
 
-function textOf(match: StringMatch | undefined): string {
+function matchKey(match: StringMatch | undefined): string {
   if (match?.exact !== undefined && match.exact !== "") return `exact ${match.exact}`;
   return match?.prefix === undefined || match.prefix === "" ? "" : `prefix ${match.prefix}`;
 }
 
 /** Whether `one` matches every request that `other` does, by Istio's criteria. */
-function covers(one: ByPrefix, other: ByPrefix): boolean {
+function covers(one: PrefixMatch, other: PrefixMatch): boolean {
   if (!other.prefix.startsWith(one.prefix) || one.port !== other.port) return false;
-  if (one.texts.size !== other.texts.size) return false;
-  return one.texts.entries().every(([key, text]) => {
-    const theirs = other.texts.get(key);
-    return theirs !== undefined && text.startsWith(theirs);
+  if (one.conditions.size !== other.conditions.size) return false;
+  return one.conditions.entries().every(([key, text]) => {
+    const otherValue = other.conditions.get(key);
+    return otherValue !== undefined && text.startsWith(otherValue);
   });
 }
 

@@ -26,7 +26,7 @@ export function overlap(one: string, other: string): boolean {
 /** Whether every host that matches `one` also matches `other`. */
 export function isSubsetOf(one: string, other: string): boolean {
   if (!other.startsWith("*")) return one === other;
-  const end = other.slice(1);
-  if (!one.startsWith("*")) return one.endsWith(end);
-  return one.length >= other.length && one.slice(1).endsWith(end);
+  const suffix = other.slice(1);
+  if (!one.startsWith("*")) return one.endsWith(suffix);
+  return one.length >= other.length && one.slice(1).endsWith(suffix);
 }

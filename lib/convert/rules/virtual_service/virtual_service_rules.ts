@@ -14,9 +14,9 @@ import { HTTP_ROUTE_RULES } from "./http_route_rules.ts";
 import { L4_ROUTE_RULES } from "./l4_route_rules.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { isWildcardDomain, quote } from "../names.ts";
-import type { Placed } from "../part_rules.ts";
+import type { Located } from "../part_rules.ts";
 import { ROUTE_DESTINATION_RULES } from "./route_destination_rules.ts";
-import { isDerived } from "./route_semantics.ts";
+import { isFromGatewayApi } from "./route_semantics.ts";
 import type { Rule } from "../rule.ts";
 import { UNREACHABLE_RULES } from "./unreachable_rules.ts";
 import { isGatewayHost, overlap } from "./virtual_hosts.ts";
@@ -26,8 +26,8 @@ const hosts: Rule<VirtualService> = {
   severity: "error",
   check: ({ spec }, report) => {
     spec.hosts.forEach((host, index) => {
-      const wrong = hostError(host, spec);
-      if (wrong !== undefined) report({ path: ["hosts", index], ...wrong });
+      const problem = hostError(host, spec);
+      if (problem !== undefined) report({ path: ["hosts", index], ...problem });
     });
   },
 };
@@ -63,7 +63,7 @@ const hostsUnique: Rule<VirtualService> = {
     // Istio skips this check if any host is invalid.
     if (hosts.some((host) => hostError(host, spec) !== undefined)) return;
     hosts.forEach((host, index) => {
-      const earlier = hosts.slice(0, index).find((one) => overlap(one, host));
+      const earlier = hosts.slice(0, index).find((item) => overlap(item, host));
       if (earlier === undefined) return;
       report({
         path: ["hosts", index],
@@ -109,7 +109,7 @@ const gateways: Rule<VirtualService> = {
   id: "istio/virtual-service-gateways",
   severity: "error",
   check: ({ spec: { gateways }, metadata }, report) =>
-    checkGatewayNames(["gateways"], gateways, { derived: isDerived(metadata) }, report),
+    checkGatewayNames(["gateways"], gateways, { derived: isFromGatewayApi(metadata) }, report),
 };
 
 const gatewayForm: Rule<VirtualService> = {
@@ -119,7 +119,7 @@ const gatewayForm: Rule<VirtualService> = {
     for (const [path, names] of gatewaysIn(spec)) {
       const found = legacyGatewayName(names);
       if (found === undefined) continue;
-      const { index, text, better } = found;
+      const { index, text, replacement: better } = found;
       const message = `${quote(text)} uses the legacy Gateway name format`;
       report({ path: [...path, index], message, hint: `use ${better}` });
     }
@@ -127,11 +127,11 @@ const gatewayForm: Rule<VirtualService> = {
 };
 
 /** Yields the gateway lists that Istio checks for legacy names: top-level and in TLS matches. */
-function* gatewaysIn({ gateways, tls }: VirtualService): Iterable<Placed<readonly string[]>> {
+function* gatewaysIn({ gateways, tls }: VirtualService): Iterable<Located<readonly string[]>> {
   yield [["gateways"], gateways];
   for (const [index, { match }] of tls.entries()) {
-    for (const [at, one] of match.entries()) {
-      yield [["tls", index, "match", at, "gateways"], one.gateways];
+    for (const [at, item] of match.entries()) {
+      yield [["tls", index, "match", at, "gateways"], item.gateways];
     }
   }
 }

@@ -3,5 +3,10 @@
  *
  * @module
  */
-export { certificateNames, certificateSubject, isFor, namesHost } from "../identity.ts";
+export {
+  certificateNames,
+  certificateSubject,
+  isValidForRole as isFor,
+  matchesHostname as namesHost,
+} from "../identity.ts";
 export { verifyChain } from "./verify_chain.ts";

@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { type KeyUsageType, Version } from "@peculiar/asn1-x509";
-import { dateOf } from "../date_of.ts";
+import { formatCertDate } from "../date_of.ts";
 import { allowsRole, type Certificate, isSelfIssued, type Role } from "./certificate.ts";
 import { canonicalName, forbiddenName } from "./name_constraints.ts";
 
@@ -102,8 +102,8 @@ function commonFault(certificate: Certificate, { role, now, trusted }: Usage): s
     !(trusted && POLICY_RULES.includes(oid))
   );
   const [from, to] = [Number(validity.notBefore.getTime()), Number(validity.notAfter.getTime())];
-  if (to < now) return `expired on ${dateOf(to)}`;
-  if (from > now) return `is not valid before ${dateOf(from)}`;
+  if (to < now) return `expired on ${formatCertDate(to)}`;
+  if (from > now) return `is not valid before ${formatCertDate(from)}`;
   if (unsupported !== undefined) return `has an unsupported critical extension (${unsupported})`;
   if (allowsRole(certificate, role)) return undefined;
   return `is not valid for ${role}s: its extended key usage lacks ${role}Auth`;

@@ -2,8 +2,8 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { sign } from "node:crypto";
 import * as asn1 from "asn1js";
-import { systemAuthorities } from "../../../../lib/net/tls/system_roots.ts";
-import { checkAuthorities } from "../../../../lib/net/tls/tls_files.ts";
+import { readSystemCas } from "../../../../lib/net/tls/system_roots.ts";
+import { checkCas } from "../../../../lib/net/tls/tls_files.ts";
 import { parseCertificate } from "../../../../lib/net/tls/x509/certificate.ts";
 import { bytesOf, decodeDer, elementsOf } from "../../../../lib/net/tls/x509/der.ts";
 import { signatureFault } from "../../../../lib/net/tls/x509/signature.ts";
@@ -39,7 +39,7 @@ for (const [name, one] of Object.entries(CHAINS)) {
       if (!one.stricter) assertEquals(accepted, refusal === undefined, `openssl, as ${role}`);
     }
     if (one.refusal !== undefined) return;
-    await checkAuthorities({ ca }, { kind: "folder", folder: folder.path });
+    await checkCas({ ca }, { kind: "folder", folder: folder.path });
     const tampered = chain.with(0, flipped(chain[0]!, chain[0]!.length - 9, 1));
     assertMatch(faultOf(tampered, ca), /signature|self-signed/);
   });
@@ -72,7 +72,7 @@ Deno.test("chain verification: reads a CA file as OpenSSL does", async () => {
     "indented": [stranger.cert + ca.replace(/^(?=.)/gm, "  "), false],
   };
   for (const [name, [text, isTrusted]] of Object.entries(files)) {
-    await checkAuthorities({ ca: text }, { kind: "files", ca: await folder.write("ca.crt", text) });
+    await checkCas({ ca: text }, { kind: "files", ca: await folder.write("ca.crt", text) });
     assertEquals(await opensslAccepts(folder, "server"), isTrusted, `openssl: ${name}`);
     assertEquals(faultOf(chain, text) === "", isTrusted, name);
   }
@@ -122,7 +122,7 @@ Deno.test("chain verification: refuses bad encodings despite a valid signature",
 });
 
 Deno.test("chain verification: parses every system root and verifies its signature", async () => {
-  const roots = trustStore(await systemAuthorities(() => undefined) ?? "");
+  const roots = trustStore(await readSystemCas(() => undefined) ?? "");
   assert(roots.length > 0, "install the ca-certificates package");
   for (const der of roots) {
     const root = parseCertificate(der);
