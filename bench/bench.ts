@@ -9,11 +9,11 @@ import { resolve } from "node:path";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
 import { FIGURES, type Figures, rounded, spreadsOf } from "./figures.ts";
-import { type BenchContext, PinnaceServer } from "./ours.ts";
+import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
 import { buildPrograms, tidyAtSignals } from "./programs.ts";
 import { growthTables, type Results, targetTable, withTables } from "./report.ts";
 import { checkTarget, committedRatios, compare, type Result } from "./verdicts.ts";
-import { PINNACE, QUICK, type Workload, WORKLOADS } from "./works.ts";
+import { PINNACE, QUICK, type Workload, WORKLOADS } from "./workloads.ts";
 
 const RESULTS = new URL("results.json", import.meta.url).pathname;
 const PAGE = new URL("../docs/performance.md", import.meta.url).pathname;

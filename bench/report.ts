@@ -5,7 +5,7 @@
  */
 import { exponent, type Figure, FIGURES, rounded, type Spread } from "./figures.ts";
 import type { Result, Verdict } from "./verdicts.ts";
-import { GROWTH, PINNACE, WORKLOADS } from "./works.ts";
+import { GROWTH, PINNACE, WORKLOADS } from "./workloads.ts";
 
 /** Results by workload name. */
 export type Results = Readonly<Record<string, Result>>;

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Figure, type Measured, rounded } from "./figures.ts";
-import { PINNACE, type Target } from "./works.ts";
+import { PINNACE, type Target } from "./workloads.ts";
 
 /** The regression check fails if a ratio exceeds the committed one by this factor. */
 export const MAX_REGRESSION = 1.5;

@@ -3,7 +3,7 @@ import { assertAlmostEquals, assertEquals, assertThrows } from "@std/assert";
 import { exponent, spreadsOf } from "../bench/figures.ts";
 import { withTables } from "../bench/report.ts";
 import { checkTarget, committedRatios, compare } from "../bench/verdicts.ts";
-import { PINNACE, WORKLOADS } from "../bench/works.ts";
+import { PINNACE, WORKLOADS } from "../bench/workloads.ts";
 import { waitForEvent } from "../bench/programs.ts";
 import { Process } from "./interop/lib/process.ts";
 import { until } from "./net/sockets.ts";

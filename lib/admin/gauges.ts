@@ -5,12 +5,12 @@
  */
 import type { Finding } from "../model/finding.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
-import type { Alert, PublisherStatus } from "../publish/publishing.ts";
+import type { Alert, PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Meters, Reading } from "./meters.ts";
 import type { StatusCertificate, StatusSource } from "./status.ts";
-import { truncateLabel } from "./tallies.ts";
+import { truncateLabel } from "./counters.ts";
 
 /** The stream fields that metrics read. */
 export interface MeteredStream {

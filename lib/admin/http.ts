@@ -4,11 +4,11 @@
  * @module
  */
 import { type Context, Hono } from "hono";
-import type { Outcome } from "../publish/publishing.ts";
+import type { Outcome } from "../publish/types.ts";
 import { kindByName, KINDS } from "../model/kind.ts";
 import { isLoopback } from "../base/loopback.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
-import { type AdminRules, authorize, rightsOf } from "./guard.ts";
+import { type AdminRules, authorize, rightsOf } from "./authorization.ts";
 import type { Health } from "./health.ts";
 import { type ListingRequest, ResourceListings } from "./resource_listing.ts";
 import {

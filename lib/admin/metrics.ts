@@ -8,7 +8,7 @@ import { BOUND_NAMES, type LimitName } from "../model/bounds.ts";
 import { addGauges, type MeteredSource, type MetricSources, PROTOCOL_NAMES } from "./gauges.ts";
 import { Meters, type ReadSamples } from "./meters.ts";
 import { addRolloutGauges } from "./rollout_gauges.ts";
-import { LabeledCounter, TypeCounters } from "./tallies.ts";
+import { LabeledCounter, TypeCounters } from "./counters.ts";
 
 export type {
   MeteredReload,

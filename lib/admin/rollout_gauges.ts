@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ALERT_KINDS } from "../publish/publishing.ts";
+import { ALERT_KINDS } from "../publish/types.ts";
 import { PHASES } from "../rollout/wave.ts";
 import { countBy, type MetricSources } from "./gauges.ts";
 import type { Meters } from "./meters.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Context, Hono } from "hono";
-import type { Outcome } from "../publish/publishing.ts";
+import type { Outcome } from "../publish/types.ts";
 import type { Promotion } from "../rollout/plan.ts";
 import type { Rollout } from "../rollout/rollout.ts";
 

@@ -7,7 +7,7 @@ import type { Finding } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
 import type { SubscriptionStatus } from "../protocol/stream.ts";
-import type { Alert, PublisherStatus } from "../publish/publishing.ts";
+import type { Alert, PublisherStatus } from "../publish/types.ts";
 import type { RolloutStatus } from "../rollout/rollout_status.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";

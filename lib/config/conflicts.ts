@@ -6,7 +6,7 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type { Claimant, Conflict, Converter } from "./converter.ts";
-import { cachedConcat } from "./joined.ts";
+import { cachedConcat } from "./cached_concat.ts";
 import type { Path } from "./problem.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 

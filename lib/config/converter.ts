@@ -5,7 +5,7 @@
  * @module
  */
 import type { Finding } from "../model/finding.ts";
-import type { GeneratedKind } from "../model/own_names.ts";
+import type { GeneratedKind } from "../model/generated_names.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Service, ServiceOutline } from "../model/service.ts";
 import type { KindName } from "../wire/istio.ts";

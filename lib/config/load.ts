@@ -24,7 +24,7 @@ import { FileSet, type Stamps } from "./files/file_set.ts";
 import { findIncluded, findRoot, type Included, type Root, RootError } from "./files/files.ts";
 import { boundFindings, locateFindings } from "./findings.ts";
 import type { LoadResult, Seed } from "./worker/messages.ts";
-import { checkAcrossFiles, pathsOf } from "./look_together.ts";
+import { checkAcrossFiles, pathsOf } from "./cross_file_checks.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
 import { decode } from "./yaml/parse.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { GENERATED_KINDS, generatedNames } from "../model/own_names.ts";
+import { GENERATED_KINDS, generatedNames } from "../model/generated_names.ts";
 import type { Service } from "../model/service.ts";
 import type { RuleInfo } from "./rules/rule.ts";
 

@@ -6,7 +6,7 @@
  */
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
-import type { GeneratedKind } from "../model/own_names.ts";
+import type { GeneratedKind } from "../model/generated_names.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 import {
   type Any,

@@ -12,7 +12,7 @@
  * @module
  */
 import { prioritiesOf } from "../model/in_service.ts";
-import { FAILOVER_LABEL } from "../model/own_names.ts";
+import { FAILOVER_LABEL } from "../model/generated_names.ts";
 import type { Endpoint, Service } from "../model/service.ts";
 import type { Partially, TrafficPolicy } from "../wire/messages.ts";
 

@@ -13,7 +13,7 @@ import type { RuleInfo } from "./rules/rule.ts";
 import { ALIAS_RULE } from "./aliases.ts";
 import { DRAIN_RULE } from "./drain.ts";
 import { TRAFFIC_RULES } from "./rules/traffic_rules.ts";
-import { TCP_PORT_RULE } from "./together.ts";
+import { TCP_PORT_RULE } from "./cross_service.ts";
 import { WILDCARD_RULE } from "./wildcards.ts";
 
 /** All rules, deduplicated and sorted by id. */

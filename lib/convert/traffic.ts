@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { generatedNames } from "../model/own_names.ts";
+import { generatedNames } from "../model/generated_names.ts";
 import type { Endpoint, Service, ServicePort } from "../model/service.ts";
 import type {
   DestinationRule,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { AdminRules } from "../admin/guard.ts";
+import type { AdminRules } from "../admin/authorization.ts";
 import { adminApp, AdminListenError, type AdminOptions, type AdminServer } from "../admin/http.ts";
 import { expandTlsFiles } from "../config/settings/expand_files.ts";
 import { DEFAULT_BOUNDS } from "../model/bounds.ts";

@@ -7,7 +7,7 @@ import type { Log, Logger } from "../log/log.ts";
 import type { Settings } from "../model/settings.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
 import { monotonicClock } from "../base/clock.ts";
-import { type Alert, LOGGED_ALERTS } from "../publish/publishing.ts";
+import { type Alert, LOGGED_ALERTS } from "../publish/types.ts";
 import { postJson } from "../net/http/json_call.ts";
 import { Webhook } from "./webhook.ts";
 import { httpTarget } from "../net/http/target.ts";

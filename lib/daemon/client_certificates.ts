@@ -10,7 +10,7 @@ import { expandTls } from "../config/settings/expand_dial.ts";
 import type { ClientTlsSettings, Settings, TlsFiles } from "../model/settings.ts";
 import type { Clock } from "../base/clock.ts";
 import { readClientFiles } from "../net/tls/client_tls.ts";
-import { formatCertDate } from "../net/tls/date_of.ts";
+import { formatCertDate } from "../net/tls/format_date.ts";
 import type { LocalCertificate } from "../net/tls/tls_files.ts";
 
 /** One use of a client certificate, with the absolute paths of its files. */

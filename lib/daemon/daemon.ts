@@ -39,10 +39,10 @@ import { createTelemetry, type Telemetry } from "./telemetry/telemetry.ts";
 import { AdminService } from "./admin_service.ts";
 import { sinkAlerts, SinkManager } from "./sink_manager.ts";
 import { logPorts } from "./telemetry/port_log.ts";
-import { RestartTracker } from "./config/restart_needs.ts";
+import { RestartTracker } from "./config/restart_tracker.ts";
 import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
 import { RolloutController } from "./rollout_controller.ts";
-import { folderOf } from "./config/store_place.ts";
+import { folderOf } from "./config/store_path.ts";
 import { MergeController } from "../publish/merge/merge_controller.ts";
 import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
 

@@ -9,7 +9,7 @@ import type { Log } from "../log/log.ts";
 import type { Settings, VerifySettings } from "../model/settings.ts";
 import { monotonicClock } from "../base/clock.ts";
 import type { Member } from "../rollout/member.ts";
-import type { Alert } from "../publish/publishing.ts";
+import type { Alert } from "../publish/types.ts";
 import { Rollout, type RolloutOptions } from "../rollout/rollout.ts";
 import { getJson } from "../net/http/json_call.ts";
 import { IstiodReader } from "./istiod_reader.ts";

@@ -7,7 +7,7 @@ import { Supervisor } from "../base/supervisor.ts";
 import type { Settings, SinkSettings } from "../model/settings.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import { RunningSink, type Sink, type SinkHost, type SinkStatus } from "../plugin/sink.ts";
-import type { Alert } from "../publish/publishing.ts";
+import type { Alert } from "../publish/types.ts";
 import type { Member } from "../rollout/member.ts";
 import * as kinds from "../sinks/mod.ts";
 

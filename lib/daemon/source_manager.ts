@@ -15,7 +15,7 @@ import { staleSourceAlerts } from "../ingest/stale_sources.ts";
 import type { Overlap } from "../publish/merge/union.ts";
 import { Warmup, type WarmupOptions } from "../ingest/warmup.ts";
 import { monotonicClock } from "../base/clock.ts";
-import type { Alert, HeldCandidate } from "../publish/publishing.ts";
+import type { Alert, HeldCandidate } from "../publish/types.ts";
 import type { Collections } from "../publish/source_states.ts";
 import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";

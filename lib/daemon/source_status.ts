@@ -6,7 +6,7 @@
 import type { StatusSource } from "../admin/status.ts";
 import { kindByCollection } from "../model/kind.ts";
 import type { SourceStatus } from "../ingest/source_events.ts";
-import type { HeldCandidate } from "../publish/publishing.ts";
+import type { HeldCandidate } from "../publish/types.ts";
 import type { PullStatus } from "../plugin/source.ts";
 import type { ReceivedStreamInfo } from "../sources/mcp/receiver_observer.ts";
 

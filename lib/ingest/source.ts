@@ -6,10 +6,10 @@
 import type { SourceSet, SourceState, StoredSource, ValidationResult } from "./received.ts";
 import type { SourceConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
 import { Expiry } from "./expiry.ts";
-import type { OfferOptions } from "../publish/publishing.ts";
+import type { OfferOptions } from "../publish/types.ts";
 import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { isAuthenticatedBy } from "./proof.ts";
+import { isAuthenticatedBy } from "./authenticated_by.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, applyPush, byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../base/clock.ts";
-import type { OfferOptions } from "../publish/publishing.ts";
+import type { OfferOptions } from "../publish/types.ts";
 import type { Collections, OfferResult } from "../publish/source_states.ts";
 import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";

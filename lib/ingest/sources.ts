@@ -7,14 +7,14 @@
  */
 import type { Clock } from "../base/clock.ts";
 import type { Collections, OfferResult } from "../publish/source_states.ts";
-import type { OfferOptions, Outcome } from "../publish/publishing.ts";
+import type { OfferOptions, Outcome } from "../publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
 import { countByKind, limitToNames } from "./limit_set.ts";
 import type { SourceConnection, SourceRegistry, SourceStreamInfo } from "./registry.ts";
 import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
-import { isAuthenticatedBy } from "./proof.ts";
+import { isAuthenticatedBy } from "./authenticated_by.ts";
 import { KnownSource } from "./source.ts";
 import type { SourceContext } from "./source_context.ts";
 import type { ForgetReason, SourceEvent, SourceStatus } from "./source_events.ts";

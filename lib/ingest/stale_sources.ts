@@ -4,7 +4,7 @@
  * @module
  */
 import { quote } from "../convert/rules/names.ts";
-import type { Alert } from "../publish/publishing.ts";
+import type { Alert } from "../publish/types.ts";
 import type { SourceStatus } from "./source_events.ts";
 import { siteSourceName } from "./source_rules.ts";
 import type { Overlap } from "../publish/merge/union.ts";

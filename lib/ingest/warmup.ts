@@ -7,7 +7,7 @@
 import { formatNames } from "../convert/rules/names.ts";
 import type { Clock } from "../base/clock.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
-import type { Alert } from "../publish/publishing.ts";
+import type { Alert } from "../publish/types.ts";
 import { type Expectation, expectedSources } from "./expected_sources.ts";
 import { Expiry } from "./expiry.ts";
 import type { SourceRules } from "./source_rules.ts";

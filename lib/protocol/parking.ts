@@ -12,7 +12,7 @@
  */
 import type { Resource } from "../model/resource.ts";
 import type { Collection, Diff } from "../snapshot/collection.ts";
-import { hasPlaceholder, isPlaceholder, placeholderResource } from "./held.ts";
+import { hasPlaceholder, isPlaceholder, placeholderResource } from "./initial_versions.ts";
 
 /** Maximum number of rejected collection versions remembered. The oldest are evicted first. */
 const MAX_REJECTED_VERSIONS = 256;

@@ -6,7 +6,7 @@
  * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
-import type { NameFilter } from "./held.ts";
+import type { NameFilter } from "./initial_versions.ts";
 
 /** The pending resends of one subscription. */
 export class Renewals {

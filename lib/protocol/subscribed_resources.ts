@@ -5,7 +5,7 @@
  */
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
-import type { NameFilter } from "./held.ts";
+import type { NameFilter } from "./initial_versions.ts";
 
 /** The resource name that subscribes to all resources. */
 export const WILDCARD = "*";

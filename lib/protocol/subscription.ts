@@ -7,13 +7,13 @@
  */
 import type { Status } from "../wire/messages.ts";
 import type { Collection } from "../snapshot/collection.ts";
-import { collectionFromVersions, invalidateVersions, isUnconfirmed } from "./held.ts";
+import { collectionFromVersions, invalidateVersions, isUnconfirmed } from "./initial_versions.ts";
 import { SubscribedResources } from "./subscribed_resources.ts";
-import { resourcesNamedIn } from "./named.ts";
+import { resourcesNamedIn } from "./nack_names.ts";
 import { Parking, type Proposal } from "./parking.ts";
 import { Renewals } from "./renewals.ts";
 import type { ServedType } from "./resolve.ts";
-import { adaptSelection } from "./shaped.ts";
+import { adaptSelection } from "./adapt_selection.ts";
 import type { Content, Event, Push, SubscriptionStatus } from "./stream.ts";
 
 /** Maximum number of names in a `nack` event. */

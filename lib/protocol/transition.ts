@@ -14,8 +14,13 @@
 import type { XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-import { collectionFromVersions } from "./held.ts";
-import { isStalled, type MissingClusters, missingClusters, NOTHING_MISSING } from "./missing.ts";
+import { collectionFromVersions } from "./initial_versions.ts";
+import {
+  isStalled,
+  type MissingClusters,
+  missingClusters,
+  NOTHING_MISSING,
+} from "./missing_clusters.ts";
 import {
   affectsClusters,
   hasRoutes,
@@ -23,7 +28,7 @@ import {
   isRouted,
   isSettled,
   routingSubscriptions,
-} from "./standing.ts";
+} from "./client_state.ts";
 import type { TransitionPhase } from "./stream.ts";
 import type { Subscription } from "./subscription.ts";
 import { nameChange, unionOf } from "./union.ts";

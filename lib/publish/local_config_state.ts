@@ -9,7 +9,7 @@ import type { Settings } from "../model/settings.ts";
 import { applyChangesInSteps } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, type Verdict } from "./guard.ts";
-import type { HeldCandidate, Load, TakeOptions } from "./publishing.ts";
+import type { HeldCandidate, Load, TakeOptions } from "./types.ts";
 
 /** A change that is in effect but not yet published. */
 export interface PendingChange {

@@ -7,7 +7,7 @@
  */
 import { errorMessage } from "../base/error_message.ts";
 import type { Cause } from "../model/cause.ts";
-import { runToCompletion } from "../base/run_through.ts";
+import { runToCompletion } from "../base/run_to_completion.ts";
 import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
 import { localCollections, makeSnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import type { SnapshotStore, StoredSnapshot } from "../store/store.ts";
@@ -29,7 +29,7 @@ import type {
   PublisherEvent,
   PublisherStatus,
   TakeOptions,
-} from "./publishing.ts";
+} from "./types.ts";
 import { describePublishing, SAVE_TIMEOUT } from "./publisher_status.ts";
 import { type SaveOutcome, Saver } from "../store/saver.ts";
 
@@ -42,7 +42,7 @@ export type {
   PublisherEvent,
   PublisherStatus,
   TakeOptions,
-} from "./publishing.ts";
+} from "./types.ts";
 
 export interface PublisherOptions {
   readonly cache: SnapshotCache;

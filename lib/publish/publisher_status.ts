@@ -6,7 +6,7 @@
 import type { Publication } from "../snapshot/cache.ts";
 import { resourceCount } from "../snapshot/snapshot.ts";
 import type { SnapshotStore } from "../store/store.ts";
-import type { Alert, HeldCandidate, PublisherStatus } from "./publishing.ts";
+import type { Alert, HeldCandidate, PublisherStatus } from "./types.ts";
 import type { SaverStatus } from "../store/saver.ts";
 
 /** Maximum milliseconds that a publication waits for its save. */

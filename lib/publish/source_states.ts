@@ -7,7 +7,7 @@
 import type { Collection } from "../snapshot/collection.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, type GuardOptions } from "./guard.ts";
-import type { HeldCandidate } from "./publishing.ts";
+import type { HeldCandidate } from "./types.ts";
 
 /** Collections by Kubernetes kind. */
 export type Collections = ReadonlyMap<string, Collection>;

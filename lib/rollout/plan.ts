@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Outcome } from "../publish/publishing.ts";
+import type { Outcome } from "../publish/types.ts";
 import { DEFAULT_WAVES, type Settings } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";

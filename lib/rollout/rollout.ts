@@ -13,7 +13,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Member } from "./member.ts";
 import { Plan, type Promotion, type RolloutState } from "./plan.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
-import type { Alert, Outcome } from "../publish/publishing.ts";
+import type { Alert, Outcome } from "../publish/types.ts";
 import { RolloutReporter, type RolloutStatus } from "./rollout_status.ts";
 import type { RolloutStore } from "./rollout_store.ts";
 import { Saver } from "../store/saver.ts";

@@ -7,7 +7,7 @@ import { DEFAULT_WAVES } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";
 import type { Pin, Plan } from "./plan.ts";
-import type { Alert } from "../publish/publishing.ts";
+import type { Alert } from "../publish/types.ts";
 import type { SaverStatus } from "../store/saver.ts";
 import type { Phase, StopReason, Wave } from "./wave.ts";
 

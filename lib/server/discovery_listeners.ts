@@ -16,7 +16,7 @@ import { PushServer } from "../net/grpc/server.ts";
 import { addServices } from "./services/services.ts";
 import type { ServingState } from "../net/grpc/serving_state.ts";
 import type { Sessions } from "./session/sessions.ts";
-import { addAuxiliaryServices } from "./services/side_services.ts";
+import { addAuxiliaryServices } from "./services/auxiliary_services.ts";
 import { addXdsServices } from "./services/xds_services.ts";
 import { emptyResource } from "../view/dubbo/empty.ts";
 import { variantOf } from "../view/dubbo/variant.ts";

@@ -12,7 +12,7 @@ import { ClientViews, type ViewKind } from "../view/client_views.ts";
 import type { ViewFinding } from "../view/translator.ts";
 import { systemSlices } from "../base/slices.ts";
 import { FindingLog } from "../log/finding_log.ts";
-import { CLIENT_NAMES, VIEW_BUILDERS } from "../view/view_makers.ts";
+import { CLIENT_NAMES, VIEW_BUILDERS } from "../view/view_builders.ts";
 
 /** Maximum findings listed per client kind. Any others are only counted. */
 const MAX_FINDINGS = 100;

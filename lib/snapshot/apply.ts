@@ -6,7 +6,7 @@
  */
 import type { CollectionChange } from "../model/change.ts";
 import type { Resource } from "../model/resource.ts";
-import { runToCompletion } from "../base/run_through.ts";
+import { runToCompletion } from "../base/run_to_completion.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
 import { makeSnapshot, NO_MANIFESTS, type Snapshot } from "./snapshot.ts";

@@ -5,7 +5,7 @@
  */
 import { canonicalJson } from "../base/canonical_json.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
-import { GENERATED_KINDS, generatedNames } from "../model/own_names.ts";
+import { GENERATED_KINDS, generatedNames } from "../model/generated_names.ts";
 import type { ServiceRecord } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { contentHash } from "../wire/hash.ts";

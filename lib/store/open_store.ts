@@ -19,7 +19,7 @@ import type {
   StoreEntry,
   StoreTrouble,
 } from "./store.ts";
-import { PendingOwnership, StoreOwnership } from "./store_hold.ts";
+import { PendingOwnership, StoreOwnership } from "./store_ownership.ts";
 import { type lockStore, StoreLockedError, type StoreOwner } from "./store_lock.ts";
 import type { WatchedStore } from "./store_watch.ts";
 

@@ -8,7 +8,7 @@
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { type StoreTrouble } from "./store.ts";
-import type { StoreOwnership } from "./store_hold.ts";
+import type { StoreOwnership } from "./store_ownership.ts";
 
 /** Interval between checks, in milliseconds. */
 export const CHECK_INTERVAL = 5_000;

@@ -12,7 +12,7 @@ import { isDeepStrictEqual } from "node:util";
 import { isVisibleTo } from "../model/audience.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { Resource } from "../model/resource.ts";
-import { runToCompletion } from "../base/run_through.ts";
+import { runToCompletion } from "../base/run_to_completion.ts";
 import type { Service } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { type Snapshot } from "../snapshot/snapshot.ts";
@@ -24,14 +24,14 @@ import type {
   Traffic,
   ViewContext,
 } from "./served_service.ts";
-import { readService } from "./known_service.ts";
+import { readService } from "./read_service.ts";
 import {
   hasDefaultHttpPort,
   unmatchedVirtualServices,
 } from "./rules/unmatched_virtual_services.ts";
 import { TrafficRules } from "./rules/traffic_rules.ts";
 import type { SidecarScope } from "./rules/sidecars.ts";
-import { changedManifests, changedNames } from "./touched.ts";
+import { changedManifests, changedNames } from "./changed_names.ts";
 import { Workloads } from "./workloads.ts";
 import { localManifest } from "./zero_weighted.ts";
 

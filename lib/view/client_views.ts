@@ -14,7 +14,7 @@ import { type ViewFinding } from "./translator.ts";
 import { keyOf, type Select } from "./select.ts";
 import type { SidecarScope } from "./rules/sidecars.ts";
 import type { SlicedTask, Slices } from "../base/slices.ts";
-import type { ViewBuilder, XdsView } from "./view_maker.ts";
+import type { ViewBuilder, XdsView } from "./view_builder.ts";
 
 /** Client kinds that need a translated view. Istio clients get the snapshot unchanged. */
 export type ViewKind = Exclude<ClientKind, "istio">;

@@ -6,7 +6,7 @@
 import type { Service } from "../model/service.ts";
 import type { EnvoySettings } from "../model/settings.ts";
 import type { Headers } from "../wire/messages.ts";
-import type { RouteFeatures } from "./rules/route_asks.ts";
+import type { RouteFeatures } from "./rules/route_features.ts";
 import type { Target } from "./rules/route_target.ts";
 import type { HostPolicies } from "./rules/traffic_policies.ts";
 

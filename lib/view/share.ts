@@ -9,7 +9,7 @@ import type { Resource } from "../model/resource.ts";
 import { XDS_TYPES, type XdsType } from "../model/xds_type.ts";
 import type { ViewFinding } from "./translator.ts";
 import type { Catalogue, ServedService } from "./served_service.ts";
-import type { ViewBuilder } from "./view_maker.ts";
+import type { ViewBuilder } from "./view_builder.ts";
 
 /** A resource that a service contributes to. */
 export interface SharedResource {

@@ -9,7 +9,7 @@ import type { Snapshot } from "../snapshot/snapshot.ts";
 import { mcpResourceCodec, workloadEntryCodec } from "../wire/messages.ts";
 import { WireError } from "../wire/wire_error.ts";
 import { toEndpoint } from "./service_of_entry.ts";
-import { changedManifests, changedNames } from "./touched.ts";
+import { changedManifests, changedNames } from "./changed_names.ts";
 import { isZeroWeighted, localManifest } from "./zero_weighted.ts";
 
 const KIND = "WorkloadEntry";

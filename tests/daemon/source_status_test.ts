@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { PullStatus } from "../../lib/plugin/source.ts";
 import { sourceStatuses } from "../../lib/daemon/source_status.ts";
 import type { SourceStatus } from "../../lib/ingest/source_events.ts";
-import type { HeldCandidate } from "../../lib/publish/publishing.ts";
+import type { HeldCandidate } from "../../lib/publish/types.ts";
 import type { ReceivedStreamInfo } from "../../lib/sources/mcp/receiver_observer.ts";
 
 function known(name: string, changed: Partial<SourceStatus> = {}): SourceStatus {

@@ -3,7 +3,7 @@
  * its own code reads in the very files. `SEED` says which objects are made; it is printed.
  */
 import { assert, assertEquals } from "@std/assert";
-import { dumpYaml } from "../../lib/cli/output/written_yaml.ts";
+import { dumpYaml } from "../../lib/cli/output/dump_yaml.ts";
 import { encodeResource } from "../../lib/convert/encode_resource.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { runRules } from "../../lib/convert/rules/rule.ts";

@@ -8,7 +8,7 @@ import { assert, assertEquals } from "@std/assert";
 import { encodeResource } from "../../lib/convert/convert.ts";
 import { renderResource } from "../../lib/convert/render.ts";
 import { serviceEntryCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
-import { GENERATED_KINDS } from "../../lib/model/own_names.ts";
+import { GENERATED_KINDS } from "../../lib/model/generated_names.ts";
 import { byChance } from "./validation/chance.ts";
 import { askIstio, buildValidation, hasGo, type Verdict } from "./validation/program.ts";
 import { type Made, objectsByChance } from "./validation/services.ts";

@@ -3,8 +3,8 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { placeholderResource } from "../../lib/protocol/held.ts";
-import { resourcesNamedIn } from "../../lib/protocol/named.ts";
+import { placeholderResource } from "../../lib/protocol/initial_versions.ts";
+import { resourcesNamedIn } from "../../lib/protocol/nack_names.ts";
 import { Parking, type Proposal } from "../../lib/protocol/parking.ts";
 import type { Collection } from "../../lib/snapshot/collection.ts";
 import { collectionOf, type Contents } from "./fixtures.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
 import type { Addresses } from "../../lib/model/service.ts";
-import { runToCompletion } from "../../lib/base/run_through.ts";
+import { runToCompletion } from "../../lib/base/run_to_completion.ts";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, makeSnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
@@ -8,7 +8,7 @@ import { Slices } from "../../lib/base/slices.ts";
 import { ClientViews, type ViewKind } from "../../lib/view/client_views.ts";
 import type { Select } from "../../lib/view/select.ts";
 import type { Catalogue } from "../../lib/view/served_service.ts";
-import type { ViewBuilder, XdsView } from "../../lib/view/view_maker.ts";
+import type { ViewBuilder, XdsView } from "../../lib/view/view_builder.ts";
 import { resource, SETTINGS } from "../snapshot/snapshots.ts";
 
 const ALL: Select = { namespaces: [], labels: {} };

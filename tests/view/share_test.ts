@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { dubboTranslator } from "../../lib/view/dubbo/recipe.ts";
-import { envoyTranslator } from "../../lib/view/envoy/envoy_recipe.ts";
+import { dubboTranslator } from "../../lib/view/dubbo/translator.ts";
+import { envoyTranslator } from "../../lib/view/envoy/translator.ts";
 import { shareOf } from "../../lib/view/share.ts";
-import { createViewBuilder, type ViewBuilder } from "../../lib/view/view_maker.ts";
+import { createViewBuilder, type ViewBuilder } from "../../lib/view/view_builder.ts";
 import { addressesOf, catalogueOf, type World } from "./world.ts";
 
 const SERVICES: World["services"] = [

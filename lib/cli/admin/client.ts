@@ -26,7 +26,7 @@ import type { HttpRoute } from "../../net/http/route.ts";
 import { TlsFilesError, tlsPaths } from "../../net/tls/tls_files.ts";
 import type { AdminTlsFlags } from "./tls_flags.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
-import { defaultStore, folderOf } from "../../daemon/config/store_place.ts";
+import { defaultStore, folderOf } from "../../daemon/config/store_path.ts";
 import { escapeControls } from "../output/terminal.ts";
 
 /** Options that locate a running instance and its credentials. */

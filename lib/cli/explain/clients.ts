@@ -17,7 +17,7 @@ import type { KnownService } from "./find.ts";
 import type { ClientExplanation, Explanation } from "./schema.ts";
 import { summarise } from "../probe/summary.ts";
 import { ruleLink } from "../validate/rule_docs.ts";
-import { VIEW_BUILDERS } from "../../view/view_makers.ts";
+import { VIEW_BUILDERS } from "../../view/view_builders.ts";
 
 export interface ClientSources {
   readonly catalogue: Catalogue;

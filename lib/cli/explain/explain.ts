@@ -12,7 +12,7 @@ import { explainService } from "./service.ts";
 import { explanationLines } from "./text.ts";
 import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
 import { safeJson } from "../output/safe_json.ts";
-import { folderOf } from "../../daemon/config/store_place.ts";
+import { folderOf } from "../../daemon/config/store_path.ts";
 import { escapeControls, type Screen } from "../output/terminal.ts";
 
 /** Client types in output order. */

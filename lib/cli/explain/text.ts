@@ -8,7 +8,7 @@ import { clientLines, createStyler, sinkLines, type Styler } from "./client_text
 import type { Explanation } from "./schema.ts";
 import { escapeControls } from "../output/terminal.ts";
 import { type Cell, cell, tableLines } from "../output/text_table.ts";
-import { CLIENT_NAMES } from "../../view/view_makers.ts";
+import { CLIENT_NAMES } from "../../view/view_builders.ts";
 
 /**
  * Formats the service, its endpoints, objects, visibility and findings, and what each client type

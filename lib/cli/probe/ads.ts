@@ -16,7 +16,7 @@ import {
   mcpResourceCodec,
 } from "../../wire/messages.ts";
 import type { ProbeClient } from "./client.ts";
-import { SubscriptionTracker } from "./ledger.ts";
+import { SubscriptionTracker } from "./subscription_tracker.ts";
 import type { ProbeOptions } from "./options.ts";
 import { decodeLimits, fromMcp, type ProbedPush, type ProbedResource } from "./push.ts";
 import { ProbeWalk } from "./walk.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Status } from "../../wire/messages.ts";
-import type { ProbeProgress } from "./ledger.ts";
+import type { ProbeProgress } from "./subscription_tracker.ts";
 import type { ProbedPush } from "./push.ts";
 
 /** The classification of a message from the server. */

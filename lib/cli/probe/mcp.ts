@@ -7,7 +7,7 @@ import { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import { RESOURCE_SOURCE_PATH } from "../../server/services/method_paths.ts";
 import { requestResourcesCodec, resourcesCodec } from "../../wire/messages.ts";
 import type { ProbeClient } from "./client.ts";
-import { SubscriptionTracker } from "./ledger.ts";
+import { SubscriptionTracker } from "./subscription_tracker.ts";
 import type { ProbeOptions } from "./options.ts";
 import { decodeLimits, fromMcp } from "./push.ts";
 

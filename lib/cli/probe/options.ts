@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import { type HostPort, parseHostPort } from "../../config/settings/address.ts";
-import { reservedHeaderReason } from "../../config/settings/own_headers.ts";
+import { reservedHeaderReason } from "../../config/settings/reserved_headers.ts";
 import { selectProxy } from "../../config/settings/proxy.ts";
 import { parseDuration, parseSize } from "../../config/settings/units.ts";
 import type { ClientTlsSettings } from "../../model/settings.ts";
@@ -15,7 +15,7 @@ import { proxyOf } from "../../net/dial/targets.ts";
 import { optionName } from "../option_name.ts";
 import type { ProbeFlags, ProbeFormat } from "./flags.ts";
 import { nodeOf } from "./node.ts";
-import { type ProbeQuery, readQuery } from "./question.ts";
+import { type ProbeQuery, readQuery } from "./query.ts";
 
 /** Validated options of `pinnace probe`. */
 export interface ProbeOptions extends ProbeQuery {

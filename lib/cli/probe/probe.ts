@@ -16,7 +16,7 @@ import { formatPush } from "./print.ts";
 import { type ProbeEvent, ProbeSession } from "./session.ts";
 import { Progress } from "../output/progress.ts";
 import { duration, escapeControls, type Screen, screenOf } from "../output/terminal.ts";
-import { interruptSignal } from "../until_told.ts";
+import { interruptSignal } from "../interrupt.ts";
 
 export interface ProbeScreens {
   readonly out: Screen;

@@ -12,7 +12,7 @@ import { anyJson } from "../../wire/proto_json.ts";
 import { decodeLimits, type ProbedResource } from "./push.ts";
 import { summarise } from "./summary.ts";
 import { escapeControls, paint, type Style } from "../output/terminal.ts";
-import { dumpYaml } from "../output/written_yaml.ts";
+import { dumpYaml } from "../output/dump_yaml.ts";
 
 /** Returns the name, the version and, for an xDS resource, a summary. Has no trailing newline. */
 export function resourceText({ name, version, content }: ProbedResource, colours: boolean): string {

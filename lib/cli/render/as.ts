@@ -6,17 +6,17 @@
  */
 import type { Addresses } from "../../model/service.ts";
 import type { Finding } from "../../model/finding.ts";
-import { runToCompletion } from "../../base/run_through.ts";
+import { runToCompletion } from "../../base/run_to_completion.ts";
 import { XDS_TYPES, type XdsType } from "../../model/xds_type.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { CatalogueBuilder } from "../../view/catalogue.ts";
 import type { ViewKind } from "../../view/client_views.ts";
 import { NO_ADDRESSES } from "../../view/translator.ts";
-import type { XdsView } from "../../view/view_maker.ts";
+import type { XdsView } from "../../view/view_builder.ts";
 import { forRevision, snapshotOf } from "../config_snapshot.ts";
 import { resolveHost } from "../../net/dial/system_dial.ts";
 import { EXIT } from "../exit.ts";
-import { resolveNames } from "../name_addresses.ts";
+import { resolveNames } from "../resolve_names.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
 import type { ProbedResource } from "../probe/push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "../probe/resource.ts";
@@ -24,9 +24,9 @@ import { Progress } from "../output/progress.ts";
 import { describeFindings, describeRemoteSources, readConfig } from "../read_config.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { escapeControls, paint, type Screen, screenOf } from "../output/terminal.ts";
-import { interruptSignal } from "../until_told.ts";
-import { CLIENT_NAMES, VIEW_BUILDERS } from "../../view/view_makers.ts";
-import { parseXdsType } from "../xds_type_named.ts";
+import { interruptSignal } from "../interrupt.ts";
+import { CLIENT_NAMES, VIEW_BUILDERS } from "../../view/view_builders.ts";
+import { parseXdsType } from "../parse_xds_type.ts";
 
 /** Options of {@link renderAs}, not yet validated. */
 export interface RenderAsOptions {

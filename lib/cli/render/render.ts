@@ -12,7 +12,7 @@ import type { ProbeFormat } from "../probe/flags.ts";
 import { describeFindings, describeRemoteSources, print, readConfig } from "../read_config.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { escapeControls } from "../output/terminal.ts";
-import { dumpYaml } from "../output/written_yaml.ts";
+import { dumpYaml } from "../output/dump_yaml.ts";
 
 export interface RenderOptions {
   readonly config: string;

@@ -20,7 +20,7 @@ import type { FileSystem } from "../../store/file_system.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { StoreError } from "../../store/store.ts";
 import { readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
-import { defaultStore, folderOf, separateStore } from "../../daemon/config/store_place.ts";
+import { defaultStore, folderOf, separateStore } from "../../daemon/config/store_path.ts";
 
 /** The flags that select a store. */
 export interface StoreFlags {

@@ -9,7 +9,7 @@ import { EXIT } from "../exit.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { statusLines } from "./table.ts";
 import { escapeControls, type Screen, screenOf } from "../output/terminal.ts";
-import { interruptSignal } from "../until_told.ts";
+import { interruptSignal } from "../interrupt.ts";
 import { watchScreen } from "./watch_screen.ts";
 
 export interface StatusOptions extends AdminOptions {

@@ -19,7 +19,7 @@ import {
 import { ruleLink } from "./rule_docs.ts";
 import { safeJson } from "../output/safe_json.ts";
 import { sarifLog } from "./sarif.ts";
-import { folderOf } from "../../daemon/config/store_place.ts";
+import { folderOf } from "../../daemon/config/store_path.ts";
 
 export interface ValidateOptions {
   readonly config: string;

@@ -12,7 +12,7 @@ import { type Environment, expand, withoutSecret } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
 import { path, text } from "./fields.ts";
 import { checkLiteralHeader, checkLiteralPassword, looksSecret } from "./literal_secrets.ts";
-import { reservedHeaderReason } from "./own_headers.ts";
+import { reservedHeaderReason } from "./reserved_headers.ts";
 import { expandProxy, type SelectedProxy } from "./proxy.ts";
 import { checkClientTls, clientTls } from "./tls.ts";
 

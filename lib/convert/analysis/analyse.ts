@@ -12,8 +12,8 @@ import { DESTINATION_RULES } from "./destinations.ts";
 import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { factsOf } from "./read_facts.ts";
 import { REFERENCE_RULES } from "./references.ts";
-import { OBJECT_CONFLICT_RULES } from "./rivals.ts";
-import { type AnalysedObject, type AnalysisIndex, buildAnalysisIndex } from "./world.ts";
+import { OBJECT_CONFLICT_RULES } from "./object_conflicts.ts";
+import { type AnalysedObject, type AnalysisIndex, buildAnalysisIndex } from "./analysis_index.ts";
 
 export interface AnalysisInput {
   readonly kind: KindName;

@@ -5,7 +5,7 @@
  */
 import type { Problem, RuleInfo } from "../rules/rule.ts";
 import type { FactContext } from "./facts.ts";
-import type { AnalysedObject, AnalysisIndex } from "./world.ts";
+import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 
 /**
  * Reports a problem with an object; the path is relative to the spec. `problem` is not called once

@@ -8,7 +8,7 @@ import { type AnalysisRule, isClusterHost, type ReportProblem } from "./analysis
 import { isVisibleTo } from "../../model/audience.ts";
 import { type Facts, fullName, type Target } from "./facts.ts";
 import { formatLabels } from "./label_index.ts";
-import type { AnalysedObject, AnalysisIndex } from "./world.ts";
+import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 
 const unknownHost: AnalysisRule = {
   id: "pinnace/unknown-host",

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { coveringHosts } from "./seen_index.ts";
+import { coveringHosts } from "./visibility_index.ts";
 
 /** Holds lower-case hosts and wildcards. A lookup takes one step per DNS label of the query. */
 export class HostSet {

@@ -9,7 +9,7 @@ import type { AnalysisRule } from "./analysis_rule.ts";
 import type { Facts, GatewayFacts, SpecString } from "./facts.ts";
 import { HostSet } from "./host_set.ts";
 import { formatLabels, LabelIndex } from "./label_index.ts";
-import type { AnalysedObject, AnalysisIndex } from "./world.ts";
+import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
 
 const unknownGateway: AnalysisRule = {
   id: "pinnace/unknown-gateway",

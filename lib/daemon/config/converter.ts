@@ -9,7 +9,7 @@ import { conflicts } from "../../convert/conflicts.ts";
 import { convertService } from "../../convert/convert.ts";
 import { convertManifest } from "../../convert/manifest/manifest.ts";
 import { memoize } from "../../convert/memoize.ts";
-import { checkAcrossServices } from "../../convert/together.ts";
+import { checkAcrossServices } from "../../convert/cross_service.ts";
 
 /**
  * Returns a converter that turns services and manifests into validated Istio objects. It caches

@@ -7,7 +7,7 @@ import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { Event, Push } from "../../protocol/stream.ts";
 import { type Fields, type Log, type Logger, Throttle } from "../../log/log.ts";
 import type { Summary } from "./ack_summary.ts";
-import { DownTargets } from "../../log/known_down.ts";
+import { DownTargets } from "../../log/down_targets.ts";
 import { LineBudget } from "./listener_log.ts";
 import { keptStream } from "../../server/session/duplicate_streams.ts";
 import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";

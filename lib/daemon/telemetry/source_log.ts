@@ -8,7 +8,7 @@ import { explain, type Log, type Logger, Throttle } from "../../log/log.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "../../sources/mcp/receiver_observer.ts";
 import type { Withholding } from "../../server/session/withholding.ts";
-import { DownTargets } from "../../log/known_down.ts";
+import { DownTargets } from "../../log/down_targets.ts";
 
 /** Minimum milliseconds between repeats of a warning that a source can trigger at will. */
 const THROTTLE_PERIOD = 10_000;

@@ -8,12 +8,12 @@ import {
   healthCheckResponseCodec,
   healthListResponseCodec,
   type ServingStatus,
-} from "../../wire/side_messages.ts";
+} from "../../wire/grpc_messages.ts";
 import { respond } from "./one_request.ts";
 import type { PushStream } from "./push_stream.ts";
 import type { PushServer } from "./server.ts";
 import type { ServingState } from "./serving_state.ts";
-import { readRequest, serviceNames } from "./side_request.ts";
+import { readRequest, serviceNames } from "./service_helpers.ts";
 
 const SERVICE = "/grpc.health.v1.Health";
 

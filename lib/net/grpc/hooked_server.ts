@@ -10,7 +10,7 @@ import * as grpc from "@grpc/grpc-js";
 import type { DataWriter } from "../http2/data_writer.ts";
 import { RECEIVE_WINDOW } from "../http2/frames.ts";
 import type { Http2Filter } from "../http2/filter.ts";
-import { patchHeaders } from "./tidy_headers.ts";
+import { patchHeaders } from "./patch_headers.ts";
 
 /** The HTTP/2 stream and the connection that carry a call. */
 export interface CallTransport {

@@ -10,13 +10,13 @@ import {
   reflectionRequestCodec,
   reflectionResponseCodec,
   type ReflectionVersion,
-} from "../../wire/side_messages.ts";
-import { requestResponseHandler } from "./answering.ts";
+} from "../../wire/grpc_messages.ts";
+import { requestResponseHandler } from "./request_response.ts";
 import type { EndStatus } from "./push_stream.ts";
-import { ReflectionResponder } from "./reflection_answers.ts";
+import { ReflectionResponder } from "./reflection_responder.ts";
 import type { Sender } from "./sender.ts";
 import type { PushServer } from "./server.ts";
-import { readRequest, serviceNames } from "./side_request.ts";
+import { readRequest, serviceNames } from "./service_helpers.ts";
 
 /** Maximum request size in bytes. A request holds only a name or two. */
 const MAX_REQUEST_SIZE = 10_000;

@@ -7,7 +7,7 @@
 import net, { type Socket } from "node:net";
 import tls from "node:tls";
 import type { ClientTlsSettings, TlsFiles } from "../../model/settings.ts";
-import { formatCertDate } from "./date_of.ts";
+import { formatCertDate } from "./format_date.ts";
 import { loadX509 } from "./load_x509.ts";
 import { peerChain, propagateBackpressure } from "./runtime_handle.ts";
 import { readSystemCas } from "./system_roots.ts";

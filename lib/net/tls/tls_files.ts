@@ -9,7 +9,7 @@ import { join } from "node:path";
 import tls from "node:tls";
 import { errorMessage } from "../../base/error_message.ts";
 import type { TlsFiles } from "../../model/settings.ts";
-import { formatCertDate } from "./date_of.ts";
+import { formatCertDate } from "./format_date.ts";
 import { loadX509 } from "./load_x509.ts";
 import { pemBlocks } from "./pem.ts";
 import { readSmallFile } from "../../base/small_file.ts";

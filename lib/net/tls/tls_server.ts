@@ -12,7 +12,7 @@ import type { TlsFiles } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";
 import { AdmittedClients, type ClientCriteria } from "./admitted_clients.ts";
 import { ContentWatch } from "../../base/content_watch.ts";
-import { formatCertDate } from "./date_of.ts";
+import { formatCertDate } from "./format_date.ts";
 import { type ClientPolicy, secureServer } from "./server_handshake.ts";
 import {
   caDatesFault,

@@ -11,7 +11,7 @@ import type { DeltaDiscoveryRequest, DiscoveryRequest } from "../../wire/message
 import type { Status } from "../../wire/messages/common.ts";
 import type { Node } from "../../wire/messages/node.ts";
 import { quote } from "../quote.ts";
-import { checkResponse } from "./unfit.ts";
+import { checkResponse } from "./response_check.ts";
 
 /** The ADS variant: state of the world or delta. */
 export type AdsVariant = "sotw" | "delta";

@@ -4,7 +4,7 @@
  * @module
  */
 import { type EntryHosts, hostsOf } from "./entry_hosts.ts";
-import { namespaceOf } from "./limits.ts";
+import { namespaceOf } from "./namespace_limits.ts";
 import type { Offer } from "./offer.ts";
 
 /** A ServiceEntry that competes for its hosts. There is one claim per resource name. */

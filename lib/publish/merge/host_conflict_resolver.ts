@@ -19,7 +19,7 @@ import type { Collection } from "../../snapshot/collection.ts";
 import { type HostClaim, hostClaimOf } from "./host_claim.ts";
 import { HostIndex } from "./host_index.ts";
 import { HostRanking } from "./host_ranking.ts";
-import type { NamespaceLimits } from "./limits.ts";
+import type { NamespaceLimits } from "./namespace_limits.ts";
 import {
   explainNoGroup,
   explainNotMerged,
@@ -28,7 +28,7 @@ import {
   MergeGroup,
 } from "./merge_group.ts";
 import type { MergeSource, Offer } from "./offer.ts";
-import type { HostConflict } from "./refusal.ts";
+import type { HostConflict } from "./host_conflict.ts";
 
 export interface HostConflictOptions {
   readonly merge: MergeMode;

@@ -5,7 +5,7 @@
  * @module
  */
 import type { HostClaim } from "./host_claim.ts";
-import type { NamespaceLimits } from "./limits.ts";
+import type { NamespaceLimits } from "./namespace_limits.ts";
 import type { MergeSource } from "./offer.ts";
 
 /** The claims of one source to one host. */

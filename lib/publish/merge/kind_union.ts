@@ -9,7 +9,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { type HostConflictOptions, HostConflictResolver } from "./host_conflict_resolver.ts";
 import type { MergeSource, Offer } from "./offer.ts";
-import type { HostConflict } from "./refusal.ts";
+import type { HostConflict } from "./host_conflict.ts";
 
 export interface KindUnionOptions {
   /** Options for resolving host conflicts. Absent if the kind has no hosts. */

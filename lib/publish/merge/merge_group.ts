@@ -6,10 +6,10 @@
 import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import type { HostClaim } from "./host_claim.ts";
-import type { NamespaceLimits } from "./limits.ts";
+import type { NamespaceLimits } from "./namespace_limits.ts";
 import { findIncompatibility, mergeEndpoints } from "./merge_endpoints.ts";
 import { compareOffers } from "./offer.ts";
-import type { MergeBlocker } from "./refusal.ts";
+import type { MergeBlocker } from "./host_conflict.ts";
 
 /** Limits on what can be merged into one entry. */
 export interface MergeBounds {

@@ -28,7 +28,7 @@ import {
   nameFinding,
 } from "./conflict_findings.ts";
 import { KindUnion } from "./kind_union.ts";
-import { NamespaceLimits } from "./limits.ts";
+import { NamespaceLimits } from "./namespace_limits.ts";
 import { MERGE_BOUNDS, type MergeBounds } from "./merge_group.ts";
 import { type MergeSource, type Offer, OWN_PART } from "./offer.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { xdsTypeByUrl } from "../../model/xds_type.ts";
-import { isPlaceholder } from "../../protocol/held.ts";
+import { isPlaceholder } from "../../protocol/initial_versions.ts";
 import type { SubscriptionStatus } from "../../protocol/stream.ts";
 import type { Any, GenericXdsConfig, Partially, Timestamp } from "../../wire/messages.ts";
 import type { SentContent, WatchedType } from "./client_watch.ts";

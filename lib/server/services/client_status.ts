@@ -13,7 +13,7 @@ import {
   clientStatusResponseCodec,
   type Partially,
 } from "../../wire/messages.ts";
-import { requestResponseHandler } from "../../net/grpc/answering.ts";
+import { requestResponseHandler } from "../../net/grpc/request_response.ts";
 import type { BriefNode } from "../session/brief_node.ts";
 import { type ClientEntry, type Detail, entriesOf, estimateSize } from "./client_configs.ts";
 import { type ClientWatch, isXds } from "./client_watch.ts";
@@ -23,7 +23,7 @@ import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
 import type { SessionInfo } from "../session/session_info.ts";
-import { readRequest } from "../../net/grpc/side_request.ts";
+import { readRequest } from "../../net/grpc/service_helpers.ts";
 
 export interface ClientStatusOptions {
   readonly sender: Sender;

@@ -9,7 +9,7 @@ import type { Publication } from "../../snapshot/cache.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { clientKind, type PeerFacts, ruleFor } from "../../view/peer_rules.ts";
 import type { ClientViews, ViewKind } from "../../view/client_views.ts";
-import { type ClientWorkload, workloadOf } from "../../view/client_place.ts";
+import { type ClientWorkload, workloadOf } from "../../view/client_workload.ts";
 import { NO_REVISION, revisionOf, Revisions } from "../../view/revisions.ts";
 import { RestrictedSelects, type Select, SnapshotViews } from "../../view/select.ts";
 import { SidecarScopes } from "../../view/rules/sidecar_scopes.ts";

@@ -13,7 +13,7 @@ import type { Member } from "../../rollout/member.ts";
 import type { Publication } from "../../snapshot/cache.ts";
 import type { Message } from "../../wire/compose.ts";
 import { type Assignment, UNASSIGNED } from "./assignments.ts";
-import { type DubboStartups, DubboStartupWatch } from "./dubbo_start.ts";
+import { type DubboStartups, DubboStartupWatch } from "./dubbo_startup.ts";
 import { InFlight } from "./in_flight.ts";
 import { type DesiredState, Membership } from "./membership.ts";
 import { ResponseThrottle } from "./response_throttle.ts";

@@ -12,7 +12,7 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { PeerFacts } from "../../view/peer_rules.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { ClientViews } from "../../view/client_views.ts";
-import { DubboStartups } from "./dubbo_start.ts";
+import { DubboStartups } from "./dubbo_startup.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import { type Sibling, Siblings } from "./siblings.ts";

@@ -13,7 +13,7 @@ import {
 import { formatHostPort } from "../../base/host_port.ts";
 import { McpSourceMachine } from "../../protocol/mcp/source.ts";
 import { mcpCodec, triggerMessage } from "../../server/session/codecs.ts";
-import { dialWithTimeout } from "../../net/dial/dial_in_time.ts";
+import { dialWithTimeout } from "../../net/dial/dial_timeout.ts";
 import { formatLabel, keptStream, STREAM_HEADER } from "../../server/session/duplicate_streams.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { SessionInfo } from "../../server/session/session.ts";

@@ -9,7 +9,7 @@ import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
 import type { Clock } from "../../base/clock.ts";
 import { readResourcesHead } from "../../wire/resources_head.ts";
 import { answerDeadline } from "../../net/grpc/answer_deadline.ts";
-import type { StreamEnd } from "./source_memory.ts";
+import type { StreamEnd } from "./source_history.ts";
 import type { Traffic } from "../../net/http2/traffic.ts";
 
 export interface CollectionRequesterOptions {

@@ -17,7 +17,7 @@ import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import { PushServer } from "../../net/grpc/server.ts";
 import type { ServingState } from "../../net/grpc/serving_state.ts";
-import { addAuxiliaryServices } from "../../server/services/side_services.ts";
+import { addAuxiliaryServices } from "../../server/services/auxiliary_services.ts";
 import {
   Listeners,
   type ListenersOptions,

@@ -23,7 +23,7 @@ import {
   type NamingOptions,
   type SourceNaming,
 } from "./source_name.ts";
-import { SourceHistory } from "./source_memory.ts";
+import { SourceHistory } from "./source_history.ts";
 import {
   isConnection,
   type SourceConnection,

@@ -15,18 +15,18 @@ import { readResourcesHead, type ResourcesHead } from "../../wire/resources_head
 import { CollectionRequester } from "./collection_requester.ts";
 import type { Inbox } from "../../base/inbox.ts";
 import { Pacer } from "../../base/pace.ts";
-import { PushResponder } from "./push_answers.ts";
+import { PushResponder } from "./push_responder.ts";
 import { type EndStatus, STATUS_CODES } from "../../net/grpc/push_stream.ts";
 import { readTrigger } from "./read_trigger.ts";
 import type { ReceivedStreamInfo } from "./receiver_observer.ts";
 import { createSinkMachine, type ReceiverStreamContext } from "./receiver_context.ts";
 import type { Attachment } from "../../net/grpc/sender.ts";
 import type { NamedBy } from "./source_name.ts";
-import type { StreamEnd } from "./source_memory.ts";
+import type { StreamEnd } from "./source_history.ts";
 import { awaitSilence } from "./source_silence.ts";
 import type { AcceptedPush, RejectedPush } from "../../ingest/source_registry.ts";
 import { oversizedPush } from "./too_large.ts";
-import { UnsavedPushes } from "./unsaved.ts";
+import { UnsavedPushes } from "./unsaved_pushes.ts";
 import { UploadReports } from "./upload_reports.ts";
 
 /**

@@ -8,7 +8,7 @@ import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
-import { dialWithTimeout } from "../../net/dial/dial_in_time.ts";
+import { dialWithTimeout } from "../../net/dial/dial_timeout.ts";
 import { ADS_PATHS } from "../../server/services/method_paths.ts";
 import { NameLookup } from "../../net/dns/lookup.ts";
 import { ServerCapabilities } from "./server_capabilities.ts";

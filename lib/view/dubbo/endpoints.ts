@@ -10,7 +10,7 @@ import {
   type LocalityLbEndpoints,
   type Partially,
 } from "../../wire/messages.ts";
-import type { EndpointGroup, WeightedEndpoint } from "../shared/place_endpoints.ts";
+import type { EndpointGroup, WeightedEndpoint } from "../shared/group_endpoints.ts";
 import { viewResource } from "../shared/view_resource.ts";
 
 /** Removes draining endpoints, and groups that become empty. */

@@ -7,7 +7,7 @@ import { formatHostPort } from "../../base/host_port.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import { protocolClass } from "../shared/names.ts";
-import type { EndpointGroup, GroupedEndpoints } from "../shared/place_endpoints.ts";
+import type { EndpointGroup, GroupedEndpoints } from "../shared/group_endpoints.ts";
 import { isMetadataPort } from "./metadata.ts";
 
 /** Collects the findings for one service, without duplicates. */

@@ -10,7 +10,7 @@
  */
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";
-import type { EndpointGroup } from "../shared/place_endpoints.ts";
+import type { EndpointGroup } from "../shared/group_endpoints.ts";
 
 /** The metadata port in Dubbo's own examples. */
 const DEFAULT_METADATA_PORT = 20885;

@@ -23,7 +23,7 @@ import { ADS, DNS_CACHE } from "./extensions.ts";
 import { connectOptions, thresholdsOf } from "./connection_pool.ts";
 import { commonLbConfigOf, lbPolicyOf, outlierDetectionOf, outlierOf } from "./load_balancing.ts";
 import { isPassthrough } from "./passthrough.ts";
-import { policyIssues } from "./unserved_oddities.ts";
+import { policyIssues } from "./policy_issues.ts";
 import { httpOptions, transportSocket, type Upstream } from "./upstream.ts";
 
 /** The clusters of one port. */

@@ -5,14 +5,14 @@
  */
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { Address, ClusterLoadAssignment, Partially } from "../../wire/messages.ts";
-import { isIpAddress } from "../shared/looked_up.ts";
+import { isIpAddress } from "../shared/resolve_endpoints.ts";
 import { usesDns } from "../shared/served_parts.ts";
 import {
   type EndpointAddress,
   type EndpointGroup,
   groupEndpoints,
   type WeightedEndpoint,
-} from "../shared/place_endpoints.ts";
+} from "../shared/group_endpoints.ts";
 
 /** A cluster's load assignment and the problems found while building it. */
 export interface LoadAssignment {

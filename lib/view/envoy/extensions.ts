@@ -27,7 +27,7 @@ import {
   type VirtualHost,
 } from "../../wire/messages.ts";
 import { FAULT_FILTER } from "../shared/faults.ts";
-import { CORS_FILTER } from "./http_asks.ts";
+import { CORS_FILTER } from "./per_filter_config.ts";
 
 /**
  * The dynamic forward proxy's DNS cache. Envoy requires an identical config wherever it is used.

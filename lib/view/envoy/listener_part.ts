@@ -18,7 +18,7 @@ import type { Partially, TcpProxy } from "../../wire/messages.ts";
 import { policyFor } from "../rules/traffic_policies.ts";
 import { tcpProxyTimeouts } from "./connection_pool.ts";
 import { hashesSource } from "./hash_policies.ts";
-import { anyRouteUses } from "../rules/route_asks.ts";
+import { anyRouteUses } from "../rules/route_features.ts";
 import { hasPassthroughCluster } from "./passthrough.ts";
 import { type Prefix, prefixesOf } from "./prefixes.ts";
 

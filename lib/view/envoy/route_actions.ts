@@ -21,7 +21,7 @@ import type { ClusterShare } from "../shared/targets.ts";
 import { hashPolicies } from "./hash_policies.ts";
 import { type HeaderChanges, headerChanges, isSafeHeaderValue } from "./header_changes.ts";
 import { fractionOf, isHttpStatus } from "../shared/faults.ts";
-import { perFilterConfig } from "./http_asks.ts";
+import { perFilterConfig } from "./per_filter_config.ts";
 import { retryPolicy } from "./retries.ts";
 
 /** The port that a route is served on. */

@@ -5,7 +5,7 @@
  */
 import type { Resource } from "../../model/resource.ts";
 import { type Cluster, clusterCodec, type Partially } from "../../wire/messages.ts";
-import type { EndpointAddress } from "../shared/place_endpoints.ts";
+import type { EndpointAddress } from "../shared/group_endpoints.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { viewResource } from "../shared/view_resource.ts";
 

@@ -15,7 +15,7 @@ import {
   virtualServiceCodec,
 } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import { type ClientWorkload, hasLabels } from "../client_place.ts";
+import { type ClientWorkload, hasLabels } from "../client_workload.ts";
 import { type HostRule, namespaceOf } from "./host_rule_index.ts";
 import type { ViewContext } from "../served_service.ts";
 import { routesOf, type VirtualRoutes } from "./virtual_routes.ts";

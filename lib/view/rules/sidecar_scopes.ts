@@ -5,8 +5,8 @@
  * @module
  */
 import type { Snapshot } from "../../snapshot/snapshot.ts";
-import type { ClientWorkload } from "../client_place.ts";
-import { ClientRestrictions } from "../limits.ts";
+import type { ClientWorkload } from "../client_workload.ts";
+import { ClientRestrictions } from "../client_restrictions.ts";
 import { Sidecars, type SidecarScope } from "./sidecars.ts";
 
 /** Computes client scopes for the latest snapshot. */

@@ -10,7 +10,7 @@ import type { Collection } from "../../snapshot/collection.ts";
 import { mcpResourceCodec } from "../../wire/messages.ts";
 import { specCodec } from "../../wire/istio.ts";
 import { WireError } from "../../wire/wire_error.ts";
-import { type ClientWorkload, hasLabels } from "../client_place.ts";
+import { type ClientWorkload, hasLabels } from "../client_workload.ts";
 import { namespaceOf } from "./host_rule_index.ts";
 import { covers } from "./virtual_routes.ts";
 

@@ -21,7 +21,7 @@ import { isVisibleTo } from "../../model/audience.ts";
 import type { Service } from "../../model/service.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import type { TrafficPolicy } from "../../wire/messages.ts";
-import type { ClientWorkload } from "../client_place.ts";
+import type { ClientWorkload } from "../client_workload.ts";
 import {
   type DestinationRuleContent,
   parseDestinationRule,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { FAILOVER_LABEL } from "../../model/own_names.ts";
+import { FAILOVER_LABEL } from "../../model/generated_names.ts";
 import type { TrafficPolicy } from "../../wire/messages.ts";
 import type { Traffic } from "../served_service.ts";
 

@@ -11,7 +11,7 @@ import type {
   RouteMatch,
   StringMatcher,
 } from "../../wire/messages.ts";
-import type { Mirror, RouteFeatures } from "../rules/route_asks.ts";
+import type { Mirror, RouteFeatures } from "../rules/route_features.ts";
 import type { HttpMatch, ValueMatch } from "../served_service.ts";
 import {
   clusterOf,

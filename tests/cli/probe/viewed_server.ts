@@ -6,7 +6,7 @@
  */
 import { combineObservers } from "../../../lib/server/session/session_info.ts";
 import { readConfig } from "../../../lib/cli/read_config.ts";
-import { VIEW_BUILDERS } from "../../../lib/view/view_makers.ts";
+import { VIEW_BUILDERS } from "../../../lib/view/view_builders.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import { xdsResolvers } from "../../../lib/protocol/xds/resolver.ts";
 import { systemClock } from "../../../lib/base/clock.ts";

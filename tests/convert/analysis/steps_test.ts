@@ -4,8 +4,8 @@ import { DESTINATION_RULES } from "../../../lib/convert/analysis/destinations.ts
 import type { Facts } from "../../../lib/convert/analysis/facts.ts";
 import { factsOf } from "../../../lib/convert/analysis/read_facts.ts";
 import { REFERENCE_RULES } from "../../../lib/convert/analysis/references.ts";
-import { OBJECT_CONFLICT_RULES } from "../../../lib/convert/analysis/rivals.ts";
-import { buildAnalysisIndex } from "../../../lib/convert/analysis/world.ts";
+import { OBJECT_CONFLICT_RULES } from "../../../lib/convert/analysis/object_conflicts.ts";
+import { buildAnalysisIndex } from "../../../lib/convert/analysis/analysis_index.ts";
 import { CONTEXT, objectOf, type Written } from "./said.ts";
 
 const RULES = [...DESTINATION_RULES, ...OBJECT_CONFLICT_RULES, ...REFERENCE_RULES];

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { DownTargets } from "../../../lib/log/known_down.ts";
+import { DownTargets } from "../../../lib/log/down_targets.ts";
 import { logLinks, logSessions, logSummaries } from "../../../lib/daemon/telemetry/peer_log.ts";
 import { bench } from "../../log/log_bench.ts";
 import { nack, peer } from "./session_events.ts";

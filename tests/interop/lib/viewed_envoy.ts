@@ -6,9 +6,9 @@
  */
 import { request } from "node:http";
 import type { JsonObject } from "../../../lib/wire/proto_json.ts";
-import { envoyTranslator } from "../../../lib/view/envoy/envoy_recipe.ts";
+import { envoyTranslator } from "../../../lib/view/envoy/translator.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
-import { createViewBuilder } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder } from "../../../lib/view/view_builder.ts";
 import { resourcesOf } from "../../view/envoy/envoy_world.ts";
 import { catalogueOf, type World } from "../../view/world.ts";
 import { Envoy } from "./envoy.ts";

@@ -9,7 +9,7 @@ import { normaliseService } from "../../../lib/config/services/normalise.ts";
 import { serviceSchema } from "../../../lib/config/services/schema.ts";
 import { convertService } from "../../../lib/convert/convert.ts";
 import { renderResource } from "../../../lib/convert/render.ts";
-import type { GeneratedKind } from "../../../lib/model/own_names.ts";
+import type { GeneratedKind } from "../../../lib/model/generated_names.ts";
 import { mcpResourceCodec } from "../../../lib/wire/messages.ts";
 import { Chance } from "./chance.ts";
 

@@ -19,7 +19,7 @@ import { Sender } from "../../../lib/net/grpc/sender.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
 import { ServingState } from "../../../lib/net/grpc/serving_state.ts";
 import { Sessions } from "../../../lib/server/session/sessions.ts";
-import { addAuxiliaryServices } from "../../../lib/server/services/side_services.ts";
+import { addAuxiliaryServices } from "../../../lib/server/services/auxiliary_services.ts";
 import { McpSourceMachine } from "../../../lib/protocol/mcp/source.ts";
 import { collectionResolver } from "../../../lib/protocol/resolve.ts";
 import {

@@ -3,7 +3,7 @@
  * of routes the cluster alone, of endpoints address and port alone.
  */
 import { assert } from "@std/assert";
-import type { XdsView } from "../../../lib/view/view_maker.ts";
+import type { XdsView } from "../../../lib/view/view_builder.ts";
 import {
   clusterLoadAssignmentCodec,
   httpConnectionManagerCodec,

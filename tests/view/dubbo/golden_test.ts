@@ -6,8 +6,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
 import { XDS_TYPES, type XdsTypeName } from "../../../lib/model/xds_type.ts";
-import { dubboTranslator } from "../../../lib/view/dubbo/recipe.ts";
-import { createViewBuilder, type XdsView } from "../../../lib/view/view_maker.ts";
+import { dubboTranslator } from "../../../lib/view/dubbo/translator.ts";
+import { createViewBuilder, type XdsView } from "../../../lib/view/view_builder.ts";
 import { anyJson } from "../../../lib/wire/proto_json.ts";
 import { addressesOf, catalogueOf, readWorld } from "../world.ts";
 import { callsOf } from "./as_dubbo_reads.ts";

@@ -2,9 +2,9 @@
 import { load } from "js-yaml";
 import type { EnvoySettings } from "../../../lib/model/settings.ts";
 import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
-import { envoyTranslator } from "../../../lib/view/envoy/envoy_recipe.ts";
+import { envoyTranslator } from "../../../lib/view/envoy/translator.ts";
 import type { Catalogue } from "../../../lib/view/served_service.ts";
-import { createViewBuilder, type XdsView } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder, type XdsView } from "../../../lib/view/view_builder.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import { anyJson, type JsonObject } from "../../../lib/wire/proto_json.ts";
 import { CONTEXT } from "../services.ts";

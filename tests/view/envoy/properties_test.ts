@@ -3,7 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
 import type { Catalogue } from "../../../lib/view/served_service.ts";
-import type { XdsView } from "../../../lib/view/view_maker.ts";
+import type { XdsView } from "../../../lib/view/view_builder.ts";
 import type { Json, JsonObject } from "../../../lib/wire/proto_json.ts";
 import { resourcesOf, viewOf } from "./envoy_world.ts";
 import { catalogues } from "./random_catalogue.ts";

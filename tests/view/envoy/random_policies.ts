@@ -1,6 +1,6 @@
 /** What routes ask and DestinationRules say, at random: right and wrong. */
 import fc from "fast-check";
-import { featuresOf, type RouteFeatures } from "../../../lib/view/rules/route_asks.ts";
+import { featuresOf, type RouteFeatures } from "../../../lib/view/rules/route_features.ts";
 import type { HostPolicies } from "../../../lib/view/rules/traffic_policies.ts";
 import {
   type DestinationRule,

@@ -1,10 +1,10 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
 import type { Service } from "../../../lib/model/service.ts";
-import { envoyTranslator } from "../../../lib/view/envoy/envoy_recipe.ts";
+import { envoyTranslator } from "../../../lib/view/envoy/translator.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
 import type { ServedService, Traffic } from "../../../lib/view/served_service.ts";
 import { PLAIN_TRAFFIC } from "../../../lib/view/rules/traffic_rules.ts";
-import { createViewBuilder } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder } from "../../../lib/view/view_builder.ts";
 import type { JsonObject } from "../../../lib/wire/proto_json.ts";
 import { anEndpoint, aService, CONTEXT } from "../services.ts";
 import { resourcesOf } from "./envoy_world.ts";

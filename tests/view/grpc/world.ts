@@ -1,9 +1,9 @@
 /** Views of gRPC clients for tests: from services as people write them to decoded messages. */
 import type { Collection } from "../../../lib/snapshot/collection.ts";
-import { grpcTranslator } from "../../../lib/view/grpc/recipe.ts";
+import { grpcTranslator } from "../../../lib/view/grpc/translator.ts";
 import type { ViewFinding } from "../../../lib/view/translator.ts";
 import type { Catalogue, ServedService } from "../../../lib/view/served_service.ts";
-import { createViewBuilder, type XdsView } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder, type XdsView } from "../../../lib/view/view_builder.ts";
 import {
   type Cluster,
   clusterCodec,

@@ -6,7 +6,7 @@ import { toDestinationRules } from "../../../lib/convert/traffic.ts";
 import { withFailoverLabels } from "../../../lib/convert/failover.ts";
 import { emptySnapshot } from "../../../lib/snapshot/snapshot.ts";
 import { unservedFindings } from "../../../lib/view/shared/served_parts.ts";
-import type { ClientWorkload } from "../../../lib/view/client_place.ts";
+import type { ClientWorkload } from "../../../lib/view/client_workload.ts";
 import { TrafficRules } from "../../../lib/view/rules/traffic_rules.ts";
 import {
   type DestinationRule,

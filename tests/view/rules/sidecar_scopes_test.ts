@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { CatalogueBuilder } from "../../../lib/view/catalogue.ts";
-import type { ClientWorkload } from "../../../lib/view/client_place.ts";
+import type { ClientWorkload } from "../../../lib/view/client_workload.ts";
 import { SidecarScopes } from "../../../lib/view/rules/sidecar_scopes.ts";
 import { readWorld, snapshotOf } from "../world.ts";
 

@@ -3,7 +3,7 @@ import { encodeResource } from "../../../lib/convert/convert.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { Collection } from "../../../lib/snapshot/collection.ts";
 import { CatalogueBuilder } from "../../../lib/view/catalogue.ts";
-import { workloadOf } from "../../../lib/view/client_place.ts";
+import { workloadOf } from "../../../lib/view/client_workload.ts";
 import { Sidecars, type SidecarScope } from "../../../lib/view/rules/sidecars.ts";
 import { specCodec } from "../../../lib/wire/istio.ts";
 import { readWorld, snapshotOf } from "../world.ts";

@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { CatalogueBuilder } from "../../../lib/view/catalogue.ts";
 import type { SidecarScope } from "../../../lib/view/rules/sidecars.ts";
-import { envoyTranslator } from "../../../lib/view/envoy/envoy_recipe.ts";
-import { grpcTranslator } from "../../../lib/view/grpc/recipe.ts";
-import { dubboTranslator } from "../../../lib/view/dubbo/recipe.ts";
+import { envoyTranslator } from "../../../lib/view/envoy/translator.ts";
+import { grpcTranslator } from "../../../lib/view/grpc/translator.ts";
+import { dubboTranslator } from "../../../lib/view/dubbo/translator.ts";
 import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
-import { createViewBuilder } from "../../../lib/view/view_maker.ts";
+import { createViewBuilder } from "../../../lib/view/view_builder.ts";
 import { readWorld, snapshotOf, type World } from "../world.ts";
 
 const WORLD = readWorld(`

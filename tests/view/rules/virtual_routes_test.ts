@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { ClientWorkload } from "../../../lib/view/client_place.ts";
+import type { ClientWorkload } from "../../../lib/view/client_workload.ts";
 import { routesOf } from "../../../lib/view/rules/virtual_routes.ts";
 import {
   type Partially,

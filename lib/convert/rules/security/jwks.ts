@@ -12,7 +12,7 @@ import {
   type JsonValue,
   type OrderedJsonObject,
   readJson,
-} from "../syntax/json_text.ts";
+} from "../syntax/go_json.ts";
 
 export interface Jwks {
   /** Indices of the private and symmetric keys. */

@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { type KeyUsageType, Version } from "@peculiar/asn1-x509";
-import { formatCertDate } from "../date_of.ts";
+import { formatCertDate } from "../format_date.ts";
 import { allowsRole, type Certificate, isSelfIssued, type Role } from "./certificate.ts";
 import { canonicalName, forbiddenName } from "./name_constraints.ts";
 

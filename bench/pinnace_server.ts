@@ -1,0 +1,137 @@
+/**
+ * Runs Pinnace for the benchmark: the bundle that the binary is built from, with default settings,
+ * generated files and a store on disk.
+ *
+ * @module
+ */
+import type { ChangeEvent } from "../lib/admin/event_schema.ts";
+import { PERMISSIONS } from "../scripts/compile.ts";
+import { freePorts } from "../tests/interop/lib/ports.ts";
+import { Process } from "../tests/interop/lib/process.ts";
+import { LONG_WAIT } from "./programs.ts";
+import type { Change, Server } from "./push_workload.ts";
+
+/** State shared by all runs of a benchmark. */
+export interface BenchContext {
+  /** A temporary folder that is removed at the end. */
+  readonly folder: string;
+  /** The `deno run` arguments for Pinnace: any options, followed by the bundle. */
+  readonly program: readonly string[];
+  /** The `deno run` arguments for `deno_floor.ts`. */
+  readonly floor: readonly string[];
+}
+
+/** Describes the configuration to generate. */
+export interface GeneratedConfig {
+  readonly services: number;
+  /** Index of the first service. Default: 0. */
+  readonly first?: number;
+  /** Number of files to spread the services over. Default: 1. */
+  readonly files?: number;
+  readonly settings?: Readonly<Record<string, unknown>>;
+}
+
+/** A Pinnace instance with its own files and store. */
+export class PinnaceServer implements Server {
+  readonly address: string;
+  /** URL of the admin listener. */
+  readonly admin: string;
+  readonly #context: BenchContext;
+  readonly #site: GeneratedConfig;
+  readonly #folder: string;
+  #process: Process | undefined;
+  #revision = 0;
+
+  /** Writes the configuration files without starting the process. */
+  constructor(context: BenchContext, site: GeneratedConfig) {
+    const [address, admin] = freePorts(2).map((port) => `127.0.0.1:${port}`);
+    this.address = address!;
+    this.admin = `http://${admin}`;
+    this.#context = context;
+    this.#site = site;
+    this.#folder = Deno.makeTempDirSync({ dir: context.folder });
+    const settings = { listen: [address], admin, include: ["services"], ...site.settings };
+    Deno.mkdirSync(`${this.#folder}/services`);
+    Deno.writeTextFileSync(`${this.#folder}/pinnace.yaml`, JSON.stringify(settings));
+    for (let file = 0; file < (site.files ?? 1); file++) this.#write(file, true);
+  }
+
+  /** Starts an instance and waits until it is serving. */
+  static async start(context: BenchContext, site: GeneratedConfig): Promise<PinnaceServer> {
+    await using starting = new AsyncDisposableStack();
+    const pinnace = starting.use(new PinnaceServer(context, site));
+    const process = pinnace.launch();
+    const isUp = () => process.text.some((line) => line.includes("snapshots are kept"));
+    await process.expect("Pinnace is serving", isUp, LONG_WAIT);
+    starting.move();
+    return pinnace;
+  }
+
+  get process(): Process {
+    return this.#process!;
+  }
+
+  /** Starts the process. */
+  launch(): Process {
+    const config = ["--config", `${this.#folder}/pinnace.yaml`];
+    return this.#process = denoRun([...this.#context.program, ...config]);
+  }
+
+  /** Changes one endpoint address or, with `every`, one in each service of the first file. */
+  change(every = false): Change {
+    this.#revision++;
+    const renamedAt = this.#write(0, every);
+    return { renamedAt, publishedAt: async () => Date.parse((await this.published(renamedAt)).at) };
+  }
+
+  /** Waits for a publication at or after the time `after` that satisfies `also`. */
+  published(after: number, also = (_: ChangeEvent) => true): Promise<ChangeEvent> {
+    return this.process.expect("Pinnace publishes", async () => {
+      const answer = await fetch(`${this.admin}/api/v1/events?limit=1`);
+      const [event]: ChangeEvent[] = (await answer.json()).events;
+      return Date.parse(event!.at) >= after && also(event!) && event;
+    }, LONG_WAIT);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#process?.[Symbol.asyncDispose]();
+    await Deno.remove(this.#folder, { recursive: true });
+  }
+
+  /** Replaces a service file atomically and returns the time of the rename. */
+  #write(file: number, every: boolean): number {
+    const { services, files = 1, first = 0 } = this.#site;
+    const length = services / files;
+    const items = Array.from({ length }, (_, at) => {
+      const isChanged = every || at === length >> 1;
+      return serviceYaml(first + file * length + at, isChanged ? this.#revision : 0);
+    });
+    const temporary = `${this.#folder}.new`;
+    Deno.writeTextFileSync(temporary, `services:${items.join("") || " []"}\n`);
+    const at = Date.now();
+    Deno.renameSync(temporary, `${this.#folder}/services/${file}.yaml`);
+    return at;
+  }
+}
+
+/** Runs a module with the same permissions as the binary. */
+export function denoRun(args: readonly string[]): Process {
+  const all = ["run", "--no-config", "--no-prompt", ...PERMISSIONS, ...args];
+  return Process.start({ name: "pinnace", command: Deno.execPath(), args: all });
+}
+
+/** Returns the YAML of a service, which is about 300 bytes both as YAML and on the wire. */
+function serviceYaml(number: number, revision: number): string {
+  const name = `svc-${String(number).padStart(5, "0")}`;
+  const net = `${number >> 16}.${(number >> 8) & 255}.${number & 255}`;
+  return `
+  - name: ${name}
+    namespace: edge
+    hosts: [${name}.edge.example]
+    addresses: [240.${net}]
+    location: MESH_INTERNAL
+    ports: [80/HTTP, 9090/GRPC]
+    endpoints:
+      - { address: 10.${net}, labels: { version: v1 } }
+      - { address: ${11 + revision}.${net}, labels: { version: v1 } }`;
+}

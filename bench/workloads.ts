@@ -1,0 +1,193 @@
+/**
+ * The benchmark's workloads, with their contenders and targets.
+ *
+ * @module
+ */
+import {
+  measureBaselineIdle,
+  measureBaselineStartup,
+  measureIdle,
+  measureReceiver,
+  measureReload,
+  measureStalledClients,
+  measureStartup,
+} from "./standalone.ts";
+import type { Figure, Figures } from "./figures.ts";
+import { type BenchContext, type GeneratedConfig, PinnaceServer } from "./pinnace_server.ts";
+import { measurePushes, type PushWorkload } from "./push_workload.ts";
+import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
+
+/** Pinnace's name among the contenders. */
+export const PINNACE = "Pinnace";
+
+/**
+ * An upper bound on one of Pinnace's figures. `most` is absolute or, if `of` is set, a ratio to the
+ * best of those alternatives.
+ */
+export interface Target {
+  readonly figure: Figure;
+  readonly most: number;
+  readonly of?: readonly Alternative[];
+}
+
+type Run = (context: BenchContext) => Promise<Figures>;
+
+export interface Workload {
+  readonly title: string;
+  /** Functions that each run one contender once, in a new process. */
+  readonly contenders: Readonly<Record<string, Run>>;
+  readonly targets: readonly Target[];
+}
+
+const LINEAR: readonly Alternative[] = ["go-control-plane linear"];
+/**
+ * For an unknown type the linear cache sends only the changed resources, so istiod would delete the
+ * rest.
+ */
+const SNAPSHOT: readonly Alternative[] = ["go-control-plane snapshot"];
+const SOURCE: readonly Alternative[] = ["Istio's MCP source"];
+const DENO: Alternative = "floor with grpc-js";
+
+const SOTW = { services: 10_000, streams: 100, mode: "sotw", changes: 3 } as const;
+const DELTA = { ...SOTW, mode: "delta", changes: 5 } as const;
+const MCP = { services: 1000, streams: 200, mode: "mcp", changes: 9 } as const;
+
+/** The sizes used to fit scaling exponents. Each is a workload, such as `services-1000`. */
+export const GROWTH = {
+  services: [1000, 10_000, 100_000],
+  streams: [10, 100, 1000, 5000],
+} as const;
+
+/** The workloads by name. */
+export const WORKLOADS: Readonly<Record<string, Workload>> = {
+  "sotw": pushWorkload("10,000 entries, 100 SotW streams", { ...SOTW, again: true }, [
+    ...atMost(
+      { publish: 1 / 5, cpu: 1 / 4, peak: 2 / 3, file: 1 / 2, warm: 1 / 3, cold: 2 / 3 },
+      SNAPSHOT,
+    ),
+    ...atMost({ publish: 2 }, ["floor"]),
+    ...atMost({ publish: 2 }, ["floor with grpc-go"]),
+  ]),
+  "delta": pushWorkload(
+    "10,000 entries, 500 delta streams",
+    { ...DELTA, streams: 500 },
+    atMost({ publish: 1 / 40, peak: 1 / 4, file: 1 / 2, cold: 1 / 2 }, LINEAR),
+  ),
+  "mcp": pushWorkload(
+    "1,000 entries, 200 MCP streams, full",
+    MCP,
+    atMost({ publish: 1 / 2 }, SOURCE),
+  ),
+  "mcp-incremental": pushWorkload(
+    "1,000 entries, 200 MCP streams, incremental",
+    { ...MCP, mode: "mcp-incremental" },
+    atMost({ publish: 1 / 4 }, SOURCE),
+  ),
+  "connections": pushWorkload(
+    "100 entries, 5,000 delta connections",
+    { ...DELTA, services: 100, streams: 5000 },
+    atMost({ publish: 1 / 3, peak: 1 / 2 }, LINEAR),
+  ),
+  "envoy": pushWorkload(
+    "endpoints of 10,000 services, 100 Envoys, delta",
+    { ...DELTA, agent: "envoy" },
+    atMost({ publish: 1 / 10 }, LINEAR),
+  ),
+  "grpc": pushWorkload(
+    "endpoints of 10,000 services, 100 gRPC clients, SotW",
+    { ...SOTW, agent: "gRPC Go" },
+    atMost({ publish: 1 / 10 }, LINEAR),
+  ),
+  "file": pushWorkload(
+    "one file of 10,000 services, 100 delta streams",
+    DELTA,
+    atMost({ file: 700 }),
+  ),
+  "folder": pushWorkload(
+    "1,000 files of 10 services, 100 delta streams",
+    { ...DELTA, files: 1000 },
+    atMost({ file: 150 }),
+  ),
+  "folder-eager": pushWorkload(
+    "the same with `push.quiet: 10ms`",
+    { ...DELTA, files: 1000, settings: { push: { quiet: "10ms" } } },
+    atMost({ file: 150 }),
+  ),
+  "reload": standalone("all of 10,000 services change", measureReload, { held: 50 }),
+  "start": standalone(
+    "10,000 stored entries",
+    measureStartup,
+    { start: 1000, ours: 300 },
+    measureBaselineStartup,
+  ),
+  "idle": standalone("1,000 services, idle", measureIdle, { memory: 120 }, measureBaselineIdle),
+  "stalled": standalone("10,000 services, 100 clients that never read", measureStalledClients, {
+    peak: 350,
+  }),
+  "receiver": standalone("two edges of 5,000 entries, a receiver, istiod", measureReceiver, {
+    relay: 20,
+  }),
+  "istiod": pushWorkload(
+    "10,000 entries, 100 SotW streams",
+    { ...SOTW, changes: 1 },
+    atMost({ publish: 1 / 5 }, ["istiod"]),
+  ),
+  "snapshots": pushWorkload(
+    "endpoints of 10,000 services, 100 Envoys, SotW",
+    { ...SOTW, agent: "envoy" },
+    atMost({ publish: 1 / 10 }, ["java-control-plane", "go-control-plane snapshot"]),
+  ),
+  ...Object.fromEntries([
+    ...[200, 5000].map((streams) => [
+      `floor-${streams}`,
+      pushWorkload(
+        `one entry, ${streams} SotW streams`,
+        { ...SOTW, services: 1, streams, changes: 5 },
+        [...atMost({ publish: 2 }, ["floor with grpc-go"]), ...atMost({ publish: 2 }, [DENO])],
+      ),
+    ]),
+    ...GROWTH.services.map((services) => growth("services", { services, streams: 10 })),
+    ...GROWTH.streams.map((streams) => growth("streams", { services: 100, streams })),
+  ]),
+};
+
+/** The workloads for `--quick`. Those that take only a few milliseconds vary by more than 50%. */
+export const QUICK = ["sotw", "delta"];
+
+function atMost(bounds: Figures, of?: readonly Alternative[]): Target[] {
+  return Object.entries(bounds).map(([figure, most]) => (
+    { figure: figure as Figure, most, ...(of && { of }) }
+  ));
+}
+
+function pushWorkload(
+  title: string,
+  workload: PushWorkload & GeneratedConfig,
+  targets: readonly Target[],
+): Workload {
+  const run = (start: Starter, mode = workload.mode) => async (context: BenchContext) => {
+    await using server = await start(context, workload);
+    return await measurePushes(server, { ...workload, mode });
+  };
+  const alternatives = targets.flatMap(({ of = [] }) => of)
+    .map((name) => [name, run(ALTERNATIVES[name], name === "floor" ? "tcp" : workload.mode)]);
+  return {
+    title,
+    targets,
+    contenders: { [PINNACE]: run(PinnaceServer.start), ...Object.fromEntries(alternatives) },
+  };
+}
+
+function standalone(title: string, run: Run, bounds: Figures, floor?: Run): Workload {
+  return {
+    title,
+    targets: atMost(bounds),
+    contenders: { [PINNACE]: run, ...(floor && { [DENO]: floor }) },
+  };
+}
+
+function growth(of: keyof typeof GROWTH, size: Record<typeof of, number>): [string, Workload] {
+  const title = `${size.services} services in files of 100, ${size.streams} delta streams`;
+  const workload = { ...DELTA, ...size, files: size.services / 100 };
+  return [`${of}-${size[of]}`, pushWorkload(title, workload, [])];
+}

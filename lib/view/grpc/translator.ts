@@ -1,0 +1,165 @@
+/**
+ * Translates services for proxyless gRPC clients (`xds:///HOST:PORT`). A service gets a Listener
+ * for each name, a RouteConfiguration for each port, and a Cluster with endpoints for each port and
+ * subset.
+ *
+ * These clients request resources by name and reject a response that uses an unsupported feature.
+ * The output is therefore limited to what C-core, grpc-go, grpc-java and grpc-js-xds all support.
+ *
+ * @module
+ */
+import type { Addresses, Endpoint, Service, ServicePort } from "../../model/service.ts";
+import type { Resource } from "../../model/resource.ts";
+import { routeConfigurationCodec } from "../../wire/messages.ts";
+import type { Contribution, Part, Translator } from "../translator.ts";
+import type { ServedService } from "../served_service.ts";
+import { resolveDomains } from "../shared/domains.ts";
+import { isIpAddress, resolveEndpoints } from "../shared/resolve_endpoints.ts";
+import { clusterName, protocolClass } from "../shared/names.ts";
+import {
+  type EndpointGroup,
+  groupEndpoints,
+  type WeightedEndpoint,
+} from "../shared/group_endpoints.ts";
+import { destinations, endpointsWith, isHidden } from "../shared/served_parts.ts";
+import { destinationsByHost, type RoutedService } from "../shared/targets.ts";
+import { viewResource } from "../shared/view_resource.ts";
+import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
+import { anyRouteUses } from "../rules/route_features.ts";
+import { dnsCluster, edsCluster, hashHeader } from "./clusters.ts";
+import { grpcEndpoints } from "./endpoints.ts";
+import { Findings } from "./findings.ts";
+import { type GrpcListener, grpcListener, listenerParts } from "./listeners.ts";
+import { emptyClusterName, grpcRoutes, routesName, usesEmptyCluster } from "./routes.ts";
+
+export const grpcTranslator: Translator<GrpcListener> = {
+  contribute(served, _context, addresses) {
+    return new GrpcService(served, addresses).contribution();
+  },
+
+  assemble(_type, name, parts, { namespace }) {
+    const claims = parts.map(({ key, data }) => ({
+      key,
+      domains: [{ text: name, rank: data.rank }],
+    }));
+    const resolved = resolveDomains(claims, namespace, `target xds:///${name}`);
+    const winner = parts[resolved.granted.findIndex((names) => names.length > 0)]!;
+    return { resource: grpcListener(name, winner.data), findings: resolved.findings };
+  },
+};
+
+/** Builds the contribution of one service. */
+class GrpcService {
+  readonly #served: ServedService;
+  readonly #addresses: Addresses;
+  readonly #clusters: Resource[] = [];
+  readonly #endpoints: Resource[] = [];
+  readonly #routes: Resource[] = [];
+  readonly #parts: Part<GrpcListener>[] = [];
+  readonly #lookUps = new Set<string>();
+  readonly #findings: Findings;
+
+  constructor(served: ServedService, addresses: Addresses) {
+    this.#served = served;
+    this.#addresses = addresses;
+    this.#findings = new Findings(served);
+  }
+
+  contribution(): Contribution<GrpcListener> {
+    const service = dialable(this.#served.service);
+    const hidden = isHidden(service);
+    if (!hidden && service.hosts.length > 0) this.#serve(service);
+    return {
+      resources: {
+        Cluster: this.#clusters,
+        ClusterLoadAssignment: this.#endpoints,
+        RouteConfiguration: this.#routes,
+      },
+      parts: this.#parts,
+      lookUps: [...this.#lookUps],
+      findings: hidden ? [] : this.#findings.all(),
+    };
+  }
+
+  #serve(service: Service): void {
+    const { traffic, routesOnly } = this.#served;
+    const fault = anyRouteUses(traffic.http, "fault");
+    const all = destinations(service);
+    const own = routesOnly === undefined ? all : [];
+    const others = destinationsByHost(traffic, own, (other) => destinations(dialable(other)));
+    const only = routesOnly && { routesOnly };
+    for (const destination of all) {
+      this.#parts.push(...listenerParts(destination, destination.ports, fault));
+      for (const port of destination.ports) {
+        this.#port({ service: destination, traffic, others, ...only }, port);
+      }
+    }
+  }
+
+  #port(routed: RoutedService, port: ServicePort): void {
+    const { service, traffic } = routed;
+    const built = grpcRoutes(routed, port);
+    this.#findings.unsupported(built.unable);
+    this.#findings.missing(built.missing);
+    const name = routesName(service, port.number);
+    this.#routes.push(viewResource(routeConfigurationCodec, name, built.message));
+    if (usesEmptyCluster(built, service, port.number)) {
+      this.#edsCluster(emptyClusterName(service, port.number), []);
+    }
+    if (routed.routesOnly !== undefined) return;
+    this.#cluster(service, port, "", service.endpoints);
+    for (const [subset, labels] of traffic.subsets) {
+      this.#cluster(service, port, subset, endpointsWith(service.endpoints, labels));
+    }
+  }
+
+  #cluster(
+    service: Service,
+    port: ServicePort,
+    subset: string,
+    members: readonly Endpoint[],
+  ): void {
+    const name = clusterName(service.hosts[0]!, port.number, subset);
+    const policies = this.#served.traffic.policies?.get(service.hosts[0]!);
+    const policy = policyFor(policies, port.number, subset);
+    const sockets = members.filter(({ address }) => !address.startsWith("unix://"));
+    if (sockets.length < members.length) this.#findings.unix();
+    const { groups, repeated } = groupEndpoints(service, port, sockets);
+    this.#findings.repeated(repeated);
+    const [only, ...more] = groups.flatMap(({ endpoints }) => endpoints);
+    if (only !== undefined && more.length === 0 && !only.draining && isDnsName(only)) {
+      this.#clusters.push(dnsCluster(name, only.place, policy));
+      return;
+    }
+    const placement = groupEndpoints(
+      service,
+      port,
+      resolveEndpoints(sockets, this.#addresses, this.#lookUps),
+    );
+    if (placement.drainIgnored) this.#findings.drainIgnored();
+    this.#edsCluster(name, placement.groups, policy);
+  }
+
+  #edsCluster(name: string, groups: readonly EndpointGroup[], policy?: ClusterPolicy): void {
+    this.#clusters.push(edsCluster(name, policy));
+    this.#endpoints.push(grpcEndpoints(name, groups, hashHeader(policy) !== undefined));
+  }
+}
+
+/**
+ * Restricts a service to dialable hosts and supported ports. With no proxy to forward to the
+ * original destination, a passthrough service without endpoints uses DNS resolution instead.
+ */
+function dialable(service: Service): Service {
+  const { resolution, endpoints, workloadSelector } = service;
+  const hosts = service.hosts.filter((host) => !host.includes("*"));
+  const ports = service.ports.filter((port) => protocolClass(port) !== "udp");
+  const passthrough = resolution === "NONE" || resolution === "DYNAMIC_DNS";
+  const lookedUp = passthrough && endpoints.length === 0 && workloadSelector === undefined;
+  return { ...service, hosts, ports, ...(lookedUp ? { resolution: "DNS" } : {}) };
+}
+
+/** Whether the endpoint's address is a DNS name. */
+function isDnsName({ place }: WeightedEndpoint): boolean {
+  return place.kind === "socket" && !isIpAddress(place.address);
+}

@@ -1,0 +1,24 @@
+/**
+ * The view builder and display name for each kind of client.
+ *
+ * @module
+ */
+import type { ViewKind } from "./client_views.ts";
+import { dubboTranslator } from "./dubbo/translator.ts";
+import { envoyTranslator } from "./envoy/translator.ts";
+import { grpcTranslator } from "./grpc/translator.ts";
+import { createViewBuilder, type ViewBuilder } from "./view_builder.ts";
+
+/** Plural display names for use in messages. */
+export const CLIENT_NAMES: Readonly<Record<ViewKind, string>> = {
+  envoy: "Envoys",
+  grpc: "gRPC clients",
+  dubbo: "Dubbo applications",
+};
+
+/** Creates a view builder for each kind of client. */
+export const VIEW_BUILDERS: Readonly<Record<ViewKind, () => ViewBuilder>> = {
+  envoy: () => createViewBuilder(envoyTranslator),
+  grpc: () => createViewBuilder(grpcTranslator),
+  dubbo: () => createViewBuilder(dubboTranslator),
+};
