@@ -1,10 +1,10 @@
 /**
- * Each rule in one sentence. Made of docs/rules.md by `deno task schema`.
+ * One-sentence rule summaries. Generated from docs/rules.md by `deno task schema`.
  *
  * @module
  */
 
-/** The first sentence of docs/rules.md on each rule, by its name. */
+/** The first sentence of each rule's documentation, by rule ID. */
 export const RULE_SUMMARIES: Readonly<Record<string, string>> = {
   "config/aliases": "YAML aliases (*name) would expand the file far beyond its written size",
   "config/ambiguous":
