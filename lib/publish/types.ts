@@ -101,7 +101,7 @@ export const LOGGED_ALERTS = [
   ...["configIncomplete", "sinkBehind", "staleSource", "warmupExpired"],
 ] as const;
 
-/** All alert kinds, described in docs/rollout.md. */
+/** All alert kinds, described in docs/operations.md. */
 export const ALERT_KINDS = [
   ...["held", "notDurable", "restoreFailed", "saveFailed", "saveSlow", "storeUnwritable"],
   ...LOGGED_ALERTS,

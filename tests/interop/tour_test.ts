@@ -1,4 +1,4 @@
-/** The README's first tour: every command as it stands there, with a whole istiod as the last station. */
+/** Runs the commands of docs/tour.md against a real istiod. */
 import { assert, assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { interopTest } from "./lib/binaries.ts";
@@ -6,24 +6,23 @@ import { Istiod } from "./lib/istiod.ts";
 import { Terminals } from "./lib/terminals.ts";
 import { type Block, readTour } from "./lib/tour.ts";
 
-/** What `probe --format names` prints of the ServiceEntries that istiod is to hold. */
+/** A line of `probe --format names`. */
 const ENTRY = /^ServiceEntry\/(\S+)$/;
 
-/** A `meshConfig` as the README writes it. */
 interface MeshConfig {
   readonly meshConfig: { readonly configSources: readonly { readonly address: string }[] };
 }
 
-/** The source that the mesh's settings name; they have to keep the cluster's own, too. */
+/** Returns the xDS address of the mesh configuration, which must also keep `k8s://`. */
 function sourceOf(yaml: string): string {
   const { meshConfig: { configSources } } = load(yaml) as MeshConfig;
   const addresses = configSources.map(({ address }) => address);
   assertEquals(addresses.length, 2);
-  assert(addresses.includes("k8s://"), "else istiod would lose what its cluster has");
+  assert(addresses.includes("k8s://"), "without k8s://, istiod ignores in-cluster config");
   return addresses.find((address) => address.startsWith("xds://"))!.slice("xds://".length);
 }
 
-/** Names of the ServiceEntries in what the README shows; undefined where it shows something else. */
+/** Returns undefined if the output is not a list of ServiceEntries. */
 function entriesIn(shown: readonly string[]): string[] | undefined {
   const names = shown.flatMap((line) => ENTRY.exec(line)?.[1] ?? []);
   return names.length === shown.length ? names.sort() : undefined;
@@ -36,14 +35,14 @@ async function holds(istiod: Istiod, names: readonly string[]): Promise<void> {
   });
 }
 
-interopTest("tour: every command of the README does what it says there", ["istiod"], async () => {
+interopTest("tour: every command prints what the page shows", ["istiod"], async () => {
   const tour = await readTour();
   await using terminals = await Terminals.open();
   await using started = new AsyncDisposableStack();
   let source: string | undefined;
   let istiod: Istiod | undefined;
   const seen = { commands: 0, outputs: 0, istiods: 0 };
-  // A cluster of its own each time: one that starts is served what the receiver has then.
+  // A new istiod gets whatever the receiver has at that moment.
   const start = async () => {
     istiod = started.use(await Istiod.start(source!));
     seen.istiods++;
@@ -61,7 +60,7 @@ interopTest("tour: every command of the README does what it says there", ["istio
       assertEquals(
         last?.kind,
         "commands",
-        "what is shown stands behind the command that prints it",
+        "an output block must follow its command",
       );
       await terminals.expect(block.lines);
       seen.outputs++;
@@ -74,6 +73,6 @@ interopTest("tour: every command of the README does what it says there", ["istio
   assertEquals(
     seen.istiods,
     2,
-    "one that sees every change, one that starts while the edge is away",
+    "one istiod sees every change, and one starts while the edge is down",
   );
 });

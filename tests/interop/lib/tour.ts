@@ -1,39 +1,35 @@
 /**
- * The first tour of the README, read as a test runs it.
- *
- * What is between its headings is run in order. Of a command only this is replaced: the launcher
- * (`npx -y deno@… task pinnace`), by the running Deno with the permissions that the task gives; and
- * ports, each by a free one. `pinnace.example`, the receiver to an istiod elsewhere, is this machine.
+ * Parses docs/tour.md into steps. Only the launcher (`npx -y deno@… task pinnace`), the ports and
+ * the host `pinnace.example` are replaced, by the running Deno, free ports and loopback.
  *
  * @module
  */
 import { runArguments } from "./pinnace.ts";
 import { freePorts } from "./ports.ts";
 
-/** A code block of the tour. */
 export type Block = Commands | Settings | Shown;
 
-/** What is typed in one terminal (`sh`). */
+/** An `sh` block: the commands of one terminal. */
 export interface Commands {
   readonly kind: "commands";
   readonly terminal: number;
   /** Whether Ctrl-C comes first. */
   readonly stops: boolean;
-  /** Whether the last command is one that goes on until it is stopped. */
+  /** Whether the last command runs until it is stopped. */
   readonly serves: boolean;
-  /** What comes before the last command. */
+  /** The commands before the last one. */
   readonly before: string;
-  /** The last command; empty where there is none. */
+  /** Empty if there is none. */
   readonly last: string;
 }
 
-/** Settings of a mesh (`yaml`). */
+/** A `yaml` block: the mesh configuration. */
 export interface Settings {
   readonly kind: "settings";
   readonly text: string;
 }
 
-/** What the commands before print (`text`). `…` as a line: any lines; at the end of one: any text. */
+/** A `text` block: the expected output. A line `…` matches any lines, and a final `…` any text. */
 export interface Shown {
   readonly kind: "shown";
   readonly lines: readonly string[];
@@ -43,12 +39,10 @@ const LAUNCHER = /^npx -y deno@\S+ task pinnace\b/;
 const HEADING = /^# terminal (\d)(?:: (.*))?$/;
 const CTRL_C = "press Ctrl-C";
 
-/** The blocks of the tour, in order. Throws where a block is of a form that this does not know. */
+/** Returns the blocks in order. Throws on an unknown kind of block. */
 export async function readTour(): Promise<readonly Block[]> {
-  const readme = await Deno.readTextFile(new URL("../../../README.md", import.meta.url));
-  const section = /^## A first tour$(.*?)^## /ms.exec(readme)?.[1];
-  if (section === undefined) throw new Error("the README has no first tour");
-  const text = withFreePorts(section).replaceAll("pinnace.example", "127.0.0.1");
+  const page = await Deno.readTextFile(new URL("../../../docs/tour.md", import.meta.url));
+  const text = withFreePorts(page).replaceAll("pinnace.example", "127.0.0.1");
   const launcher = [Deno.execPath(), ...await runArguments()].join(" ");
   return [...text.matchAll(/^```(\w+)\n(.*?)^```$/gms)].map(([, language, body]) => {
     const lines = body!.trimEnd().split("\n");
@@ -83,13 +77,13 @@ function commandsOf(lines: readonly string[], launcher: string): Commands {
   };
 }
 
-/** Index of the line where the last command begins; one with a here-document has several lines. */
+/** Returns the index of the first line of the last command, which may have a here-document. */
 function lastCommand(lines: readonly string[]): number {
   if (lines.at(-1) !== "END") return Math.max(0, lines.length - 1);
   return lines.findLastIndex((line) => line.endsWith("<<'END'"));
 }
 
-/** The ports of addresses that are given, each replaced by the same free one throughout. */
+/** Replaces each port consistently by a free one. */
 function withFreePorts(text: string): string {
   const address = /((?:127\.0\.0\.1|pinnace\.example):)(\d+)/g;
   const named = [...new Set([...text.matchAll(address)].map(([, , port]) => port!))];
