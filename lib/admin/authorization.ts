@@ -1,8 +1,6 @@
 /**
  * Authorization for the admin listener. It is based on the HTTP method so that no route can be
  * missed: GET and HEAD are reads, and every other method is an action.
- *
- * @module
  */
 import type { Context, Next } from "hono";
 import { type AccessScope, type Denial, type Grant, isLimited } from "../model/access.ts";

@@ -1,8 +1,6 @@
 /**
  * Plain numeric counters, cheap enough to update for each of thousands of streams. Label values
  * that peers choose (node IDs and types) are limited in number and length.
- *
- * @module
  */
 import { type Kind, KINDS, MESH_CONFIG_TYPE_URL, TRIGGER_COLLECTION } from "../model/kind.ts";
 import type { Labels, Reading } from "./meters.ts";

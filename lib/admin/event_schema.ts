@@ -1,8 +1,6 @@
 /**
  * Schema of `/api/v1/events`, which lists published changes. docs/api/events.schema.json is
  * generated from it.
- *
- * @module
  */
 import * as z from "zod";
 import type { Cause } from "../model/cause.ts";

@@ -1,8 +1,6 @@
 /**
  * In-memory history of publications: the files and sources that caused each one, the resources it
  * changed and the responses of peers. The history is lost on restart.
- *
- * @module
  */
 import type { Cause } from "../model/cause.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";

@@ -1,8 +1,4 @@
-/**
- * Gauges, which are read from the current state on each scrape.
- *
- * @module
- */
+/** Gauges, which are read from the current state on each scrape. */
 import type { Finding } from "../model/finding.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";
 import type { Alert, PublisherStatus } from "../publish/types.ts";

@@ -1,8 +1,6 @@
 /**
  * Liveness check. A running process can still be stuck, so this checks that both the event loop and
  * the push loop make progress.
- *
- * @module
  */
 
 /** Interval between heartbeats, in milliseconds. */

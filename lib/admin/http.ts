@@ -1,8 +1,4 @@
-/**
- * HTTP routes of the admin listener: health checks, metrics, status and operator actions.
- *
- * @module
- */
+/** HTTP routes of the admin listener: health checks, metrics, status and operator actions. */
 import { type Context, Hono } from "hono";
 import type { Outcome } from "../publish/types.ts";
 import { kindByName, KINDS } from "../model/kind.ts";

@@ -1,8 +1,6 @@
 /**
  * Counters, gauges and histograms in the Prometheus text format. Uses the OpenTelemetry SDK and the
  * serializer of its Prometheus exporter, but not the exporter's HTTP server.
- *
- * @module
  */
 import { errorMessage } from "../base/error_message.ts";
 import type { Attributes, Histogram, Meter, Observable } from "@opentelemetry/api";

@@ -1,8 +1,6 @@
 /**
  * The metrics that Pinnace exports. docs/metrics.md describes each one, and a test keeps the two in
  * sync.
- *
- * @module
  */
 import { BOUND_NAMES, type LimitName } from "../model/bounds.ts";
 import { addGauges, type MeteredSource, type MetricSources, PROTOCOL_NAMES } from "./gauges.ts";

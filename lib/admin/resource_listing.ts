@@ -1,8 +1,6 @@
 /**
  * Streams the resources of a snapshot as NDJSON for `/api/v1/resources`. The response is built one
  * chunk at a time, which bounds memory use and event loop delay.
- *
- * @module
  */
 import type { AccessScope } from "../model/access.ts";
 import { matchesAny } from "../base/pattern.ts";

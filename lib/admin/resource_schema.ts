@@ -1,7 +1,5 @@
 /**
  * Schema of the lines of `/api/v1/resources`. docs/api/resources.schema.json is generated from it.
- *
- * @module
  */
 import * as z from "zod";
 

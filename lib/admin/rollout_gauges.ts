@@ -1,8 +1,4 @@
-/**
- * Metrics for rollouts and alerts.
- *
- * @module
- */
+/** Metrics for rollouts and alerts. */
 import { ALERT_KINDS } from "../publish/types.ts";
 import { PHASES } from "../rollout/wave.ts";
 import { countBy, type MetricSources } from "./gauges.ts";

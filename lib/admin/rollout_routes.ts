@@ -1,8 +1,4 @@
-/**
- * Admin routes that control a rollout.
- *
- * @module
- */
+/** Admin routes that control a rollout. */
 import type { Context, Hono } from "hono";
 import type { Outcome } from "../publish/types.ts";
 import type { Promotion } from "../rollout/plan.ts";

@@ -1,8 +1,4 @@
-/**
- * Schema of the `rollout` field of `/api/v1/status`.
- *
- * @module
- */
+/** Schema of the `rollout` field of `/api/v1/status`. */
 import * as z from "zod";
 import { PHASES } from "../rollout/wave.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Builds the response of `/api/v1/status`.
- *
- * @module
- */
+/** Builds the response of `/api/v1/status`. */
 import type { Finding } from "../model/finding.ts";
 import type { ClientKind } from "../model/settings.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";

@@ -1,8 +1,4 @@
-/**
- * Schema of `/api/v1/status`. docs/api/status.schema.json is generated from it.
- *
- * @module
- */
+/** Schema of `/api/v1/status`. docs/api/status.schema.json is generated from it. */
 import * as z from "zod";
 import { eventSchema } from "./event_schema.ts";
 import { rolloutSchema } from "./rollout_schema.ts";

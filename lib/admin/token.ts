@@ -2,8 +2,6 @@
  * The admin token, which authorizes actions and non-loopback requests. It is kept in the store and
  * is readable only by the user that runs Pinnace, so read access to the store grants full admin
  * access.
- *
- * @module
  */
 import { timingSafeEqual } from "node:crypto";
 import { dirname, join } from "node:path";

@@ -1,8 +1,4 @@
-/**
- * Exponential backoff with jitter, so that many clients do not retry at the same time.
- *
- * @module
- */
+/** Exponential backoff with jitter, so that many clients do not retry at the same time. */
 
 /** The initial and maximum delay, in milliseconds. */
 export interface Backoff {

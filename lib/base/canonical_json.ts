@@ -1,8 +1,4 @@
-/**
- * Deterministic JSON serialization.
- *
- * @module
- */
+/** Deterministic JSON serialization. */
 
 /** Serializes a value with sorted keys, so that equal values produce equal strings. */
 export function canonicalJson(value: unknown): string {

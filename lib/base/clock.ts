@@ -1,8 +1,4 @@
-/**
- * An injectable clock, so that tests can control time.
- *
- * @module
- */
+/** An injectable clock, so that tests can control time. */
 import { monotonicNow } from "./monotonic_time.ts";
 
 export interface Clock {

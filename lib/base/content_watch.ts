@@ -1,8 +1,6 @@
 /**
  * Polls files for changes. File system events would be faster, but a FIFO in a watched folder can
  * block closing the watch, and certificates and tokens tolerate the delay.
- *
- * @module
  */
 
 export interface ContentWatchOptions {

@@ -1,8 +1,4 @@
-/**
- * Formats `host:port` addresses for display and dialling.
- *
- * @module
- */
+/** Formats `host:port` addresses for display and dialling. */
 
 /** Returns `host:port`, with brackets around an IPv6 host. */
 export function formatHostPort(host: string, port: number): string {

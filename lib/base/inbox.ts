@@ -1,8 +1,4 @@
-/**
- * Queues of incoming messages that are processed in order, limited by message count and bytes.
- *
- * @module
- */
+/** Queues of incoming messages that are processed in order, limited by message count and bytes. */
 
 export interface InboxLimits {
   /** Maximum number of messages, including the one being processed. */

@@ -1,8 +1,4 @@
-/**
- * Detects loopback hosts.
- *
- * @module
- */
+/** Detects loopback hosts. */
 import ipaddr from "ipaddr.js";
 
 /**

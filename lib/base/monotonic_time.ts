@@ -2,8 +2,6 @@
  * Monotonic time. The wall clock can jump at any moment, by years on a device without a clock
  * battery, and that must not affect delays, ages or expiry. Times are therefore kept as monotonic
  * times and converted to wall-clock time only for display.
- *
- * @module
  */
 
 const ORIGIN = Date.now() - performance.now();

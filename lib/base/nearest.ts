@@ -1,8 +1,4 @@
-/**
- * Suggests the known word that a typo most likely stands for.
- *
- * @module
- */
+/** Suggests the known word that a typo most likely stands for. */
 import levenshtein from "damerau-levenshtein";
 
 /** Returns the candidate closest to `word`, or undefined if none is close enough to suggest. */

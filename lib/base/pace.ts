@@ -1,8 +1,4 @@
-/**
- * Exponential delays for repeated events, which keep two peers out of a tight loop.
- *
- * @module
- */
+/** Exponential delays for repeated events, which keep two peers out of a tight loop. */
 import { type Backoff, backoffDelay } from "./backoff.ts";
 
 /** Spaces out an event that should be rare. The caller supplies the time. */

@@ -1,8 +1,6 @@
 /**
  * Wildcard patterns for names. `*` matches any string, including the empty one, and every other
  * character matches itself.
- *
- * @module
  */
 
 /**

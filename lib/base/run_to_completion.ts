@@ -1,8 +1,4 @@
-/**
- * Runs generator-based work synchronously.
- *
- * @module
- */
+/** Runs generator-based work synchronously. */
 
 /** Runs `work` to completion without pausing, and returns its result. */
 export function runToCompletion<Result>(work: Generator<void, Result>): Result {

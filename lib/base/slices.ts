@@ -1,8 +1,4 @@
-/**
- * Runs long computations in time slices, so that they do not block the event loop.
- *
- * @module
- */
+/** Runs long computations in time slices, so that they do not block the event loop. */
 import type { Clock } from "./clock.ts";
 
 export interface SlicesOptions {

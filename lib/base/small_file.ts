@@ -1,8 +1,4 @@
-/**
- * Reads small, externally managed text files such as certificates, keys and tokens.
- *
- * @module
- */
+/** Reads small, externally managed text files such as certificates, keys and tokens. */
 
 /**
  * The result of reading a file. `reason` is a phrase that follows the file name, such as `does not

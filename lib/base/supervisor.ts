@@ -1,8 +1,4 @@
-/**
- * Starts and stops long-running tasks to match a list of configurations.
- *
- * @module
- */
+/** Starts and stops long-running tasks to match a list of configurations. */
 import { canonicalJson } from "./canonical_json.ts";
 
 /** Runs one task per configuration. Disposing it stops all tasks and waits for them. */

@@ -1,8 +1,4 @@
-/**
- * A token bucket rate limiter.
- *
- * @module
- */
+/** A token bucket rate limiter. */
 
 /** A burst size and a sustained rate. */
 export interface Rate {

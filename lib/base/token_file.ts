@@ -1,8 +1,4 @@
-/**
- * Reads bearer tokens from files.
- *
- * @module
- */
+/** Reads bearer tokens from files. */
 import { type ReadOptions, readSmallFile } from "./small_file.ts";
 
 /**

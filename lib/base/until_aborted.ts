@@ -1,8 +1,4 @@
-/**
- * Helpers for waiting with an abort signal.
- *
- * @module
- */
+/** Helpers for waiting with an abort signal. */
 
 /**
  * Settles like `promise`, or rejects with the signal's reason as soon as it is aborted. A later

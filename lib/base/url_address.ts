@@ -1,8 +1,4 @@
-/**
- * The network address in a URL.
- *
- * @module
- */
+/** The network address in a URL. */
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = {
   "https:": 443,

@@ -1,7 +1,5 @@
 /**
  * Request and reply calls to a worker that is started on demand and replaced if it fails or hangs.
- *
- * @module
  */
 
 /** The worker crashed, reported a failure or missed its deadline. */

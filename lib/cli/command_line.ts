@@ -1,8 +1,6 @@
 /**
  * Defines the commands and their options. Each command's implementation is imported only when that
  * command runs.
- *
- * @module
  */
 import { Command, CommanderError, Option } from "commander";
 import { nearest } from "../base/nearest.ts";

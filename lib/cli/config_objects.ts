@@ -1,7 +1,5 @@
 /**
  * Lists the Istio objects of a configuration, both generated from services and read from manifests.
- *
- * @module
  */
 import type { LoadedManifest } from "../config/services/manifests.ts";
 import type { LoadedService } from "../config/services/services.ts";

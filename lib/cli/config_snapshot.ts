@@ -1,8 +1,4 @@
-/**
- * Builds the snapshot that a configuration would publish.
- *
- * @module
- */
+/** Builds the snapshot that a configuration would publish. */
 import { applyChanges } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
 import { NO_REVISION } from "../view/revisions.ts";

@@ -1,8 +1,4 @@
-/**
- * Signal handling for commands that run until interrupted.
- *
- * @module
- */
+/** Signal handling for commands that run until interrupted. */
 
 /**
  * Returns a signal that aborts on SIGINT or SIGTERM. Disposing it restores the default handlers.

@@ -1,8 +1,4 @@
-/**
- * Converts option property names to command-line flag names.
- *
- * @module
- */
+/** Converts option property names to command-line flag names. */
 
 /** Returns the flag name without the leading dashes: `tokenFile` → `token-file`. */
 export function optionName(name: string): string {

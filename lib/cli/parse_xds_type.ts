@@ -1,8 +1,4 @@
-/**
- * Parses xDS type names given on the command line.
- *
- * @module
- */
+/** Parses xDS type names given on the command line. */
 import { XDS_TYPES, type XdsType, xdsTypeByUrl } from "../model/xds_type.ts";
 
 /**

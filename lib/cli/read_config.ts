@@ -1,8 +1,4 @@
-/**
- * Loads a configuration once, for commands that do not run the daemon.
- *
- * @module
- */
+/** Loads a configuration once, for commands that do not run the daemon. */
 import { resolve } from "node:path";
 import { registerKinds } from "../daemon/config/kinds.ts";
 import { ConfigReader, type WrittenSettings } from "../config/load.ts";

@@ -1,8 +1,4 @@
-/**
- * Resolves a set of DNS names once.
- *
- * @module
- */
+/** Resolves a set of DNS names once. */
 import type { Addresses } from "../model/service.ts";
 import { errorMessage } from "../base/error_message.ts";
 import { monotonicClock } from "../base/clock.ts";

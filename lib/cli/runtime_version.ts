@@ -1,8 +1,4 @@
-/**
- * Checks the Deno version. This module has no imports, so that an old runtime can load it.
- *
- * @module
- */
+/** Checks the Deno version. This module has no imports, so that an old runtime can load it. */
 
 /** The oldest Deno on which a dial-out over TLS is known to work; it fails on 2.7.14. */
 export const OLDEST_DENO = "2.8.3";

@@ -1,8 +1,4 @@
-/**
- * Builds lists that span all files, recomputing only the parts of files that changed.
- *
- * @module
- */
+/** Builds lists that span all files, recomputing only the parts of files that changed. */
 import type { Content } from "./source_file.ts";
 
 /** Returns a function that concatenates the parts of all files. `partOf` is cached per content. */

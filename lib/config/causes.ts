@@ -1,8 +1,4 @@
-/**
- * Determines which files and settings caused the changes of a load.
- *
- * @module
- */
+/** Determines which files and settings caused the changes of a load. */
 import { type Cause, mergeCauses } from "../model/cause.ts";
 import { contentHash } from "../wire/hash.ts";
 import type { FileChoice } from "./conflicts.ts";

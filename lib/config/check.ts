@@ -1,8 +1,6 @@
 /**
  * Validates a value against a zod schema and converts the issues to readable problems. Most issue
  * messages are prefixed with the name of the key, so they must read like "must be…".
- *
- * @module
  */
 import type { z } from "zod";
 import { describe, nameOf } from "../model/describe.ts";

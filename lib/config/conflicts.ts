@@ -1,8 +1,6 @@
 /**
  * Finds services and objects that claim the same name or host, and reports each conflict in every
  * file involved. Conflicting items are never merged.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import type { Claimant, Conflict, Converter } from "./converter.ts";

@@ -1,8 +1,6 @@
 /**
  * The conversion functions that the loader needs. They are injected because `config/` may not
  * import `convert/`.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import type { GeneratedKind } from "../model/generated_names.ts";

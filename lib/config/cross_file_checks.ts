@@ -1,8 +1,4 @@
-/**
- * Runs the checks that span services and objects in all files.
- *
- * @module
- */
+/** Runs the checks that span services and objects in all files. */
 import type { Finding } from "../model/finding.ts";
 import type { ServiceOutline } from "../model/service.ts";
 import type { FileChoice } from "./conflicts.ts";

@@ -5,8 +5,6 @@
  * Settings, defaults and conflicts make files depend on each other, so the selection runs in
  * rounds. Each round reverts at least one more file to its last good content, until no errors
  * remain.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import type { Settings } from "../model/settings.ts";

@@ -1,8 +1,6 @@
 /**
  * Defers removals that an error might explain. A service that disappears from a valid file may have
  * moved to a file that cannot be loaded, so it stays in effect until that file loads.
- *
- * @module
  */
 import { dirname } from "node:path";
 import type { Finding } from "../model/finding.ts";

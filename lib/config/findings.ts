@@ -1,8 +1,4 @@
-/**
- * Limits the number and length of findings, and adds their line and column.
- *
- * @module
- */
+/** Limits the number and length of findings, and adds their line and column. */
 import type { Finding } from "../model/finding.ts";
 import { locate } from "./yaml/positions.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Helpers that treat services and manifest objects alike.
- *
- * @module
- */
+/** Helpers that treat services and manifest objects alike. */
 import type { LoadedManifest } from "./services/manifests.ts";
 import type { LoadedService } from "./services/services.ts";
 import type { Content } from "./source_file.ts";

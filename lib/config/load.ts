@@ -1,8 +1,6 @@
 /**
  * Loads a configuration: reads its files, then validates and converts what changed. It remembers
  * the previous state, so that a broken file never removes anything.
- *
- * @module
  */
 import { existsSync } from "node:fs";
 import type { Finding } from "../model/finding.ts";

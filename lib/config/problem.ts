@@ -1,8 +1,4 @@
-/**
- * Problems found in a document, before they are tied to a file and position.
- *
- * @module
- */
+/** Problems found in a document, before they are tied to a file and position. */
 import type { Finding, Severity } from "../model/finding.ts";
 
 /** The keys and indexes that lead from the root of a document to a value. */

@@ -1,8 +1,6 @@
 /**
  * Tracks one configuration file's current content and its effective content. A file is never
  * applied in part, so the two differ while it is invalid or conflicts with another file.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import type { Service } from "../model/service.ts";

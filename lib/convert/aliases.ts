@@ -1,8 +1,4 @@
-/**
- * Finds aliases that shadow a name by which xDS clients look up another service.
- *
- * @module
- */
+/** Finds aliases that shadow a name by which xDS clients look up another service. */
 import type { Finding } from "../model/finding.ts";
 import type { ServiceOutline } from "../model/service.ts";
 import { formatNames } from "./rules/names.ts";

@@ -1,8 +1,6 @@
 /**
  * Finds services and manifest objects that share a name, an alias, or a host within one namespace.
  * Duplicates are never merged; the config loader reports them with their file positions.
- *
- * @module
  */
 import { GENERATED_KINDS, generatedNames } from "../model/generated_names.ts";
 import type { Service } from "../model/service.ts";

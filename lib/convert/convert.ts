@@ -1,8 +1,6 @@
 /**
  * Converts a service to Istio resources: drops invalid labels, runs the validation rules and
  * encodes the result if there are no errors. The same service always produces the same bytes.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";

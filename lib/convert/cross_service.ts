@@ -1,8 +1,6 @@
 /**
  * Checks that span several services: plain TCP ports that a sidecar cannot distinguish, aliases
  * that shadow other services, and wildcard hosts that cover other services.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import type { ServiceOutline, ServicePort } from "../model/service.ts";

@@ -1,8 +1,6 @@
 /**
  * Implements `drain` for Istio, which has no such field. Draining endpoints are omitted from the
  * ServiceEntry, so they get no new traffic while existing connections continue.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import { hasLabels, honoursDrain } from "../model/in_service.ts";

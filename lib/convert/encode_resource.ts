@@ -1,8 +1,6 @@
 /**
  * Encodes resources as bytes. Local services and resources from remote sources all go through this
  * module, so equal content always has the same version and bytes.
- *
- * @module
  */
 import type { Resource } from "../model/resource.ts";
 import { contentHash } from "../wire/hash.ts";

@@ -8,8 +8,6 @@
  *
  * Istio applies priorities only if `outlierDetection` is set. The generated policy ejects endpoints
  * on connection failures but not on error responses.
- *
- * @module
  */
 import { prioritiesOf } from "../model/in_service.ts";
 import { FAILOVER_LABEL } from "../model/generated_names.ts";

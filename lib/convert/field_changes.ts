@@ -1,8 +1,4 @@
-/**
- * Computes a field-by-field diff of two objects in manifest form.
- *
- * @module
- */
+/** Computes a field-by-field diff of two objects in manifest form. */
 import { isDeepStrictEqual } from "node:util";
 import type { Json, JsonObject } from "../wire/proto_json.ts";
 

@@ -1,8 +1,6 @@
 /**
  * Drops labels and annotations that a sink would reject, with a warning for each. One invalid label
  * should not prevent a service from being served.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import type { Endpoint, Service } from "../model/service.ts";

@@ -1,7 +1,5 @@
 /**
  * Caches checks across all services. Most edits change only endpoints, which these checks ignore.
- *
- * @module
  */
 
 /**

@@ -1,8 +1,6 @@
 /**
  * Expands sparse ServiceEntry and WorkloadEntry messages, which the codec accepts, into the
  * complete form that validation rules read.
- *
- * @module
  */
 import type { Partially, ServiceEntry, ServiceEntryPort, WorkloadEntry } from "../wire/messages.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Lists all conversion rules. Each has a section in docs/rules.md.
- *
- * @module
- */
+/** Lists all conversion rules. Each has a section in docs/rules.md. */
 import { CONFLICT_RULES } from "./conflicts.ts";
 import { ENCODING_RULE } from "./convert.ts";
 import { ANNOTATION_RULE, LABEL_RULE } from "./labels.ts";

@@ -1,8 +1,4 @@
-/**
- * Renders a resource as a Kubernetes manifest: apiVersion, kind, metadata and spec.
- *
- * @module
- */
+/** Renders a resource as a Kubernetes manifest: apiVersion, kind, metadata and spec. */
 import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { mcpResourceCodec, type StringMap } from "../wire/messages.ts";

@@ -2,8 +2,6 @@
  * Converts a service to a ServiceEntry, with identical bytes on every instance. Default values are
  * omitted. Hosts, ports and endpoints keep their order from the file, which is how sinks display
  * them. Maps are passed by reference because the codec sorts them.
- *
- * @module
  */
 import type { Endpoint, Service, ServicePort } from "../model/service.ts";
 import type { Partially, ServiceEntry, ServiceEntryPort, WorkloadEntry } from "../wire/messages.ts";

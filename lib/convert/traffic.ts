@@ -1,8 +1,6 @@
 /**
  * Converts a service's traffic settings to Istio objects: one DestinationRule per host for the
  * subsets, and a VirtualService for the weights. The output is deterministic.
- *
- * @module
  */
 import { generatedNames } from "../model/generated_names.ts";
 import type { Endpoint, Service, ServicePort } from "../model/service.ts";

@@ -1,8 +1,6 @@
 /**
  * Finds services that inherit another service's traffic rules. A VirtualService or DestinationRule
  * for a wildcard host applies to every matching host that has none of its own.
- *
- * @module
  */
 import type { Finding } from "../model/finding.ts";
 import type { ServiceOutline } from "../model/service.ts";

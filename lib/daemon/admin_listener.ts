@@ -1,8 +1,4 @@
-/**
- * The admin listener and its protection: TLS, tokens and `allow` rules.
- *
- * @module
- */
+/** The admin listener and its protection: TLS, tokens and `allow` rules. */
 import type { AdminRules } from "../admin/authorization.ts";
 import { adminApp, AdminListenError, type AdminOptions, type AdminServer } from "../admin/http.ts";
 import { expandTlsFiles } from "../config/settings/expand_files.ts";

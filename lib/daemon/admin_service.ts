@@ -1,8 +1,4 @@
-/**
- * Collects the daemon's metrics, health and status, and serves them on the admin listener.
- *
- * @module
- */
+/** Collects the daemon's metrics, health and status, and serves them on the admin listener. */
 import type { SinkStatus } from "../plugin/sink.ts";
 import { expandAddress } from "../config/settings/expand_address.ts";
 import type { EventLog } from "../admin/events.ts";

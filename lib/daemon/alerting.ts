@@ -1,8 +1,4 @@
-/**
- * Logs alerts and notifies the webhook when they fire and resolve.
- *
- * @module
- */
+/** Logs alerts and notifies the webhook when they fire and resolve. */
 import type { Log, Logger } from "../log/log.ts";
 import type { Settings } from "../model/settings.ts";
 import { wallTimeOf } from "../base/monotonic_time.ts";

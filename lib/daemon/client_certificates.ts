@@ -1,8 +1,6 @@
 /**
  * Polls the client certificates of outbound connections for the status. The connections themselves
  * read the files on each attempt.
- *
- * @module
  */
 import { errorMessage } from "../base/error_message.ts";
 import type { StatusCertificate } from "../admin/status.ts";

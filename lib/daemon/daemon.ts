@@ -1,8 +1,6 @@
 /**
  * Wires and runs the process. It starts from the store if the config files are unchanged or
  * invalid, and from the files otherwise, then follows changes to the files.
- *
- * @module
  */
 import { logUnresolved } from "./telemetry/peer_log.ts";
 import type { SinkStatus } from "../plugin/sink.ts";

@@ -2,8 +2,6 @@
  * Reads an istiod's objects from `/debug/configz`, after each change that it ACKs and periodically.
  * istiod reports the source's version as `resourceVersion`, which for Pinnace's objects is the
  * content hash.
- *
- * @module
  */
 import { isMapping } from "../base/is_mapping.ts";
 import { kindByTypeUrl } from "../model/kind.ts";

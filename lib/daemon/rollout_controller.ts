@@ -1,8 +1,4 @@
-/**
- * Connects the rollout to sessions, sinks, istiod verification and the log.
- *
- * @module
- */
+/** Connects the rollout to sessions, sinks, istiod verification and the log. */
 import { Supervisor } from "../base/supervisor.ts";
 import { combineObservers } from "../server/session/session_info.ts";
 import type { Log } from "../log/log.ts";

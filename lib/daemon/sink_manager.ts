@@ -1,8 +1,4 @@
-/**
- * Runs each entry of `sinks` with the plugin for its kind.
- *
- * @module
- */
+/** Runs each entry of `sinks` with the plugin for its kind. */
 import { Supervisor } from "../base/supervisor.ts";
 import type { Settings, SinkSettings } from "../model/settings.ts";
 import { pluginOf } from "../plugin/plugin.ts";

@@ -1,8 +1,6 @@
 /**
  * Runs the remote sources: the ResourceSink receiver, the pulls, and the registry of their
  * resources.
- *
- * @module
  */
 import type { StatusSource } from "../admin/status.ts";
 import type { Settings, SourceSettings } from "../model/settings.ts";

@@ -1,8 +1,4 @@
-/**
- * Builds the status of each source from its registry entry and its streams or pull.
- *
- * @module
- */
+/** Builds the status of each source from its registry entry and its streams or pull. */
 import type { StatusSource } from "../admin/status.ts";
 import { kindByCollection } from "../model/kind.ts";
 import type { SourceStatus } from "../ingest/source_events.ts";

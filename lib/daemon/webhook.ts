@@ -1,8 +1,6 @@
 /**
  * Delivers notifications to a webhook in order, retrying each until it is accepted or runs out of
  * attempts.
- *
- * @module
  */
 import type { Clock } from "../base/clock.ts";
 import { type Backoff, backoffDelay } from "../base/backoff.ts";

@@ -1,8 +1,6 @@
 /**
  * The entry point of worker threads. The worker's name selects its role, and only that role's
  * modules are imported, to save memory.
- *
- * @module
  */
 
 /** The used subset of a worker's global scope. */

@@ -1,8 +1,4 @@
-/**
- * Distinguishes authenticated source names from self-declared ones.
- *
- * @module
- */
+/** Distinguishes authenticated source names from self-declared ones. */
 
 const AUTHENTICATED_METHODS: ReadonlySet<string> = new Set(["uri", "dns", "token", "jwt"]);
 

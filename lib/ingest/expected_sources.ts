@@ -1,8 +1,4 @@
-/**
- * Derives from the configuration which sources warm-up waits for.
- *
- * @module
- */
+/** Derives from the configuration which sources warm-up waits for. */
 import { matchesSourcePattern, sourceRule } from "../model/identity_pattern.ts";
 import { DEFAULT_WARMUP, type ReceiveSettings, type WarmupLimit } from "../model/settings.ts";
 import { isPulled, type NamedSource, siteSourceName, type SourceRules } from "./source_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * A restartable timer for deadlines of any length, such as the expiry of a disconnected source.
- *
- * @module
- */
+/** A restartable timer for deadlines of any length, such as the expiry of a disconnected source. */
 import type { Clock } from "../base/clock.ts";
 
 const DAY = 86_400_000;

@@ -1,8 +1,4 @@
-/**
- * Counts the resources of a source, and filters them by namespace, kind or name.
- *
- * @module
- */
+/** Counts the resources of a source, and filters them by namespace, kind or name. */
 import { matchesAny } from "../base/pattern.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { SourceSet } from "./received.ts";

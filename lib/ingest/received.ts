@@ -1,8 +1,4 @@
-/**
- * Types for data received from sources: validated pushes and each source's resource set.
- *
- * @module
- */
+/** Types for data received from sources: validated pushes and each source's resource set. */
 import type { Finding } from "../model/finding.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";

@@ -1,8 +1,6 @@
 /**
  * The interface between source streams, inbound or pulled, and the registry that stores their
  * resources.
- *
- * @module
  */
 import type { ValidationResult } from "./received.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Tracks rejected pushes for the status of a source.
- *
- * @module
- */
+/** Tracks rejected pushes for the status of a source. */
 import { kindByCollection, kindByTypeUrl } from "../model/kind.ts";
 import type { SourceStatus } from "./source_events.ts";
 

@@ -4,8 +4,6 @@
  * Members are stored but not served. A site is a source of its own that copies the set of its
  * active member. A failover is therefore an ordinary update: the guard checks it, and the site
  * keeps its names and hosts.
- *
- * @module
  */
 import { coversNames } from "./limit_set.ts";
 import type { KnownSource } from "./source.ts";

@@ -1,8 +1,4 @@
-/**
- * The state of one source: its resources, its connection and the persistence of its set.
- *
- * @module
- */
+/** The state of one source: its resources, its connection and the persistence of its set. */
 import type { SourceSet, SourceState, StoredSource, ValidationResult } from "./received.ts";
 import type { SourceConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
 import { Expiry } from "./expiry.ts";

@@ -1,8 +1,4 @@
-/**
- * The services that the registry provides to each source.
- *
- * @module
- */
+/** The services that the registry provides to each source. */
 import type { Clock } from "../base/clock.ts";
 import type { OfferOptions } from "../publish/types.ts";
 import type { Collections, OfferResult } from "../publish/source_states.ts";

@@ -1,8 +1,4 @@
-/**
- * Source events and status, as reported in logs, metrics and the admin API.
- *
- * @module
- */
+/** Source events and status, as reported in logs, metrics and the admin API. */
 
 export type SourceEvent =
   | {

@@ -1,8 +1,4 @@
-/**
- * Registry types and helpers for the streams of sources.
- *
- * @module
- */
+/** Registry types and helpers for the streams of sources. */
 import type { ValidationResult } from "./received.ts";
 import type { SourceConnection, SourceRegistry } from "./registry.ts";
 

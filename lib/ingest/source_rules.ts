@@ -1,8 +1,4 @@
-/**
- * Looks up the configured policy of an inbound source, a pulled source or a site.
- *
- * @module
- */
+/** Looks up the configured policy of an inbound source, a pulled source or a site. */
 import { sourceRule } from "../model/identity_pattern.ts";
 import type { ReceiveSettings, SourceRule, SourceSettings } from "../model/settings.ts";
 

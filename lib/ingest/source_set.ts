@@ -1,8 +1,4 @@
-/**
- * Pure functions that apply pushes to a source's resource set and inspect it.
- *
- * @module
- */
+/** Pure functions that apply pushes to a source's resource set and inspect it. */
 import { kindByCollection, kindByTypeUrl, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { Collection } from "../snapshot/collection.ts";

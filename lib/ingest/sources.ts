@@ -2,8 +2,6 @@
  * The source registry: tracks each source's permissions, resources and connection. Resources
  * survive disconnections and restarts. A source that is dropped from the configuration is removed,
  * subject to the guard.
- *
- * @module
  */
 import type { Clock } from "../base/clock.ts";
 import type { Collections, OfferResult } from "../publish/source_states.ts";

@@ -1,8 +1,4 @@
-/**
- * Detects disconnected sources whose resources are served in place of a connected source's.
- *
- * @module
- */
+/** Detects disconnected sources whose resources are served in place of a connected source's. */
 import { quote } from "../convert/rules/names.ts";
 import type { Alert } from "../publish/types.ts";
 import type { SourceStatus } from "./source_events.ts";

@@ -1,8 +1,4 @@
-/**
- * Decides when one stream of a source has delivered its complete state.
- *
- * @module
- */
+/** Decides when one stream of a source has delivered its complete state. */
 import { kindByCollection, kindByTypeUrl } from "../model/kind.ts";
 import type { Clock } from "../base/clock.ts";
 import { Expiry } from "./expiry.ts";

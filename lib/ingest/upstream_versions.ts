@@ -1,7 +1,5 @@
 /**
  * An immutable, structurally shared map from resource name to the version that a source assigned.
- *
- * @module
  */
 
 /** Changes are merged into the base once they exceed both this count and 1/64 of the base. */

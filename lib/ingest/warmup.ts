@@ -1,8 +1,6 @@
 /**
  * Warm-up: after a start without stored state, withholds discovery responses until the expected
  * sources have synced or their time limit has passed.
- *
- * @module
  */
 import { formatNames } from "../convert/rules/names.ts";
 import type { Clock } from "../base/clock.ts";

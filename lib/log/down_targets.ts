@@ -1,8 +1,4 @@
-/**
- * Tracks unreachable dial targets so that each outage is logged once.
- *
- * @module
- */
+/** Tracks unreachable dial targets so that each outage is logged once. */
 
 /**
  * A target that has neither failed nor connected this many milliseconds after its retry was due is

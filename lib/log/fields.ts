@@ -1,8 +1,4 @@
-/**
- * Flattens, truncates and redacts the fields of a log line.
- *
- * @module
- */
+/** Flattens, truncates and redacts the fields of a log line. */
 
 /** Structured fields that accompany a log message. */
 export type Fields = Readonly<Record<string, unknown>>;

@@ -1,8 +1,4 @@
-/**
- * Logs findings without repeating them on every load.
- *
- * @module
- */
+/** Logs findings without repeating them on every load. */
 import type { Log, Logger } from "./log.ts";
 import { type Finding, formatFinding } from "../model/finding.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The text and JSON log formats.
- *
- * @module
- */
+/** The text and JSON log formats. */
 import type { LogLevel } from "../model/settings.ts";
 import { type Fields, type FieldValue, flatten } from "./fields.ts";
 

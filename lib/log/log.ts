@@ -1,8 +1,6 @@
 /**
  * Structured logging. A {@link Logger} is always injected; there is no global logger. The methods
  * match those of `@std/log`, so its handlers or a replacement can be used.
- *
- * @module
  */
 import {
   BaseHandler,

@@ -1,8 +1,6 @@
 /**
  * The default log sink. It writes to a stream asynchronously, so that a stalled reader cannot block
  * the process.
- *
- * @module
  */
 
 /** Receives one line without its trailing newline. Must not throw. */

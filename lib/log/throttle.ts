@@ -1,8 +1,4 @@
-/**
- * Rate-limits repeated log messages by key.
- *
- * @module
- */
+/** Rate-limits repeated log messages by key. */
 import { type Clock, monotonicClock } from "../base/clock.ts";
 
 export interface ThrottleOptions {

@@ -1,8 +1,4 @@
-/**
- * Authorization rules for ports: which callers are admitted, and what they may do.
- *
- * @module
- */
+/** Authorization rules for ports: which callers are admitted, and what they may do. */
 import { matchesIdentityPattern } from "./identity_pattern.ts";
 import { matchesPattern } from "../base/pattern.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Namespace visibility, following Istio's `exportTo` semantics.
- *
- * @module
- */
+/** Namespace visibility, following Istio's `exportTo` semantics. */
 
 /** An object whose visibility `exportTo` controls. */
 export interface Exported {

@@ -1,8 +1,4 @@
-/**
- * The limits on peers: the keys of `limits` that docs/limits.md describes.
- *
- * @module
- */
+/** The limits on peers: the keys of `limits` that docs/limits.md describes. */
 
 /** Times are in milliseconds, sizes in bytes, and rates per second and connection. */
 export interface Bounds {

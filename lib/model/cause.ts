@@ -1,8 +1,4 @@
-/**
- * The causes of a publication, which are kept with it so that operators can trace a push.
- *
- * @module
- */
+/** The causes of a publication, which are kept with it so that operators can trace a push. */
 
 /** One cause of a publication. */
 export type Cause =

@@ -1,8 +1,4 @@
-/**
- * The format in which the loader thread sends changes to the main thread.
- *
- * @module
- */
+/** The format in which the loader thread sends changes to the main thread. */
 
 /** The changes to one collection: an index and one buffer with all bodies concatenated. */
 export interface CollectionChange {

@@ -1,8 +1,4 @@
-/**
- * Formats YAML values and paths for use in messages.
- *
- * @module
- */
+/** Formats YAML values and paths for use in messages. */
 
 /** Describes a value: `the number 5`, `"text"`, `a list`. */
 export function describe(value: unknown): string {

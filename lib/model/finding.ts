@@ -1,8 +1,6 @@
 /**
  * Findings are errors and warnings about the configuration. They are collected as data and never
  * thrown.
- *
- * @module
  */
 
 /**

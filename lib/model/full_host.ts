@@ -1,8 +1,4 @@
-/**
- * Expands short host names in traffic rules.
- *
- * @module
- */
+/** Expands short host names in traffic rules. */
 
 /**
  * Returns the fully qualified host in lower case. As in Istio, a host without a dot names a service

@@ -1,8 +1,6 @@
 /**
  * The names of the Istio objects that are generated from a service, for code that must find them
  * again.
- *
- * @module
  */
 import type { Service } from "./service.ts";
 

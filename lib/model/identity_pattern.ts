@@ -1,8 +1,4 @@
-/**
- * Matches certificate identities and source names against patterns.
- *
- * @module
- */
+/** Matches certificate identities and source names against patterns. */
 import { matchesPattern } from "../base/pattern.ts";
 
 /** An entry of `receive.from`. */

@@ -1,8 +1,4 @@
-/**
- * Determines which endpoints of a service receive new requests, and their failover priority.
- *
- * @module
- */
+/** Determines which endpoints of a service receive new requests, and their failover priority. */
 import type { Endpoint, Service } from "./service.ts";
 
 /** The fields of a service that determine whether `drain` applies. */

@@ -1,8 +1,6 @@
 /**
  * The single table of Istio kinds, with each kind's Kubernetes name, MCP collection and xDS type
  * URLs.
- *
- * @module
  */
 
 /** The names of one Istio kind in each API. */

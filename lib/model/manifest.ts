@@ -1,8 +1,4 @@
-/**
- * Istio objects that are written directly as manifests, rather than generated from services.
- *
- * @module
- */
+/** Istio objects that are written directly as manifests, rather than generated from services. */
 
 /** A manifest and its file. The snapshot stores it as JSON under the name `Kind namespace/name`. */
 export interface ManifestRecord {

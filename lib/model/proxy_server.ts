@@ -1,8 +1,4 @@
-/**
- * The types of a forward proxy's URL.
- *
- * @module
- */
+/** The types of a forward proxy's URL. */
 
 export const PROXY_SCHEMES = ["http", "https", "socks5", "socks5h"] as const;
 

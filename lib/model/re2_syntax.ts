@@ -2,8 +2,6 @@
  * Parses the regular expression syntax common to all RE2 implementations: Go, C++ (Envoy, and gRPC
  * for Python and C++), Java and grpc-js. Parsing without compiling bounds the cost of an expression
  * before it is incurred.
- *
- * @module
  */
 
 /** An expression that every RE2 implementation can compile. */

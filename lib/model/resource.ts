@@ -1,8 +1,4 @@
-/**
- * A resource is one object, encoded once in the form that sinks receive.
- *
- * @module
- */
+/** A resource is one object, encoded once in the form that sinks receive. */
 
 /** An immutable encoded object, shared by all snapshots and peers that have it. */
 export interface Resource {

@@ -1,8 +1,6 @@
 /**
  * The normalised form of a configured service, with short forms expanded and defaults applied.
  * Conversion, views and rules read only this form.
- *
- * @module
  */
 
 /** Istio's ServiceEntry.Location. */

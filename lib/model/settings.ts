@@ -6,8 +6,6 @@
  * relative to the configuration folder. An empty `namespaces`, `collections` or `from` list does
  * not restrict anything. `${NAME}` stays unexpanded until the value is used, so that stored
  * snapshots contain no secrets.
- *
- * @module
  */
 import type { Access, JwtSettings } from "./access.ts";
 import type { Bounds } from "./bounds.ts";

@@ -1,8 +1,4 @@
-/**
- * Pinnace's own gRPC metadata headers.
- *
- * @module
- */
+/** Pinnace's own gRPC metadata headers. */
 
 /** The header in which a source or client sends its instance name. */
 export const INSTANCE_HEADER = "x-pinnace-instance";

@@ -2,8 +2,6 @@
  * Detects an explicit endpoint weight of 0. Its author means no traffic, but Istio's wire format
  * encodes it like an unset weight, which gets a full share. Only the object as written
  * distinguishes the two.
- *
- * @module
  */
 import { isMapping } from "../base/is_mapping.ts";
 

@@ -1,8 +1,6 @@
 /**
  * The single table of xDS types served to Envoy and proxyless clients, with their names, push order
  * and per-type gRPC services.
- *
- * @module
  */
 
 /** The message name of an xDS type. Client views key their collections by it. */

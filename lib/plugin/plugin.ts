@@ -1,7 +1,5 @@
 /**
  * The parts that sources and sinks have in common. docs/architecture.md shows how to add a kind.
- *
- * @module
  */
 import type { KindSchema } from "../config/settings/kinds.ts";
 import { expandAddress } from "../config/settings/expand_address.ts";

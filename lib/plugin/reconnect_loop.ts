@@ -1,8 +1,4 @@
-/**
- * The reconnect loop of all sources and sinks.
- *
- * @module
- */
+/** The reconnect loop of all sources and sinks. */
 import { backoffDelay, DIAL_BACKOFF } from "../base/backoff.ts";
 import type { Clock } from "../base/clock.ts";
 import { errorMessage } from "../base/error_message.ts";

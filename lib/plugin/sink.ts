@@ -1,8 +1,4 @@
-/**
- * The Sink interface, and the code that gives each sink its status, backoff and wave.
- *
- * @module
- */
+/** The Sink interface, and the code that gives each sink its status, backoff and wave. */
 import type { SinkSettings } from "../model/settings.ts";
 import type { Dial, Resolve } from "../net/dial/dial_target.ts";
 import type { Resolver } from "../protocol/resolve.ts";

@@ -1,8 +1,4 @@
-/**
- * Makes a sink without a discovery stream a member of its wave.
- *
- * @module
- */
+/** Makes a sink without a discovery stream a member of its wave. */
 import type { Clock } from "../base/clock.ts";
 import { untilAborted } from "../base/until_aborted.ts";
 import type { SinkSettings } from "../model/settings.ts";

@@ -1,7 +1,5 @@
 /**
  * The Source interface, and the code that gives each source its status, backoff and persistence.
- *
- * @module
  */
 import type { PushValidator } from "../ingest/received.ts";
 import type { SourceConnection, SourceRegistry, TakeResult } from "../ingest/registry.ts";

@@ -1,8 +1,6 @@
 /**
  * Adapts selected resources for clients such as Dubbo, which need a resource for every subscribed
  * name and a response that differs from the previous one.
- *
- * @module
  */
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";

@@ -1,8 +1,6 @@
 /**
  * Predicates on a client's clusters, routes and listeners: whether a change affects the client, and
  * what it has accepted.
- *
- * @module
  */
 import { hasAllClusters } from "./missing_clusters.ts";
 import type { Subscription } from "./subscription.ts";

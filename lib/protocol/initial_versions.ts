@@ -1,8 +1,6 @@
 /**
  * Turns the versions that a peer reports (`initial_resource_versions`) into a collection that can
  * be diffed.
- *
- * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import type { Resource } from "../model/resource.ts";

@@ -1,8 +1,4 @@
-/**
- * A resolver that restricts a sink to a list of collections.
- *
- * @module
- */
+/** A resolver that restricts a sink to a list of collections. */
 import { quote } from "./quote.ts";
 import type { Resolution, Resolver } from "./resolve.ts";
 

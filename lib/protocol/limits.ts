@@ -1,8 +1,4 @@
-/**
- * Limits on the state that one stream can make a state machine keep.
- *
- * @module
- */
+/** Limits on the state that one stream can make a state machine keep. */
 import { type Bounds, DEFAULT_BOUNDS } from "../model/bounds.ts";
 
 /** Per-stream limits. Exceeding one ends the stream with RESOURCE_EXHAUSTED. */

@@ -1,8 +1,6 @@
 /**
  * Base class of the server-side state machines. The protocols differ in how requests are
  * interpreted, and share the logic that decides what to send and when.
- *
- * @module
  */
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type {

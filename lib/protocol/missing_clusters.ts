@@ -1,8 +1,4 @@
-/**
- * Finds the clusters that a client should have but lacks. Routes must not refer to them.
- *
- * @module
- */
+/** Finds the clusters that a client should have but lacks. Routes must not refer to them. */
 import { has, type IsIdle, type XdsParts, type XdsSubscriptions } from "./xds_parts.ts";
 
 /** Clusters for which a wildcard client lacks the cluster itself or its endpoints. */

@@ -1,8 +1,6 @@
 /**
  * Finds the resources that a NACK message mentions. Envoy applies the rest of a response and lists
  * the resources it rejected, and a sink's error names the resource that failed.
- *
- * @module
  */
 import type { Resource } from "../model/resource.ts";
 import type { Diff } from "../snapshot/collection.ts";

@@ -7,8 +7,6 @@
  * content is never offered twice.
  *
  * If a NACK names resources, only those are held back, and the rest is offered again immediately.
- *
- * @module
  */
 import type { Resource } from "../model/resource.ts";
 import type { Collection, Diff } from "../snapshot/collection.ts";

@@ -1,8 +1,4 @@
-/**
- * Quotes untrusted names for use in messages.
- *
- * @module
- */
+/** Quotes untrusted names for use in messages. */
 
 /** Longer names are truncated to this many characters. */
 const MAX_QUOTED_LENGTH = 200;

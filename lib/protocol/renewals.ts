@@ -2,8 +2,6 @@
  * Tracks unchanged resources that must be resent because their parent changed, such as the
  * endpoints of a changed cluster. The peer counts as having them again only after it ACKs the
  * resend.
- *
- * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import type { NameFilter } from "./initial_versions.ts";

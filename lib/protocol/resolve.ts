@@ -1,8 +1,6 @@
 /**
  * Maps type URLs and MCP collection names to served types. A state machine calls its resolver once
  * per subscription to learn where the resources are in a snapshot and which protocol rules apply.
- *
- * @module
  */
 import {
   isIstioTypeUrl,

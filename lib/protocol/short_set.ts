@@ -1,8 +1,6 @@
 /**
  * A set for a few items that are added and removed on every push. V8 reallocates the table of a
  * `Set` whenever it becomes empty, which creates too much garbage with thousands of streams.
- *
- * @module
  */
 
 /** An insertion-ordered set. Operations take linear time, so callers must bound its size. */

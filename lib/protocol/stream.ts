@@ -4,8 +4,6 @@
  * State machines are pure: they use no sockets, timers, clock or randomness. They take requests and
  * target snapshots and return events. The transport pulls the next push when it can write, so a
  * slow peer always gets the latest state and never a backlog.
- *
- * @module
  */
 import type { Collection, Diff } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";

@@ -1,8 +1,4 @@
-/**
- * Tracks which resources of a type a peer subscribes to: by wildcard, by name or both.
- *
- * @module
- */
+/** Tracks which resources of a type a peer subscribes to: by wildcard, by name or both. */
 import type { Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { NameFilter } from "./initial_versions.ts";

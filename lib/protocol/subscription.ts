@@ -2,8 +2,6 @@
  * One type on one stream, shared by all protocol variants. A subscription tracks what the peer
  * subscribes to, has accepted and has rejected, and which push awaits an ACK. It builds the next
  * push from that state.
- *
- * @module
  */
 import type { Status } from "../wire/messages.ts";
 import type { Collection } from "../snapshot/collection.ts";

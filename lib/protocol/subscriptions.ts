@@ -1,8 +1,4 @@
-/**
- * Manages the subscriptions of one stream and schedules their pushes.
- *
- * @module
- */
+/** Manages the subscriptions of one stream and schedules their pushes. */
 import type { XdsTypeName } from "../model/xds_type.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";

@@ -8,8 +8,6 @@
  * 3. Remove the old clusters once the client has the new routes and listeners.
  *
  * This module has no clock. The caller signals a timeout with {@link Transition.expire}.
- *
- * @module
  */
 import type { XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";

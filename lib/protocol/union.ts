@@ -1,8 +1,6 @@
 /**
  * Computes the union of two collections and the names added and removed between them. Results are
  * memoized per pair, so all streams that make the same change share them.
- *
- * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 

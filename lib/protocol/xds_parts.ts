@@ -1,8 +1,6 @@
 /**
  * The inputs of a transition: the xDS collections of a snapshot and a stream's subscriptions to
  * them.
- *
- * @module
  */
 import { XDS_TYPES, type XdsTypeName } from "../model/xds_type.ts";
 import type { Collection } from "../snapshot/collection.ts";

@@ -2,8 +2,6 @@
  * Mass-deletion protection. A change that removes a large share of the published resources is
  * usually a mistake, such as an emptied folder or a failed generator, so it is held for
  * confirmation.
- *
- * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";

@@ -1,8 +1,6 @@
 /**
  * Tracks the local configuration: the snapshot in effect and any snapshot that the guard holds for
  * confirmation. Settings are never held.
- *
- * @module
  */
 import { type Cause, mergeCauses } from "../model/cause.ts";
 import type { Settings } from "../model/settings.ts";

@@ -2,8 +2,6 @@
  * Combines the local configuration with the resources of other sources, then saves and publishes
  * the result. The guard checks each source separately and never holds settings. Changes that arrive
  * during a save are merged into the next publication.
- *
- * @module
  */
 import { errorMessage } from "../base/error_message.ts";
 import type { Cause } from "../model/cause.ts";

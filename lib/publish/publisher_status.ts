@@ -1,8 +1,4 @@
-/**
- * Reports the status of the publisher: the published snapshot, held changes and alerts.
- *
- * @module
- */
+/** Reports the status of the publisher: the published snapshot, held changes and alerts. */
 import type { Publication } from "../snapshot/cache.ts";
 import { resourceCount } from "../snapshot/snapshot.ts";
 import type { SnapshotStore } from "../store/store.ts";

@@ -1,8 +1,6 @@
 /**
  * Tracks the accepted and held resources of each remote source. Each source has its own guard, so a
  * faulty source does not block the others.
- *
- * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";

@@ -1,8 +1,4 @@
-/**
- * Input, event and status types of the publisher.
- *
- * @module
- */
+/** Input, event and status types of the publisher. */
 import type { Cause } from "../model/cause.ts";
 import type { CollectionChange } from "../model/change.ts";
 import type { Finding } from "../model/finding.ts";

@@ -1,8 +1,4 @@
-/**
- * The state of a peer as seen by a rollout.
- *
- * @module
- */
+/** The state of a peer as seen by a rollout. */
 
 /** Records that a peer rejected or did not apply a push. */
 export interface Nack {

@@ -2,8 +2,6 @@
  * The rollout plan: a pipeline of waves. The first wave receives the published or pinned snapshot,
  * and each later wave receives what the previous one passed. The plan does no I/O; callers supply
  * the members and the time in milliseconds.
- *
- * @module
  */
 import type { Outcome } from "../publish/types.ts";
 import { DEFAULT_WAVES, type Settings } from "../model/settings.ts";

@@ -2,8 +2,6 @@
  * Read-back verification for peers that never NACK. Compares the objects that a peer has with those
  * it was sent, and treats a persistent difference as a NACK. Does no I/O; callers supply the
  * objects and the time.
- *
- * @module
  */
 import type { Collection } from "../snapshot/collection.ts";
 import type { Member, Nack } from "./member.ts";

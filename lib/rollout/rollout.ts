@@ -1,8 +1,6 @@
 /**
  * Runs a rollout: follows publications, polls the members, and saves each step of the plan before
  * serving it. Sessions get their snapshot from {@link Rollout.of}.
- *
- * @module
  */
 import { errorMessage } from "../base/error_message.ts";
 import { viewSettings } from "../snapshot/difference.ts";

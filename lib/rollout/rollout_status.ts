@@ -1,8 +1,4 @@
-/**
- * Reports the status of a rollout: its waves, pin and alerts.
- *
- * @module
- */
+/** Reports the status of a rollout: its waves, pin and alerts. */
 import { DEFAULT_WAVES } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";

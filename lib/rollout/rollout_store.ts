@@ -3,8 +3,6 @@
  * state references. These are copies because the history is pruned and never contains the snapshots
  * that a wave builds without parked changes. Snapshots are written before the state that references
  * them and deleted only after it is replaced.
- *
- * @module
  */
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";

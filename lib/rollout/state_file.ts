@@ -3,8 +3,6 @@
  *
  *     pinnace-rollout 1 <hash of the JSON>
  *     {"pin":…,"waves":[…]}
- *
- * @module
  */
 import { decodeJsonFile, encodeJsonFile } from "../store/json_file.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";

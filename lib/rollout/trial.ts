@@ -2,8 +2,6 @@
  * A trial is a set of changes that passes a wave together or not at all. Changes to other resources
  * wait for the next trial. Editing a resource under trial restarts the trial, so a mistake that is
  * fixed during the hold never reaches the next wave.
- *
- * @module
  */
 import { Difference } from "../snapshot/difference.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";

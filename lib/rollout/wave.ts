@@ -4,8 +4,6 @@
  * time in milliseconds. See docs/rollout.md.
  *
  *     input ──(minus parked changes)──► candidate ──(all answered)──► acked ──(hold)──► passed
- *
- * @module
  */
 import type { WaveSettings } from "../model/settings.ts";
 import { Difference, sameContent } from "../snapshot/difference.ts";

@@ -1,8 +1,4 @@
-/**
- * Resolvers that map MCP collection names to resource kinds.
- *
- * @module
- */
+/** Resolvers that map MCP collection names to resource kinds. */
 import type { UnknownCollection } from "../model/settings.ts";
 import { collectionResolver, type Resolver } from "../protocol/resolve.ts";
 

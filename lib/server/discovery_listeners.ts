@@ -1,8 +1,4 @@
-/**
- * The gRPC server for xDS and MCP clients, and the ports that it listens on.
- *
- * @module
- */
+/** The gRPC server for xDS and MCP clients, and the ports that it listens on. */
 import { handshakePolicy } from "../model/access.ts";
 import { boundsOf } from "../model/bounds.ts";
 import type { ListenSettings, Settings } from "../model/settings.ts";

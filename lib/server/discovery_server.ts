@@ -1,8 +1,4 @@
-/**
- * The discovery server, which ties together sessions, client views and listeners.
- *
- * @module
- */
+/** The discovery server, which ties together sessions, client views and listeners. */
 import { combineObservers } from "./session/session_info.ts";
 import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";

@@ -1,8 +1,4 @@
-/**
- * Access control for the `listen` ports.
- *
- * @module
- */
+/** Access control for the `listen` ports. */
 import type { Denial, Grant } from "../model/access.ts";
 import type { ListenSettings } from "../model/settings.ts";
 import { systemClock } from "../base/clock.ts";

@@ -1,8 +1,4 @@
-/**
- * Builds client views, resolves the DNS names that they need, and reports their findings.
- *
- * @module
- */
+/** Builds client views, resolves the DNS names that they need, and reports their findings. */
 import type { Log } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
 import { monotonicClock } from "../base/clock.ts";

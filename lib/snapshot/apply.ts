@@ -1,8 +1,6 @@
 /**
  * Applies the changes from a config load to a snapshot. The result shares all unchanged data with
  * the previous snapshot.
- *
- * @module
  */
 import type { CollectionChange } from "../model/change.ts";
 import type { Resource } from "../model/resource.ts";

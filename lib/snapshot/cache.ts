@@ -1,8 +1,6 @@
 /**
  * Holds the published snapshot and notifies subscribers when it is replaced. Publishing never
  * waits.
- *
- * @module
  */
 import type { Cause } from "../model/cause.ts";
 import type { Snapshot } from "./snapshot.ts";

@@ -5,8 +5,6 @@
  * whether a leaf ends after it. Collections with equal content therefore have equal leaves, across
  * instances, restarts and any sequence of patches. This lets the content hash be built from leaf
  * hashes, a diff skip equal leaves, and a patch rebuild only the leaves it changes.
- *
- * @module
  */
 import type { Resource } from "../model/resource.ts";
 import { encodeResources, type Format } from "../wire/compose.ts";

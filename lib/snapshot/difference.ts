@@ -2,8 +2,6 @@
  * Compares the content of two snapshots and reverts the difference. Content is everything that
  * affects peers: resources, the records that views are built from, and the settings that shape
  * views.
- *
- * @module
  */
 import { canonicalJson } from "../base/canonical_json.ts";
 import type { Settings } from "../model/settings.ts";

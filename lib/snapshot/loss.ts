@@ -1,8 +1,4 @@
-/**
- * Counts the resources that a change removes from a mesh.
- *
- * @module
- */
+/** Counts the resources that a change removes from a mesh. */
 import type { Resource } from "../model/resource.ts";
 import { type Labels, readEndpointSource, readWorkloadLabels } from "../wire/entry_head.ts";
 import type { Collection } from "./collection.ts";

@@ -1,8 +1,4 @@
-/**
- * Snapshots of the complete configuration. They are immutable and share unchanged data.
- *
- * @module
- */
+/** Snapshots of the complete configuration. They are immutable and share unchanged data. */
 import { canonicalJson } from "../base/canonical_json.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import { GENERATED_KINDS, generatedNames } from "../model/generated_names.ts";

@@ -1,8 +1,6 @@
 /**
  * The store's `config.state` file. It records which configuration the store belongs to, and the
  * state of that configuration that must survive a restart. See `json_file.ts` for the layout.
- *
- * @module
  */
 import { join } from "node:path";
 import type { FileSystem } from "./file_system.ts";

@@ -1,8 +1,4 @@
-/**
- * The memory fallback for a store whose folder could not be written, locked or read at startup.
- *
- * @module
- */
+/** The memory fallback for a store whose folder could not be written, locked or read at startup. */
 import type { Finding } from "../model/finding.ts";
 import type { SaveOptions } from "./store.ts";
 import type { WatchedStore } from "./store_watch.ts";

@@ -5,8 +5,6 @@
  * A save writes a temporary file, fsyncs it, renames it and fsyncs the folder. Only then does it
  * prune old files, so a power loss at any point leaves either the previous snapshot or the new one.
  * Snapshots are ordered by sequence number, never by time.
- *
- * @module
  */
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";

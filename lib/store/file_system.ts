@@ -1,8 +1,6 @@
 /**
  * The file operations that the store needs, behind an interface so that tests can simulate a full,
  * failing, slow or lossy disk. File system errors pass through unchanged.
- *
- * @module
  */
 import { dirname } from "node:path";
 

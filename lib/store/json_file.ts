@@ -3,8 +3,6 @@
  *
  *     <name> <format> <SHA-256 of the JSON>\n
  *     <JSON>
- *
- * @module
  */
 import { checksumOf, damaged, parseIndex, readFirstLine } from "./sections.ts";
 

@@ -1,8 +1,6 @@
 /**
  * Decides whether a snapshot is saved in full or as a patch (ADR 13). A patch holds everything that
  * differs from either of two full files, its bases. Reading it takes one base and no other patch.
- *
- * @module
  */
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { type Patch, storedParts } from "./snapshot_file.ts";

@@ -1,8 +1,4 @@
-/**
- * An in-memory snapshot store, used when the folder is not writable and in tests.
- *
- * @module
- */
+/** An in-memory snapshot store, used when the folder is not writable and in tests. */
 import type { Finding } from "../model/finding.ts";
 import { nextRestorePoints, type RestorePoint, withinHistory } from "./restore_points.ts";
 import { resourceCount, type Snapshot } from "../snapshot/snapshot.ts";

@@ -1,8 +1,4 @@
-/**
- * Tests whether a folder is writable by writing a file to it.
- *
- * @module
- */
+/** Tests whether a folder is writable by writing a file to it. */
 import { join } from "node:path";
 import type { FileSystem } from "./file_system.ts";
 

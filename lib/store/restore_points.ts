@@ -2,8 +2,6 @@
  * Chooses restore points: snapshots that stay in the history because resources were deleted right
  * after them. Without them, emptying a folder file by file would push the last complete snapshot
  * out of the history.
- *
- * @module
  */
 import { countLosses, LOSS_WINDOW } from "../snapshot/loss.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";

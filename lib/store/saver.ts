@@ -1,8 +1,4 @@
-/**
- * Saves the latest value of something, one save at a time, and retries with backoff on failure.
- *
- * @module
- */
+/** Saves the latest value of something, one save at a time, and retries with backoff on failure. */
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { errorMessage } from "../base/error_message.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";

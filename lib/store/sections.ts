@@ -8,8 +8,6 @@
  *
  * Integers are big-endian. Resource sections are limited in size, so that writing one at a time
  * never blocks the event loop for long.
- *
- * @module
  */
 import { createHash } from "node:crypto";
 import type { Resource } from "../model/resource.ts";

@@ -19,8 +19,6 @@
  *
  * A change to `Settings` or `ServiceRecord` that would break reading an old file requires a higher
  * {@link FORMAT} and code that reads the old format (see `upgrade_settings.ts`).
- *
- * @module
  */
 import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";

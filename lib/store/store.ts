@@ -1,8 +1,6 @@
 /**
  * The snapshot store interface. Storing snapshots lets Pinnace serve the last published one at
  * startup, before it has read any configuration.
- *
- * @module
  */
 import { errorMessage } from "../base/error_message.ts";
 import type { Finding } from "../model/finding.ts";

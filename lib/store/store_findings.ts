@@ -1,8 +1,4 @@
-/**
- * A bounded list of findings about a store.
- *
- * @module
- */
+/** A bounded list of findings about a store. */
 import type { Finding } from "../model/finding.ts";
 
 const MAX_FINDINGS = 20;

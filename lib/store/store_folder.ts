@@ -1,8 +1,6 @@
 /**
  * File handling shared by the stores: atomic writes, size-limited reads, and setting aside damaged
  * files.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import { join } from "node:path";

@@ -2,8 +2,6 @@
  * Limits a store to one process with an exclusive advisory lock on `<store>/lock`. The kernel
  * releases the lock when the process exits, even on SIGKILL, so a reused pid is never mistaken for
  * the owner. The owner recorded in the file is informational only.
- *
- * @module
  */
 import { join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";

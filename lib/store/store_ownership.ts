@@ -1,8 +1,6 @@
 /**
  * Maintains ownership of a store. The lock is reacquired if the folder is removed or another is
  * mounted over it, because a lock on an unreachable file does not exclude other processes.
- *
- * @module
  */
 import { type FileSystem, makeFolders } from "./file_system.ts";
 import { StoreError } from "./store.ts";

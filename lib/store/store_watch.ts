@@ -2,8 +2,6 @@
  * Monitors a store between saves, so that a folder that is removed, read-only, full or locked by
  * another process is detected within seconds. Missing data is saved again once the folder is
  * usable.
- *
- * @module
  */
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import { errorMessage } from "../base/error_message.ts";

@@ -1,8 +1,6 @@
 /**
  * Read-only access to stored snapshots, for processes that do not own the store. Nothing is locked,
  * set aside or written.
- *
- * @module
  */
 import { dirname, join } from "node:path";
 import { missingBasesMessage } from "./lineage.ts";

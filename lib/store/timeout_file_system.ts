@@ -1,8 +1,6 @@
 /**
  * Adds a timeout to file operations. While a timed-out call is still pending, all other calls fail
  * immediately, so that they do not pile up on an unresponsive disk.
- *
- * @module
  */
 import type { FileSystem, WritableFile } from "./file_system.ts";
 

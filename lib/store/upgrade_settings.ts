@@ -1,8 +1,4 @@
-/**
- * Upgrades settings stored by earlier releases to the current shape.
- *
- * @module
- */
+/** Upgrades settings stored by earlier releases to the current shape. */
 import type { ListenSettings, McpSinkSettings, Settings } from "../model/settings.ts";
 
 /** Format 2 has no Envoy settings. */

@@ -1,8 +1,4 @@
-/**
- * Isolates failures to translate a service into xDS resources.
- *
- * @module
- */
+/** Isolates failures to translate a service into xDS resources. */
 import { errorMessage } from "../base/error_message.ts";
 import type { ViewFinding } from "./translator.ts";
 

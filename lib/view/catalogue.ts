@@ -5,8 +5,6 @@
  * A local service comes from its service record, with lowercase hosts and any endpoints that
  * merging added to its ServiceEntry. A remote service comes from its ServiceEntry alone. If several
  * services declare a host, the first by key owns it.
- *
- * @module
  */
 import { isDeepStrictEqual } from "node:util";
 import { isVisibleTo } from "../model/audience.ts";

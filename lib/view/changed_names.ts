@@ -1,8 +1,4 @@
-/**
- * Lists the names of objects that changed between two snapshots.
- *
- * @module
- */
+/** Lists the names of objects that changed between two snapshots. */
 import type { Collection } from "../snapshot/collection.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 

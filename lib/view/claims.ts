@@ -1,8 +1,6 @@
 /**
  * Resolves name conflicts between xDS resources of different services. The first service by key
  * wins, so the result does not depend on arrival order.
- *
- * @module
  */
 import type { Resource } from "../model/resource.ts";
 import { xdsType, type XdsTypeName } from "../model/xds_type.ts";

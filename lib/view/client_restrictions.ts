@@ -1,8 +1,6 @@
 /**
  * Works out which client namespaces and labels affect what a client sees. Clients that see the same
  * configuration map to the same identity, so that they share a view.
- *
- * @module
  */
 import { audienceOf } from "../model/audience.ts";
 import { fullHost } from "../model/full_host.ts";

@@ -2,8 +2,6 @@
  * Caches the views served to Envoy, proxyless gRPC and Dubbo clients. A view is a snapshot that
  * holds xDS resources in addition to the Istio kinds. It is built on first request, shared by all
  * clients with the same selection and scope, and derived from the previous view.
- *
- * @module
  */
 import type { Addresses } from "../model/service.ts";
 import type { ClientKind } from "../model/settings.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads a client's namespace and labels from its node, in the format that Istio proxies use.
- *
- * @module
- */
+/** Reads a client's namespace and labels from its node, in the format that Istio proxies use. */
 import type { PeerFacts } from "./peer_rules.ts";
 
 /** The namespace and labels that a client reports. */

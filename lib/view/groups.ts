@@ -1,8 +1,6 @@
 /**
  * Tracks xDS resources that several services contribute to, such as the RouteConfiguration of a
  * port, and reassembles them when a part changes.
- *
- * @module
  */
 import { isDeepStrictEqual } from "node:util";
 import type { XdsTypeName } from "../model/xds_type.ts";

@@ -1,8 +1,4 @@
-/**
- * Matches a peer against the `peers` rules and determines its client kind.
- *
- * @module
- */
+/** Matches a peer against the `peers` rules and determines its client kind. */
 import type { AccessScope } from "../model/access.ts";
 import { matchesIdentityPattern } from "../model/identity_pattern.ts";
 import { matchesPattern } from "../base/pattern.ts";

@@ -1,7 +1,5 @@
 /**
  * Reads the service behind a ServiceEntry, from the local service record or from a remote entry.
- *
- * @module
  */
 import type { Resource } from "../model/resource.ts";
 import type { Service, ServiceRecord } from "../model/service.ts";

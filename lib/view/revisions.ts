@@ -1,8 +1,6 @@
 /**
  * Control plane revisions. As in Istio, an object with the `istio.io/rev` label applies only to
  * that revision, and an object without it applies to all.
- *
- * @module
  */
 import { type Resource, REVISION_LABEL } from "../model/resource.ts";
 import type { ClientKind, PeerRule } from "../model/settings.ts";

@@ -2,8 +2,6 @@
  * Filters snapshots for peers that are restricted to certain namespaces or labels. Peers with equal
  * selections share a view. Each view is derived from the previous one, so an update takes time
  * proportional to the change.
- *
- * @module
  */
 import { type AccessScope, scopeKey } from "../model/access.ts";
 import { canonicalJson } from "../base/canonical_json.ts";

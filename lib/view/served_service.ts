@@ -1,8 +1,4 @@
-/**
- * The input to client views: local and remote services, each with its traffic rules.
- *
- * @module
- */
+/** The input to client views: local and remote services, each with its traffic rules. */
 import type { Service } from "../model/service.ts";
 import type { EnvoySettings } from "../model/settings.ts";
 import type { Headers } from "../wire/messages.ts";

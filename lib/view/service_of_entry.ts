@@ -1,8 +1,4 @@
-/**
- * Converts a ServiceEntry, such as one from a remote source, to a service.
- *
- * @module
- */
+/** Converts a ServiceEntry, such as one from a remote source, to a service. */
 import type { Endpoint, Location, Resolution, Service, ServicePort } from "../model/service.ts";
 import type { DecodedEntry } from "../wire/decode_entry.ts";
 import type { ServiceEntryPort, WorkloadEntry } from "../wire/messages.ts";

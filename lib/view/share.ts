@@ -1,8 +1,6 @@
 /**
  * Finds the part of a client view that one service causes. It compares views built with and without
  * the service, so it works for any translator.
- *
- * @module
  */
 import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";

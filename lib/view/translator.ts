@@ -2,8 +2,6 @@
  * The interface that generates xDS resources for one kind of client. Translators are pure, which
  * allows incremental updates: a contribution is cached until its service changes, and a shared
  * resource until one of its parts changes.
- *
- * @module
  */
 import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";

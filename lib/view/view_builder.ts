@@ -2,8 +2,6 @@
  * Builds the view for one kind of client by running a translator over a catalogue. Builds are
  * incremental: only changed services are translated, only shared resources with a changed part are
  * reassembled, and all other resources keep their bytes.
- *
- * @module
  */
 import type { Addresses } from "../model/service.ts";
 import type { Resource } from "../model/resource.ts";

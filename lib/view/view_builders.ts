@@ -1,8 +1,4 @@
-/**
- * The view builder and display name for each kind of client.
- *
- * @module
- */
+/** The view builder and display name for each kind of client. */
 import type { ViewKind } from "./client_views.ts";
 import { dubboTranslator } from "./dubbo/translator.ts";
 import { envoyTranslator } from "./envoy/translator.ts";

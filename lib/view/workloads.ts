@@ -1,8 +1,4 @@
-/**
- * Indexes WorkloadEntries for services that have a workload selector.
- *
- * @module
- */
+/** Indexes WorkloadEntries for services that have a workload selector. */
 import type { Resource } from "../model/resource.ts";
 import type { Endpoint } from "../model/service.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";

@@ -1,8 +1,6 @@
 /**
  * Excludes endpoints that a local manifest gives weight 0. As with services in Pinnace's own
  * format, xDS clients send them no traffic.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import type { ManifestRecord } from "../model/manifest.ts";

@@ -10,8 +10,6 @@
  *   - Decoded bytes are views of the input, not copies.
  *
  * Encoding is deterministic: fields are in field number order and map entries in key order.
- *
- * @module
  */
 import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";

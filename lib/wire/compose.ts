@@ -2,8 +2,6 @@
  * Builds responses from pre-encoded bytes. Each resource is encoded once, and a run of resources is
  * laid out once per format and shared by all peers. Only a short head (version) and tail (type,
  * removed names, nonce) are written per response; protobuf allows fields in any order.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import type { Resource } from "../model/resource.ts";

@@ -1,8 +1,4 @@
-/**
- * Decodes a served ServiceEntry resource.
- *
- * @module
- */
+/** Decodes a served ServiceEntry resource. */
 import type { Resource } from "../model/resource.ts";
 import {
   mcpResourceCodec,

@@ -1,8 +1,6 @@
 /**
  * Loads types from the embedded descriptor. Each type is built on first use, with its dependencies,
  * because building all of them would be the slowest step of startup.
- *
- * @module
  */
 import protobuf from "protobufjs/light.js";
 import { descriptorJson } from "../../proto/descriptor.ts";

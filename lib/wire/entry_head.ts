@@ -1,8 +1,6 @@
 /**
  * Reads individual fields of a ServiceEntry or WorkloadEntry without decoding the rest, which may
  * be a hundred times larger.
- *
- * @module
  */
 import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";

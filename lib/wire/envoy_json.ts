@@ -1,8 +1,6 @@
 /**
  * Parses Structs as Envoy messages, the way Istio parses EnvoyFilter patches: it converts the
  * Struct to JSON and applies the same rules as for its own objects (see `istio_json.ts`).
- *
- * @module
  */
 import protobuf from "protobufjs/light.js";
 import { envoyMessageType, nearestEnvoyMessage } from "./envoy_types.ts";

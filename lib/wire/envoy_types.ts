@@ -3,8 +3,6 @@
  *
  * They are used only to validate EnvoyFilters and are decompressed when the first one is seen. This
  * descriptor is never used to encode or decode messages.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import { brotliDecompressSync } from "node:zlib";

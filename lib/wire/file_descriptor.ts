@@ -1,8 +1,6 @@
 /**
  * Encodes the parsed definitions of a .proto file as a `google.protobuf.FileDescriptorProto`. Only
  * proto3 without extensions is supported, which covers every file in `proto/`.
- *
- * @module
  */
 import descriptor from "protobufjs/ext/descriptor.js";
 import protobuf from "protobufjs/light.js";

@@ -1,8 +1,4 @@
-/**
- * Types and codecs for the gRPC health and reflection services.
- *
- * @module
- */
+/** Types and codecs for the gRPC health and reflection services. */
 import { decode, encode } from "./codec.ts";
 import type { MessageCodec } from "./messages.ts";
 import type { StringMap } from "./messages/common.ts";

@@ -1,8 +1,6 @@
 /**
  * Content hashes for versions. Instances with equal content report equal versions. A counter would
  * not work: if it restarted at 1, clients that already hold "1" would miss the update.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";

@@ -1,8 +1,4 @@
-/**
- * Types and codecs for the supported Istio kinds.
- *
- * @module
- */
+/** Types and codecs for the supported Istio kinds. */
 import { KINDS } from "../model/kind.ts";
 import type * as istio from "../../proto/istio_messages.ts";
 import { codecOf, type MessageCodec } from "./message_codec.ts";

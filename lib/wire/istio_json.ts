@@ -5,8 +5,6 @@
  *
  * There is one deliberate difference: Istio silently ignores unknown fields, but here they are
  * errors.
- *
- * @module
  */
 import { encode } from "./codec.ts";
 import { messageType } from "./descriptor_root.ts";

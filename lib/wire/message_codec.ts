@@ -1,8 +1,4 @@
-/**
- * Typed codecs for individual message types.
- *
- * @module
- */
+/** Typed codecs for individual message types. */
 import { decode, type DecodeOptions, encode } from "./codec.ts";
 import type { Any } from "./messages/common.ts";
 

@@ -2,8 +2,6 @@
  * TypeScript types and codecs for the protocol messages. In a decoded message, scalars, lists and
  * maps are always present, and nested messages only if they were sent. Any field may be omitted
  * when encoding (see {@link Partially}).
- *
- * @module
  */
 import { codecOf, type MessageCodec } from "./message_codec.ts";
 import type { ClientStatusRequest, ClientStatusResponse } from "./messages/client_status.ts";

@@ -2,8 +2,6 @@
  * Caches long resource name lists from xDS requests. A state-of-the-world client repeats all its
  * names in every ACK, and clients in a fleet send identical lists, so such requests share one
  * array.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import protobuf from "protobufjs/light.js";

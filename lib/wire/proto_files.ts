@@ -1,8 +1,6 @@
 /**
  * Provides .proto file descriptors for gRPC reflection. They are derived from the embedded
  * descriptor, so they always match the codec.
- *
- * @module
  */
 import protobuf from "protobufjs/light.js";
 import { filesJson } from "../../proto/descriptor.ts";

@@ -1,8 +1,6 @@
 /**
  * Renders messages as proto3 JSON, the format that Envoy config also uses. An Any with a known type
  * is decoded recursively.
- *
- * @module
  */
 import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";

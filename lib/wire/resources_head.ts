@@ -1,8 +1,4 @@
-/**
- * Reads the envelope fields of an MCP push without decoding its resources.
- *
- * @module
- */
+/** Reads the envelope fields of an MCP push without decoding its resources. */
 import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../base/error_message.ts";
 import { WireError } from "./wire_error.ts";

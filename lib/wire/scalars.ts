@@ -3,8 +3,6 @@
  *
  * 64-bit integers decode to numbers if they are safe integers and to bigints otherwise; encoding
  * accepts both. Enum values decode to names, or stay numbers if unknown.
- *
- * @module
  */
 import type protobuf from "protobufjs";
 import { WireError } from "./wire_error.ts";

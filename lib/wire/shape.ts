@@ -1,8 +1,6 @@
 /**
  * Adds per-field handling on top of protobufjs: validation before encoding, and conversion to plain
  * values after decoding.
- *
- * @module
  */
 import protobuf from "protobufjs/light.js";
 import { type Converter, enumConverter, mismatch, scalarConverter } from "./scalars.ts";

@@ -1,8 +1,6 @@
 /**
  * Encodes strings as UTF-8 in place. Names, versions and nonces are short and ASCII, and for those
  * a loop is much faster than a native call.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 

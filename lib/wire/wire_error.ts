@@ -1,8 +1,4 @@
-/**
- * The only error type that the codec throws.
- *
- * @module
- */
+/** The only error type that the codec throws. */
 
 /**
  * Thrown for malformed bytes or a value that cannot be encoded. `message` gives the message type

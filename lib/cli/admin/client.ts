@@ -1,8 +1,4 @@
-/**
- * HTTP client for the admin API of a running instance.
- *
- * @module
- */
+/** HTTP client for the admin API of a running instance. */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { readToken, TokenFileError } from "../../base/token_file.ts";

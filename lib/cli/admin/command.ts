@@ -1,8 +1,4 @@
-/**
- * Output and error handling shared by the commands that call the admin API.
- *
- * @module
- */
+/** Output and error handling shared by the commands that call the admin API. */
 import { AdminError, type AdminOptions, requestAdmin } from "./client.ts";
 import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";

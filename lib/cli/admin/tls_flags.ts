@@ -1,8 +1,4 @@
-/**
- * TLS flags for the commands that call the admin API.
- *
- * @module
- */
+/** TLS flags for the commands that call the admin API. */
 import type { Command } from "commander";
 
 /** Paths of PEM files and the expected server name. Setting any of them enables TLS. */

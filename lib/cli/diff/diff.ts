@@ -1,8 +1,4 @@
-/**
- * `pinnace diff`: compares the resources of two configurations, snapshots or running instances.
- *
- * @module
- */
+/** `pinnace diff`: compares the resources of two configurations, snapshots or running instances. */
 import { AdminError, type AdminOptions } from "../admin/client.ts";
 import { diffReport } from "./report.ts";
 import { type DiffSide, readSide, SideError } from "./side.ts";

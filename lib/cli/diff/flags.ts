@@ -1,8 +1,4 @@
-/**
- * Command-line flags of `pinnace diff`.
- *
- * @module
- */
+/** Command-line flags of `pinnace diff`. */
 import { type Command, Option } from "commander";
 import { addAdminTlsOptions, type AdminTlsFlags } from "../admin/tls_flags.ts";
 

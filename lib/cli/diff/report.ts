@@ -1,8 +1,6 @@
 /**
  * Computes the differences between the resources of two sides. docs/api/diff.schema.json is
  * generated from the schema in this file.
- *
- * @module
  */
 import * as z from "zod";
 import { errorMessage } from "../../base/error_message.ts";

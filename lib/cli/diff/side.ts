@@ -1,8 +1,4 @@
-/**
- * Reads one side of a comparison from a configuration, a stored snapshot or a running instance.
- *
- * @module
- */
+/** Reads one side of a comparison from a configuration, a stored snapshot or a running instance. */
 import { resourceLineSchema } from "../../admin/resource_schema.ts";
 import { explain } from "../../log/log.ts";
 import type { Resource } from "../../model/resource.ts";

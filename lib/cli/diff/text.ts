@@ -1,8 +1,4 @@
-/**
- * Formats a comparison as text.
- *
- * @module
- */
+/** Formats a comparison as text. */
 import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
 import { escapeControls, paint, type Style } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";

@@ -1,8 +1,4 @@
-/**
- * Determines which `peers` rules and sinks receive a service.
- *
- * @module
- */
+/** Determines which `peers` rules and sinks receive a service. */
 import { kindByName } from "../../model/kind.ts";
 import type { PeerMatch, PeerRule, SinkSettings } from "../../model/settings.ts";
 import { Collection } from "../../snapshot/collection.ts";

@@ -1,8 +1,4 @@
-/**
- * Formats as text what one client type receives for a service.
- *
- * @module
- */
+/** Formats as text what one client type receives for a service. */
 import { widthOf } from "../output/text_width.ts";
 import type { ClientExplanation } from "./schema.ts";
 import { escapeControls, paint, type Style } from "../output/terminal.ts";

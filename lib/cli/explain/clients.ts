@@ -1,8 +1,4 @@
-/**
- * Determines what each client type does and does not receive for a service.
- *
- * @module
- */
+/** Determines what each client type does and does not receive for a service. */
 import { endpointsInService } from "../../convert/drain.ts";
 import { REVISION_LABEL } from "../../model/resource.ts";
 import type { Service } from "../../model/service.ts";

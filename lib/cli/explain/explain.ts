@@ -1,8 +1,4 @@
-/**
- * `pinnace explain`: shows what each client type receives for a service, and why.
- *
- * @module
- */
+/** `pinnace explain`: shows what each client type receives for a service, and why. */
 import { resolve } from "node:path";
 import type { ClientKind } from "../../model/settings.ts";
 import { snapshotOf } from "../config_snapshot.ts";

@@ -1,8 +1,4 @@
-/**
- * Finds the service that a command-line argument refers to.
- *
- * @module
- */
+/** Finds the service that a command-line argument refers to. */
 import { nearest } from "../../base/nearest.ts";
 import type { Service, ServiceRecord } from "../../model/service.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";

@@ -1,8 +1,4 @@
-/**
- * Output schema of `pinnace explain`. docs/api/explain.schema.json is generated from it.
- *
- * @module
- */
+/** Output schema of `pinnace explain`. docs/api/explain.schema.json is generated from it. */
 import * as z from "zod";
 import { findingSchema } from "../../admin/status_schema.ts";
 

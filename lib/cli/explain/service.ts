@@ -1,8 +1,6 @@
 /**
  * Builds the explanation of a service: where it is defined, the objects it generates, and which
  * clients receive them.
- *
- * @module
  */
 import { resolve } from "node:path";
 import { endpointsInService } from "../../convert/drain.ts";

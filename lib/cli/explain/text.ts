@@ -1,8 +1,4 @@
-/**
- * Formats an explanation as text.
- *
- * @module
- */
+/** Formats an explanation as text. */
 import type { ViewKind } from "../../view/client_views.ts";
 import { clientLines, createStyler, sinkLines, type Styler } from "./client_text.ts";
 import type { Explanation } from "./schema.ts";

@@ -1,8 +1,6 @@
 /**
  * Serializes YAML that is also safe for YAML 1.1 parsers such as kubectl's, which read more plain
  * scalars as numbers than YAML 1.2 does.
- *
- * @module
  */
 import { defineScalarTag, dump, DUMP_SCHEMA, NOT_RESOLVED } from "js-yaml";
 import { isNumberInYaml11 } from "../../config/yaml/plain_scalars.ts";

@@ -1,8 +1,4 @@
-/**
- * Shows a one-line progress indicator, only if the output is a terminal.
- *
- * @module
- */
+/** Shows a one-line progress indicator, only if the output is a terminal. */
 import { truncateToWidth } from "./text_width.ts";
 import { escapeControls, type Screen } from "./terminal.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Serializes JSON that is safe to print on a terminal.
- *
- * @module
- */
+/** Serializes JSON that is safe to print on a terminal. */
 
 /** Like `JSON.stringify`, but escapes all control, format and line separator characters. */
 export function safeJson(value: unknown, indent?: number): string {

@@ -1,8 +1,4 @@
-/**
- * Terminal output: escapes control characters, applies colours and formats durations.
- *
- * @module
- */
+/** Terminal output: escapes control characters, applies colours and formats durations. */
 
 /** A text style, rendered as an ANSI attribute or colour. */
 export type Style = "plain" | "bold" | "dim" | "good" | "warn" | "bad";

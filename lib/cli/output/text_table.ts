@@ -1,7 +1,5 @@
 /**
  * Lays out text tables and shrinks their columns to fit the terminal. Widths are in terminal cells.
- *
- * @module
  */
 import { truncateToWidth, widthOf } from "./text_width.ts";
 import { escapeControls, paint, type Style, type StyledText } from "./terminal.ts";

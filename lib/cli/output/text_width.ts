@@ -1,8 +1,6 @@
 /**
  * Measures and truncates text in terminal cells. This is separate from `terminal.ts`, which
  * `pinnace run` can load, so that the daemon does not load `string-width`.
- *
- * @module
  */
 import stringWidth from "string-width";
 

@@ -1,8 +1,4 @@
-/**
- * The probe's ADS client, for both the state-of-the-world and the delta variant.
- *
- * @module
- */
+/** The probe's ADS client, for both the state-of-the-world and the delta variant. */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import { AdsClientMachine, type AdsRequest } from "../../protocol/xds/ads_client.ts";
 import { ADS_PATHS } from "../../server/services/method_paths.ts";

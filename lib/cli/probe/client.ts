@@ -1,8 +1,4 @@
-/**
- * The interface that the probe's MCP and ADS clients implement.
- *
- * @module
- */
+/** The interface that the probe's MCP and ADS clients implement. */
 import type { Status } from "../../wire/messages.ts";
 import type { ProbeProgress } from "./subscription_tracker.ts";
 import type { ProbedPush } from "./push.ts";

@@ -1,8 +1,6 @@
 /**
  * Command-line flags of `pinnace probe`. They are validated in `options.ts`, so that other commands
  * do not load the probe's dependencies.
- *
- * @module
  */
 import { type Command, Option } from "commander";
 import type { ViewKind } from "../../view/client_views.ts";

@@ -1,8 +1,4 @@
-/**
- * The probe's MCP client.
- *
- * @module
- */
+/** The probe's MCP client. */
 import { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import { RESOURCE_SOURCE_PATH } from "../../server/services/method_paths.ts";
 import { requestResourcesCodec, resourcesCodec } from "../../wire/messages.ts";

@@ -1,8 +1,4 @@
-/**
- * Builds the xDS node that identifies the probe.
- *
- * @module
- */
+/** Builds the xDS node that identifies the probe. */
 import type { ViewKind } from "../../view/client_views.ts";
 import type { Node, Struct } from "../../wire/messages.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Validates the flags of `pinnace probe` and converts them to options.
- *
- * @module
- */
+/** Validates the flags of `pinnace probe` and converts them to options. */
 import { resolve } from "node:path";
 import { type HostPort, parseHostPort } from "../../config/settings/address.ts";
 import { reservedHeaderReason } from "../../config/settings/reserved_headers.ts";

@@ -1,8 +1,4 @@
-/**
- * Formats the pushes that the probe receives.
- *
- * @module
- */
+/** Formats the pushes that the probe receives. */
 import type { ProbedPush } from "./push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "./resource.ts";
 import type { ProbeFormat } from "./flags.ts";

@@ -1,8 +1,4 @@
-/**
- * `pinnace probe`: subscribes to any MCP or ADS server and prints the responses.
- *
- * @module
- */
+/** `pinnace probe`: subscribes to any MCP or ADS server and prints the responses. */
 import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";

@@ -1,8 +1,4 @@
-/**
- * Protocol-independent representation of the pushes that the probe receives.
- *
- * @module
- */
+/** Protocol-independent representation of the pushes that the probe receives. */
 import type { Any, McpResource } from "../../wire/messages.ts";
 
 export interface ProbedResource {

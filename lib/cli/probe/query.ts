@@ -1,8 +1,4 @@
-/**
- * Derives the probe's protocol and subscriptions from its flags.
- *
- * @module
- */
+/** Derives the probe's protocol and subscriptions from its flags. */
 import { kindByName, KINDS } from "../../model/kind.ts";
 import { type XdsType, xdsTypeByUrl } from "../../model/xds_type.ts";
 import type { ViewKind } from "../../view/client_views.ts";

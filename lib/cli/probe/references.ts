@@ -1,7 +1,5 @@
 /**
  * Extracts the references between xDS resources, which clients follow from one type to the next.
- *
- * @module
  */
 import type { XdsTypeName } from "../../model/xds_type.ts";
 import {

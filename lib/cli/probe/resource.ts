@@ -1,8 +1,4 @@
-/**
- * Formats a resource in each output format. Server-supplied text is escaped for the terminal.
- *
- * @module
- */
+/** Formats a resource in each output format. Server-supplied text is escaped for the terminal. */
 import { errorMessage } from "../../base/error_message.ts";
 import { renderResource } from "../../convert/render.ts";
 import { kindByCollection, kindByTypeUrl } from "../../model/kind.ts";

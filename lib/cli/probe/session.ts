@@ -1,8 +1,4 @@
-/**
- * Runs one probe stream: sends the requests, receives pushes, and ACKs or NACKs them.
- *
- * @module
- */
+/** Runs one probe stream: sends the requests, receives pushes, and ACKs or NACKs them. */
 import { once } from "node:events";
 import { errorMessage } from "../../base/error_message.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";

@@ -1,8 +1,4 @@
-/**
- * Tracks which of the probe's subscriptions the server has answered.
- *
- * @module
- */
+/** Tracks which of the probe's subscriptions the server has answered. */
 import { xdsTypeByUrl } from "../../model/xds_type.ts";
 import type { ProbedPush } from "./push.ts";
 import type { NamesByType } from "./walk.ts";

@@ -1,8 +1,4 @@
-/**
- * Summarises the main fields of xDS resources for text output.
- *
- * @module
- */
+/** Summarises the main fields of xDS resources for text output. */
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import {

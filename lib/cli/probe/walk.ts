@@ -2,8 +2,6 @@
  * Models how each client type subscribes: its initial requests, and the names that it then derives
  * from the resources it receives. Does no I/O. See
  * https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
- *
- * @module
  */
 import { xdsType, xdsTypeByUrl, type XdsTypeName } from "../../model/xds_type.ts";
 import type { AdsType } from "../../protocol/xds/ads_client.ts";

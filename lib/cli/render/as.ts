@@ -1,8 +1,6 @@
 /**
  * `pinnace render --as`: prints the xDS resources that an Envoy, gRPC or Dubbo client would receive
  * for a configuration, without starting a server.
- *
- * @module
  */
 import type { Addresses } from "../../model/service.ts";
 import type { Finding } from "../../model/finding.ts";

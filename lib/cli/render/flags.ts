@@ -1,8 +1,4 @@
-/**
- * Command-line flags of `pinnace render`.
- *
- * @module
- */
+/** Command-line flags of `pinnace render`. */
 import { type Command, Option } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
 import type { ProbeFormat } from "../probe/flags.ts";

@@ -1,8 +1,4 @@
-/**
- * `pinnace render`: prints the Istio objects that sinks receive as Kubernetes manifests.
- *
- * @module
- */
+/** `pinnace render`: prints the Istio objects that sinks receive as Kubernetes manifests. */
 import { nearest } from "../../base/nearest.ts";
 import { renderResource } from "../../convert/render.ts";
 import { KINDS } from "../../model/kind.ts";

@@ -1,8 +1,4 @@
-/**
- * `pinnace run`: serves a configuration until it receives a stop signal.
- *
- * @module
- */
+/** `pinnace run`: serves a configuration until it receives a stop signal. */
 import { resolve } from "node:path";
 import { AdminListenError } from "../../admin/http.ts";
 import { TokenKeeper } from "../../admin/token.ts";

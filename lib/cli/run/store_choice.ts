@@ -1,8 +1,6 @@
 /**
  * Chooses the store of a configuration. A store holds services, sinks and pins, so using that of another
  * configuration could send staging services to a production mesh.
- *
- * @module
  */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";

@@ -1,8 +1,4 @@
-/**
- * Subcommands and flags of `pinnace snapshots`.
- *
- * @module
- */
+/** Subcommands and flags of `pinnace snapshots`. */
 import { type Command, Option } from "commander";
 import type { AdminOptions } from "../admin/client.ts";
 

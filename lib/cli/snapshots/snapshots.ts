@@ -1,8 +1,6 @@
 /**
  * `pinnace snapshots`: inspects the snapshots of a running instance and controls their rollout.
  * Each exported function implements one subcommand and returns its exit code.
- *
- * @module
  */
 import type { ListedSnapshot } from "../../admin/http.ts";
 import type { Status } from "../../admin/status.ts";

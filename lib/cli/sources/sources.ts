@@ -1,8 +1,4 @@
-/**
- * `pinnace sources`: lists and forgets the sources of a running Pinnace.
- *
- * @module
- */
+/** `pinnace sources`: lists and forgets the sources of a running Pinnace. */
 import type { Status } from "../../admin/status.ts";
 import { postAction, runAdminCommand } from "../admin/command.ts";
 import { type AdminOptions, requestAdmin } from "../admin/client.ts";

@@ -1,8 +1,6 @@
 /**
  * Formats the PEERS table of the status, with one row per peer and optionally one per subscription.
  * On a narrow terminal, problems move to a separate line below the row.
- *
- * @module
  */
 import type { Status } from "../../admin/status.ts";
 import { kindByCollection, kindByTypeUrl } from "../../model/kind.ts";

@@ -1,8 +1,4 @@
-/**
- * Fits the sections of the status into the height of the terminal.
- *
- * @module
- */
+/** Fits the sections of the status into the height of the terminal. */
 
 /** A titled table whose rows can be omitted to save space. */
 export interface Section {

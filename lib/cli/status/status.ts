@@ -1,8 +1,4 @@
-/**
- * `pinnace status`: shows the peers, sinks, sources and problems of a running instance.
- *
- * @module
- */
+/** `pinnace status`: shows the peers, sinks, sources and problems of a running instance. */
 import { type Status, statusSchema } from "../../admin/status_schema.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { EXIT } from "../exit.ts";

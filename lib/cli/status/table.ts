@@ -1,8 +1,4 @@
-/**
- * Formats the status of a running instance as text. Does no I/O.
- *
- * @module
- */
+/** Formats the status of a running instance as text. Does no I/O. */
 import type { Status } from "../../admin/status.ts";
 import { formatCauses } from "../../daemon/telemetry/causes.ts";
 import { peerLines } from "./peers.ts";

@@ -1,8 +1,6 @@
 /**
  * Displays changing output. A terminal is redrawn in place, and other streams get a new copy after
  * each change.
- *
- * @module
  */
 import { systemClock } from "../../base/clock.ts";
 import type { Screen } from "../output/terminal.ts";

@@ -1,8 +1,6 @@
 /**
  * Validates the certificate, key and token files that a configuration refers to. They are read with
  * the same code that the daemon uses.
- *
- * @module
  */
 import { parseHostPort } from "../../config/settings/address.ts";
 import { expandFile, expandTlsFiles } from "../../config/settings/expand_files.ts";

@@ -1,8 +1,6 @@
 /**
  * Output of `pinnace validate --format json`. docs/api/validate.schema.json is generated from the
  * schema in this file.
- *
- * @module
  */
 import * as z from "zod";
 import { findingSchema } from "../../admin/status_schema.ts";

@@ -1,8 +1,4 @@
-/**
- * Documentation links and summaries for validation rules.
- *
- * @module
- */
+/** Documentation links and summaries for validation rules. */
 import { docAnchor } from "../../convert/rules/rule.ts";
 import { RULE_SUMMARIES } from "./rule_summaries.ts";
 

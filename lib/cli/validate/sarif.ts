@@ -1,8 +1,4 @@
-/**
- * Formats findings as SARIF 2.1.0, for code scanning services and editors.
- *
- * @module
- */
+/** Formats findings as SARIF 2.1.0, for code scanning services and editors. */
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Finding } from "../../model/finding.ts";

@@ -1,8 +1,6 @@
 /**
  * `pinnace validate`: checks a configuration and the files that it references, and reports findings
  * by file and line.
- *
- * @module
  */
 import { resolve } from "node:path";
 import type { Finding } from "../../model/finding.ts";

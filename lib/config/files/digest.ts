@@ -1,8 +1,4 @@
-/**
- * Hashes a configuration's files, so that it can be identified without parsing it.
- *
- * @module
- */
+/** Hashes a configuration's files, so that it can be identified without parsing it. */
 import { createHash } from "node:crypto";
 import { type ConfigFile, findIncluded, findRoot, RootError } from "./files.ts";
 import { readBounded } from "./read_file.ts";

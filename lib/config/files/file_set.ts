@@ -1,8 +1,4 @@
-/**
- * Tracks a configuration's files across loads, and reads each file once per load.
- *
- * @module
- */
+/** Tracks a configuration's files across loads, and reads each file once per load. */
 import { resolve } from "node:path";
 import type { ConfigFile } from "./files.ts";
 import { type ReadLimits, stampOf } from "./read_file.ts";

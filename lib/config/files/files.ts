@@ -1,8 +1,4 @@
-/**
- * Resolves `--config` and `include` to lists of files.
- *
- * @module
- */
+/** Resolves `--config` and `include` to lists of files. */
 import { basename, dirname, isAbsolute, join, matchesGlob, relative, resolve } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";
 import { shorten } from "../../model/describe.ts";

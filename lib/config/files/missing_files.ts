@@ -1,8 +1,4 @@
-/**
- * Distinguishes files that an operator removed from files that a mistake made unreachable.
- *
- * @module
- */
+/** Distinguishes files that an operator removed from files that a mistake made unreachable. */
 import { existsSync } from "node:fs";
 import type { Settings } from "../../model/settings.ts";
 import type { Included } from "./files.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads files within size limits, and detects truncation before they are parsed.
- *
- * @module
- */
+/** Reads files within size limits, and detects truncation before they are parsed. */
 import { Buffer } from "node:buffer";
 import { describeFileError } from "./files.ts";
 import { type Problem, problem } from "../problem.ts";

@@ -1,8 +1,6 @@
 /**
  * Validates and encodes the Istio manifests of one file. Unchanged objects are reused from the
  * previous load.
- *
- * @module
  */
 import type { Finding } from "../../model/finding.ts";
 import type { ManifestRecord } from "../../model/manifest.ts";

@@ -1,8 +1,6 @@
 /**
  * Applies defaults to a service. The result is deterministic: equal services produce identical
  * JSON, regardless of the key order of their maps.
- *
- * @module
  */
 import ipaddr from "ipaddr.js";
 import type { Endpoint, Resolution, Service, ServicePort } from "../../model/service.ts";

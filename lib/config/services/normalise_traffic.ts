@@ -1,8 +1,4 @@
-/**
- * Converts a service's traffic settings to the model and validates them against its endpoints.
- *
- * @module
- */
+/** Converts a service's traffic settings to the model and validates them against its endpoints. */
 import { hasLabels, isWithin } from "../../model/in_service.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
 import { nearest } from "../../base/nearest.ts";

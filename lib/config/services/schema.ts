@@ -1,8 +1,6 @@
 /**
  * The schema of one service. It checks only structure; the rules in `convert/` check whether the
  * service is valid in a mesh.
- *
- * @module
  */
 import * as z from "zod";
 import { mapping, portNumber, text, texts } from "../settings/fields.ts";

@@ -1,8 +1,6 @@
 /**
  * Validates, normalises, converts and encodes the services of one file. Unchanged services are
  * reused from the previous load.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import type { Finding } from "../../model/finding.ts";

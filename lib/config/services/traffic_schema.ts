@@ -1,8 +1,4 @@
-/**
- * The schemas of a service's traffic settings: `subsets`, `split`, `failover` and `minHealthy`.
- *
- * @module
- */
+/** The schemas of a service's traffic settings: `subsets`, `split`, `failover` and `minHealthy`. */
 import * as z from "zod";
 import { rules } from "../settings/fields.ts";
 

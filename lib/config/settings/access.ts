@@ -1,8 +1,4 @@
-/**
- * The `tokens`, `jwt` and `allow` keys, which control access to a port.
- *
- * @module
- */
+/** The `tokens`, `jwt` and `allow` keys, which control access to a port. */
 import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
 import type { AllowRule, JwtSettings } from "../../model/access.ts";

@@ -1,8 +1,4 @@
-/**
- * Parses the `host:port` addresses of listeners and sinks.
- *
- * @module
- */
+/** Parses the `host:port` addresses of listeners and sinks. */
 
 export interface HostPort {
   /** A DNS name or an IP address; IPv6 without brackets. */

@@ -1,8 +1,4 @@
-/**
- * The `admin` section: the listener for health, metrics and status.
- *
- * @module
- */
+/** The `admin` section: the listener for health, metrics and status. */
 import * as z from "zod";
 import type { AdminAccess, Settings } from "../../model/settings.ts";
 import { type Problem, problem } from "../problem.ts";

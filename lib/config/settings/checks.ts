@@ -1,8 +1,4 @@
-/**
- * Checks that several sections share: addresses, paths and plaintext listeners.
- *
- * @module
- */
+/** Checks that several sections share: addresses, paths and plaintext listeners. */
 import { isLoopback } from "../../base/loopback.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import { type Environment, expand } from "./expand.ts";

@@ -1,8 +1,4 @@
-/**
- * The keys and checks that all outbound gRPC connections share.
- *
- * @module
- */
+/** The keys and checks that all outbound gRPC connections share. */
 import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";
 import { INSTANCE_HEADER } from "../../model/stream_headers.ts";

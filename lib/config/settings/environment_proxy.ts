@@ -1,8 +1,6 @@
 /**
  * Selects a proxy from `HTTPS_PROXY`, `NO_PROXY` and related variables. Their values may contain a
  * password, so messages never quote them.
- *
- * @module
  */
 import { isIP } from "node:net";
 import { unescape } from "node:querystring";

@@ -1,8 +1,4 @@
-/**
- * The `envoy` section: settings for Envoys that connect to Pinnace directly.
- *
- * @module
- */
+/** The `envoy` section: settings for Envoys that connect to Pinnace directly. */
 import ipaddr from "ipaddr.js";
 import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";

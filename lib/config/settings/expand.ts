@@ -1,8 +1,4 @@
-/**
- * Expands `${NAME}` references to environment variables in configuration strings.
- *
- * @module
- */
+/** Expands `${NAME}` references to environment variables in configuration strings. */
 
 /** Returns the value of a variable, or undefined if it is not set. */
 export type Environment = (name: string) => string | undefined;

@@ -1,8 +1,4 @@
-/**
- * Expands the variables in a configured address and parses it.
- *
- * @module
- */
+/** Expands the variables in a configured address and parses it. */
 import { parseHostPort } from "./address.ts";
 import { type Environment, expand, processEnvironment } from "./expand.ts";
 

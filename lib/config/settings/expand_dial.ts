@@ -1,8 +1,4 @@
-/**
- * Expands the variables and paths in the settings of an outbound connection.
- *
- * @module
- */
+/** Expands the variables and paths in the settings of an outbound connection. */
 import type { ClientTlsSettings, DialSettings } from "../../model/settings.ts";
 import { expand, processEnvironment, withoutSecret } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";

@@ -1,8 +1,4 @@
-/**
- * Expands the variables in configured paths and makes the paths absolute.
- *
- * @module
- */
+/** Expands the variables in configured paths and makes the paths absolute. */
 import { resolve } from "node:path";
 import type { TlsFiles } from "../../model/settings.ts";
 import { type Environment, expand, processEnvironment } from "./expand.ts";

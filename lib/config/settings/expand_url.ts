@@ -1,8 +1,4 @@
-/**
- * Expands the variables in a configured HTTP URL and parses it.
- *
- * @module
- */
+/** Expands the variables in a configured HTTP URL and parses it. */
 import { type Environment, expand, type Expansion, withoutSecret } from "./expand.ts";
 
 /**

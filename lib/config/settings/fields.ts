@@ -1,8 +1,4 @@
-/**
- * Building blocks of the configuration schema: mappings, scalar types and lists.
- *
- * @module
- */
+/** Building blocks of the configuration schema: mappings, scalar types and lists. */
 import * as z from "zod";
 import { isMapping } from "../../base/is_mapping.ts";
 import { nearest } from "../../base/nearest.ts";

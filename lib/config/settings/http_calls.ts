@@ -1,8 +1,4 @@
-/**
- * The `verify` and `alerts` sections, which configure outbound HTTP calls.
- *
- * @module
- */
+/** The `verify` and `alerts` sections, which configure outbound HTTP calls. */
 import * as z from "zod";
 import { isLoopback } from "../../base/loopback.ts";
 import { urlAddress } from "../../base/url_address.ts";

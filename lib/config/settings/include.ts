@@ -1,8 +1,6 @@
 /**
  * The `include` section: additional service files, xDS servers, and sources of other registered
  * kinds.
- *
- * @module
  */
 import * as z from "zod";
 import type { SourceSettings, XdsSourceSettings } from "../../model/settings.ts";

@@ -1,8 +1,6 @@
 /**
  * The entries of `sinks` and `include` that plugins declare. An entry belongs to the kind whose key
  * it has. The plugins are in a higher layer, so they are registered before the first load.
- *
- * @module
  */
 import * as z from "zod";
 import type { SinkSettings, SourceSettings } from "../../model/settings.ts";

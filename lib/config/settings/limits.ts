@@ -1,7 +1,5 @@
 /**
  * The `limits` section. The defaults of the limits on peers are in the model's `DEFAULT_BOUNDS`.
- *
- * @module
  */
 import * as z from "zod";
 import { BOUND_NAMES, type Bounds, DEFAULT_BOUNDS } from "../../model/bounds.ts";

@@ -1,8 +1,4 @@
-/**
- * The `listen` section: the ports that sinks and clients connect to.
- *
- * @module
- */
+/** The `listen` section: the ports that sinks and clients connect to. */
 import * as z from "zod";
 import type { ListenSettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";

@@ -1,8 +1,6 @@
 /**
  * Rejects secrets that are written literally in the configuration. Settings are stored with each
  * snapshot, so such a secret would end up in the store.
- *
- * @module
  */
 import { type Path, type Problem, problem } from "../problem.ts";
 import { warning } from "./checks.ts";

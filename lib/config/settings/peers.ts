@@ -1,8 +1,4 @@
-/**
- * The `peers` section: rules that select what each peer is served.
- *
- * @module
- */
+/** The `peers` section: rules that select what each peer is served. */
 import * as z from "zod";
 import { nearest } from "../../base/nearest.ts";
 import { matchesPattern } from "../../base/pattern.ts";

@@ -1,8 +1,4 @@
-/**
- * Parses the `proxy` setting, which selects an HTTP CONNECT proxy.
- *
- * @module
- */
+/** Parses the `proxy` setting, which selects an HTTP CONNECT proxy. */
 import type { ProxyServer } from "../../model/proxy_server.ts";
 import { type HostPort, parseHostPort } from "./address.ts";
 import { streamProxy } from "./environment_proxy.ts";

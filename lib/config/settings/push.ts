@@ -1,8 +1,4 @@
-/**
- * The `push` section: debouncing, mass-deletion protection and rollouts.
- *
- * @module
- */
+/** The `push` section: debouncing, mass-deletion protection and rollouts. */
 import * as z from "zod";
 import { DEFAULT_WAVES, type PushSettings, type WaveSettings } from "../../model/settings.ts";
 import { type Problem, problem } from "../problem.ts";

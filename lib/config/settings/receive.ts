@@ -1,8 +1,4 @@
-/**
- * The `receive` section: the MCP ResourceSink that other sources connect to.
- *
- * @module
- */
+/** The `receive` section: the MCP ResourceSink that other sources connect to. */
 import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
 import { matchesIdentityPattern } from "../../model/identity_pattern.ts";

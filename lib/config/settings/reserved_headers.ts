@@ -1,8 +1,4 @@
-/**
- * Headers that users may not set.
- *
- * @module
- */
+/** Headers that users may not set. */
 
 /** Headers that HTTP/2 forbids or that gRPC sets itself. */
 const RESERVED: ReadonlySet<string> = new Set([

@@ -1,8 +1,6 @@
 /**
  * The schemas of `--config` files and of the files that they include. Sections without checks of
  * their own are declared here.
- *
- * @module
  */
 import * as z from "zod";
 import type { DefaultSettings, LogSettings, WatchSettings } from "../../model/settings.ts";

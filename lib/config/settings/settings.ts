@@ -1,8 +1,4 @@
-/**
- * Validates the settings of a configuration and converts them to the model.
- *
- * @module
- */
+/** Validates the settings of a configuration and converts them to the model. */
 import type { Settings } from "../../model/settings.ts";
 import type { Problem } from "../problem.ts";
 import { checkAdmin } from "./admin.ts";

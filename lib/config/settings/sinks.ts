@@ -1,8 +1,4 @@
-/**
- * The `sinks` section: MCP ResourceSinks, and the entries of other registered kinds.
- *
- * @module
- */
+/** The `sinks` section: MCP ResourceSinks, and the entries of other registered kinds. */
 import * as z from "zod";
 import type { McpSinkSettings, SinkSettings } from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";

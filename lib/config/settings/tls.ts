@@ -1,8 +1,4 @@
-/**
- * The `tls` key of servers and clients.
- *
- * @module
- */
+/** The `tls` key of servers and clients. */
 import * as z from "zod";
 import type { ClientTlsSettings, TlsFiles } from "../../model/settings.ts";
 import { type Path, type Problem, problem } from "../problem.ts";

@@ -1,8 +1,4 @@
-/**
- * Parses and formats durations and sizes.
- *
- * @module
- */
+/** Parses and formats durations and sizes. */
 
 const DURATION_UNITS: Readonly<Record<string, number>> = {
   ns: 1e-6,

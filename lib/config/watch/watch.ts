@@ -1,8 +1,6 @@
 /**
  * Detects possible changes to the configuration. File system events of any kind are treated as
  * hints, and polling file contents covers for missed events.
- *
- * @module
  */
 import { backoffDelay } from "../../base/backoff.ts";
 import { monotonicNow } from "../../base/monotonic_time.ts";

@@ -1,8 +1,4 @@
-/**
- * Messages between the main thread and the file watch worker.
- *
- * @module
- */
+/** Messages between the main thread and the file watch worker. */
 
 /** A file's last event: a write, a close after writing (Linux only), or a rename over it. */
 export type WriteState = "open" | "closed" | "replaced";

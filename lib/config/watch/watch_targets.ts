@@ -2,8 +2,6 @@
  * Determines which folders to watch so that any change to a set of paths is detected: an in-place
  * write, a rename over the file, deletion and recreation, or a retargeted symlink. A watch on a
  * file ends when the file is replaced, so the parent folder is watched instead.
- *
- * @module
  */
 import { basename, dirname, join, resolve, sep } from "node:path";
 

@@ -1,8 +1,4 @@
-/**
- * The worker's side of file watching. Watches the requested folders and posts their events.
- *
- * @module
- */
+/** The worker's side of file watching. Watches the requested folders and posts their events. */
 import { errorMessage } from "../../base/error_message.ts";
 import type { FsEvent, WatchReply, WatchRequest, WriteState } from "./watch_messages.ts";
 

@@ -2,8 +2,6 @@
  * Receives file system events through a worker. The native thread behind `Deno.watchFs` opens new
  * entries in a folder, so a FIFO without a writer blocks it forever, and closing the watch then
  * blocks too. A blocked worker can simply be abandoned.
- *
- * @module
  */
 import type { FsEvents } from "./watch.ts";
 import type { FsEvent, WatchReply, WatchRequest } from "./watch_messages.ts";

@@ -1,8 +1,6 @@
 /**
  * Detects files that may still be being written. The first half of a YAML file is often valid, so
  * an in-place write that removes anything is not used until the writer has finished.
- *
- * @module
  */
 import { type Item, itemsOf, keyOf } from "../items.ts";
 import { equal } from "../files/read_file.ts";

@@ -1,8 +1,4 @@
-/**
- * Computes what changed since the last load and packs it for transfer to the main thread.
- *
- * @module
- */
+/** Computes what changed since the last load and packs it for transfer to the main thread. */
 import type { CollectionChange } from "../../model/change.ts";
 import { KINDS } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";

@@ -1,8 +1,6 @@
 /**
  * The main thread's side of configuration loading. Sends requests to a worker and replaces the
  * worker if it fails or hangs.
- *
- * @module
  */
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";

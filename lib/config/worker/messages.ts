@@ -1,8 +1,6 @@
 /**
  * Messages between the main thread and the configuration worker. They contain only plain data and
  * transferable buffers.
- *
- * @module
  */
 import type { WorkerFailure } from "../../base/worker_client.ts";
 import type { Cause } from "../../model/cause.ts";

@@ -1,8 +1,4 @@
-/**
- * Packs the last good configuration from a snapshot for transfer to the worker.
- *
- * @module
- */
+/** Packs the last good configuration from a snapshot for transfer to the worker. */
 import type { ManifestRecord } from "../../model/manifest.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { ServiceRecord } from "../../model/service.ts";

@@ -1,8 +1,4 @@
-/**
- * The worker's side of configuration loading. Handles requests and replies with the changes.
- *
- * @module
- */
+/** The worker's side of configuration loading. Handles requests and replies with the changes. */
 import type { Converter } from "../converter.ts";
 import type { Environment } from "../settings/expand.ts";
 import { ConfigReader } from "../load.ts";

@@ -1,8 +1,4 @@
-/**
- * Classifies the documents of a file as Istio manifests or as Pinnace's native document.
- *
- * @module
- */
+/** Classifies the documents of a file as Istio manifests or as Pinnace's native document. */
 import type { WithPath } from "../services/manifests.ts";
 import { type Document, isManifest } from "./parse.ts";
 import { type Problem, problem } from "../problem.ts";

@@ -1,8 +1,4 @@
-/**
- * Decodes and parses a file as YAML 1.2 with merge keys, which also covers JSON.
- *
- * @module
- */
+/** Decodes and parses a file as YAML 1.2 with merge keys, which also covers JSON. */
 import {
   constructFromEvents,
   CORE_SCHEMA,

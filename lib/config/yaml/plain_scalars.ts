@@ -1,8 +1,6 @@
 /**
  * Detects plain (unquoted) scalars that have different values in YAML 1.1 and 1.2. Pinnace reads
  * YAML 1.2, while kubectl and Istio read manifests as YAML 1.1.
- *
- * @module
  */
 import { type Event, EVENT_ID, getScalarValue, SCALAR_STYLE, type ScalarEvent } from "js-yaml";
 

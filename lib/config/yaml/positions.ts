@@ -1,8 +1,6 @@
 /**
  * Finds the line and column of paths in a YAML text. It uses the offsets in the parser's events, so
  * it needs no second parser and costs one more pass over the file.
- *
- * @module
  */
 import {
   type Event,

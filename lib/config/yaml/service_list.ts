@@ -6,8 +6,6 @@
  * YAML parser. A wrong split, such as one inside quotes, produces a part that the parser rejects.
  * In that case, or for any unusual input, the caller parses the whole file, which also locates any
  * error.
- *
- * @module
  */
 import { type Document, parse } from "./parse.ts";
 

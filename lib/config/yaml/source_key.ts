@@ -1,7 +1,5 @@
 /**
  * Serializes a parsed value to a cache key. Two values have the same key only if they are equal.
- *
- * @module
  */
 
 /** Prefixes values that JSON cannot represent. A string that starts with it gets a second one. */

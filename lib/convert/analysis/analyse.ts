@@ -1,8 +1,4 @@
-/**
- * Runs checks across all objects, like those of `istioctl analyze` that need no cluster.
- *
- * @module
- */
+/** Runs checks across all objects, like those of `istioctl analyze` that need no cluster. */
 import type { Finding } from "../../model/finding.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { KindName } from "../../wire/istio.ts";

@@ -1,8 +1,4 @@
-/**
- * Indexes the objects under analysis for the lookups that rules need.
- *
- * @module
- */
+/** Indexes the objects under analysis for the lookups that rules need. */
 import { type FactContext, type Facts, fullName } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
 import { type Group, VisibilityIndex } from "./visibility_index.ts";

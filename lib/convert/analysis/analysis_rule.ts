@@ -1,8 +1,4 @@
-/**
- * Defines analysis rules, which check all objects together.
- *
- * @module
- */
+/** Defines analysis rules, which check all objects together. */
 import type { Problem, RuleInfo } from "../rules/rule.ts";
 import type { FactContext } from "./facts.ts";
 import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";

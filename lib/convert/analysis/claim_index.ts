@@ -1,8 +1,4 @@
-/**
- * Finds objects that claim the same key and are visible from the same namespace.
- *
- * @module
- */
+/** Finds objects that claim the same key and are visible from the same namespace. */
 import type { Path } from "../rules/rule.ts";
 import type { AnalysedObject } from "./analysis_index.ts";
 import { audienceOf } from "../../model/audience.ts";

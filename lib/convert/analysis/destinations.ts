@@ -1,8 +1,4 @@
-/**
- * Rules for destinations that refer to an unknown host, port, subset or delegate.
- *
- * @module
- */
+/** Rules for destinations that refer to an unknown host, port, subset or delegate. */
 import { formatNames, quote } from "../rules/names.ts";
 import { type AnalysisRule, isClusterHost, type ReportProblem } from "./analysis_rule.ts";
 import { isVisibleTo } from "../../model/audience.ts";

@@ -1,8 +1,4 @@
-/**
- * The facts that analysis needs about an object: what it defines and what it refers to.
- *
- * @module
- */
+/** The facts that analysis needs about an object: what it defines and what it refers to. */
 import type { KindName } from "../../wire/istio.ts";
 import type { StringMap } from "../../wire/messages.ts";
 import type { Path } from "../rules/rule.ts";

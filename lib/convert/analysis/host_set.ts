@@ -1,8 +1,4 @@
-/**
- * A set of hosts that supports overlap tests with wildcards.
- *
- * @module
- */
+/** A set of hosts that supports overlap tests with wildcards. */
 import { coveringHosts } from "./visibility_index.ts";
 
 /** Holds lower-case hosts and wildcards. A lookup takes one step per DNS label of the query. */

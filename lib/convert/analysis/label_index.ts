@@ -1,8 +1,4 @@
-/**
- * Indexes the label sets of workloads or endpoints, to test whether a selector matches any.
- *
- * @module
- */
+/** Indexes the label sets of workloads or endpoints, to test whether a selector matches any. */
 import type { StringMap } from "../../wire/messages.ts";
 
 /** Formats labels as `key=value` pairs, sorted by key. */

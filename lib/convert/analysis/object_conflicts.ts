@@ -1,8 +1,6 @@
 /**
  * Rules for conflicting objects, of which Istio applies only one. Each object gets a finding that
  * names another.
- *
- * @module
  */
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";

@@ -1,8 +1,4 @@
-/**
- * Extracts the facts for analysis from a resource. This runs once per resource.
- *
- * @module
- */
+/** Extracts the facts for analysis from a resource. This runs once per resource. */
 import { fullHost } from "../../model/full_host.ts";
 import { type Resource, REVISION_LABEL } from "../../model/resource.ts";
 import { type KindName, type SpecByKind, specCodec } from "../../wire/istio.ts";

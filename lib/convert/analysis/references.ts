@@ -1,8 +1,6 @@
 /**
  * Rules for unknown Gateways, hosts that a Gateway does not serve, and selectors that match
  * nothing.
- *
- * @module
  */
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";

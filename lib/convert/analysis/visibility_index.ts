@@ -2,8 +2,6 @@
  * Looks up objects by host and viewing namespace, including objects for a matching wildcard.
  * Objects with the same host and visibility are merged into one group, so a lookup takes one step
  * per DNS label however many objects share the host.
- *
- * @module
  */
 import { audienceOf, type Exported } from "../../model/audience.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Determines the kind of a manifest.
- *
- * @module
- */
+/** Determines the kind of a manifest. */
 import { describe } from "../../model/describe.ts";
 import { type Kind, kindByName, KINDS } from "../../model/kind.ts";
 import { nearest } from "../../base/nearest.ts";

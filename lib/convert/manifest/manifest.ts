@@ -2,8 +2,6 @@
  * Converts an Istio manifest to a resource: parses the kind, metadata and spec, runs the kind's
  * validation rules and encodes the result if there are no errors. The same manifest always produces
  * the same bytes.
- *
- * @module
  */
 import type { Finding } from "../../model/finding.ts";
 import type { Kind } from "../../model/kind.ts";

@@ -1,8 +1,4 @@
-/**
- * Parses and validates the metadata of a manifest.
- *
- * @module
- */
+/** Parses and validates the metadata of a manifest. */
 import { describe, nameOf } from "../../model/describe.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import { nearest } from "../../base/nearest.ts";

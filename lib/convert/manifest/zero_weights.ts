@@ -1,8 +1,6 @@
 /**
  * Finds weights of 0 in a manifest. It inspects the raw spec, because the protobuf message cannot
  * distinguish 0 from unset.
- *
- * @module
  */
 import { isMapping } from "../../base/is_mapping.ts";
 import { hasZeroWeight } from "../../model/weight_zero.ts";

@@ -1,8 +1,4 @@
-/**
- * Validation of `exportTo`, which controls the namespaces that can see an object.
- *
- * @module
- */
+/** Validation of `exportTo`, which controls the namespaces that can see an object. */
 import { isIstioLabel, quote } from "./names.ts";
 import type { Report, Rule } from "./rule.ts";
 

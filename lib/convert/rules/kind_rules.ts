@@ -1,7 +1,5 @@
 /**
  * Validation rules for each Istio kind, applied to manifests and to objects from remote sources.
- *
- * @module
  */
 import type { KindName, SpecByKind } from "../../wire/istio.ts";
 import { AUTHORIZATION_POLICY_RULES } from "./security/authorization_policy_rules.ts";

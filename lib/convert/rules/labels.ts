@@ -1,8 +1,4 @@
-/**
- * Validation of workload labels.
- *
- * @module
- */
+/** Validation of workload labels. */
 import type { StringMap } from "../../wire/messages.ts";
 import { isIstioTagKey, isIstioTagValue, quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";

@@ -1,8 +1,6 @@
 /**
  * Validation of locality patterns: `region/zone/subzone` or a prefix of it, optionally ending in
  * `*`.
- *
- * @module
  */
 import { quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for object metadata: name, namespace and annotations.
- *
- * @module
- */
+/** Rules for object metadata: name, namespace and annotations. */
 import {
   isKubernetesLabel,
   isKubernetesSubdomain,

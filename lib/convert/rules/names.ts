@@ -1,8 +1,6 @@
 /**
  * Syntax of names and labels: Istio's DNS labels (which allow uppercase) and domain names, and
  * Kubernetes metadata. Also formats names for messages.
- *
- * @module
  */
 
 const LABEL = "[a-zA-Z0-9](?:[-a-zA-Z0-9]*[a-zA-Z0-9])?";

@@ -1,8 +1,4 @@
-/**
- * Validation of `namespace/host` entries in Gateways and Sidecars.
- *
- * @module
- */
+/** Validation of `namespace/host` entries in Gateways and Sidecars. */
 import { isAddress } from "./syntax/addresses.ts";
 import { isIstioLabel, isPartialWildcard, isWildcardDomain, quote } from "./names.ts";
 import type { Path, Report } from "./rule.ts";

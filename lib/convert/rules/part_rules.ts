@@ -1,8 +1,4 @@
-/**
- * Rules for parts of a spec that occur in several kinds, or in several places within one kind.
- *
- * @module
- */
+/** Rules for parts of a spec that occur in several kinds, or in several places within one kind. */
 import type { Metadata, Path, Report, Rule, RuleInfo } from "./rule.ts";
 
 /** A rule for one part of an object. Problem paths are relative to the part. */

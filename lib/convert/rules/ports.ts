@@ -1,8 +1,4 @@
-/**
- * Validation of port numbers, names and protocols, shared by all kinds.
- *
- * @module
- */
+/** Validation of port numbers, names and protocols, shared by all kinds. */
 import { isIstioLabel, quote } from "./names.ts";
 import { parseProtocol, PROTOCOL_NAMES } from "./protocols.ts";
 import type { Path, Report } from "./rule.ts";

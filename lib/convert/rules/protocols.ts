@@ -1,8 +1,4 @@
-/**
- * Parses and classifies port protocols as Istio does.
- *
- * @module
- */
+/** Parses and classifies port protocols as Istio does. */
 
 /** Keyed by lowercase name. */
 const PROTOCOLS: ReadonlyMap<string, { http?: true; tcp?: true; tls?: true }> = new Map([

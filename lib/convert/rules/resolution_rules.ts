@@ -1,8 +1,4 @@
-/**
- * ServiceEntry rules that depend on the resolution.
- *
- * @module
- */
+/** ServiceEntry rules that depend on the resolution. */
 import type { ServiceEntry } from "../../wire/messages.ts";
 import { LOCATIONS, RESOLUTIONS } from "../messages.ts";
 import { isDomain, isEqualFold, quote } from "./names.ts";

@@ -1,8 +1,6 @@
 /**
  * Types for validation rules, and the functions that run rules and turn their problems into
  * findings.
- *
- * @module
  */
 import type { Finding, Severity } from "../../model/finding.ts";
 import type { StringMap } from "../../wire/messages.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for workload selectors.
- *
- * @module
- */
+/** Rules for workload selectors. */
 import type { StringMap } from "../../wire/messages.ts";
 import { quote } from "./names.ts";
 import type { Path, Rule } from "./rule.ts";

@@ -1,8 +1,6 @@
 /**
  * ServiceEntry rules for hosts, addresses, ports, selector and visibility. Rules that depend on the
  * resolution are in `resolution_rules.ts`; checks that go beyond Istio's are in `strict_rules.ts`.
- *
- * @module
  */
 import type { ServiceEntry } from "../../wire/messages.ts";
 import { isAddress, isAddressOrPrefix } from "./syntax/addresses.ts";

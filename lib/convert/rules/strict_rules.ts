@@ -1,8 +1,6 @@
 /**
  * ServiceEntry rules that go beyond Istio's validation. They catch configuration that Istio accepts
  * but that does not work as intended.
- *
- * @module
  */
 import type { ServiceEntry } from "../../wire/messages.ts";
 import { isAddress } from "./syntax/addresses.ts";

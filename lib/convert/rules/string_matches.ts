@@ -1,8 +1,4 @@
-/**
- * Validation of `StringMatch` values and regular expressions.
- *
- * @module
- */
+/** Validation of `StringMatch` values and regular expressions. */
 import type { StringMatch } from "../../wire/istio.ts";
 import { goRegexError } from "./syntax/go_regex.ts";
 import type { Path, Report } from "./rule.ts";

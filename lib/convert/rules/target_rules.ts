@@ -1,8 +1,4 @@
-/**
- * Rules for policy targets: workloads selected by label, or objects referenced by name.
- *
- * @module
- */
+/** Rules for policy targets: workloads selected by label, or objects referenced by name. */
 import type { PolicyTargetReference, TypeWorkloadSelector } from "../../wire/istio.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
 import { quote } from "./names.ts";

@@ -1,7 +1,5 @@
 /**
  * Rules that check whether a service's `subsets`, `split` and `failover` can be expressed in Istio.
- *
- * @module
  */
 import type { Finding } from "../../model/finding.ts";
 import type { Service } from "../../model/service.ts";

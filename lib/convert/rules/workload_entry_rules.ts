@@ -1,8 +1,4 @@
-/**
- * Rules for a WorkloadEntry, either standalone or as an endpoint of a ServiceEntry.
- *
- * @module
- */
+/** Rules for a WorkloadEntry, either standalone or as an endpoint of a ServiceEntry. */
 import type { WorkloadEntry } from "../../wire/messages.ts";
 import { isAddress } from "./syntax/addresses.ts";
 import { checkLabels } from "./labels.ts";

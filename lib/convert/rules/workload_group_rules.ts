@@ -1,7 +1,5 @@
 /**
  * WorkloadGroup rules for the template, the metadata of generated entries and the readiness probe.
- *
- * @module
  */
 import type { ReadinessProbe, WorkloadGroup } from "../../wire/istio.ts";
 import { checkLabels } from "./labels.ts";

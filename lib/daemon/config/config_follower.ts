@@ -1,8 +1,6 @@
 /**
  * Watches the config files, reloads them in a worker, passes the changes to the publisher and logs
  * the findings.
- *
- * @module
  */
 import { ConfigLoader } from "../../config/worker/loader.ts";
 import type { DigestResult, LoadResult, Seed } from "../../config/worker/messages.ts";

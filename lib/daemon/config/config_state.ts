@@ -1,8 +1,6 @@
 /**
  * Tracks whether the local configuration is complete or held, and keeps the store's
  * {@link ConfigRecord} up to date.
- *
- * @module
  */
 import { relative } from "node:path";
 import { readDigest } from "../../config/files/digest.ts";

@@ -1,7 +1,5 @@
 /**
  * Adapts `lib/convert` to the loader's `Converter` interface, so that neither imports the other.
- *
- * @module
  */
 import type { Converter } from "../../config/converter.ts";
 import { Analysis } from "../../convert/analysis/analyse.ts";

@@ -1,8 +1,4 @@
-/**
- * Registers the source and sink kinds with the configuration schema.
- *
- * @module
- */
+/** Registers the source and sink kinds with the configuration schema. */
 import { sourceKinds } from "../../config/settings/include.ts";
 import { sinkKinds } from "../../config/settings/sinks.ts";
 import * as sinks from "../../sinks/mod.ts";

@@ -1,8 +1,4 @@
-/**
- * Runs configuration loads one at a time and passes each result to the publisher.
- *
- * @module
- */
+/** Runs configuration loads one at a time and passes each result to the publisher. */
 import { systemSlices } from "../../base/slices.ts";
 import type { ConfigLoader } from "../../config/worker/loader.ts";
 import type { LoadResult } from "../../config/worker/messages.ts";

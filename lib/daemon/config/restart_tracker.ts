@@ -1,8 +1,4 @@
-/**
- * Detects and logs changes to settings that need a restart.
- *
- * @module
- */
+/** Detects and logs changes to settings that need a restart. */
 import type { Logger } from "../../log/log.ts";
 import { BOUND_NAMES, boundsOf } from "../../model/bounds.ts";
 import type { Settings } from "../../model/settings.ts";

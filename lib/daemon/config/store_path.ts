@@ -1,8 +1,4 @@
-/**
- * Locates the configuration folder and the default store, which `--store` overrides.
- *
- * @module
- */
+/** Locates the configuration folder and the default store, which `--store` overrides. */
 import { basename, dirname, join } from "node:path";
 
 /**

@@ -2,8 +2,6 @@
  * Summarises the peers' responses to a change in one log line, however many peers there are. An
  * unresponsive peer is reported once and then tracked separately, so that it does not delay the
  * summaries of later changes.
- *
- * @module
  */
 import { type Clock, monotonicClock } from "../../base/clock.ts";
 import type { SessionObserver } from "../../server/session/session.ts";

@@ -1,8 +1,4 @@
-/**
- * Formats the causes and changes of a publication as short strings.
- *
- * @module
- */
+/** Formats the causes and changes of a publication as short strings. */
 import type { Cause } from "../../model/cause.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 

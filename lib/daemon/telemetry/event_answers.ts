@@ -1,8 +1,4 @@
-/**
- * Records in the event log which events each push carries and how the peer responded.
- *
- * @module
- */
+/** Records in the event log which events each push carries and how the peer responded. */
 import { DEFAULT_EVENT_LIMIT, type EventLog, type PushOutcome } from "../../admin/events.ts";
 import { kindByCollection, kindByTypeUrl } from "../../model/kind.ts";
 import type { SessionObserver } from "../../server/session/session.ts";

@@ -1,8 +1,4 @@
-/**
- * Logs rejected connections, exceeded limits and protocol violations.
- *
- * @module
- */
+/** Logs rejected connections, exceeded limits and protocol violations. */
 import { type Log, Throttle } from "../../log/log.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Logs configuration loads.
- *
- * @module
- */
+/** Logs configuration loads. */
 import type { LoadResult } from "../../config/worker/messages.ts";
 import type { Log } from "../../log/log.ts";
 import type { ReloadState } from "../config/reloader.ts";

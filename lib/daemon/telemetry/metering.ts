@@ -1,7 +1,5 @@
 /**
  * Observers that turn events into metrics, so that the other components do not depend on metrics.
- *
- * @module
  */
 import type { PullObserver } from "../../plugin/source.ts";
 import type { LinkObserver } from "../../plugin/plugin.ts";

@@ -1,8 +1,4 @@
-/**
- * Combines observers, so that the log and the metrics receive the same events.
- *
- * @module
- */
+/** Combines observers, so that the log and the metrics receive the same events. */
 import type { PullObserver } from "../../plugin/source.ts";
 import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { ListenerHooks } from "../../net/listen/listener.ts";

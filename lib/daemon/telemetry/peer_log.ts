@@ -1,8 +1,4 @@
-/**
- * Observers that log peers' streams and responses, and connections to sinks.
- *
- * @module
- */
+/** Observers that log peers' streams and responses, and connections to sinks. */
 import type { LinkObserver } from "../../plugin/plugin.ts";
 import type { Event, Push } from "../../protocol/stream.ts";
 import { type Fields, type Log, type Logger, Throttle } from "../../log/log.ts";

@@ -1,8 +1,4 @@
-/**
- * Logs the state of listening ports and their TLS and key files.
- *
- * @module
- */
+/** Logs the state of listening ports and their TLS and key files. */
 import type { Log } from "../../log/log.ts";
 import type { Exposure, PortObserver } from "../../net/listen/listeners.ts";
 

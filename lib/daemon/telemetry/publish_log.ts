@@ -1,8 +1,4 @@
-/**
- * Logs published, held and saved snapshots.
- *
- * @module
- */
+/** Logs published, held and saved snapshots. */
 import { explain, type Fields, type Log, type Logger, type Throttle } from "../../log/log.ts";
 import type { Cause } from "../../model/cause.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";

@@ -1,8 +1,4 @@
-/**
- * Observers that log events of remote sources, both received and pulled.
- *
- * @module
- */
+/** Observers that log events of remote sources, both received and pulled. */
 import type { PullObserver } from "../../plugin/source.ts";
 import { explain, type Log, type Logger, Throttle } from "../../log/log.ts";
 import type { SourceEvent } from "../../ingest/source_events.ts";

@@ -1,8 +1,4 @@
-/**
- * Fans events out to the log, the metrics and the event log.
- *
- * @module
- */
+/** Fans events out to the log, the metrics and the event log. */
 import type { PullObserver } from "../../plugin/source.ts";
 import type { LinkObserver } from "../../plugin/plugin.ts";
 import { combineObservers } from "../../server/session/session_info.ts";

@@ -1,8 +1,6 @@
 /**
  * Packs a source's held set into its accepted set under prefixed kinds, so that one file and one
  * journal record update both atomically.
- *
- * @module
  */
 import type { SourceSet, SourceState } from "../received.ts";
 

@@ -1,8 +1,6 @@
 /**
  * An in-memory store for the resource sets of sources, used when the folder is not writable and in
  * tests.
- *
- * @module
  */
 import type { Finding } from "../../model/finding.ts";
 import type { SourceStore, StoredSource } from "../received.ts";

@@ -1,8 +1,6 @@
 /**
  * Opens the store for the resource sets of sources. If the folder is not writable, falls back to
  * memory, seeded from whatever is still readable, until the folder becomes writable.
- *
- * @module
  */
 import { errorMessage } from "../../base/error_message.ts";
 import type { Finding } from "../../model/finding.ts";

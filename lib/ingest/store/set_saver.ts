@@ -1,8 +1,4 @@
-/**
- * Saves the state of one source, and bounds how long publishing and the ACK wait for that.
- *
- * @module
- */
+/** Saves the state of one source, and bounds how long publishing and the ACK wait for that. */
 import type { Backoff } from "../../base/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
 import { Saver } from "../../store/saver.ts";

@@ -1,7 +1,5 @@
 /**
  * Computes the difference between two resource sets of a source, so that only changes are written.
- *
- * @module
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";

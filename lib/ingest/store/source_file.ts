@@ -17,8 +17,6 @@
  *
  * See `lib/store/sections.ts` for the layout of a section. Reading verifies the checksums, and each
  * kind's version after the last record, recomputed from resource names and versions.
- *
- * @module
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";

@@ -1,8 +1,4 @@
-/**
- * File names in the source store.
- *
- * @module
- */
+/** File names in the source store. */
 import { contentHash } from "../../wire/hash.ts";
 
 const NAME = /^[0-9a-f]{16}\.(source)(?:\.(tmp|damaged))?$/;

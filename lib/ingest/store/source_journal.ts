@@ -1,8 +1,4 @@
-/**
- * Writes a source file in full once, then appends changes to it.
- *
- * @module
- */
+/** Writes a source file in full once, then appends changes to it. */
 import type { FileSystem, WritableFile } from "../../store/file_system.ts";
 import type { StoreFolder } from "../../store/store_folder.ts";
 import type { StoredSource } from "../received.ts";

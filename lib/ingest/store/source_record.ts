@@ -10,8 +10,6 @@
  * needs no fsync of its own. Invalid bytes that are followed by a seal were therefore once a valid
  * record, and the disk has corrupted them. Without a seal, the write was incomplete or the cause
  * cannot be determined, and only the last change is dropped.
- *
- * @module
  */
 import { CHECKSUM_LENGTH, checksumOf, equalBytes } from "../../store/sections.ts";
 

@@ -10,8 +10,6 @@
  * A record that a killed process appended but did not sync is read at the next start, and can still
  * be lost in a power failure. The source then resends the change, because Pinnace reports which
  * versions it has.
- *
- * @module
  */
 import { join } from "node:path";
 import { errorMessage } from "../../base/error_message.ts";

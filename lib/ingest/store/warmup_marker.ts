@@ -1,8 +1,6 @@
 /**
  * The file `<store>/warmup`. It exists while the stored snapshot may lack an expected source, and
  * lists the sources that have synced so far.
- *
- * @module
  */
 import { errorMessage } from "../../base/error_message.ts";
 import { decodeJsonFile, encodeJsonFile } from "../../store/json_file.ts";

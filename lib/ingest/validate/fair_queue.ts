@@ -1,8 +1,6 @@
 /**
  * A fair queue for work items of very different sizes. Large items do not delay small ones and are
  * not starved, and one producer's backlog does not delay the others.
- *
- * @module
  */
 
 interface QueueEntry<T> {

@@ -1,8 +1,6 @@
 /**
  * Collects a bounded list of findings for a push, and formats the rejection message for the
  * source's operator.
- *
- * @module
  */
 import type { Finding } from "../../model/finding.ts";
 

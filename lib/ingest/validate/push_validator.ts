@@ -1,8 +1,6 @@
 /**
  * The main thread's side of push validation. Sends pushes to a worker, and replaces a worker that
  * fails or hangs.
- *
- * @module
  */
 import { errorMessage } from "../../base/error_message.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";

@@ -1,8 +1,6 @@
 /**
  * Decodes MCP pushes, xDS responses (state-of-the-world and delta) and plugin services into one
  * form.
- *
- * @module
  */
 import { convertService } from "../../convert/convert.ts";
 import type { Service } from "../../model/service.ts";

@@ -1,8 +1,4 @@
-/**
- * Validates a push from a source. A push is accepted or rejected as a whole.
- *
- * @module
- */
+/** Validates a push from a source. A push is accepted or rejected as a whole. */
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
 import { isTrigger } from "../../model/kind.ts";

@@ -1,8 +1,4 @@
-/**
- * Validates one resource received from a source.
- *
- * @module
- */
+/** Validates one resource received from a source. */
 import { CREATE_TIME, encodeResource, isExplicitTime } from "../../convert/encode_resource.ts";
 import { rulesOf } from "../../convert/rules/kind_rules.ts";
 import {

@@ -1,8 +1,4 @@
-/**
- * The worker's side of push validation.
- *
- * @module
- */
+/** The worker's side of push validation. */
 import { validatePush } from "./validate_push.ts";
 import { buffersOf, packResult, type ValidationReply, type ValidationRequest } from "./messages.ts";
 

@@ -1,8 +1,6 @@
 /**
  * Verifies JWTs (RFC 7519) against a JWKS file that may be replaced at any time. Keys are never
  * fetched, even if a token's header names a URL.
- *
- * @module
  */
 import { createLocalJWKSet, errors, type JWTPayload, jwtVerify, type JWTVerifyOptions } from "jose";
 import type { Bearer, Denial, JwtSettings } from "../../model/access.ts";

@@ -1,8 +1,4 @@
-/**
- * Authenticates the bearer tokens of one port: static tokens from files, and JWTs.
- *
- * @module
- */
+/** Authenticates the bearer tokens of one port: static tokens from files, and JWTs. */
 import { expandFile } from "../../config/settings/expand_files.ts";
 import {
   acceptsBearerTokens,

@@ -1,8 +1,4 @@
-/**
- * Loads the static tokens of sources and other callers from files that may change at any time.
- *
- * @module
- */
+/** Loads the static tokens of sources and other callers from files that may change at any time. */
 import { errorMessage } from "../../base/error_message.ts";
 import { ContentWatch } from "../../base/content_watch.ts";
 import { readSmallFile } from "../../base/small_file.ts";

@@ -1,8 +1,4 @@
-/**
- * Authorizes each stream before a service sees it, and rechecks it for as long as it is open.
- *
- * @module
- */
+/** Authorizes each stream before a service sees it, and rechecks it for as long as it is open. */
 import { type Denial, type Grant, scopeKey } from "../../model/access.ts";
 import type { Clock } from "../../base/clock.ts";
 import { inBatches } from "../../base/slices.ts";

@@ -1,8 +1,6 @@
 /**
  * Looks up tokens by their hash. A lookup costs one hash regardless of the number of tokens, and
  * its timing reveals nothing about them.
- *
- * @module
  */
 import { createHash } from "node:crypto";
 

@@ -1,8 +1,4 @@
-/**
- * Opens a tunnel through an HTTP proxy with the CONNECT method.
- *
- * @module
- */
+/** Opens a tunnel through an HTTP proxy with the CONNECT method. */
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { formatHostPort } from "../../base/host_port.ts";

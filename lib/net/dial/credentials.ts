@@ -1,8 +1,6 @@
 /**
  * Channel credentials that insert an `Http2Filter` under the grpc-js client, through the extension
  * point that grpc-js uses for its own TLS.
- *
- * @module
  */
 import type { Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";

@@ -1,8 +1,4 @@
-/**
- * Opens an outbound bidirectional gRPC stream on a dedicated channel.
- *
- * @module
- */
+/** Opens an outbound bidirectional gRPC stream on a dedicated channel. */
 import * as grpc from "@grpc/grpc-js";
 import type { NetConnectOpts, Socket } from "node:net";
 import { errorMessage } from "../../base/error_message.ts";

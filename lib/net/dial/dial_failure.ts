@@ -1,8 +1,4 @@
-/**
- * Builds the error messages for failed outbound calls.
- *
- * @module
- */
+/** Builds the error messages for failed outbound calls. */
 import * as grpc from "@grpc/grpc-js";
 import type { Violation } from "../http2/frame_rules.ts";
 import type { DrainNotice } from "../http2/frame_scanner.ts";

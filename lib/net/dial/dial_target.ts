@@ -1,8 +1,6 @@
 /**
  * Dials a sink or pull source with its TLS settings, token and proxy. Files are read on every
  * attempt, so rotated credentials take effect on the next connection.
- *
- * @module
  */
 import type { ClientTlsSettings } from "../../model/settings.ts";
 import { readClientTls } from "../tls/client_tls.ts";

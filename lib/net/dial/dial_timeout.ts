@@ -1,8 +1,4 @@
-/**
- * Applies one timeout to all stages of opening a stream.
- *
- * @module
- */
+/** Applies one timeout to all stages of opening a stream. */
 import type { Clock } from "../../base/clock.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
 import { untilAborted } from "../../base/until_aborted.ts";

@@ -1,8 +1,4 @@
-/**
- * The `Wire` implementation for outbound streams.
- *
- * @module
- */
+/** The `Wire` implementation for outbound streams. */
 import type * as grpc from "@grpc/grpc-js";
 import type { Message } from "../../wire/compose.ts";
 import type { Wire } from "../grpc/piece_stream.ts";

@@ -1,8 +1,4 @@
-/**
- * The production implementations of `Resolve` and `Dial`, using the system resolver and clock.
- *
- * @module
- */
+/** The production implementations of `Resolve` and `Dial`, using the system resolver and clock. */
 import type { LimitSettings } from "../../model/settings.ts";
 import { type Dial, dialTarget } from "./dial_target.ts";
 import { systemLookups } from "../dns/shared_lookups.ts";

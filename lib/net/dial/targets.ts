@@ -1,8 +1,4 @@
-/**
- * Converts dial settings to a target with variables expanded and absolute paths.
- *
- * @module
- */
+/** Converts dial settings to a target with variables expanded and absolute paths. */
 import { expandDial } from "../../config/settings/expand_dial.ts";
 import type { Proxy } from "../../config/settings/proxy.ts";
 import type { DialSettings } from "../../model/settings.ts";

@@ -1,8 +1,4 @@
-/**
- * Opens TCP connections whose connection attempt can be cancelled.
- *
- * @module
- */
+/** Opens TCP connections whose connection attempt can be cancelled. */
 import net from "node:net";
 import { systemLookups } from "../dns/shared_lookups.ts";
 

@@ -8,8 +8,6 @@
  * The caller opens the connections, so that an unanswered attempt can be cancelled. grpc-js
  * connects in `tcpConnect` of each subchannel's connector, and waits there for the system timeout
  * even after the client is closed.
- *
- * @module
  */
 import type { NetConnectOpts, Socket } from "node:net";
 import * as grpc from "@grpc/grpc-js";

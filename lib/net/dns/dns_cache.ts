@@ -1,8 +1,6 @@
 /**
  * Resolves DNS names for clients that cannot resolve them. Names are refreshed periodically, so
  * that client views follow address changes.
- *
- * @module
  */
 import { isIP } from "node:net";
 import type { Addresses } from "../../model/service.ts";

@@ -1,8 +1,6 @@
 /**
  * Repeated DNS lookups of one name, with a timeout. A system lookup may hang and cannot be
  * cancelled.
- *
- * @module
  */
 import type { Clock } from "../../base/clock.ts";
 import { untilAborted } from "../../base/until_aborted.ts";

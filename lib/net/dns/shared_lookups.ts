@@ -2,8 +2,6 @@
  * Limits the DNS lookups of the whole process. A system lookup cannot be cancelled, and it occupies
  * one of the few threads that file I/O and listening also need. Only a few run at once, and names
  * that hang leave capacity for names that resolve.
- *
- * @module
  */
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";

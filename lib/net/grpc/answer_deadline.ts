@@ -1,8 +1,4 @@
-/**
- * A deadline for a peer's response that does not expire in the middle of a transfer.
- *
- * @module
- */
+/** A deadline for a peer's response that does not expire in the middle of a transfer. */
 import type { Clock } from "../../base/clock.ts";
 import { DEFAULT_MAX_FRAME_SIZE } from "../http2/frames.ts";
 import type { Traffic } from "../http2/traffic.ts";

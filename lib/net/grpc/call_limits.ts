@@ -1,8 +1,6 @@
 /**
  * Enforces `limits` on the calls of one connection: stream count, request rate, header size and
  * time to the first request. Each message costs two token bucket updates and no timer.
- *
- * @module
  */
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import type { Bounds, LimitName } from "../../model/bounds.ts";

@@ -1,8 +1,4 @@
-/**
- * Helpers for using grpc-js with raw bytes and plain objects instead of codecs and `Metadata`.
- *
- * @module
- */
+/** Helpers for using grpc-js with raw bytes and plain objects instead of codecs and `Metadata`. */
 import { Buffer } from "node:buffer";
 import * as grpc from "@grpc/grpc-js";
 

@@ -1,8 +1,4 @@
-/**
- * Implements `grpc.health.v1.Health` for load balancers and Kubernetes probes.
- *
- * @module
- */
+/** Implements `grpc.health.v1.Health` for load balancers and Kubernetes probes. */
 import {
   healthCheckRequestCodec,
   healthCheckResponseCodec,

@@ -1,8 +1,6 @@
 /**
  * Hooks into the grpc-js server to expose the HTTP/2 stream and the `Http2Filter` under each call.
  * It relies on the private `createHttp2Server` (grpc-js 1.14.7); a test fails if that changes.
- *
- * @module
  */
 import type { Http2Server, Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { setImmediate } from "node:timers";

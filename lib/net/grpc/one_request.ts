@@ -1,8 +1,6 @@
 /**
  * Handles unary and server-streaming methods. On the wire they are ordinary streams with exactly
  * one request.
- *
- * @module
  */
 import { errorMessage } from "../../base/error_message.ts";
 import type { Message } from "../../wire/compose.ts";

@@ -2,8 +2,6 @@
  * Works around header and trailer bugs in grpc-js 1.14.7. It sends `grpc-message` with status OK,
  * pads the base64 of `-bin` values, takes an HTTP status from a constant that Deno 2.9 lacks, and
  * responds to destroyed streams.
- *
- * @module
  */
 import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 

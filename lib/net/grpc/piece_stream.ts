@@ -1,8 +1,6 @@
 /**
  * The stream logic shared by inbound and outbound calls. A stream writes one message at a time, in
  * pieces, buffers requests until a handler is set, and ends only once.
- *
- * @module
  */
 import { errorMessage } from "../../base/error_message.ts";
 import type { Message } from "../../wire/compose.ts";

@@ -2,8 +2,6 @@
  * Frames gRPC messages as writes of bounded size, for outbound streams. The runtime retains the
  * capacity of a stream's largest write until the stream ends, so large pieces are split. Small
  * pieces are coalesced.
- *
- * @module
  */
 import type { Message } from "../../wire/compose.ts";
 import { writeUint32 } from "../http2/frames.ts";

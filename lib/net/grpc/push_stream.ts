@@ -1,8 +1,6 @@
 /**
  * The interface of a bidirectional stream of encoded messages, inbound or outbound. It hides gRPC
  * and HTTP/2 from services and dialers.
- *
- * @module
  */
 import type { Grant } from "../../model/access.ts";
 import type { LimitName } from "../../model/bounds.ts";

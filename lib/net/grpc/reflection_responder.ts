@@ -1,8 +1,4 @@
-/**
- * Builds gRPC reflection responses: the list of services and their .proto file descriptors.
- *
- * @module
- */
+/** Builds gRPC reflection responses: the list of services and their .proto file descriptors. */
 import type { DescribedFile, ProtoFiles } from "../../wire/proto_files.ts";
 import type {
   ServerReflectionRequest,

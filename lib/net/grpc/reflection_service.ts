@@ -1,8 +1,6 @@
 /**
  * Implements `grpc.reflection.v1.ServerReflection` and the older `v1alpha`, for tools such as
  * grpcurl.
- *
- * @module
  */
 import { ProtoFiles } from "../../wire/proto_files.ts";
 import {

@@ -1,8 +1,4 @@
-/**
- * Handles streams on which each request gets one response, in order.
- *
- * @module
- */
+/** Handles streams on which each request gets one response, in order. */
 import { type StreamHandler, tooLarge } from "./one_request.ts";
 import type { EndStatus, PushStream } from "./push_stream.ts";
 import type { Attachment, Sender } from "./sender.ts";

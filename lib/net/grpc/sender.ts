@@ -2,8 +2,6 @@
  * Schedules the writes of all streams. Streams share a budget of in-flight bytes and are served in
  * FIFO order. A message is built only when it can be written, so a slow peer gets the newest state
  * instead of a backlog.
- *
- * @module
  */
 import { setImmediate } from "node:timers";
 import { errorMessage } from "../../base/error_message.ts";

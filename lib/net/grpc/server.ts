@@ -2,8 +2,6 @@
  * The gRPC server. It serves bidirectional streams of encoded messages on injected connections.
  * Messages are written as shared pieces, bypassing the serializer of grpc-js, which would copy
  * them.
- *
- * @module
  */
 import { constants, type ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";

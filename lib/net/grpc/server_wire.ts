@@ -1,8 +1,4 @@
-/**
- * The `Wire` implementation for inbound streams.
- *
- * @module
- */
+/** The `Wire` implementation for inbound streams. */
 import { constants, type ServerHttp2Stream } from "node:http2";
 import * as grpc from "@grpc/grpc-js";
 import type { Message } from "../../wire/compose.ts";

@@ -1,8 +1,4 @@
-/**
- * Helpers for the auxiliary gRPC services, such as health and reflection.
- *
- * @module
- */
+/** Helpers for the auxiliary gRPC services, such as health and reflection. */
 import type { MessageCodec } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
 import type { EndStatus } from "./push_stream.ts";

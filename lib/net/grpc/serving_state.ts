@@ -1,8 +1,4 @@
-/**
- * The observable serving state that health checks report.
- *
- * @module
- */
+/** The observable serving state that health checks report. */
 
 /** Whether the process has something to serve and is accepting clients. */
 export class ServingState {

@@ -2,8 +2,6 @@
  * The HTTP client of the webhook, `verify` and the admin commands. It replaces `fetch`, which sends
  * loopback requests to a proxy and does not let us verify the server's chain. It follows no
  * redirects, because they would take a token to a server that was not configured.
- *
- * @module
  */
 import http from "node:http";
 import { formatHostPort } from "../../base/host_port.ts";

@@ -1,8 +1,6 @@
 /**
  * JSON requests over HTTP, with a timeout. Errors name only the URL's origin, because its path and
  * query may be secret, as in chat webhooks.
- *
- * @module
  */
 import {
   describeStatus,

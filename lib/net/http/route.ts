@@ -1,7 +1,5 @@
 /**
  * Opens the connection for an HTTP request: direct or through a proxy, with verified TLS for https.
- *
- * @module
  */
 import type { Socket } from "node:net";
 import type { ProxyServer } from "../../model/proxy_server.ts";

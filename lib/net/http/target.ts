@@ -1,8 +1,4 @@
-/**
- * Converts the settings of an HTTP endpoint into a call target.
- *
- * @module
- */
+/** Converts the settings of an HTTP endpoint into a call target. */
 import { requestProxy } from "../../config/settings/environment_proxy.ts";
 import { expandTls } from "../../config/settings/expand_dial.ts";
 import { expandFile, type ExpansionFailure } from "../../config/settings/expand_files.ts";

@@ -2,8 +2,6 @@
  * DATA framing and outbound flow control for one server connection (RFC 9113, sections 6.1 and
  * 6.9). The runtime's HTTP/2 handles everything else and never sees these bytes (ADR 12).
  * This module does no I/O: the caller reports frames and supplies the buffers to fill.
- *
- * @module
  */
 import {
   DEFAULT_MAX_FRAME_SIZE,

@@ -2,8 +2,6 @@
  * Writes a connection's DATA frames to its socket in batches. A socket that accepts a batch
  * immediately keeps no reference to it, so all connections share one buffer and a push allocates
  * almost nothing.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";

@@ -2,8 +2,6 @@
  * A Duplex between a socket and an HTTP/2 session. Every byte passes through it before reaching the
  * runtime's HTTP/2, because some well-formed frames crash or hang the runtime (ADR 1). It also
  * enforces the limits against abusive peers.
- *
- * @module
  */
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";

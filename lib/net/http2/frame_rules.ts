@@ -1,8 +1,6 @@
 /**
  * Decides whether an inbound frame reaches the runtime's HTTP/2, is dropped, or ends the
  * connection. It checks only for malformed frames and floods, and leaves the rest to the runtime.
- *
- * @module
  */
 import { type Bounds, DEFAULT_BOUNDS, type LimitName } from "../../model/bounds.ts";
 import { type Rate, TokenBucket } from "../../base/token_bucket.ts";

@@ -1,8 +1,6 @@
 /**
  * Tracks the frame boundaries of one HTTP/2 connection in both directions, across arbitrary chunks.
  * It drops or rejects the frames that must not reach the runtime's HTTP/2, and does no I/O.
- *
- * @module
  */
 import type { DataFrames } from "./data_frames.ts";
 import {

@@ -1,8 +1,4 @@
-/**
- * The parts of HTTP/2 framing that `Http2Filter` needs (RFC 9113, sections 4 and 6).
- *
- * @module
- */
+/** The parts of HTTP/2 framing that `Http2Filter` needs (RFC 9113, sections 4 and 6). */
 
 /** Bytes of a frame header: length (3), type (1), flags (1), stream (4). */
 export const FRAME_HEADER_LENGTH = 9;

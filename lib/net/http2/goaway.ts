@@ -1,8 +1,4 @@
-/**
- * Rejects a connection with a reason, before an HTTP/2 session exists.
- *
- * @module
- */
+/** Rejects a connection with a reason, before an HTTP/2 session exists. */
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { FRAME_HEADER_LENGTH, FrameType, writeHeader, writeUint32 } from "./frames.ts";

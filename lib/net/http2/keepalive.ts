@@ -1,8 +1,6 @@
 /**
  * HTTP/2 keepalive that accepts any traffic as an answer. The keepalive of grpc-js accepts only the
  * PING ACK, which on a slow link is queued behind the transfer in progress.
- *
- * @module
  */
 import type { Http2Filter } from "./filter.ts";
 

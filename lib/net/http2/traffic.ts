@@ -2,8 +2,6 @@
  * Measures the bytes that move on each stream of an HTTP/2 connection, so that timers can tell a
  * slow transfer from a dead link. A write alone is no evidence: buffers accept megabytes for a peer
  * that is gone. Sent bytes count once the peer confirms them.
- *
- * @module
  */
 
 /** Confirming fewer bytes is not progress: a proxy confirms a heartbeat even for a dead backend. */

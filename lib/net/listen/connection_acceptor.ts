@@ -1,8 +1,6 @@
 /**
  * Admits the connections of a port. It applies connection limits and the handshake deadline, runs
  * the TLS handshake if configured, and wraps the socket in an `Http2Filter`.
- *
- * @module
  */
 import type { Socket } from "node:net";
 import type {

@@ -1,8 +1,6 @@
 /**
  * Limits the total connections across all ports. Every connection uses one of the process's file
  * descriptors, and the store needs some too.
- *
- * @module
  */
 import { DEFAULT_BOUNDS } from "../../model/bounds.ts";
 import { maxConnectionsForFileLimit } from "./open_files.ts";

@@ -1,8 +1,6 @@
 /**
  * An HTTP/1.1 server, in plaintext or with the same TLS as the gRPC ports. The runtime's own server
  * cannot limit connections, request client certificates or reload certificates.
- *
- * @module
  */
 import http from "node:http";
 import net from "node:net";

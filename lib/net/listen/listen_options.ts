@@ -1,8 +1,4 @@
-/**
- * Types shared by the listener, the connection acceptor and the TLS handshake.
- *
- * @module
- */
+/** Types shared by the listener, the connection acceptor and the TLS handshake. */
 import type { Socket } from "node:net";
 import type { LimitName } from "../../model/bounds.ts";
 import type { Http2Filter, PeerIdentity } from "../http2/filter.ts";

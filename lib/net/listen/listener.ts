@@ -1,8 +1,6 @@
 /**
  * Accepts connections with `node:net` and hands those that speak HTTP/2 to a server. Other clients,
  * such as TCP probes and scanners, only hold a socket briefly.
- *
- * @module
  */
 import net from "node:net";
 import type { Bounds } from "../../model/bounds.ts";

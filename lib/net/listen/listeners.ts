@@ -2,8 +2,6 @@
  * Opens the configured ports of one server, and reopens them if the first config loaded at startup
  * differs from the stored one. A port whose TLS files are unusable stays closed until they are
  * fixed.
- *
- * @module
  */
 import { type Bounds, boundsOf } from "../../model/bounds.ts";
 import { expandAddress } from "../../config/settings/expand_address.ts";

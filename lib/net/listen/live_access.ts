@@ -1,8 +1,4 @@
-/**
- * Separates the port settings that apply live (access rules) from those that need a restart.
- *
- * @module
- */
+/** Separates the port settings that apply live (access rules) from those that need a restart. */
 import { canonicalJson } from "../../base/canonical_json.ts";
 import type { ReceiveSettings, Settings } from "../../model/settings.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Derives a connection limit from the process's open file limit.
- *
- * @module
- */
+/** Derives a connection limit from the process's open file limit. */
 
 /**
  * File descriptors reserved for everything but peer connections: a fraction of the limit, and a

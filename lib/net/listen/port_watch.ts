@@ -3,8 +3,6 @@
  * descriptors, the runtime stops accepting permanently and reports no error. Connections still
  * appear to succeed, because the kernel queues them. The watch therefore dials the port
  * periodically and checks that the connection is accepted.
- *
- * @module
  */
 import net from "node:net";
 

@@ -1,8 +1,4 @@
-/**
- * Retries opening a port whose TLS files are not usable yet, without delaying the other ports.
- *
- * @module
- */
+/** Retries opening a port whose TLS files are not usable yet, without delaying the other ports. */
 import { errorMessage } from "../../base/error_message.ts";
 import type { Settings } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";

@@ -1,8 +1,6 @@
 /**
  * Reverifies the open connections of a TLS port, because certificates expire and CAs and allowed
  * names can be removed after the handshake.
- *
- * @module
  */
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";

@@ -1,8 +1,6 @@
 /**
  * TLS for outbound connections. The files are read on every attempt, so rotation takes effect on
  * the next connection. Handshake errors state the likely cause and remedy.
- *
- * @module
  */
 import net, { type Socket } from "node:net";
 import tls from "node:tls";

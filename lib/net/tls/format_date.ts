@@ -1,8 +1,4 @@
-/**
- * Dates in messages about certificates.
- *
- * @module
- */
+/** Dates in messages about certificates. */
 
 /** Formats milliseconds since the epoch as RFC 3339, to the second. */
 export function formatCertDate(milliseconds: number): string {

@@ -4,8 +4,6 @@
  * as an extra name. Names that are invalid for their type are dropped, so that one type cannot pass
  * for another.
  * Import this module through `loadX509`.
- *
- * @module
  */
 import { isIP } from "node:net";
 import ipaddr from "ipaddr.js";

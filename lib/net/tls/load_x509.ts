@@ -1,7 +1,5 @@
 /**
  * Loads the X.509 code on first use, so that a process without TLS does not pay for its libraries.
- *
- * @module
  */
 import type * as x509 from "./x509/mod.ts";
 

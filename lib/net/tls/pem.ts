@@ -1,8 +1,4 @@
-/**
- * Finds the blocks of a PEM file (RFC 7468).
- *
- * @module
- */
+/** Finds the blocks of a PEM file (RFC 7468). */
 import { Buffer } from "node:buffer";
 
 /** One block, from its BEGIN line to its END line. */

@@ -1,8 +1,4 @@
-/**
- * Workarounds that use the runtime's private socket handles. Tests fail if the handles change.
- *
- * @module
- */
+/** Workarounds that use the runtime's private socket handles. Tests fail if the handles change. */
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";

@@ -1,8 +1,4 @@
-/**
- * The server side of a TLS handshake, including authentication and authorization of the client.
- *
- * @module
- */
+/** The server side of a TLS handshake, including authentication and authorization of the client. */
 import type { Socket } from "node:net";
 import tls from "node:tls";
 import type { SecuredSocket } from "../listen/listen_options.ts";

@@ -1,8 +1,6 @@
 /**
  * Reads the system's trusted CAs from its bundle file. The runtime's API for them needs an extra
  * permission and returns them only as they were at startup.
- *
- * @module
  */
 import { readSmallFile, type SmallFile } from "../../base/small_file.ts";
 import { TlsFilesError } from "./tls_files.ts";

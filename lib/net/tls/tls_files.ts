@@ -1,8 +1,6 @@
 /**
  * Reads and validates the certificate, key and CA files, so that a mistake produces a clear error
  * instead of a failed handshake. The contents are not cached.
- *
- * @module
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { join } from "node:path";

@@ -2,8 +2,6 @@
  * TLS for a listener, with certificate, key and client CA files that may be replaced at any time.
  * New handshakes use the new files, and connections stay open while their clients are trusted. If
  * the new files are invalid, the last good ones stay in use.
- *
- * @module
  */
 import type { Socket } from "node:net";
 import type { SecuredSocket } from "../listen/listen_options.ts";

@@ -1,8 +1,6 @@
 /**
  * AggregatedMeshConfigService, the older form of MCP used by Istio 1.0 and 1.1 sinks. It follows
  * the rules of ResourceSource, with type URLs instead of collections.
- *
- * @module
  */
 import { KINDS } from "../../model/kind.ts";
 import type { IncrementalMeshConfigRequest, MeshConfigRequest } from "../../wire/messages.ts";

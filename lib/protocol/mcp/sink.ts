@@ -5,8 +5,6 @@
  * UNIMPLEMENTED.
  *
  * See https://github.com/istio/api/tree/release-1.5/mcp.
- *
- * @module
  */
 import { isTrigger } from "../../model/kind.ts";
 import type { RequestResources, Status } from "../../wire/messages.ts";

@@ -1,8 +1,6 @@
 /**
  * Tracks the pushes of one collection requested from a source, and keeps their ACKs and NACKs in
  * order.
- *
- * @module
  */
 import type { Status } from "../../wire/messages.ts";
 

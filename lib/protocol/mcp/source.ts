@@ -3,8 +3,6 @@
  * source dials). The messages have the same roles in both.
  *
  * See https://github.com/istio/api/tree/release-1.5/mcp.
- *
- * @module
  */
 import { isTrigger } from "../../model/kind.ts";
 import type { RequestResources } from "../../wire/messages.ts";

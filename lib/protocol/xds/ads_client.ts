@@ -4,8 +4,6 @@
  * pulls the next request when it can write.
  *
  * See https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
- *
- * @module
  */
 import type { DeltaDiscoveryRequest, DiscoveryRequest } from "../../wire/messages/discovery.ts";
 import type { Status } from "../../wire/messages/common.ts";

@@ -2,8 +2,6 @@
  * The server side of delta xDS v3 (`DeltaAggregatedResources`).
  *
  * See https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
- *
- * @module
  */
 import type { DeltaDiscoveryRequest } from "../../wire/messages.ts";
 import { WILDCARD } from "../subscribed_resources.ts";

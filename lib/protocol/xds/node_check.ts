@@ -1,8 +1,4 @@
-/**
- * Checks that an xDS client identifies itself.
- *
- * @module
- */
+/** Checks that an xDS client identifies itself. */
 import type { Node } from "../../wire/messages.ts";
 import type { Failure } from "../subscriptions.ts";
 

@@ -1,8 +1,4 @@
-/**
- * A resolver for the single-type discovery services, such as CDS and EDS.
- *
- * @module
- */
+/** A resolver for the single-type discovery services, such as CDS and EDS. */
 import { XDS_TYPES, type XdsType, xdsTypeByUrl } from "../../model/xds_type.ts";
 import { quote } from "../quote.ts";
 import type { Resolver } from "../resolve.ts";

@@ -1,8 +1,6 @@
 /**
  * Resolves xDS type URLs by client kind. Every client can request Istio kinds. Envoy, gRPC and
  * Dubbo clients also get the xDS types of a client view, each with its own protocol rules.
- *
- * @module
  */
 import { MCP_RESOURCE_TYPE_URL, MESH_CONFIG_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";

@@ -1,8 +1,4 @@
-/**
- * Detects ADS responses that the client cannot ACK or NACK.
- *
- * @module
- */
+/** Detects ADS responses that the client cannot ACK or NACK. */
 import { quote } from "../quote.ts";
 
 /** Maximum length of a nonce or version, in characters. Both are stored and echoed back. */

@@ -2,8 +2,6 @@
  * The server side of state-of-the-world xDS v3 (`StreamAggregatedResources`).
  *
  * See https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
- *
- * @module
  */
 import type { DiscoveryRequest } from "../../wire/messages.ts";
 import { Machine } from "../machine.ts";

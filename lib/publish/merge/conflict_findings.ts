@@ -1,8 +1,4 @@
-/**
- * Findings for names and hosts that several sources claim.
- *
- * @module
- */
+/** Findings for names and hosts that several sources claim. */
 import { formatNames, quote } from "../../convert/rules/names.ts";
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";

@@ -1,8 +1,4 @@
-/**
- * Extracts the hosts of an encoded ServiceEntry, decoding each resource once.
- *
- * @module
- */
+/** Extracts the hosts of an encoded ServiceEntry, decoding each resource once. */
 import type { Resource } from "../../model/resource.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 

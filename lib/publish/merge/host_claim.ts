@@ -1,8 +1,4 @@
-/**
- * A ServiceEntry's claim to its hosts.
- *
- * @module
- */
+/** A ServiceEntry's claim to its hosts. */
 import { type EntryHosts, hostsOf } from "./entry_hosts.ts";
 import { namespaceOf } from "./namespace_limits.ts";
 import type { Offer } from "./offer.ts";

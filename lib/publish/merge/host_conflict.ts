@@ -1,8 +1,4 @@
-/**
- * Describes ServiceEntries that lose a host conflict.
- *
- * @module
- */
+/** Describes ServiceEntries that lose a host conflict. */
 import type { Offer } from "./offer.ts";
 
 /** An entry that is not served because an entry from another source owns one of its hosts. */

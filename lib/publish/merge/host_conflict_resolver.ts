@@ -10,8 +10,6 @@
  * 3. Source order, then resource name.
  *
  * Entries from the same source never conflict with each other.
- *
- * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";

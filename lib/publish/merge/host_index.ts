@@ -1,8 +1,6 @@
 /**
  * Indexes claims by host, and tracks which claims lead and which overreach their source's
  * namespaces.
- *
- * @module
  */
 import type { HostClaim } from "./host_claim.ts";
 import type { NamespaceLimits } from "./namespace_limits.ts";

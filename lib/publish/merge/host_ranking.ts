@@ -1,8 +1,4 @@
-/**
- * Reassigns hosts after a change, strongest claim first, visiting only the affected claims.
- *
- * @module
- */
+/** Reassigns hosts after a change, strongest claim first, visiting only the affected claims. */
 import type { HostClaim } from "./host_claim.ts";
 import type { ClaimGroup, HostIndex } from "./host_index.ts";
 import { compareOffers, type MergeSource } from "./offer.ts";

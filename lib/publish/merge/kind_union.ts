@@ -1,8 +1,4 @@
-/**
- * Merges the resources of one kind from several sources.
- *
- * @module
- */
+/** Merges the resources of one kind from several sources. */
 import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";

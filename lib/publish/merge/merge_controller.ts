@@ -1,8 +1,4 @@
-/**
- * Connects the union of local and remote resources to the publisher, the settings and the log.
- *
- * @module
- */
+/** Connects the union of local and remote resources to the publisher, the settings and the log. */
 import type { Log } from "../../log/log.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { MergeMode, ReceiveSettings } from "../../model/settings.ts";

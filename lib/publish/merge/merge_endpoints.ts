@@ -1,8 +1,6 @@
 /**
  * Merges ServiceEntries that have the same hosts by adding the endpoints of the others to the
  * first.
- *
- * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import { encodeResource } from "../../convert/encode_resource.ts";

@@ -1,8 +1,4 @@
-/**
- * Chooses which ServiceEntries with the same hosts are merged into their leader.
- *
- * @module
- */
+/** Chooses which ServiceEntries with the same hosts are merged into their leader. */
 import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import type { HostClaim } from "./host_claim.ts";

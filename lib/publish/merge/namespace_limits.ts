@@ -1,8 +1,4 @@
-/**
- * Tracks the namespaces that each source may write to.
- *
- * @module
- */
+/** Tracks the namespaces that each source may write to. */
 import { matchesAny } from "../../base/pattern.ts";
 import { OWN_PART } from "./offer.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The inputs of a merge: sources and the resources that they offer.
- *
- * @module
- */
+/** The inputs of a merge: sources and the resources that they offer. */
 import type { Resource } from "../../model/resource.ts";
 
 export { LOCAL_PART as OWN_PART } from "../source_states.ts";

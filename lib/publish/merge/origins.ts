@@ -1,8 +1,6 @@
 /**
  * Tracks the source of each served resource. Snapshots store this so that sources keep their
  * resources across a restart.
- *
- * @module
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";

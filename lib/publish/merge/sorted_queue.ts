@@ -1,8 +1,4 @@
-/**
- * A priority queue for items that arrive in batches.
- *
- * @module
- */
+/** A priority queue for items that arrive in batches. */
 
 interface Batch<T> {
   readonly items: readonly T[];

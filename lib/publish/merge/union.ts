@@ -13,8 +13,6 @@
  * A source restricted to certain namespaces cannot affect the hosts of entries elsewhere. It loses
  * such a host to a source that may also write to its namespaces, and its endpoints are not merged
  * into such entries.
- *
- * @module
  */
 import type { Finding } from "../../model/finding.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";

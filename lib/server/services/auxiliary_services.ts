@@ -1,8 +1,6 @@
 /**
  * Auxiliary gRPC services: health and reflection on every server, and client status on servers that
  * have xDS clients.
- *
- * @module
  */
 import { addClientStatus, type ClientStatusOptions } from "./client_status.ts";
 import { addHealth } from "../../net/grpc/health_service.ts";

@@ -4,8 +4,6 @@
  *
  * A Dubbo application calls it before opening a channel to its `xds://` registry, unless the
  * registry address has `secure=plaintext`, and logs the returned status.
- *
- * @module
  */
 import { CallError, type PushServer } from "../../net/grpc/server.ts";
 

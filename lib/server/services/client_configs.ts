@@ -1,8 +1,6 @@
 /**
  * Builds the `envoy.service.status.v3` entries for one client: one per resource if the client
  * subscribes by name, otherwise one per type.
- *
- * @module
  */
 import { xdsTypeByUrl } from "../../model/xds_type.ts";
 import { isPlaceholder } from "../../protocol/initial_versions.ts";

@@ -1,8 +1,6 @@
 /**
  * Implements `envoy.service.status.v3.ClientStatusDiscoveryService` (CSDS), which reports the
  * resources of each xDS client. It serves only loopback callers, because it reveals every client.
- *
- * @module
  */
 import { isLimited } from "../../model/access.ts";
 import { isLoopback } from "../../base/loopback.ts";

@@ -1,8 +1,6 @@
 /**
  * Tracks the last content that each xDS client was sent, ACKed and NACKed, per type. The client
  * status service needs this, and sessions do not keep it.
- *
- * @module
  */
 import type { Event, Push } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";

@@ -1,8 +1,4 @@
-/**
- * Unary xDS Fetch calls, which return the first response that a stream would get.
- *
- * @module
- */
+/** Unary xDS Fetch calls, which return the first response that a stream would get. */
 import type { XdsType } from "../../model/xds_type.ts";
 import type { StreamLimits } from "../../protocol/limits.ts";
 import { SotwMachine } from "../../protocol/xds/sotw.ts";

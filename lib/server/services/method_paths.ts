@@ -1,8 +1,4 @@
-/**
- * HTTP/2 paths of the xDS and MCP gRPC methods.
- *
- * @module
- */
+/** HTTP/2 paths of the xDS and MCP gRPC methods. */
 import type { XdsType } from "../../model/xds_type.ts";
 import type { AdsVariant } from "../../protocol/xds/ads_client.ts";
 

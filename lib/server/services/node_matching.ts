@@ -1,8 +1,6 @@
 /**
  * Compiles the `envoy.type.matcher.v3` node matchers that select clients in a status request.
  * Regular expressions use RE2, so matching time is linear in the input length.
- *
- * @module
  */
 import { RE2JS } from "re2js";
 import { errorMessage } from "../../base/error_message.ts";

@@ -1,8 +1,4 @@
-/**
- * Registers the ADS and MCP services. Each stream runs its own protocol state machine.
- *
- * @module
- */
+/** Registers the ADS and MCP services. Each stream runs its own protocol state machine. */
 import type { ClientKind } from "../../model/settings.ts";
 import { DeltaMachine } from "../../protocol/xds/delta.ts";
 import { STREAM_LIMITS, type StreamLimits } from "../../protocol/limits.ts";

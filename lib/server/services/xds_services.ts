@@ -1,8 +1,6 @@
 /**
  * The single-type xDS services: CDS, EDS, LDS and RDS. Each has a state-of-the-world stream, a
  * delta stream and a unary Fetch.
- *
- * @module
  */
 import type { ClientKind } from "../../model/settings.ts";
 import { XDS_TYPES, type XdsType } from "../../model/xds_type.ts";

@@ -1,8 +1,6 @@
 /**
  * Maps each peer to its view of the latest publication, using the `peers` rules. The rules can
  * change with any publication.
- *
- * @module
  */
 import type { ClientKind, PeerRule } from "../../model/settings.ts";
 import type { Publication } from "../../snapshot/cache.ts";

@@ -1,8 +1,4 @@
-/**
- * A size-limited copy of an xDS node, kept for the lifetime of its stream.
- *
- * @module
- */
+/** A size-limited copy of an xDS node, kept for the lifetime of its stream. */
 import type { Locality, Node, StringMap, Struct, Value } from "../../wire/messages.ts";
 
 /** The retained fields of an xDS node. */

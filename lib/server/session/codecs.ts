@@ -1,8 +1,4 @@
-/**
- * Request decoders and push encoders for each protocol.
- *
- * @module
- */
+/** Request decoders and push encoders for each protocol. */
 import type { Push } from "../../protocol/stream.ts";
 import { TRIGGER_COLLECTION } from "../../model/kind.ts";
 import {

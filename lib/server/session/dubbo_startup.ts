@@ -9,8 +9,6 @@
  * So a stream that goes idle during startup, before requesting endpoints, is ended with status OK.
  * This is done only a few times, because a provider-only application never requests endpoints and
  * is otherwise indistinguishable.
- *
- * @module
  */
 import type { ClientKind } from "../../model/settings.ts";
 import { xdsType } from "../../model/xds_type.ts";

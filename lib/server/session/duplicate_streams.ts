@@ -2,8 +2,6 @@
  * Detects that two addresses lead to one receiver. An edge labels each stream with its process and
  * a stream id. A receiver declines a second stream of that process and names the first. Only the
  * edge knows whether the first still works, so it either stands by or asks to replace it.
- *
- * @module
  */
 import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Tracks unacknowledged pushes, to report their age and the propagation latency of changes.
- *
- * @module
- */
+/** Tracks unacknowledged pushes, to report their age and the propagation latency of changes. */
 import type { Event, Push } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Publication } from "../../snapshot/cache.ts";

@@ -1,7 +1,5 @@
 /**
  * Tracks a stream as a member of its rollout wave: the last step that it answered, and any NACK.
- *
- * @module
  */
 import type { ReplySummary } from "../../protocol/stream.ts";
 import type { Member } from "../../rollout/member.ts";

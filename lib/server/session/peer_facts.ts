@@ -1,8 +1,4 @@
-/**
- * Collects the attributes of a peer that the `peers` rules match on.
- *
- * @module
- */
+/** Collects the attributes of a peer that the `peers` rules match on. */
 import { bearerName, isLimited } from "../../model/access.ts";
 import type { PeerFacts } from "../../view/peer_rules.ts";
 import type { Peer } from "../../net/grpc/push_stream.ts";

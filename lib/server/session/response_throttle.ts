@@ -1,8 +1,6 @@
 /**
  * Delays responses to a peer that resubscribes or NACKs in a tight loop. The peer gets the latest
  * state when the delay ends.
- *
- * @module
  */
 import type { Clock } from "../../base/clock.ts";
 import { type Rate, TokenBucket } from "../../base/token_bucket.ts";

@@ -1,8 +1,6 @@
 /**
  * A session connects one stream to its protocol state machine and to the sender. The same class
  * handles inbound streams and dial-outs.
- *
- * @module
  */
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";

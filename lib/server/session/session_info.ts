@@ -1,8 +1,4 @@
-/**
- * The read-only view of a session, and the interfaces for its codec and observers.
- *
- * @module
- */
+/** The read-only view of a session, and the interfaces for its codec and observers. */
 import type { ClientKind } from "../../model/settings.ts";
 import type { Event, Push, SubscriptionStatus, TransitionPhase } from "../../protocol/stream.ts";
 import type { Member } from "../../rollout/member.ts";

@@ -1,8 +1,4 @@
-/**
- * The registry of live sessions. It passes new publications to them and lists them for status.
- *
- * @module
- */
+/** The registry of live sessions. It passes new publications to them and lists them for status. */
 import type { DesiredState } from "./membership.ts";
 import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import type { ClientKind, SinkSettings } from "../../model/settings.ts";

@@ -2,8 +2,6 @@
  * Resends endpoints to a client that uses separate CDS and EDS streams. After a cluster changes,
  * Envoy waits for its endpoints even if they are unchanged. On a single ADS stream, the state
  * machine handles this itself.
- *
- * @module
  */
 import { xdsType } from "../../model/xds_type.ts";
 import type { Event } from "../../protocol/stream.ts";

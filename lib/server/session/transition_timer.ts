@@ -1,8 +1,6 @@
 /**
  * Times out cluster transitions, so that a client that rejects a cluster does not keep its old
  * routes forever.
- *
- * @module
  */
 import type { TransitionStatus } from "../../protocol/stream.ts";
 import type { Clock } from "../../base/clock.ts";

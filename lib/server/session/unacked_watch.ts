@@ -1,8 +1,6 @@
 /**
  * Detects peers that receive a push and never ACK or NACK it. Such a peer would get no further
  * pushes of that type, so its stream is ended to make it start over.
- *
- * @module
  */
 import type { SessionInfo } from "./session_info.ts";
 

@@ -1,8 +1,6 @@
 /**
  * Keeps separate assignments for each wave. Waves can be at different snapshots, so each has its
  * own client views, which follow that wave's snapshots in order.
- *
- * @module
  */
 import type { Publication } from "../../snapshot/cache.ts";
 import type { ClientViews } from "../../view/client_views.ts";

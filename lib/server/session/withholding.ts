@@ -1,8 +1,6 @@
 /**
  * Withholds discovery responses and pushes while the published snapshot is known to be incomplete.
  * Peers treat a resource missing from a response as deleted, but keep their state while they wait.
- *
- * @module
  */
 
 /** Maximum length of the header value, in characters. */

@@ -1,8 +1,6 @@
 /**
  * Keeps a link to every address behind a sink's host name. The name is resolved periodically, to
  * follow replicas that come and go.
- *
- * @module
  */
 import { isIP } from "node:net";
 import { errorMessage } from "../../base/error_message.ts";

@@ -1,8 +1,4 @@
-/**
- * Adds the likely cause and the remedy to the error with which a sink's stream ended.
- *
- * @module
- */
+/** Adds the likely cause and the remedy to the error with which a sink's stream ended. */
 
 /** Describes a stream that the other side ended. */
 export interface SinkEnd {

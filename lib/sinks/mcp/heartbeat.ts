@@ -1,8 +1,6 @@
 /**
  * Detects a dead stream to a sink. The heartbeat is MCP's trigger message, which every sink answers.
  * HTTP/2 PINGs would not do: they stop at a gRPC proxy, and Go servers reject frequent ones.
- *
- * @module
  */
 import type { Session } from "../../server/session/session.ts";
 import type { Traffic } from "../../net/http2/traffic.ts";

@@ -1,8 +1,4 @@
-/**
- * Decides whether a sink lacks the current data of its wave, why, and since when.
- *
- * @module
- */
+/** Decides whether a sink lacks the current data of its wave, why, and since when. */
 import { KINDS } from "../../model/kind.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
 import type { SessionInfo } from "../../server/session/session_info.ts";

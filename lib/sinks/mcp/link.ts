@@ -1,8 +1,4 @@
-/**
- * Keeps a stream open to one address of a remote ResourceSink, and redials it when it fails.
- *
- * @module
- */
+/** Keeps a stream open to one address of a remote ResourceSink, and redials it when it fails. */
 import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
 import {
   HEARTBEAT_HEADER,

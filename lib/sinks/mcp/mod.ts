@@ -1,8 +1,4 @@
-/**
- * MCP dial-out: pushes to a remote ResourceSink. This is the default kind of sink.
- *
- * @module
- */
+/** MCP dial-out: pushes to a remote ResourceSink. This is the default kind of sink. */
 import type { McpSinkSettings } from "../../model/settings.ts";
 import type { Sink } from "../../plugin/sink.ts";
 

@@ -1,8 +1,6 @@
 /**
  * Schedules collection requests. A source that may close the stream on an unsupported collection is
  * asked for one at a time, and skipped collections are retried later.
- *
- * @module
  */
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";

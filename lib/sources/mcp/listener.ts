@@ -1,8 +1,6 @@
 /**
  * The receiver's listener: a separate gRPC server and port that serves MCP's ResourceSink to
  * sources.
- *
- * @module
  */
 import { acceptsBearerTokens } from "../../model/access.ts";
 import { boundsOf } from "../../model/bounds.ts";

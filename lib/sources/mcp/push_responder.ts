@@ -1,8 +1,4 @@
-/**
- * Sends the ACKs and NACKs of one stream, and delays repeated NACKs.
- *
- * @module
- */
+/** Sends the ACKs and NACKs of one stream, and delays repeated NACKs. */
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { PushHead } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";

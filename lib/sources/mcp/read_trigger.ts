@@ -1,8 +1,4 @@
-/**
- * Recognizes a source's trigger messages without decoding large pushes.
- *
- * @module
- */
+/** Recognizes a source's trigger messages without decoding large pushes. */
 import { isTrigger } from "../../model/kind.ts";
 import type { PushHead } from "../../ingest/received.ts";
 import { resourcesCodec } from "../../wire/messages.ts";

@@ -1,8 +1,4 @@
-/**
- * The MCP ResourceSink service. Identifies and authorizes each source, and tracks its streams.
- *
- * @module
- */
+/** The MCP ResourceSink service. Identifies and authorizes each source, and tracks its streams. */
 import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
 import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { scopeKey } from "../../model/access.ts";

@@ -1,8 +1,4 @@
-/**
- * The dependencies of a receiver stream, and the construction of its state machine.
- *
- * @module
- */
+/** The dependencies of a receiver stream, and the construction of its state machine. */
 import { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";

@@ -1,8 +1,4 @@
-/**
- * Events and status of the receiver's streams, for logs, metrics and the admin API.
- *
- * @module
- */
+/** Events and status of the receiver's streams, for logs, metrics and the admin API. */
 import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
 import type { PushHead } from "../../ingest/received.ts";
 import type { Status } from "../../wire/messages.ts";

@@ -1,8 +1,6 @@
 /**
  * Handles one inbound ResourceSink stream. Each push is validated and saved before it is
  * acknowledged.
- *
- * @module
  */
 import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";

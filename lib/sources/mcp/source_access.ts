@@ -1,8 +1,4 @@
-/**
- * Authenticates and authorizes streams on the `receive` port.
- *
- * @module
- */
+/** Authenticates and authorizes streams on the `receive` port. */
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { ListenersOptions } from "../../net/listen/listeners.ts";
 import { expandAddress } from "../../config/settings/expand_address.ts";

@@ -1,8 +1,6 @@
 /**
  * The state of an inbound source that is kept between its streams: unsupported collections,
  * takeovers and backoff.
- *
- * @module
  */
 import { DIAL_BACKOFF } from "../../base/backoff.ts";
 import { RetryBackoff } from "../../base/pace.ts";

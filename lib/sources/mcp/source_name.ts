@@ -1,8 +1,6 @@
 /**
  * Determines the name and permissions of an inbound source. The name comes from its certificate,
  * then its token, then its instance header or address if authentication is optional.
- *
- * @module
  */
 import { isIP } from "node:net";
 import { bearerName, bearerToken } from "../../model/access.ts";

@@ -1,8 +1,6 @@
 /**
  * Detects a dead source behind a gRPC proxy. The proxy answers our PINGs itself, so only the stream
  * shows whether the source is alive. A Pinnace source announces its heartbeat in a header.
- *
- * @module
  */
 import { HEARTBEAT_HEADER } from "../../model/stream_headers.ts";
 import type { Clock } from "../../base/clock.ts";

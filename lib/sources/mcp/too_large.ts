@@ -1,8 +1,4 @@
-/**
- * Reports an oversized push as a rejection that names the setting to change.
- *
- * @module
- */
+/** Reports an oversized push as a rejection that names the setting to change. */
 import type { RejectedPush } from "../../ingest/source_registry.ts";
 
 /** Matches the error message of grpc-js 1.14.7. */

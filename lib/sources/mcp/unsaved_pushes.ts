@@ -2,8 +2,6 @@
  * Tracks valid pushes that could not be saved. Sources do not resend a rejected push on the same
  * stream, whatever the status code, but all resend after reconnecting. The stream is therefore
  * closed unless a later push is saved first.
- *
- * @module
  */
 import type { Clock } from "../../base/clock.ts";
 import type { RetryBackoff } from "../../base/pace.ts";

@@ -2,8 +2,6 @@
  * Tells an edge that its push is still arriving. The edge's heartbeat is queued behind the push, so
  * the receiver answers it in advance. Unlike a PING or WINDOW_UPDATE, that answer crosses gRPC
  * proxies, and every Pinnace release accepts it.
- *
- * @module
  */
 import { TRIGGER_COLLECTION } from "../../model/kind.ts";
 import { requestResourcesCodec } from "../../wire/messages.ts";

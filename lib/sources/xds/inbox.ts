@@ -1,8 +1,6 @@
 /**
  * A bounded queue of responses awaiting validation. A state-of-the-world response replaces any
  * queued response of the same type.
- *
- * @module
  */
 import type { AdsVariant } from "../../protocol/xds/ads_client.ts";
 import type { DiscoveryHead } from "../../wire/discovery_head.ts";

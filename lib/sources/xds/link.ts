@@ -1,8 +1,6 @@
 /**
  * Keeps one stream open to an MCP-over-xDS server, reconnecting indefinitely. After a failure, it
  * tries the next address that the server's name resolves to.
- *
- * @module
  */
 import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";

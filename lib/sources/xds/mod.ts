@@ -1,8 +1,4 @@
-/**
- * xDS pull: subscribes to the Istio resources of an MCP-over-xDS server.
- *
- * @module
- */
+/** xDS pull: subscribes to the Istio resources of an MCP-over-xDS server. */
 import type { XdsSourceSettings } from "../../model/settings.ts";
 import type { Source } from "../../plugin/source.ts";
 

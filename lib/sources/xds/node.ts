@@ -1,8 +1,4 @@
-/**
- * The xDS node that Pinnace presents to an upstream server, and the detection of pull loops.
- *
- * @module
- */
+/** The xDS node that Pinnace presents to an upstream server, and the detection of pull loops. */
 import type { Node } from "../../wire/messages.ts";
 import type { SessionInfo } from "../../server/session/session_info.ts";
 

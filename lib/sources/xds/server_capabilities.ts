@@ -7,8 +7,6 @@
  *
  * All of this is reset when the server is unreachable, because a different server may come back. A
  * rejected type is requested again on the first stream that opens an hour or more later.
- *
- * @module
  */
 import { type Kind, kindByTypeUrl, KINDS } from "../../model/kind.ts";
 import type { AdsType, AdsVariant } from "../../protocol/xds/ads_client.ts";

@@ -1,8 +1,6 @@
 /**
  * Runs one ADS stream to an upstream server. Each response is validated, stored and then ACKed or
  * NACKed, one at a time and in order of arrival.
- *
- * @module
  */
 import { WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";

@@ -4,8 +4,6 @@
  * Some servers serve a kind under only one type URL and return empty responses for the others. An
  * empty response is therefore deferred until the older versions have been requested. If several
  * versions have resources, only the first is used, because they hold the same objects.
- *
- * @module
  */
 import type { ValidationResult } from "../../ingest/received.ts";
 import type { ServerCapabilities } from "./server_capabilities.ts";

@@ -1,8 +1,4 @@
-/**
- * Translates a service into a Dubbo application that has a provider at each endpoint.
- *
- * @module
- */
+/** Translates a service into a Dubbo application that has a provider at each endpoint. */
 import type { Addresses, Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Contribution, Part, ViewFinding } from "../translator.ts";

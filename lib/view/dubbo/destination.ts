@@ -4,8 +4,6 @@
  * Dubbo reads only the cluster name from a route. Once it has subscribed to a cluster's endpoints,
  * it keeps applying their updates even after the route names another cluster. A service therefore
  * keeps one cluster, and its traffic rules change which endpoints that cluster holds.
- *
- * @module
  */
 import type { Endpoint, ServicePort } from "../../model/service.ts";
 import type { HttpMatch, WeightedTarget } from "../served_service.ts";

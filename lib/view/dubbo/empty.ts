@@ -1,8 +1,6 @@
 /**
  * Builds empty resources for names that do not exist. A Dubbo application retries every 3 s until
  * it receives every name that it requested, and an empty resource ends the loop.
- *
- * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import type { XdsTypeName } from "../../model/xds_type.ts";

@@ -1,8 +1,6 @@
 /**
  * Builds ClusterLoadAssignment resources for Dubbo. Dubbo treats all addresses equally, whatever
  * their health, weight, priority or locality.
- *
- * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import {

@@ -1,8 +1,4 @@
-/**
- * Reports the parts of a service that Dubbo applications do not support.
- *
- * @module
- */
+/** Reports the parts of a service that Dubbo applications do not support. */
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";

@@ -5,8 +5,6 @@
  * listener at run time stops all further updates, because Dubbo's reader thread then waits for a
  * response that only it could read. One constant listener avoids the deadlock. It is served even
  * without services, because Dubbo does not start without a listener.
- *
- * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import { httpConnectionManagerCodec, listenerCodec, routerCodec } from "../../wire/messages.ts";

@@ -5,8 +5,6 @@
  * the endpoint's address and the single port configured on the *consumer* (`metadataServicePort`),
  * or else the endpoint's own port. Endpoints that do not respond there are dropped. Responses are
  * cached by address and port.
- *
- * @module
  */
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";

@@ -1,8 +1,6 @@
 /**
  * Builds the RouteConfiguration for Dubbo. Each service has a virtual host with one route, which
  * Dubbo finds by the provider's application name (a reference's `providedBy`).
- *
- * @module
  */
 import { routeConfigurationCodec } from "../../wire/messages.ts";
 import type { Assembled, OwnedPart, ViewFinding } from "../translator.ts";

@@ -2,8 +2,6 @@
  * Translates services for proxyless Dubbo applications, which use `xds://HOST:PORT` as their
  * registry. They get one constant Listener, one RouteConfiguration with a virtual host per service,
  * and each service's endpoints. Dubbo does not request clusters.
- *
- * @module
  */
 import type { Translator } from "../translator.ts";
 import { DubboApplication } from "./application.ts";

@@ -4,8 +4,6 @@
  * During startup, Dubbo may request its routes again before it has recorded the first response. It
  * then waits for a different response, and hangs if it gets an identical one. Dubbo compares whole
  * virtual hosts but does not use their names, so renaming them is enough.
- *
- * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import { routeConfigurationCodec } from "../../wire/messages.ts";

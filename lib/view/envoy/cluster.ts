@@ -1,8 +1,4 @@
-/**
- * Builds Envoy clusters: one for each service port, and one for each subset on that port.
- *
- * @module
- */
+/** Builds Envoy clusters: one for each service port, and one for each subset on that port. */
 import type { Resource } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import {

@@ -1,7 +1,5 @@
 /**
  * Translates a DestinationRule's `connectionPool` to Envoy circuit breakers and connection options.
- *
- * @module
  */
 import type {
   CircuitThresholds,

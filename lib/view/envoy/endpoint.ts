@@ -1,8 +1,4 @@
-/**
- * Builds Envoy load assignments.
- *
- * @module
- */
+/** Builds Envoy load assignments. */
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { Address, ClusterLoadAssignment, Partially } from "../../wire/messages.ts";
 import { isIpAddress } from "../shared/resolve_endpoints.ts";

@@ -1,8 +1,4 @@
-/**
- * The Envoy extensions that generated resources use.
- *
- * @module
- */
+/** The Envoy extensions that generated resources use. */
 import {
   type ConfigSource,
   corsCodec,

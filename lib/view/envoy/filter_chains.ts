@@ -4,8 +4,6 @@
  * Envoy narrows its choice in steps and never backtracks: first by longest address prefix, then by
  * SNI name, then by protocol. If a TCP service has an address, any other service at that address
  * therefore needs its own chain for it.
- *
- * @module
  */
 import type {
   FilterChain,

@@ -1,8 +1,4 @@
-/**
- * Translates a DestinationRule's `consistentHash` to Envoy hash policies.
- *
- * @module
- */
+/** Translates a DestinationRule's `consistentHash` to Envoy hash policies. */
 import type { LoadBalancerSettings, Partially, RouteHashPolicy } from "../../wire/messages.ts";
 import { clampedDuration } from "../shared/durations.ts";
 import type { ClusterShare } from "../shared/targets.ts";

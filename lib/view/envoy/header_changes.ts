@@ -1,8 +1,6 @@
 /**
  * Translates and validates header operations. One invalid operation would make Envoy reject all
  * routes of the port.
- *
- * @module
  */
 import type { Headers, HeaderValueOption, Partially } from "../../wire/messages.ts";
 

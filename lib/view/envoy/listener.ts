@@ -1,8 +1,4 @@
-/**
- * Builds Envoy listeners, one for each port that any service uses.
- *
- * @module
- */
+/** Builds Envoy listeners, one for each port that any service uses. */
 import {
   type Listener,
   listenerCodec,

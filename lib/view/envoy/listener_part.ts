@@ -1,8 +1,4 @@
-/**
- * Builds a service's part of the listener for a port.
- *
- * @module
- */
+/** Builds a service's part of the listener for a port. */
 import type { ServicePort } from "../../model/service.ts";
 import type { ViewContext, WeightedTarget } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";

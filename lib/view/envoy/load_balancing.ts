@@ -1,8 +1,4 @@
-/**
- * Translates DestinationRule load balancing and outlier detection for Envoy.
- *
- * @module
- */
+/** Translates DestinationRule load balancing and outlier detection for Envoy. */
 import type { Service } from "../../model/service.ts";
 import type {
   Cluster,

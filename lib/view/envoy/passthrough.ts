@@ -1,8 +1,4 @@
-/**
- * Detects clusters that forward connections to their original destination.
- *
- * @module
- */
+/** Detects clusters that forward connections to their original destination. */
 import type { ServicePort } from "../../model/service.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import type { RoutedService } from "../shared/targets.ts";

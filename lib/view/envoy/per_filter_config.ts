@@ -1,8 +1,4 @@
-/**
- * Builds the per-route config of Envoy's fault injection and CORS filters.
- *
- * @module
- */
+/** Builds the per-route config of Envoy's fault injection and CORS filters. */
 import {
   type CorsPolicy,
   type HttpCors,

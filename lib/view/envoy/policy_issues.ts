@@ -1,8 +1,4 @@
-/**
- * Reports DestinationRule settings that are not passed on to Envoy.
- *
- * @module
- */
+/** Reports DestinationRule settings that are not passed on to Envoy. */
 import type { Service } from "../../model/service.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import type { ClusterIssue } from "./endpoint.ts";

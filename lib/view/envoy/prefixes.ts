@@ -1,8 +1,4 @@
-/**
- * Parses IP address ranges into a canonical form.
- *
- * @module
- */
+/** Parses IP address ranges into a canonical form. */
 import ipaddr from "ipaddr.js";
 import type { CidrRange } from "../../wire/messages.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Builds Envoy retry policies.
- *
- * @module
- */
+/** Builds Envoy retry policies. */
 import {
   type HTTPRetry,
   type NamedExtension,

@@ -1,8 +1,4 @@
-/**
- * Builds Envoy route configurations: one for each port, with a virtual host for each service.
- *
- * @module
- */
+/** Builds Envoy route configurations: one for each port, with a virtual host for each service. */
 import type { Service, ServicePort } from "../../model/service.ts";
 import { type Partially, routeConfigurationCodec, type VirtualHost } from "../../wire/messages.ts";
 import type { Assembled, OwnedPart } from "../translator.ts";

@@ -1,8 +1,4 @@
-/**
- * Builds Envoy route actions: forwarding, redirects and direct responses.
- *
- * @module
- */
+/** Builds Envoy route actions: forwarding, redirects and direct responses. */
 import { RE2JS } from "re2js";
 import type {
   ClusterWeight,

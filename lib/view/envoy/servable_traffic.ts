@@ -1,8 +1,6 @@
 /**
  * Removes match conditions that Envoy rejects. One invalid match would make it reject all routes of
  * the port.
- *
- * @module
  */
 import { envoyPattern } from "../shared/pattern.ts";
 import type { HttpMatch, HttpRoute, Traffic, ValueMatch } from "../served_service.ts";

@@ -1,8 +1,6 @@
 /**
  * Translates services for Envoy: an outbound listener per port, a route configuration per HTTP
  * port, and clusters with endpoints for each service and subset.
- *
- * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import type { Service, ServicePort } from "../../model/service.ts";

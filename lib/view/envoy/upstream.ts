@@ -1,8 +1,4 @@
-/**
- * Builds the HTTP protocol options and transport sockets of Envoy's upstream connections.
- *
- * @module
- */
+/** Builds the HTTP protocol options and transport sockets of Envoy's upstream connections. */
 import type { Service, ServicePort } from "../../model/service.ts";
 import {
   type Any,

@@ -1,8 +1,4 @@
-/**
- * Builds Cluster resources for gRPC clients.
- *
- * @module
- */
+/** Builds Cluster resources for gRPC clients. */
 import type { Resource } from "../../model/resource.ts";
 import { type Cluster, clusterCodec, type Partially } from "../../wire/messages.ts";
 import type { EndpointAddress } from "../shared/group_endpoints.ts";

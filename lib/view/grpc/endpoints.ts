@@ -1,8 +1,4 @@
-/**
- * Builds ClusterLoadAssignment resources for gRPC clients.
- *
- * @module
- */
+/** Builds ClusterLoadAssignment resources for gRPC clients. */
 import ipaddr from "ipaddr.js";
 import type { Resource } from "../../model/resource.ts";
 import {

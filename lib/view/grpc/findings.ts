@@ -1,8 +1,4 @@
-/**
- * Reports the parts of a service that gRPC clients do not support.
- *
- * @module
- */
+/** Reports the parts of a service that gRPC clients do not support. */
 import type { ViewFinding } from "../translator.ts";
 import type { ServedService } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";

@@ -1,8 +1,6 @@
 /**
  * Builds Listener resources for gRPC clients. A client requests the Listener named by the part of
  * its target after `xds:///`, so a service needs one for each name it can be dialled by.
- *
- * @module
  */
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Resource } from "../../model/resource.ts";

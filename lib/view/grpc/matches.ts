@@ -1,8 +1,6 @@
 /**
  * Adapts HTTP route matches to gRPC clients, which can match only on the path (`/SERVICE/METHOD`)
  * and on metadata.
- *
- * @module
  */
 import type { HttpMatch, HttpRoute, ValueMatch } from "../served_service.ts";
 import { matchesRe2, re2Pattern } from "../shared/pattern.ts";

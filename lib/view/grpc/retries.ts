@@ -1,8 +1,4 @@
-/**
- * Translates retry policies for gRPC clients (gRFC A44).
- *
- * @module
- */
+/** Translates retry policies for gRPC clients (gRFC A44). */
 import type { HTTPRetry, Partially, RetryPolicy } from "../../wire/messages.ts";
 import { clampedDuration } from "../shared/durations.ts";
 

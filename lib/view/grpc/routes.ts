@@ -1,8 +1,4 @@
-/**
- * Builds the RouteConfiguration of a port for gRPC clients.
- *
- * @module
- */
+/** Builds the RouteConfiguration of a port for gRPC clients. */
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Service, ServicePort } from "../../model/service.ts";
 import {

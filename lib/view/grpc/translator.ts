@@ -5,8 +5,6 @@
  *
  * These clients request resources by name and reject a response that uses an unsupported feature.
  * The output is therefore limited to what C-core, grpc-go, grpc-java and grpc-js-xds all support.
- *
- * @module
  */
 import type { Addresses, Endpoint, Service, ServicePort } from "../../model/service.ts";
 import type { Resource } from "../../model/resource.ts";

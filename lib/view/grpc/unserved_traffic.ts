@@ -1,8 +1,6 @@
 /**
  * Reports traffic rules that gRPC clients do not get. Only features that every gRPC library
  * supports are served.
- *
- * @module
  */
 import { unservedRouteFeatures } from "../rules/unserved_route_features.ts";
 import type { Traffic } from "../served_service.ts";

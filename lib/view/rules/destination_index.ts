@@ -1,8 +1,6 @@
 /**
  * Indexes which services route to which hosts, so that a change to one service invalidates the
  * services that route to it.
- *
- * @module
  */
 import type { Traffic } from "../served_service.ts";
 import type { Target } from "./route_target.ts";

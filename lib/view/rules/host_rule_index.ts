@@ -4,8 +4,6 @@
  * A client that reports its namespace uses the objects exported to that namespace. A client that
  * reports none is assumed to be in the namespace of the service it calls. An object then applies to
  * services in its own namespace and in those it is exported to.
- *
- * @module
  */
 import { isVisibleTo } from "../../model/audience.ts";
 import type { Resource } from "../../model/resource.ts";

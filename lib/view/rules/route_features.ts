@@ -1,8 +1,6 @@
 /**
  * Reads the features of a VirtualService route beyond its destinations, such as retries, rewrites
  * and mirrors. Each kind of client supports a subset of them.
- *
- * @module
  */
 import type {
   CorsPolicy,

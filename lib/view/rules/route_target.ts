@@ -1,8 +1,4 @@
-/**
- * The destination of a route or mirror.
- *
- * @module
- */
+/** The destination of a route or mirror. */
 
 /** A route destination. */
 export interface Target {

@@ -1,8 +1,4 @@
-/**
- * Parses VirtualServices and DestinationRules for clients with a given namespace and labels.
- *
- * @module
- */
+/** Parses VirtualServices and DestinationRules for clients with a given namespace and labels. */
 import { fullHost } from "../../model/full_host.ts";
 import type { Resource } from "../../model/resource.ts";
 import {

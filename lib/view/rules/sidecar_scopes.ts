@@ -1,8 +1,6 @@
 /**
  * Computes a client's scope from Sidecars, `exportTo` and rules that match on the client's
  * namespace or labels.
- *
- * @module
  */
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { ClientWorkload } from "../client_workload.ts";

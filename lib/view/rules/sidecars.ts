@@ -2,8 +2,6 @@
  * Applies Istio Sidecar resources to decide which services a client sees. A Sidecar in the client's
  * namespace that selects its labels takes precedence, then that namespace's default Sidecar, then
  * the root namespace's default.
- *
- * @module
  */
 import type { Resource } from "../../model/resource.ts";
 import type { Collection } from "../../snapshot/collection.ts";

@@ -1,8 +1,4 @@
-/**
- * Resolves the DestinationRule traffic policy for a host, port and subset.
- *
- * @module
- */
+/** Resolves the DestinationRule traffic policy for a host, port and subset. */
 import type { TrafficPolicy } from "../../wire/messages.ts";
 
 /** The traffic policies that DestinationRules set for a host. */

@@ -13,8 +13,6 @@
  * Subsets from several DestinationRules are merged, and the first of each name wins. As in Istio, a
  * host's traffic policy comes from its first DestinationRule. If that namespace has several for the
  * same host, the first that sets a policy wins.
- *
- * @module
  */
 import { isDeepStrictEqual } from "node:util";
 import { isVisibleTo } from "../../model/audience.ts";

@@ -2,8 +2,6 @@
  * Finds VirtualService hosts that have no service. As in Istio, their HTTP routes are served on
  * port 80 if any service uses HTTP on that port. A host that matches a wildcard service is also
  * served on that service's HTTP ports, where it takes precedence over the wildcard.
- *
- * @module
  */
 import type { Service, ServicePort } from "../../model/service.ts";
 import { namespaceOf, wildcardsOf } from "./host_rule_index.ts";

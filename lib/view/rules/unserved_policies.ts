@@ -1,8 +1,4 @@
-/**
- * Reports DestinationRule settings that a kind of client does not support.
- *
- * @module
- */
+/** Reports DestinationRule settings that a kind of client does not support. */
 import { FAILOVER_LABEL } from "../../model/generated_names.ts";
 import type { TrafficPolicy } from "../../wire/messages.ts";
 import type { Traffic } from "../served_service.ts";

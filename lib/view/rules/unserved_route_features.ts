@@ -1,8 +1,4 @@
-/**
- * Reports VirtualService route features that a kind of client does not support.
- *
- * @module
- */
+/** Reports VirtualService route features that a kind of client does not support. */
 import type { Traffic } from "../served_service.ts";
 
 /** Describes the route features that are not in `served`, for use in findings. */

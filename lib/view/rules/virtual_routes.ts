@@ -2,8 +2,6 @@
  * Converts a VirtualService to routes for xDS clients and reports the unsupported parts. Conversion
  * fails closed: traffic that might satisfy an unsupported match gets an error and does not fall
  * through to a later route.
- *
- * @module
  */
 import type { Destination, Duration, Headers, VirtualService } from "../../wire/messages.ts";
 import { MAX_DURATION_MS, millisecondsOf } from "../shared/durations.ts";

@@ -1,8 +1,4 @@
-/**
- * Computes the virtual host domains of a service and resolves conflicts between services.
- *
- * @module
- */
+/** Computes the virtual host domains of a service and resolves conflicts between services. */
 import ipaddr from "ipaddr.js";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { Service } from "../../model/service.ts";

@@ -1,8 +1,4 @@
-/**
- * Converts durations and clamps them to the range that clients accept.
- *
- * @module
- */
+/** Converts durations and clamps them to the range that clients accept. */
 import type { Duration } from "../../wire/messages.ts";
 
 /**

@@ -1,8 +1,4 @@
-/**
- * Translates fault injection for Envoy and gRPC clients.
- *
- * @module
- */
+/** Translates fault injection for Envoy and gRPC clients. */
 import type {
   FractionalPercent,
   HttpFault,

@@ -1,8 +1,6 @@
 /**
  * Groups the endpoints of a port by locality and priority, and computes their xDS weights and
  * draining state.
- *
- * @module
  */
 import ipaddr from "ipaddr.js";
 import type { Endpoint, Service, ServicePort } from "../../model/service.ts";

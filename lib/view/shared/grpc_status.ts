@@ -1,8 +1,4 @@
-/**
- * Maps gRPC status names to their codes.
- *
- * @module
- */
+/** Maps gRPC status names to their codes. */
 
 const NAMES = [
   ...["OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND"],

@@ -1,8 +1,4 @@
-/**
- * Cluster names and protocol classes shared by all kinds of client.
- *
- * @module
- */
+/** Cluster names and protocol classes shared by all kinds of client. */
 import type { ServicePort } from "../../model/service.ts";
 
 /**

@@ -1,8 +1,4 @@
-/**
- * Validates regular expressions for Envoy and gRPC clients, which use RE2.
- *
- * @module
- */
+/** Validates regular expressions for Envoy and gRPC clients, which use RE2. */
 import { RE2JS } from "re2js";
 import { parseRe2 } from "../../model/re2_syntax.ts";
 

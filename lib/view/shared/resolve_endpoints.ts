@@ -1,8 +1,4 @@
-/**
- * Resolves DNS endpoints for clients that accept only IP addresses.
- *
- * @module
- */
+/** Resolves DNS endpoints for clients that accept only IP addresses. */
 import ipaddr from "ipaddr.js";
 import type { Addresses, Endpoint } from "../../model/service.ts";
 

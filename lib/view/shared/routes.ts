@@ -1,8 +1,4 @@
-/**
- * Converts HTTP routes to the xDS form shared by Envoy and gRPC clients.
- *
- * @module
- */
+/** Converts HTTP routes to the xDS form shared by Envoy and gRPC clients. */
 import type { ServicePort } from "../../model/service.ts";
 import type {
   HeaderMatcher,

@@ -1,8 +1,4 @@
-/**
- * Helpers that decide which parts of a service are served, and report the rules that are not.
- *
- * @module
- */
+/** Helpers that decide which parts of a service are served, and report the rules that are not. */
 import type { Endpoint, Service } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import type { ServedService } from "../served_service.ts";

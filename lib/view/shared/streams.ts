@@ -1,8 +1,4 @@
-/**
- * Routes connections to TCP and TLS ports.
- *
- * @module
- */
+/** Routes connections to TCP and TLS ports. */
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { StreamRoute, Traffic, WeightedTarget } from "../served_service.ts";
 import { covers } from "../rules/virtual_routes.ts";

@@ -1,8 +1,4 @@
-/**
- * Resolves route destinations to clusters.
- *
- * @module
- */
+/** Resolves route destinations to clusters. */
 import type { Service, ServicePort } from "../../model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import type { Headers } from "../../wire/messages.ts";

@@ -1,8 +1,4 @@
-/**
- * Wraps xDS messages as versioned resources.
- *
- * @module
- */
+/** Wraps xDS messages as versioned resources. */
 import type { Resource } from "../../model/resource.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { MessageCodec, Partially } from "../../wire/messages.ts";

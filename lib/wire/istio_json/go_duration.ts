@@ -1,8 +1,4 @@
-/**
- * Parses durations exactly like Go's `time.ParseDuration`.
- *
- * @module
- */
+/** Parses durations exactly like Go's `time.ParseDuration`. */
 
 const UNITS: Readonly<Record<string, bigint>> = {
   ns: 1n,

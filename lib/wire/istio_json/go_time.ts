@@ -1,8 +1,4 @@
-/**
- * Parses timestamps like Go's `time.Parse(time.RFC3339Nano, …)`.
- *
- * @module
- */
+/** Parses timestamps like Go's `time.Parse(time.RFC3339Nano, …)`. */
 
 /** A time since the Unix epoch. `nanos` is never negative, even before 1970. */
 export interface GoTime {

@@ -1,8 +1,4 @@
-/**
- * Parses a mapping as a protobuf message, following Istio's rules.
- *
- * @module
- */
+/** Parses a mapping as a protobuf message, following Istio's rules. */
 import protobuf from "protobufjs/light.js";
 import { nearest } from "../../base/nearest.ts";
 import { WireError } from "../wire_error.ts";

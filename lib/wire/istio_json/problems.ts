@@ -1,8 +1,4 @@
-/**
- * Tracks the parser's current path and collects problems.
- *
- * @module
- */
+/** Tracks the parser's current path and collects problems. */
 import { describe, nameOf } from "../../model/describe.ts";
 
 /** Keys and indices from the root of the value, as they were written. */

@@ -1,8 +1,6 @@
 /**
  * Parses scalars and enums, following Istio's rules. A null list item becomes the default value;
  * null fields are skipped before they reach these readers.
- *
- * @module
  */
 import type protobuf from "protobufjs";
 import { nearest } from "../../base/nearest.ts";

@@ -1,8 +1,4 @@
-/**
- * Interfaces for looking up message types and their readers by name.
- *
- * @module
- */
+/** Interfaces for looking up message types and their readers by name. */
 import type protobuf from "protobufjs/light.js";
 import type { Reader } from "./problems.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Parses the protobuf well-known types that have a special JSON representation.
- *
- * @module
- */
+/** Parses the protobuf well-known types that have a special JSON representation. */
 import { parseGoDuration } from "./go_duration.ts";
 import { parseGoTime } from "./go_time.ts";
 import { isMapping } from "../../base/is_mapping.ts";

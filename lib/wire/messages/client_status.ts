@@ -1,8 +1,4 @@
-/**
- * Client status (CSDS) messages of `envoy.service.status.v3`, without the deprecated fields.
- *
- * @module
- */
+/** Client status (CSDS) messages of `envoy.service.status.v3`, without the deprecated fields. */
 import type { Any, Timestamp } from "./common.ts";
 import type { NodeMatcher } from "./matcher.ts";
 import type { Node } from "./node.ts";

@@ -1,8 +1,6 @@
 /**
  * Messages of `envoy.config.cluster.v3` and of cluster extensions, limited to the fields that
  * Pinnace sets.
- *
- * @module
  */
 import type { Any, Duration, Int64, NoSettings, StringMap, Wrapped } from "./common.ts";
 import type { ConfigSource, NamedExtension, Percent } from "./config_source.ts";

@@ -1,8 +1,4 @@
-/**
- * Messages of `google.protobuf` and `google.rpc` that the other messages use.
- *
- * @module
- */
+/** Messages of `google.protobuf` and `google.rpc` that the other messages use. */
 
 /** A 64-bit integer: a number if it is a safe integer, and a bigint otherwise. */
 export type Int64 = number | bigint;

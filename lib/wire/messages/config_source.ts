@@ -1,8 +1,4 @@
-/**
- * Shared Envoy messages: config sources, named extensions, CIDR ranges and percentages.
- *
- * @module
- */
+/** Shared Envoy messages: config sources, named extensions, CIDR ranges and percentages. */
 import type { Any, Duration, NoSettings, Wrapped } from "./common.ts";
 
 /** `envoy.config.core.v3.ConfigSource`: at most one of `ads` and `self`. */

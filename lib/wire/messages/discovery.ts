@@ -1,8 +1,4 @@
-/**
- * xDS messages of `envoy.service.discovery.v3`.
- *
- * @module
- */
+/** xDS messages of `envoy.service.discovery.v3`. */
 import type { Any, Duration, Status, StringMap } from "./common.ts";
 import type { ControlPlane, EnvoyMetadata, Node } from "./node.ts";
 

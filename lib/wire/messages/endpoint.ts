@@ -1,8 +1,4 @@
-/**
- * Messages of `envoy.config.endpoint.v3`, limited to the fields that Pinnace sets.
- *
- * @module
- */
+/** Messages of `envoy.config.endpoint.v3`, limited to the fields that Pinnace sets. */
 import type { Duration, Wrapped } from "./common.ts";
 import type { FractionalPercent } from "./config_source.ts";
 import type { Address, Locality } from "./node.ts";

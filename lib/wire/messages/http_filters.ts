@@ -1,8 +1,4 @@
-/**
- * Messages of Envoy's `fault` and `cors` HTTP filters, limited to the fields that Pinnace sets.
- *
- * @module
- */
+/** Messages of Envoy's `fault` and `cors` HTTP filters, limited to the fields that Pinnace sets. */
 import type { Duration, Wrapped } from "./common.ts";
 import type { FractionalPercent } from "./config_source.ts";
 import type { StringMatcher } from "./matcher.ts";

@@ -1,8 +1,6 @@
 /**
  * Messages of `envoy.config.listener.v3` and of filter extensions, limited to the fields that
  * Pinnace sets.
- *
- * @module
  */
 import type { Any, Duration, NoSettings, Wrapped } from "./common.ts";
 import type { DnsCacheConfig } from "./cluster.ts";

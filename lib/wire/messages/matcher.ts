@@ -1,8 +1,4 @@
-/**
- * Messages of `envoy.type.matcher.v3`, limited to the fields that Pinnace sets or reads.
- *
- * @module
- */
+/** Messages of `envoy.type.matcher.v3`, limited to the fields that Pinnace sets or reads. */
 import type { NoSettings } from "./common.ts";
 
 /** `envoy.type.matcher.v3.StringMatcher`: at most one of the patterns is set. */

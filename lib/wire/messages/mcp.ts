@@ -1,8 +1,4 @@
-/**
- * MCP messages of `istio.mcp.v1alpha1`.
- *
- * @module
- */
+/** MCP messages of `istio.mcp.v1alpha1`. */
 import type { Any, Status, StringMap, Timestamp } from "./common.ts";
 
 /** `istio.mcp.v1alpha1.SinkNode`. */

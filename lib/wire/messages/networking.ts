@@ -1,8 +1,4 @@
-/**
- * Re-exports the generated types for `istio.networking.v1alpha3`.
- *
- * @module
- */
+/** Re-exports the generated types for `istio.networking.v1alpha3`. */
 export type {
   ClientTLSSettings,
   ConnectionPoolSettings,

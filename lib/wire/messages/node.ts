@@ -1,8 +1,4 @@
-/**
- * Messages of `envoy.config.core.v3` that identify clients and control planes.
- *
- * @module
- */
+/** Messages of `envoy.config.core.v3` that identify clients and control planes. */
 import type { Any, StringMap, Struct } from "./common.ts";
 
 /** `envoy.config.core.v3.Locality`. */

@@ -1,8 +1,4 @@
-/**
- * Messages of `envoy.config.route.v3`, limited to the fields that Pinnace sets.
- *
- * @module
- */
+/** Messages of `envoy.config.route.v3`, limited to the fields that Pinnace sets. */
 import type { Any, Duration, Int64, NoSettings, StringMap, Wrapped } from "./common.ts";
 import type { FractionalPercent, NamedExtension } from "./config_source.ts";
 import type { RegexMatcher, StringMatcher } from "./matcher.ts";

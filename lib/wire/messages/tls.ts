@@ -1,8 +1,6 @@
 /**
  * Upstream TLS messages of `envoy.extensions.transport_sockets.tls.v3`, limited to the fields that
  * Pinnace sets.
- *
- * @module
  */
 import type { NamedExtension } from "./config_source.ts";
 import type { StringMatcher } from "./matcher.ts";

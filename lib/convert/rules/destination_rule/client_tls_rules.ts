@@ -1,8 +1,4 @@
-/**
- * Rules for client TLS settings in any traffic policy.
- *
- * @module
- */
+/** Rules for client TLS settings in any traffic policy. */
 import type { ClientTLSSettings } from "../../../wire/istio.ts";
 import { formatNames, quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for connection pool settings in a DestinationRule or a Sidecar.
- *
- * @module
- */
+/** Rules for connection pool settings in a DestinationRule or a Sidecar. */
 import type { ConnectionPoolSettings } from "../../../wire/istio.ts";
 import { checkDuration, isNearZero } from "../syntax/durations.ts";
 import type { PartRule } from "../part_rules.ts";

@@ -1,8 +1,6 @@
 /**
  * DestinationRule rules for the host, subsets, selector and visibility. Traffic policy rules are in
  * `traffic_policy_rules.ts`.
- *
- * @module
  */
 import type { DestinationRule } from "../../../wire/istio.ts";
 import { exportedNamespaces, exportToRule } from "../export_to.ts";

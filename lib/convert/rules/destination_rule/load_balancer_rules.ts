@@ -1,8 +1,4 @@
-/**
- * Rules for load balancer settings. Locality rules are in `locality_rules.ts`.
- *
- * @module
- */
+/** Rules for load balancer settings. Locality rules are in `locality_rules.ts`. */
 import type { LoadBalancerSettings } from "../../../wire/istio.ts";
 import type { Int64 } from "../../../wire/messages.ts";
 import { checkDuration } from "../syntax/durations.ts";

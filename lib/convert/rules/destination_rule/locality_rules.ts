@@ -1,8 +1,4 @@
-/**
- * Rules for locality and zone-aware load balancing.
- *
- * @module
- */
+/** Rules for locality and zone-aware load balancing. */
 import type { LoadBalancerSettings } from "../../../wire/istio.ts";
 import { checkLocalities, widestFirst } from "../localities.ts";
 import { quote } from "../names.ts";

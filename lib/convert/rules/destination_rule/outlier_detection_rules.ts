@@ -1,8 +1,4 @@
-/**
- * Rules for outlier detection.
- *
- * @module
- */
+/** Rules for outlier detection. */
 import type { OutlierDetection } from "../../../wire/istio.ts";
 import { checkDuration } from "../syntax/durations.ts";
 import type { PartRule } from "../part_rules.ts";

@@ -1,8 +1,6 @@
 /**
  * Finds the traffic policies in a DestinationRule: top-level, per subset, and per port within
  * either.
- *
- * @module
  */
 import type { DestinationRule, TrafficPolicy } from "../../../wire/istio.ts";
 import { type Located, locateParts } from "../part_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for the traffic policies of a DestinationRule.
- *
- * @module
- */
+/** Rules for the traffic policies of a DestinationRule. */
 import type { DestinationRule, TrafficPolicy } from "../../../wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";
 import { CLIENT_TLS_RULES } from "./client_tls_rules.ts";

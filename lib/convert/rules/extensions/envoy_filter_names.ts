@@ -1,8 +1,4 @@
-/**
- * Maps deprecated Envoy filter names to their canonical names.
- *
- * @module
- */
+/** Maps deprecated Envoy filter names to their canonical names. */
 
 /** The network filter that handles HTTP. It is the only filter that can have a `subFilter`. */
 export const HTTP_CONNECTION_MANAGER = "envoy.filters.network.http_connection_manager";

@@ -1,8 +1,6 @@
 /**
  * EnvoyFilter rules: Istio's validation, plus warnings for settings that Istio accepts but ignores.
  * Patch values are validated in `envoy_patch_rules.ts`.
- *
- * @module
  */
 import type { EnvoyFilter, EnvoyFilterEnvoyConfigObjectPatch } from "../../../wire/istio.ts";
 import {

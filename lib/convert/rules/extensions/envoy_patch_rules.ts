@@ -1,8 +1,4 @@
-/**
- * Rules for EnvoyFilter patch values, which are Envoy protobuf messages.
- *
- * @module
- */
+/** Rules for EnvoyFilter patch values, which are Envoy protobuf messages. */
 import { readEnvoyJson, unconfiguredExtensions } from "../../../wire/envoy_json.ts";
 import type { EnvoyFilterEnvoyConfigObjectPatch } from "../../../wire/istio.ts";
 import type { IstioJson, JsonProblem } from "../../../wire/istio_json.ts";

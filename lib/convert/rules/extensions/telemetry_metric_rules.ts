@@ -1,8 +1,4 @@
-/**
- * Rules for the metric overrides of a Telemetry.
- *
- * @module
- */
+/** Rules for the metric overrides of a Telemetry. */
 import type {
   MetricsOverrides,
   MetricsOverridesTagOverride,

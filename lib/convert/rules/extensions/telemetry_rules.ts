@@ -1,8 +1,4 @@
-/**
- * Rules for a Telemetry.
- *
- * @module
- */
+/** Rules for a Telemetry. */
 import type { ProviderRef, Telemetry, TracingCustomTag } from "../../../wire/istio.ts";
 import { findCelError } from "../syntax/cel.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for a TrafficExtension.
- *
- * @module
- */
+/** Rules for a TrafficExtension. */
 import type { TrafficExtension } from "../../../wire/istio.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { forParts } from "../part_rules.ts";

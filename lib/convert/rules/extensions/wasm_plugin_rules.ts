@@ -1,8 +1,4 @@
-/**
- * Rules for a WasmPlugin.
- *
- * @module
- */
+/** Rules for a WasmPlugin. */
 import type { WasmPlugin } from "../../../wire/istio.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { forParts } from "../part_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for Wasm modules, shared by WasmPlugin and TrafficExtension.
- *
- * @module
- */
+/** Rules for Wasm modules, shared by WasmPlugin and TrafficExtension. */
 import type { VmConfig } from "../../../wire/istio.ts";
 import { parseGoRequestUrl, parseGoUrl } from "../syntax/go_url.ts";
 import { quote } from "../names.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for the ports of a Gateway's servers.
- *
- * @module
- */
+/** Rules for the ports of a Gateway's servers. */
 import type { Gateway, Server } from "../../../wire/istio.ts";
 import { quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";

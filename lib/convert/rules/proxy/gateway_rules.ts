@@ -1,8 +1,6 @@
 /**
  * Gateway rules for the name and for each server's hosts, bind address and TLS. Port rules are in
  * `gateway_port_rules.ts`.
- *
- * @module
  */
 import type { Gateway, Server } from "../../../wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";

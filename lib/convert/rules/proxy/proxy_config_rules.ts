@@ -1,8 +1,4 @@
-/**
- * Rules for a ProxyConfig.
- *
- * @module
- */
+/** Rules for a ProxyConfig. */
 import type { ProxyConfig } from "../../../wire/istio.ts";
 import type { Rule } from "../rule.ts";
 import { SELECTOR_KIND_RULES } from "../target_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for the certificates in server TLS settings.
- *
- * @module
- */
+/** Rules for the certificates in server TLS settings. */
 import type { ServerTLSSettings } from "../../../wire/istio.ts";
 import { formatNames } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";

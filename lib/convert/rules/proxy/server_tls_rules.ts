@@ -1,8 +1,6 @@
 /**
  * Rules for the TLS settings of a Gateway server or a Sidecar listener. Certificate rules are in
  * `server_certificate_rules.ts`.
- *
- * @module
  */
 import type { ServerTLSSettings } from "../../../wire/istio.ts";
 import { quote } from "../names.ts";

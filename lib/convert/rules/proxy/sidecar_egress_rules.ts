@@ -1,8 +1,4 @@
-/**
- * Rules for the egress listeners of a Sidecar.
- *
- * @module
- */
+/** Rules for the egress listeners of a Sidecar. */
 import type { IstioEgressListener, Sidecar } from "../../../wire/istio.ts";
 import { quote } from "../names.ts";
 import { checkNamespacedHost } from "../namespaced_hosts.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for the ingress listeners of a Sidecar.
- *
- * @module
- */
+/** Rules for the ingress listeners of a Sidecar. */
 import type { IstioIngressListener, Sidecar } from "../../../wire/istio.ts";
 import { CONNECTION_POOL_RULES } from "../destination_rule/connection_pool_rules.ts";
 import { quote } from "../names.ts";

@@ -1,8 +1,4 @@
-/**
- * Port and bind address checks shared by the ingress and egress listeners of a Sidecar.
- *
- * @module
- */
+/** Port and bind address checks shared by the ingress and egress listeners of a Sidecar. */
 import type { SidecarPort } from "../../../wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";
 import { quote } from "../names.ts";

@@ -1,8 +1,6 @@
 /**
  * Rules for a Sidecar. Listener rules are in `sidecar_ingress_rules.ts` and
  * `sidecar_egress_rules.ts`.
- *
- * @module
  */
 import type { OutboundTrafficPolicy, Sidecar } from "../../../wire/istio.ts";
 import { CONNECTION_POOL_RULES } from "../destination_rule/connection_pool_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for the conditions of an AuthorizationPolicy.
- *
- * @module
- */
+/** Rules for the conditions of an AuthorizationPolicy. */
 import type { AuthorizationPolicy, Condition } from "../../../wire/istio.ts";
 import { nearest } from "../../../base/nearest.ts";
 import { quote } from "../names.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for the operations of an AuthorizationPolicy.
- *
- * @module
- */
+/** Rules for the operations of an AuthorizationPolicy. */
 import type { AuthorizationPolicy, Operation } from "../../../wire/istio.ts";
 import { forParts, locateParts, type PartRule } from "../part_rules.ts";
 import { checkNonEmpty, checkPorts, checkTemplates, type ValuesCheck } from "./policy_values.ts";

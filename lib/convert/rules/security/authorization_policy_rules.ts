@@ -1,8 +1,4 @@
-/**
- * Top-level AuthorizationPolicy rules, including those that depend on the action.
- *
- * @module
- */
+/** Top-level AuthorizationPolicy rules, including those that depend on the action. */
 import type { AuthorizationPolicy, Rule as PolicyRule } from "../../../wire/istio.ts";
 import { CONDITION_RULES } from "./authorization_condition_rules.ts";
 import { OPERATION_RULES } from "./authorization_operation_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for the sources of an AuthorizationPolicy.
- *
- * @module
- */
+/** Rules for the sources of an AuthorizationPolicy. */
 import type { AuthorizationPolicy, Source } from "../../../wire/istio.ts";
 import { forParts, locateParts, type PartRule } from "../part_rules.ts";
 import {

@@ -1,8 +1,6 @@
 /**
  * Validates a JSON Web Key Set (RFC 7517) the way Istio's library does. A single key is also
  * accepted.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";

@@ -1,8 +1,4 @@
-/**
- * Rules for a PeerAuthentication.
- *
- * @module
- */
+/** Rules for a PeerAuthentication. */
 import type { PeerAuthentication } from "../../../wire/istio.ts";
 import { isPort } from "../ports.ts";
 import { quote } from "../names.ts";

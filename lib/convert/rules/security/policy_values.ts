@@ -1,8 +1,4 @@
-/**
- * Checks for the values in the sources, operations and conditions of an AuthorizationPolicy.
- *
- * @module
- */
+/** Checks for the values in the sources, operations and conditions of an AuthorizationPolicy. */
 import { isAddress, isPrefix } from "../syntax/addresses.ts";
 import { quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";

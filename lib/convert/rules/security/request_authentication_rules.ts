@@ -1,8 +1,4 @@
-/**
- * Rules for a RequestAuthentication.
- *
- * @module
- */
+/** Rules for a RequestAuthentication. */
 import type { JWTRule, RequestAuthentication } from "../../../wire/istio.ts";
 import { checkDuration } from "../syntax/durations.ts";
 import { parseGoUrl, portOf } from "../syntax/go_url.ts";

@@ -1,8 +1,6 @@
 /**
  * IP addresses and CIDR prefixes. Validation matches Go's `net/netip`, which Istio uses: no leading
  * zeros, and zones only on IPv6. Ranges are computed with ipaddr.js.
- *
- * @module
  */
 import ipaddr from "ipaddr.js";
 

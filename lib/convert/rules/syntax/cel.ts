@@ -1,8 +1,6 @@
 /**
  * Checks the grammar and macros of a CEL expression (cel-spec, "Syntax") without building a syntax
  * tree. Names and types are not checked, because only the proxy knows them.
- *
- * @module
  */
 import { CelSyntaxError, type CelToken, celTokens, checkNumber } from "./cel_tokens.ts";
 

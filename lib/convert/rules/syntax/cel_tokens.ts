@@ -1,8 +1,4 @@
-/**
- * Tokenizes CEL expressions (cel-spec, "Syntax") the way Istio's CEL library does.
- *
- * @module
- */
+/** Tokenizes CEL expressions (cel-spec, "Syntax") the way Istio's CEL library does. */
 
 /**
  * A token. `quoted` is a field name in backticks; `sign` covers operators, punctuation and

@@ -1,8 +1,4 @@
-/**
- * Validates durations as Istio does: they must be whole milliseconds, and at least 1 ms.
- *
- * @module
- */
+/** Validates durations as Istio does: they must be whole milliseconds, and at least 1 ms. */
 import type { Duration } from "../../../wire/messages.ts";
 import type { Path, Report } from "../rule.ts";
 

@@ -1,8 +1,6 @@
 /**
  * Parses JSON like Go's stream decoder: reads one value and ignores what follows. Object members
  * are kept in order, including duplicates, which `JSON.parse` silently drops.
- *
- * @module
  */
 
 /** A JSON object as an ordered list of members. */

@@ -1,8 +1,4 @@
-/**
- * Validates regular expressions against Go's RE2 syntax.
- *
- * @module
- */
+/** Validates regular expressions against Go's RE2 syntax. */
 import { RE2JS } from "re2js";
 import { errorMessage } from "../../../base/error_message.ts";
 import { parseRe2 } from "../../../model/re2_syntax.ts";

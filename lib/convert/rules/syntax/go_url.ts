@@ -1,8 +1,4 @@
-/**
- * Parses URLs like Go's `net/url`, which Istio uses and which accepts more than browsers do.
- *
- * @module
- */
+/** Parses URLs like Go's `net/url`, which Istio uses and which accepts more than browsers do. */
 import { isAddress, isIpv4 } from "./addresses.ts";
 
 /** The parts of a parsed URL that the rules need. */

@@ -1,8 +1,4 @@
-/**
- * Unix socket addresses: `unix:///path`, or `unix://@name` for an abstract socket.
- *
- * @module
- */
+/** Unix socket addresses: `unix:///path`, or `unix://@name` for an abstract socket. */
 import { quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Validation of route destinations.
- *
- * @module
- */
+/** Validation of route destinations. */
 import type { Destination } from "../../../wire/istio.ts";
 import { isIstioLabel, isWildcardDomain, quote } from "../names.ts";
 import { checkPortNumber } from "../ports.ts";

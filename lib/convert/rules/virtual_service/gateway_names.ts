@@ -1,7 +1,5 @@
 /**
  * Gateway references in a VirtualService: `namespace/name`, `mesh`, or the legacy domain name form.
- *
- * @module
  */
 import { isDomain, isIstioLabel, quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";

@@ -1,7 +1,5 @@
 /**
  * Rules for HTTP route actions: header changes, CORS, mirroring, redirects, rewrites and timeouts.
- *
- * @module
  */
 import type { HTTPRoute } from "../../../wire/istio.ts";
 import { checkDestination } from "./destinations.ts";

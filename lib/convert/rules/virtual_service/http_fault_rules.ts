@@ -1,8 +1,4 @@
-/**
- * Rules for fault injection, direct responses and retries in an HTTP route.
- *
- * @module
- */
+/** Rules for fault injection, direct responses and retries in an HTTP route. */
 import type { HTTPRoute } from "../../../wire/istio.ts";
 import { checkDuration } from "../syntax/durations.ts";
 import { formatNames, quote } from "../names.ts";

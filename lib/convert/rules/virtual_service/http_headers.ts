@@ -1,8 +1,4 @@
-/**
- * Validates header names in routes, and header values against Envoy's format syntax.
- *
- * @module
- */
+/** Validates header names in routes, and header values against Envoy's format syntax. */
 import type { Headers } from "../../../wire/istio.ts";
 import { isEqualFold, quote } from "../names.ts";
 import type { Path, Report } from "../rule.ts";

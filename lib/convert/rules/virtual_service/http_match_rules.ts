@@ -1,8 +1,4 @@
-/**
- * Rules for the match conditions of HTTP routes.
- *
- * @module
- */
+/** Rules for the match conditions of HTTP routes. */
 import type {
   HTTPMatchRequest,
   HTTPRoute,

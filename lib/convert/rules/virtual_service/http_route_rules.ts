@@ -1,8 +1,6 @@
 /**
  * Rules for HTTP routes. Each route must forward, redirect, respond directly, or delegate to
  * another VirtualService.
- *
- * @module
  */
 import type { HTTPRoute, VirtualService } from "../../../wire/istio.ts";
 import { HTTP_ACTION_RULES } from "./http_action_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Rules for TCP routes and SNI-based TLS routes.
- *
- * @module
- */
+/** Rules for TCP routes and SNI-based TLS routes. */
 import type { L4MatchAttributes, TLSMatchAttributes, VirtualService } from "../../../wire/istio.ts";
 import { isAddress, isAddressOrPrefix } from "../syntax/addresses.ts";
 import { checkGatewayNames } from "./gateway_names.ts";

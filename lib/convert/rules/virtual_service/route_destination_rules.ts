@@ -1,8 +1,4 @@
-/**
- * Rules for the destinations and weights of HTTP, TCP and TLS routes.
- *
- * @module
- */
+/** Rules for the destinations and weights of HTTP, TCP and TLS routes. */
 import type { RouteDestination, VirtualService } from "../../../wire/istio.ts";
 import { checkDestination } from "./destinations.ts";
 import type { Located } from "../part_rules.ts";

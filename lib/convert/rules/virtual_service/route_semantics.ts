@@ -1,7 +1,5 @@
 /**
  * Detects VirtualServices generated from Gateway API routes, which Istio validates less strictly.
- *
- * @module
  */
 import type { Metadata } from "../rule.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Detects a route that an extra YAML dash has split into several list items.
- *
- * @module
- */
+/** Detects a route that an extra YAML dash has split into several list items. */
 
 export interface RouteParts {
   readonly match: readonly unknown[];

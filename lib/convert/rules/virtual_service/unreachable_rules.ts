@@ -1,8 +1,4 @@
-/**
- * Rules for routes and matches that are shadowed by earlier routes.
- *
- * @module
- */
+/** Rules for routes and matches that are shadowed by earlier routes. */
 import { canonicalJson } from "../../../base/canonical_json.ts";
 import type {
   HTTPMatchRequest,

@@ -1,8 +1,4 @@
-/**
- * Validates and compares VirtualService hosts, which may be wildcards.
- *
- * @module
- */
+/** Validates and compares VirtualService hosts, which may be wildcards. */
 import { isWildcardDomain } from "../names.ts";
 
 const encoder = new TextEncoder();

@@ -1,8 +1,6 @@
 /**
  * VirtualService rules for hosts, gateways and visibility. Route rules are in
  * `http_route_rules.ts`, `l4_route_rules.ts` and `route_destination_rules.ts`.
- *
- * @module
  */
 import type { VirtualService } from "../../../wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";

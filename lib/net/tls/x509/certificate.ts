@@ -1,8 +1,4 @@
-/**
- * Parses a certificate into the fields that verification needs (RFC 5280, section 4).
- *
- * @module
- */
+/** Parses a certificate into the fields that verification needs (RFC 5280, section 4). */
 import { Buffer } from "node:buffer";
 import { AsnConvert, AsnParser, BitString } from "@peculiar/asn1-schema";
 import * as pkix from "@peculiar/asn1-x509";

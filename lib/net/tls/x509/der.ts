@@ -2,8 +2,6 @@
  * Restricts the ASN.1 library, which accepts BER, to DER. The runtime skips the handshake signature
  * check for a server certificate that it cannot decode, so accepting such a certificate would
  * authenticate a peer that does not hold the key.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import * as asn1 from "asn1js";

@@ -1,8 +1,6 @@
 /**
  * RSASSA-PKCS1-v1_5 verification (RFC 8017, section 8.2.2) for keys of 4097 to 8192 bits, which the
  * runtime's `node:crypto` cannot import. It compares whole encodings and parses no padding.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";

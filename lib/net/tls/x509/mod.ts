@@ -1,8 +1,4 @@
-/**
- * Certificate parsing and verification. Import it through `loadX509`.
- *
- * @module
- */
+/** Certificate parsing and verification. Import it through `loadX509`. */
 export {
   certificateNames,
   certificateSubject,

@@ -1,8 +1,4 @@
-/**
- * Name constraints (RFC 5280, section 4.2.1.10). A name that cannot be compared violates them.
- *
- * @module
- */
+/** Name constraints (RFC 5280, section 4.2.1.10). A name that cannot be compared violates them. */
 import type { GeneralName, GeneralSubtree, Name, NameConstraints } from "@peculiar/asn1-x509";
 import ipaddr from "ipaddr.js";
 import { attributesOf, type Certificate, COMMON_NAME, displayName } from "./certificate.ts";

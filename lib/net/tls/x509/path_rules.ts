@@ -1,8 +1,6 @@
 /**
  * The rules that each certificate of a path must meet (RFC 5280, section 6.1). As in OpenSSL, they
  * also apply to the trust anchor. Each fault continues a sentence whose subject is the certificate.
- *
- * @module
  */
 import { Buffer } from "node:buffer";
 import { type KeyUsageType, Version } from "@peculiar/asn1-x509";

@@ -1,7 +1,5 @@
 /**
  * Verifies certificate signatures. The runtime's `X509Certificate.verify` lacks RSA-PSS and P-521.
- *
- * @module
  */
 import { constants, createHash, createPublicKey, type KeyObject, verify } from "node:crypto";
 import { p521 } from "@noble/curves/nist.js";

@@ -2,8 +2,6 @@
  * Verifies a peer's certificate chain. Every TLS client and server decides here, for full and
  * resumed handshakes alike. The runtime's `authorized` flag never suffices: it is set for some
  * unsigned chains and for every resumed session.
- *
- * @module
  */
 import type { Buffer } from "node:buffer";
 import { pemBlocks } from "../pem.ts";
