@@ -83,9 +83,9 @@ interopTest(
     await has("fra", "shop-1", "muc");
     const nack = await edge.process.expectObject<{ reason: string }>(
       "it is told of the refusal",
-      ({ msg, message }) => /refused by the peer/.test(String(msg ?? message)),
+      ({ msg, message }) => /rejected by the peer/.test(String(msg ?? message)),
     );
-    assert(/may not fill the namespace muc/.test(nack.reason), nack.reason);
+    assert(/may not write to namespace muc/.test(nack.reason), nack.reason);
     await has("fra", "shop-2");
     await holds("fra/fra", "shop-2/shop-2");
   },

@@ -147,7 +147,7 @@ interopTest(
     await using a = await Pinnace.start(edge("edge-a", dialled, [orders("a", "10.1.0.1")]));
     await holds(istiod, { "a/orders": ["10.1.0.1"] });
     const [message] = await contested(receiver);
-    assert(message?.includes("may not fill the namespace a"), message);
+    assert(message?.includes("may not write to namespace a"), message);
     await b.write(edge("edge-b", dialled, [orders("b", "10.6.6.7")]));
     await a.write(edge("edge-a", dialled, [orders("a", "10.1.0.2")]));
     await holds(istiod, { "a/orders": ["10.1.0.2"] });

@@ -162,7 +162,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
       assertMatch(text, /\+ target.* {2}API listener, HTTP, routes r$/m);
       assertMatch(text, /\* → a \(1\), b \(1\)$/m);
       assertMatch(text, /\+ of-b.* {2}1 endpoint: 192\.0\.2\.1:80$/m);
-      assertMatch(text, /\+ a.* {2}EDS, endpoints by EDS of-a$/m);
+      assertMatch(text, /\+ a.* {2}EDS, EDS service name of-a$/m);
     },
   );
 
@@ -178,7 +178,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
         timeout: "3s",
       });
       assertEquals(await probe.code, 1);
-      assertMatch(probe.err.text, /(does not have|no answer within 3s for) LDS nobody\n$/);
+      assertMatch(probe.err.text, /(not found on the server:|after 3s waiting for) LDS nobody\n$/);
     },
   );
 }

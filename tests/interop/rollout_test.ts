@@ -62,7 +62,7 @@ interopTest(
     const { alerts } = await reaches(pinnace, "settled stopped settled");
     assertMatch(
       alerts[0]!.message,
-      /^wave2-4 of wave 2 refused.*parked: ServiceEntry default\/bad;/,
+      /^wave2-4 in wave 2 rejected.*parked: ServiceEntry default\/bad;/,
     );
     await crash(pinnace);
     await reaches(pinnace, "settled stopped settled");
@@ -100,7 +100,7 @@ interopTest(
     );
     const { code, out } = await pinnace.snapshots("diff", id);
     assertEquals([code, out.includes("default/b"), wasSent(second, "b")], [1, true, false]);
-    assertStringIncludes((await pinnace.snapshots("promote")).out, "goes to wave 2");
+    assertStringIncludes((await pinnace.snapshots("promote")).out, "advances to wave 2");
     await hold([second], "a", "b");
 
     await Deno.writeTextFile(`${pinnace.folder}/pinnace.yaml`, "services: [\n");
@@ -187,6 +187,7 @@ interopTest("rollout: what istiod drops and ACKs is read back, and stops its wav
   assert(!wasSent(second, "dropped"));
   await pinnace.process.expect(
     "it is logged",
-    () => pinnace.process.text.some((line) => /\(read back\).*default\/dropped/.test(line)),
+    () =>
+      pinnace.process.text.some((line) => /\(verification failed\).*default\/dropped/.test(line)),
   );
 });

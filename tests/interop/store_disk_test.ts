@@ -85,7 +85,7 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
 
   await t.step("a full disk", async () => {
     await fill(`${pinnace.store}/ballast`);
-    await told(/nothing can be saved.*os error 28.*make room/);
+    await told(/cannot save to the store.*os error 28.*free up disk space/);
     await pinnace.write(services("192.0.2.2"));
     await served("192.0.2.2");
     await Deno.remove(`${pinnace.store}/ballast`);
@@ -96,7 +96,7 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
     // On top of itself: a disk is not made read-only by hand while a file is open for writing.
     await system("mount", "--bind", pinnace.store, pinnace.store);
     await system("mount", "-o", "remount,bind,ro", pinnace.store);
-    await told(/nothing can be saved.*os error 30.*mount its disk for writing/);
+    await told(/cannot save to the store.*os error 30.*remount the disk read-write/);
     await pinnace.write(services("192.0.2.3"));
     await served("192.0.2.3");
     await system("umount", pinnace.store);
@@ -107,7 +107,7 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
     for (const { name } of Deno.readDirSync(pinnace.store)) {
       await Deno.remove(`${pinnace.store}/${name}`, { recursive: true });
     }
-    await pinnace.logged(/the store .* lacked what is served; it was saved there again/);
+    await pinnace.logged(/state was missing from the store .* and has been saved again/);
     await recovered();
   });
 

@@ -64,10 +64,10 @@ async function faultyClients(clients: Clients): Promise<void> {
   const said: Record<string, RegExp> = {
     "expired": /expired on/,
     "not yet valid": /is not valid before/,
-    "wrong name": /other.example is none of those allowed/,
+    "wrong name": /other.example is not in the allow list/,
     // Go keeps back a certificate whose authority the server does not name.
-    "wrong CA": /not signed by an authority that is trusted|showed no certificate/,
-    "none": /showed no certificate/,
+    "wrong CA": /not signed by a trusted CA|presented no certificate/,
+    "none": /presented no certificate/,
   };
   await using honest = await clients.dial(port.address, good);
   await honest.reaches("a");
@@ -106,7 +106,7 @@ async function removed(clients: Clients): Promise<void> {
   await using client = await clients.dial(port.address, good);
   await client.reaches("a");
   await port.write("b", { allow: ["other.example"] });
-  await port.logged(/checked again: .* is none of those allowed/);
+  await port.logged(/recheck failed: .* is not in the allow list/);
   assertEquals(await port.peers(), []);
   await client.reaches("a"); // it learnt nothing of the change that put it out
   await port.write("b");
@@ -126,7 +126,7 @@ async function rotated(clients: Clients): Promise<void> {
       ...await by.issue({ names: `DNS:${name}, ${SERVER}` }),
       ca: ca + by.cert,
     });
-    await port.logged(new RegExp(`new TLS files are in use.*${name}`));
+    await port.logged(new RegExp(`reloaded TLS files.*${name}`));
     await port.write(backend);
     await client.reaches(backend);
   };
@@ -157,7 +157,7 @@ async function bearing(clients: Clients): Promise<void> {
   await client.reaches("a");
   assertEquals((await port.peers()).map(({ identity }) => identity), ["jwt:app"]);
   await keys.write("jwks", jwks(new Issuer()));
-  await port.logged(/not signed by a key that is trusted/);
+  await port.logged(/not signed by a trusted key/);
   assertEquals([await port.peers(), await client.failures()], [[], []]);
 }
 

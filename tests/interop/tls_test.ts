@@ -85,7 +85,7 @@ interopTest(
     });
     await pinnace.process.expectObject(
       "new files are in use",
-      ({ msg }) => msg === "new TLS files are in use",
+      ({ msg }) => msg === "reloaded TLS files",
     );
     await pinnace.write(config("billing", "ledger"));
     await allowed.holds(["edge/billing", "edge/ledger"]);
@@ -99,7 +99,7 @@ interopTest(
     await ours.writeTls({ ca: other.cert });
     await pinnace.process.expectObject(
       "clients of the old authority are put out",
-      ({ detail }) => /^checked again: .* not signed by/.test(String(detail)),
+      ({ detail }) => /^recheck failed: .* not signed by/.test(String(detail)),
     );
     await using old = dial(good);
     await old.process.expect(
