@@ -39,7 +39,7 @@ interopTest(
   async () => {
     await using servers = await Servers.start();
     await using pinnace = await Pinnace.start({ services: [orders([servers.at("a")])] });
-    const guide = await section("clients.md", "gRPC programs without a proxy");
+    const guide = await section("clients.md", "Proxyless gRPC");
     const bootstrap = blocks(guide, "json")[0]!.replaceAll("127.0.0.1:15010", pinnace.address);
     const [target] = /xds:\/\/\/[\w.:]+\w/.exec(guide)!;
     await using client = await GrpcClient.start("grpc-python", { bootstrap });
