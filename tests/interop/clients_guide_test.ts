@@ -1,4 +1,4 @@
-/** The configurations of docs/clients.md as they stand there: an Envoy and a gRPC program. */
+/** Runs the Envoy and proxyless gRPC configurations in docs/clients.md. */
 import { assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { interopTest } from "./lib/binaries.ts";
@@ -13,7 +13,7 @@ import { Pinnace, type PinnaceConfig } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { through } from "./lib/served_envoy.ts";
 
-interopTest("clients' guide: an Envoy, configured as the guide says", [ENVOY], async () => {
+interopTest("clients guide: the Envoy configuration works", [ENVOY], async () => {
   await using fleet = new Fleet(["orders"]);
   const port = freePort();
   const guide = await section("clients.md", "Envoy");
@@ -34,7 +34,7 @@ interopTest("clients' guide: an Envoy, configured as the guide says", [ENVOY], a
 });
 
 interopTest(
-  "clients' guide: a gRPC program, configured as the guide says",
+  "clients guide: the proxyless gRPC configuration works",
   ["grpc-python", "grpc-backend"],
   async () => {
     await using servers = await Servers.start();

@@ -1,4 +1,7 @@
-/** Dubbo 3.2.8 behind a real Envoy: `tri://` to the mesh port of a sidecar, traffic split between versions. */
+/**
+ * Tests Dubbo 3.2.8 behind Envoy: `tri://` calls to the sidecar's mesh port are split between
+ * versions.
+ */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { METADATA_PORT, startConsumer, startProvider } from "./lib/dubbo.ts";
@@ -9,17 +12,17 @@ import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
 const PROVIDER = "hello-provider";
 const HOST = `${PROVIDER}.default.svc.cluster.local`;
 
-/** Where providers listen; callers know the mesh port, 80, alone. */
+/** The port that providers listen on. Consumers know only the mesh port, 80. */
 const TRI_PORT = 50052;
 
 const CALLS = 2000;
 
-/** How far a share may be off: more than four times the deviation that chance has. */
+/** Allowed error of a traffic share: more than four standard deviations. */
 const TOLERANCE = 0.04;
 
 for (const mode of MODES) {
   interopTest(
-    `dubbo sidecar ${mode}: calls to the mesh port are split 80 to 20 between versions, and follow a new split`,
+    `dubbo sidecar ${mode}: splits calls 80/20 and follows a new split`,
     ["dubbo", ENVOY],
     async () => {
       await using addresses = await OwnAddresses.take(3);
@@ -46,7 +49,7 @@ for (const mode of MODES) {
       const { answered, failed } = await consumer.call(CALLS);
       assertEquals(failed, {});
       const share = (answered.v1 ?? 0) / CALLS;
-      assert(Math.abs(share - 0.8) <= TOLERANCE, `v1 has ${share} of the calls, not 0.8`);
+      assert(Math.abs(share - 0.8) <= TOLERANCE, `v1 got ${share} of the calls, expected 0.8`);
       assertEquals((answered.v1 ?? 0) + (answered.v2 ?? 0), CALLS);
 
       await consumer.start(5);
@@ -58,6 +61,6 @@ for (const mode of MODES) {
 }
 
 function provider(name: string, host: string) {
-  // No registry: whoever calls knows nothing but the sidecar.
+  // No registry: consumers know only the sidecar.
   return { name, application: PROVIDER, host, port: TRI_PORT, metadata: METADATA_PORT };
 }

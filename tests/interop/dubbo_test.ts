@@ -1,4 +1,4 @@
-/** Dubbo 3.2.8 without a proxy: applications whose registry we are (`xds://`). */
+/** Tests proxyless Dubbo 3.2.8 with Pinnace as its `xds://` registry. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -19,13 +19,13 @@ import { simple } from "./lib/services.ts";
 
 const PEERS = ["dubbo"];
 
-/** Pause between calls of a consumer that calls on and on. Milliseconds. */
+/** Pause between the calls of a continuously calling consumer, in milliseconds. */
 const PACE = 5;
 
-/** Calls of which none failed that prove something. */
+/** Minimum number of calls for the absence of failures to be meaningful. */
 const ENOUGH = 100;
 
-/** How many starts in a row must come up. */
+/** Number of consecutive starts that must succeed. */
 const STARTS = 10;
 
 function consumerOf(site: DubboSite): Promise<DubboConsumer> {
@@ -35,17 +35,17 @@ function consumerOf(site: DubboSite): Promise<DubboConsumer> {
   });
 }
 
-/** Ends the calls that were under way; none of them may have failed. */
+/** Stops the background calls and asserts that none failed. */
 async function noneFailed(consumer: DubboConsumer): Promise<void> {
-  await consumer.call(4 * ENOUGH); // while those go on
+  await consumer.call(4 * ENOUGH); // gives the background calls time to accumulate
   const { answered, failed } = await consumer.stop();
   assertEquals(failed, {});
   const count = Object.values(answered).reduce((sum, one) => sum + one, 0);
-  assert(count >= ENOUGH, `${count} calls prove little`);
+  assert(count >= ENOUGH, `too few calls: ${count}`);
 }
 
 interopTest(
-  "dubbo: calls reach both providers, follow each endpoint that goes, drains and comes, and none fails",
+  "dubbo: follows endpoint removal, addition and draining without a failed call",
   PEERS,
   async () => {
     await using site = await DubboSite.start();
@@ -68,7 +68,7 @@ interopTest(
 );
 
 interopTest(
-  "dubbo: other services that come and go, on new ports too, leave an application listening",
+  "dubbo: keeps following updates while other services and ports come and go",
   PEERS,
   async () => {
     await using site = await DubboSite.start();
@@ -85,7 +85,7 @@ interopTest(
 );
 
 interopTest(
-  "dubbo: calls go on while we are killed and come back, and changes made meanwhile are followed",
+  "dubbo: survives a Pinnace crash and applies changes made meanwhile",
   PEERS,
   async () => {
     await using site = await DubboSite.start();
@@ -102,7 +102,7 @@ interopTest(
 );
 
 interopTest(
-  "dubbo: a service that goes is called no more, and again when it returns",
+  "dubbo: stops calling a deleted service and resumes when it returns",
   PEERS,
   async () => {
     await using site = await DubboSite.start();
@@ -117,11 +117,11 @@ interopTest(
   },
 );
 
-interopTest(`dubbo: ${STARTS} starts in a row come up`, PEERS, async () => {
+interopTest(`dubbo: starts successfully ${STARTS} times in a row`, PEERS, async () => {
   await using site = await DubboSite.start();
   const [a, b] = site.addresses;
   for (let start = 1; start <= STARTS; start++) {
-    // No second try here: this is what is to be shown.
+    // No retry here, because the first start is what is tested.
     await using consumer = await startConsumer({
       providedBy: PROVIDER,
       registry: registryOf(site.pinnace.address),
@@ -130,7 +130,7 @@ interopTest(`dubbo: ${STARTS} starts in a row come up`, PEERS, async () => {
   }
 });
 
-interopTest("dubbo: an application comes up before there is anything to call", PEERS, async () => {
+interopTest("dubbo: an application starts before its provider exists", PEERS, async () => {
   await using site = await DubboSite.start();
   const [a] = site.addresses;
   await site.without();
@@ -141,7 +141,7 @@ interopTest("dubbo: an application comes up before there is anything to call", P
 });
 
 interopTest(
-  "dubbo: of two providers at one address, which share a metadata port, one is called, and that is said",
+  "dubbo: calls one of two providers that share an address, with a finding",
   PEERS,
   async () => {
     await using site = await DubboSite.start();
@@ -162,7 +162,7 @@ interopTest(
 );
 
 interopTest(
-  "dubbo: providers of the older protocol are found by a port of TCP, and asked for metadata there",
+  "dubbo: finds dubbo-protocol providers and their metadata on a TCP port",
   PEERS,
   async () => {
     await using addresses = await OwnAddresses.take(1);
@@ -182,7 +182,7 @@ interopTest(
 );
 
 interopTest(
-  "dubbo: an application that wants a certificate is told what to set",
+  "dubbo: a certificate request fails with configuration advice",
   PEERS,
   async () => {
     await using folder = await TempFolder.create();
@@ -200,7 +200,7 @@ interopTest(
     await using consumer = Dubbo.launch("Dubbo consumer", "interop.Consumer", {
       ...{ providedBy: PROVIDER, registry: `xds://${address}`, metadata: String(METADATA_PORT) },
     }, { env: { CA_ADDR: address } });
-    await consumer.process.expect("its log has our advice", () => {
+    await consumer.process.expect("the advice is in its log", () => {
       return consumer.process.text.some((line) => /UNIMPLEMENTED: .*secure=plaintext/.test(line));
     });
   },

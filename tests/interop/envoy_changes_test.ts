@@ -1,4 +1,4 @@
-/** What is called through a real Envoy goes on while endpoints and whole clusters change beneath it. */
+/** Tests that requests through Envoy succeed while endpoints and clusters change. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
@@ -13,7 +13,7 @@ const NAMES = ["a", "b", "c", "d", "e"];
 
 for (const mode of MODES) {
   interopTest(
-    `envoy ${mode}: ${CHANGES} changes of endpoints under load lose no request while one is healthy`,
+    `envoy ${mode}: loses no request during ${CHANGES} endpoint changes under load`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(NAMES);
@@ -35,21 +35,21 @@ for (const mode of MODES) {
           [...next].map(([name, weight]) => `${fleet.at(name)} ${weight}`),
           ({ address, weight }) => `${address} ${weight}`,
         );
-        // What is gone may end with the change after: until then a thread of Envoy's may not know yet.
+        // Stop a removed endpoint one change later, because an Envoy worker may still be using it.
         for (const name of NAMES) if (!up.has(name) && !next.has(name)) await fleet.end(name);
         up = next;
       }
       const tally = await load.stop();
       assertNoneFailed(tally, CHANGES);
-      assertEquals([...tally.answers.keys()].sort(), NAMES, "all of them took part");
+      assertEquals([...tally.answers.keys()].sort(), NAMES, "every upstream answered");
     },
   );
 
   interopTest(
-    `envoy ${mode}: services renamed, ports changed, resolved otherwise, subsets come and go: no request is lost`,
+    `envoy ${mode}: loses no request when names, ports, resolution or subsets change`,
     [ENVOY],
     async () => {
-      // Both on 127.0.0.1, which is what localhost is looked up to be.
+      // Both listen on 127.0.0.1, which localhost resolves to.
       await using first = new Fleet(["first"], { net: 0 });
       await using second = new Fleet(["second"], { net: 0 });
       const [port, side, aside] = freePorts(3) as [number, number, number];
@@ -65,7 +65,9 @@ for (const mode of MODES) {
       const plain = of(port, "echo");
       const v1 = of(port, "echo", "v1");
       const web = { name: "web", number: port, targetPort: first.port, protocol: "HTTP" };
-      /** What the service becomes, and the clusters that Envoy then has and has not. */
+      /**
+       * Each change to the service, with the clusters that Envoy must and must not have afterwards.
+       */
       const replacements: readonly Replacement[] = [
         { change: { name: "renamed" }, has: [of(port, "renamed")], hasNot: [plain] },
         { change: {}, has: [plain], hasNot: [of(port, "renamed")] },
@@ -111,11 +113,13 @@ interface Replacement {
   readonly change: ServiceConfig;
   readonly has: readonly string[];
   readonly hasNot?: readonly string[];
-  /** Who answers from then on; absent: as before. */
+  /** The upstream that answers afterwards. Absent if unchanged. */
   readonly who?: string;
 }
 
-/** Weights of the endpoints after a change: one comes, one goes or one changes; the first stays. */
+/**
+ * Returns the weights after adding, removing or reweighting one endpoint. The first always stays.
+ */
 function nextWeights(
   weights: ReadonlyMap<string, number>,
   change: number,
@@ -128,7 +132,7 @@ function nextWeights(
   return next;
 }
 
-/** The load went through all the changes, and nothing of it was lost. */
+/** Asserts that no request failed and that there was at least one request per change. */
 function assertNoneFailed({ answers, failures }: Tally, changes: number): void {
   assertEquals(Object.fromEntries(failures), {});
   const answered = answers.values().reduce((sum, count) => sum + count, 0);

@@ -1,4 +1,4 @@
-/** What becomes of connections to one port of a real Envoy that several services share. */
+/** Tests Envoy listeners whose port is shared by several services. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Authority } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -11,7 +11,7 @@ import { callStream, HttpUpstream, StreamUpstream } from "./lib/upstreams.ts";
 const HERE = ["127.0.0.1"];
 
 interopTest(
-  "envoy: HTTP, TLS and TCP on one port are told apart, even where the server speaks first",
+  "envoy: separates HTTP, TLS and server-first TCP on one port",
   [ENVOY],
   async () => {
     await using authority = await Authority.create("ours");
@@ -38,14 +38,14 @@ interopTest(
     const byTls = (serverName: string) =>
       callStream({ at, tls: { serverName, caCerts: [authority.cert] } });
     assertEquals(await byTls("a.example.com"), "secure");
-    // Whatever no TLS service has is TCP: that upstream speaks no TLS.
+    // An unknown SNI falls through to the TCP service, whose upstream does not speak TLS.
     await assertRejects(() => byTls("c.example.com"));
     assertEquals(await callStream({ at }), "rest");
   },
 );
 
 interopTest(
-  "envoy: on one port TCP goes by address, and what else is at that address goes there",
+  "envoy: matches TCP services on a shared port by destination address",
   [ENVOY],
   async () => {
     await using authority = await Authority.create("ours");
@@ -85,7 +85,7 @@ interopTest(
 );
 
 interopTest(
-  "envoy: of a DYNAMIC_DNS service whatever name is asked for is looked up, of another it is not",
+  "envoy: DYNAMIC_DNS resolves the requested name only if the service matches it",
   [ENVOY],
   async () => {
     await using authority = await Authority.create("ours");
@@ -118,7 +118,7 @@ interopTest(
     const [http, tls] = [web.port + portOffset, secure.port + portOffset];
     assertEquals(await sendOne(through(http, `some.localhost:${web.port}`)), "web");
     assertEquals(await sendOne(through(http, "some.localhost")), "web");
-    // Each service on a listener has its own port of the endpoints.
+    // Services that share a listener keep their own target ports.
     assertEquals(await sendOne(through(other + portOffset, "a.target.localhost")), "web");
     assertEquals(await sendOne(through(other + portOffset, "a.beside.localhost")), "second");
     await assertRejects(() => sendOne(through(http, `some.example.com:${web.port}`)), Error, "404");
@@ -130,7 +130,7 @@ interopTest(
 );
 
 interopTest(
-  "envoy: what was not redirected to a service without resolution ends, and does not go round in circles",
+  "envoy: a direct connection to a resolution NONE service fails without looping",
   [ENVOY],
   async () => {
     const [http, tcp] = freePorts(2) as [number, number];

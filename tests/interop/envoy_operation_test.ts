@@ -1,4 +1,4 @@
-/** Endpoints in operation, as a real Envoy sees them: drained, failed over; and Pinnace away, and refused. */
+/** Tests Envoy with draining, failover, Pinnace restarts and NACKs. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
@@ -12,7 +12,7 @@ const ECHO = "echo.default.svc.cluster.local";
 
 for (const mode of MODES) {
   interopTest(
-    `envoy ${mode}: an endpoint that drains gets no new request, what it has goes on; the last ones do not drain`,
+    `envoy ${mode}: drains endpoints gracefully, but never below minHealthy`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(["a", "b"]);
@@ -41,9 +41,9 @@ for (const mode of MODES) {
       assertEquals(fleet.get("b").held, held.count);
       fleet.get("a").release();
       fleet.get("b").release();
-      assertEquals(new Set(await held.ends), new Set(["done"]), "what it had was answered whole");
+      assertEquals(new Set(await held.ends), new Set(["done"]), "in-flight requests completed");
 
-      // Where everything drains, or less than minHealthy is left, drains are ignored.
+      // Drains are ignored if no endpoint, or less than minHealthy, would remain.
       await change("ab", ["HEALTHY", "HEALTHY"]);
       assertEquals(await whoAnswers(target), "a b");
       await change("a", ["DRAINING", "HEALTHY"], { minHealthy: 0.5 });
@@ -58,7 +58,7 @@ for (const mode of MODES) {
   );
 
   interopTest(
-    `envoy ${mode}: the first locality of failover is called as long as it has an endpoint in service`,
+    `envoy ${mode}: uses the first failover locality that has a healthy endpoint`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(["near", "far", "farthest"]);
@@ -98,7 +98,7 @@ for (const mode of MODES) {
   );
 
   interopTest(
-    `envoy ${mode}: where the first locality cannot be reached the next one is called, until it can`,
+    `envoy ${mode}: fails over while the first locality is unreachable`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(["near", "far"]);
@@ -120,11 +120,11 @@ for (const mode of MODES) {
       // A request on a keep-alive connection that is just closing would fail without a retry.
       await fleet.end("near");
       await pause(200);
-      // So few that all tries of one request are over before the next one makes them unneeded.
+      // The rate is low so that one request uses all its retries before others eject the endpoint.
       await using load = new Load(target, { rate: 10 });
       await served.answers(target, "far");
       assertEquals(await whoAnswers(target), "far");
-      // Envoy tries the first one again after 5 s.
+      // Envoy retries the ejected endpoint after 5 s.
       await pause(8000);
       fleet.start("near");
       await served.answers(target, "near");
@@ -136,7 +136,7 @@ for (const mode of MODES) {
   );
 
   interopTest(
-    `envoy ${mode}: Pinnace dies and comes back: no request is lost, nothing is made anew`,
+    `envoy ${mode}: a Pinnace crash loses no request and rebuilds nothing`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(["a", "b"]);
@@ -156,18 +156,18 @@ for (const mode of MODES) {
       await using load = new Load(through(port, "echo"));
 
       await pinnace.kill();
-      await envoy.process.expect("its stream is gone", async () => {
+      await envoy.process.expect("Envoy is disconnected", async () => {
         return await envoy.stat("control_plane.connected_state") === 0;
       });
       const { answered } = load;
-      await envoy.process.expect("requests go on", () => load.answered > answered + 200);
+      await envoy.process.expect("requests continue", () => load.answered > answered + 200);
       await pinnace.run();
       await served.resubscribed();
       await served.settled();
-      assertEquals(await made(served), before, "nothing is made anew");
+      assertEquals(await made(served), before, "nothing was rebuilt");
       if (mode === "delta") {
         const again = await pinnace.metrics();
-        // What is asked for with a wildcard is held, so all that comes is that nothing is new.
+        // Envoy already has every wildcard resource, so the responses are empty.
         for (const type of ["cluster.v3.Cluster", "listener.v3.Listener"]) {
           const labels = { type: `type.googleapis.com/envoy.config.${type}` };
           const bytes = (metrics: typeof again) => metrics.sum("pinnace_sent_bytes_total", labels);
@@ -176,7 +176,7 @@ for (const mode of MODES) {
         }
       }
 
-      // A change that was made while it was away is brought along.
+      // A change made while Pinnace is down is delivered after the restart.
       await pinnace.kill();
       await pinnace.write({ services: services("b") });
       await pinnace.run();
@@ -189,12 +189,12 @@ for (const mode of MODES) {
   );
 
   interopTest(
-    `envoy ${mode}: what Envoy refuses is seen with its reason, and other changes go on`,
+    `envoy ${mode}: a NACK shows its reason and does not block other changes`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(["a", "b"]);
       const [good, later] = freePorts(2) as [number, number];
-      // Somebody else has this port, so Envoy cannot open a listener there.
+      // The port is in use, so Envoy cannot bind a listener to it.
       using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
       const service = (name: string, port: number, who = "a") => ({
         name,
@@ -206,26 +206,27 @@ for (const mode of MODES) {
 
       const bad = service("bad", taken.addr.port);
       await served.write({ services: [service("good", good), bad] });
-      const refused = await served.pinnace.process.expect("the refusal is seen", async () => {
+      const refused = await served.pinnace.process.expect("the status shows the NACK", async () => {
         const listeners = (await served.subscriptions()).get("Listener");
         return (listeners?.nacks ?? 0) > 0 && listeners;
       });
       assertMatch(refused.lastNack!, /cannot bind '127\.0\.0\.1:\d+': Address already in use/);
 
-      // Endpoints of what it has, a listener that it can have, and one gone again.
+      // Change an endpoint, add a valid listener, then remove it again.
       await served.write({ services: [service("good", good, "b"), bad] });
       await served.answers(through(good, "good"), "b");
       const three = [service("good", good, "b"), bad, service("later", later)];
       await served.write({ services: three });
       await served.answers(through(later, "later"), "a");
-      // What it took along with what it refused goes and comes back, all else as it was.
+      // Remove and restore the listener that Envoy accepted in the same response as the rejected
+      // one.
       await served.write({ services: [service("good", good, "b"), bad] });
       await served.settled();
       await served.write({ services: three });
       await served.answers(through(later, "later"), "a");
       await served.write({ services: [service("good", good, "b")] });
       await served.settled();
-      await served.envoy.process.expect("only the good one is left", async () => {
+      await served.envoy.process.expect("only the valid listener remains", async () => {
         return (await served.envoy.listeners()).size === 1;
       });
       assertEquals(await sendOne(through(good, "good")), "b");
@@ -234,7 +235,7 @@ for (const mode of MODES) {
   );
 
   interopTest(
-    `envoy ${mode}: a cluster that Envoy refuses from the start holds up no other service`,
+    `envoy ${mode}: a cluster rejected at startup does not block other services`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(["a"]);
@@ -268,7 +269,7 @@ for (const mode of MODES) {
 }
 
 interopTest(
-  "envoy delta: clusters that are replaced while Pinnace is down are replaced without a lost request when it is back",
+  "envoy delta: loses no request when clusters are replaced while Pinnace is down",
   [ENVOY],
   async () => {
     await using fleet = new Fleet(["a"]);
@@ -299,7 +300,10 @@ interopTest(
   },
 );
 
-/** Holds requests open until one of them is at `who`; gives how many are there, and how they all end. */
+/**
+ * Opens held requests until one reaches `who`. Returns the number held there and the outcome of all
+ * of them.
+ */
 async function holdOn(
   target: Target,
   who: string,
@@ -319,10 +323,10 @@ async function holdOn(
     );
     if (name === who) return { count: 1, ends: Promise.all(ends) };
   }
-  throw new Error(`20 requests, and none of them got to ${who}`);
+  throw new Error(`none of 20 requests reached ${who}`);
 }
 
-/** How often Envoy made something of what it was sent, since its start. */
+/** Returns Envoy's counters of cluster, endpoint, listener and route updates. */
 async function made({ envoy }: ServedEnvoy): Promise<Record<string, number>> {
   const stats = await envoy.stats(
     "(cluster_added|cluster_modified|cluster_removed|membership_change" +

@@ -1,6 +1,6 @@
 /**
- * What Envoys get by where they say that they are, and routes for hosts that no service has, as a real
- * Envoy does it.
+ * Tests config that depends on an Envoy's namespace and labels, and routes for hosts without a
+ * service.
  */
 import { assertEquals } from "@std/assert";
 import type { JsonObject } from "../../lib/wire/proto_json.ts";
@@ -19,7 +19,7 @@ function service(port: number, at: number, more: object): object {
   return { ports, endpoints: [{ address: "127.0.0.1", ports: { http: at } }], ...more };
 }
 
-interopTest("envoy places: exportTo, sourceNamespace and sourceLabels go by what an Envoy says", [
+interopTest("envoy: exportTo, sourceNamespace and sourceLabels use the node metadata", [
   ENVOY,
 ], async () => {
   const port = freePort();
@@ -67,7 +67,7 @@ interopTest("envoy places: exportTo, sourceNamespace and sourceLabels go by what
   assertEquals(await seen({ NAMESPACE: "shop", LABELS: { app: "web" } }), ["for web", 200]);
 });
 
-interopTest("envoy places: a host under a wildcard has routes of its own, before the wildcard's", [
+interopTest("envoy: routes for a specific host take precedence over a wildcard's", [
   ENVOY,
 ], async () => {
   const port = freePort();

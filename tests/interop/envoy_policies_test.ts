@@ -1,6 +1,6 @@
 /**
- * What VirtualServices ask of requests and DestinationRules say of connections, as a real Envoy does it
- * that holds what Envoys are served.
+ * Tests that Envoy applies VirtualService routes and DestinationRule policies as Pinnace serves
+ * them.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
@@ -19,7 +19,7 @@ const TO = [{ destination: { host: HOST } }];
 type Routes = NonNullable<NonNullable<World["virtualServices"]>[string]["http"]>;
 type Policy = NonNullable<World["destinationRules"]>[string]["trafficPolicy"];
 
-/** A service at these upstreams, called on this port. */
+/** Returns a service on `port` with these upstreams as endpoints. */
 function service(port: number, upstreams: readonly Place[], more: object = {}): object {
   const endpoints = upstreams.map(({ port }, i) => ({
     address: "127.0.0.1",
@@ -37,7 +37,7 @@ function service(port: number, upstreams: readonly Place[], more: object = {}): 
 
 type Place = Pick<HttpUpstream, "port">;
 
-/** A world with this service, its routes and what is said of connections to it. */
+/** Returns a world with these services, and routes and a traffic policy for `HOST`. */
 function world(services: readonly object[], http: Routes, trafficPolicy?: Policy): World {
   return {
     services,
@@ -52,7 +52,7 @@ function echoOf(body: string): Echo {
   return JSON.parse(body);
 }
 
-/** An upstream that answers with these statuses, one after another, the last one for ever. */
+/** An upstream that responds with these statuses in order and then repeats the last one. */
 class Flaky implements AsyncDisposable {
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
   #requests = 0;
@@ -77,7 +77,7 @@ class Flaky implements AsyncDisposable {
   }
 }
 
-interopTest("envoy policies: faults delay requests and refuse them", [ENVOY], async () => {
+interopTest("envoy policies: faults delay and abort requests", [ENVOY], async () => {
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
   await using _envoy = await viewedEnvoy(world([service(port, [upstream])], [
@@ -110,7 +110,7 @@ interopTest("envoy policies: faults delay requests and refuse them", [ENVOY], as
   assertEquals(upstream.requests, 3);
 });
 
-interopTest("envoy policies: requests are tried again as often, and on what, a route says", [
+interopTest("envoy policies: retries honour attempts and retryOn", [
   ENVOY,
 ], async () => {
   for (
@@ -131,7 +131,7 @@ interopTest("envoy policies: requests are tried again as often, and on what, a r
   }
 });
 
-interopTest("envoy policies: a shadow gets copies of requests", [ENVOY], async () => {
+interopTest("envoy policies: mirrors requests", [ENVOY], async () => {
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
   await using shadow = new HttpUpstream({ name: "shadow" });
@@ -151,13 +151,13 @@ interopTest("envoy policies: a shadow gets copies of requests", [ENVOY], async (
     }
   }
   await envoy.process.expect(
-    "the shadow has its copies",
+    "the mirror has received the copies",
     () => Promise.resolve(shadow.requests === 5),
   );
   assertEquals([upstream.requests, shadow.requests], [10, 5]);
 });
 
-interopTest("envoy policies: headers, paths and hosts are rewritten", [ENVOY], async () => {
+interopTest("envoy policies: rewrites headers, paths and hosts", [ENVOY], async () => {
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
   await using _envoy = await viewedEnvoy(world([service(port, [upstream])], [
@@ -196,7 +196,7 @@ interopTest("envoy policies: headers, paths and hosts are rewritten", [ENVOY], a
   assertEquals(echoOf((await get("/other")).body).host, HOST);
 });
 
-interopTest("envoy policies: routes redirect and answer themselves", [ENVOY], async () => {
+interopTest("envoy policies: serves redirects and direct responses", [ENVOY], async () => {
   const port = freePort();
   const long = "long ".repeat(4000);
   await using upstream = new HttpUpstream({ name: "a" });
@@ -235,7 +235,7 @@ interopTest("envoy policies: routes redirect and answer themselves", [ENVOY], as
   assertEquals(upstream.requests, 0);
 });
 
-interopTest("envoy policies: pages of other origins may ask what corsPolicy lets them", [
+interopTest("envoy policies: answers preflight requests according to corsPolicy", [
   ENVOY,
 ], async () => {
   const port = freePort();
@@ -269,7 +269,7 @@ interopTest("envoy policies: pages of other origins may ask what corsPolicy lets
   assertEquals(other.headers["access-control-allow-origin"], undefined);
 });
 
-interopTest("envoy policies: requests are told apart by query, case, scheme and what they lack", [
+interopTest("envoy policies: matches on query, case, scheme and absent headers", [
   ENVOY,
 ], async () => {
   const port = freePort();
@@ -307,7 +307,7 @@ interopTest("envoy policies: requests are told apart by query, case, scheme and 
   assertEquals(await get("/lacks", { "x-debug": "" }), "rest");
 });
 
-interopTest("envoy policies: a header always leads to the same endpoint", [ENVOY], async () => {
+interopTest("envoy policies: hashing on a header is sticky", [ENVOY], async () => {
   const port = freePort();
   await using one = new HttpUpstream({ name: "one" });
   await using two = new HttpUpstream({ name: "two" });
@@ -328,7 +328,7 @@ interopTest("envoy policies: a header always leads to the same endpoint", [ENVOY
   assertEquals(served.size, 3);
 });
 
-interopTest("envoy policies: what is more than a limit is refused", [ENVOY], async () => {
+interopTest("envoy policies: rejects requests beyond the pool limits", [ENVOY], async () => {
   const port = freePort();
   await using upstream = new HttpUpstream({ name: "a" });
   const policy: Policy = {
@@ -338,10 +338,13 @@ interopTest("envoy policies: what is more than a limit is refused", [ENVOY], asy
     world([service(port, [upstream])], [{ retries: { attempts: 0 }, route: TO }], policy),
   );
   const held = ask({ port, host: HOST, path: "/hold" });
-  await envoy.process.expect("one is held", () => Promise.resolve(upstream.held === 1));
+  await envoy.process.expect("one request is held", () => Promise.resolve(upstream.held === 1));
   const waiting = ask({ port, host: HOST });
   const cluster = `cluster.outbound|${port}||${HOST}.upstream_rq_pending_active`;
-  await envoy.process.expect("one waits", async () => (await envoy.stat(cluster)) === 1);
+  await envoy.process.expect(
+    "one request is pending",
+    async () => (await envoy.stat(cluster)) === 1,
+  );
   const refused = await ask({ port, host: HOST, path: "/" });
   assertEquals(refused.status, 503);
   assertStringIncludes(refused.body, "overflow");
@@ -349,7 +352,7 @@ interopTest("envoy policies: what is more than a limit is refused", [ENVOY], asy
   assertEquals([(await held).status, (await waiting).status], [200, 200]);
 });
 
-interopTest("envoy policies: an endpoint that fails is left out", [ENVOY], async () => {
+interopTest("envoy policies: ejects a failing endpoint", [ENVOY], async () => {
   const port = freePort();
   await using good = new Flaky([200]);
   await using bad = new Flaky([500]);
@@ -371,7 +374,7 @@ interopTest("envoy policies: an endpoint that fails is left out", [ENVOY], async
 });
 
 interopTest(
-  "envoy policies: TLS is begun with endpoints whose certificate fits, and with no others",
+  "envoy policies: originates TLS only if the endpoint's certificate verifies",
   [
     ENVOY,
   ],
@@ -404,7 +407,7 @@ interopTest(
   },
 );
 
-interopTest("envoy policies: manifests reach an Envoy while they change, and Sidecars say which", [
+interopTest("envoy policies: follows manifest changes and applies Sidecar egress", [
   ENVOY,
 ], async () => {
   const port = freePort();
@@ -436,7 +439,7 @@ interopTest("envoy policies: manifests reach an Envoy while they change, and Sid
     assertEquals((await ask({ port, host: HOST })).body, "one");
     await writeManifests(pinnace, [answer("two"), sidecar]);
     await envoy.process.expect(
-      "the new answer",
+      "the new response is served",
       async () => (await ask({ port, host: HOST })).body === "two",
     );
     return statuses;

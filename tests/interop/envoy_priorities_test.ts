@@ -1,4 +1,4 @@
-/** A real Envoy sticks to the preferred locality however many of its endpoints drain. */
+/** Tests that Envoy stays in the preferred locality until all its endpoints drain. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
@@ -11,7 +11,7 @@ const NEAR = ["near-1", "near-2", "near-3", "near-4"];
 
 for (const mode of MODES) {
   interopTest(
-    `envoy ${mode}: while most of the preferred locality drains, the next one gets nothing`,
+    `envoy ${mode}: does not spill over while the preferred locality is partly drained`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet([...NEAR, "far"]);

@@ -1,4 +1,4 @@
-/** Services change at random, in every way and all at once: a real Envoy takes each change, and has what the view says. */
+/** Changes services at random and checks that Envoy accepts each change and matches the view. */
 import { assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
 import type { JsonObject } from "../../lib/wire/proto_json.ts";
@@ -10,11 +10,13 @@ import { randomServices } from "./lib/random_ports.ts";
 import { randomFrom } from "./lib/random_services.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
 
-/** Printed by the test; `ENVOY_SEED` gives another run's back. */
+/** Printed by the test. Set `ENVOY_SEED` to reproduce a run. */
 const SEED = Number(Deno.env.get("ENVOY_SEED") ?? Date.now() % 2 ** 31);
 const STEPS = 25;
 
-/** What Envoy has: names of clusters and listeners, and each endpoint with its health and weight. */
+/**
+ * Returns Envoy's cluster and listener names, and its endpoints with priority, weight and health.
+ */
 async function heldBy(served: ServedEnvoy) {
   const hosts = await served.envoy.hosts();
   const own = [...hosts].filter(([name]) => name.startsWith("outbound|"));
@@ -29,7 +31,7 @@ async function heldBy(served: ServedEnvoy) {
   };
 }
 
-/** The same as the view says it. */
+/** Returns the same shape as `heldBy`, computed from the view. */
 function wanted(text: string) {
   const { CDS, EDS, LDS } = resourcesOf(viewOfText(text));
   return {
@@ -62,7 +64,7 @@ function endpointText(listed: JsonObject, priority: number): string {
 
 for (const mode of MODES) {
   interopTest(
-    `envoy ${mode}: whatever services become, each change is taken and nothing is left of the last`,
+    `envoy ${mode}: accepts random service changes and keeps no stale resources`,
     [ENVOY],
     async () => {
       // deno-lint-ignore no-console

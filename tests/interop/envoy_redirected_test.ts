@@ -1,4 +1,7 @@
-/** Connections that are redirected to a real Envoy go where they were meant to go, or to the service whose address that is. */
+/**
+ * Tests that connections redirected to Envoy reach their original destination, or the service that
+ * owns that address.
+ */
 import { assertEquals, assertRejects } from "@std/assert";
 import { resourcesOf, viewOfText } from "../view/envoy/envoy_world.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
@@ -12,7 +15,9 @@ import { callStream } from "./lib/upstreams.ts";
 const OFFSET = 10000;
 const [PLAIN, MOVED, MOVED_TO, WEB] = [5432, 5433, 6543, 80] as const;
 
-/** A program that sends back what comes on some ports of every address, the address and port first; on another it answers HTTP. */
+/**
+ * A server on all addresses. Its TCP ports send the local address and then echo; `WEB` serves HTTP.
+ */
 const UPSTREAM = `
 for (const port of [${PLAIN}, ${MOVED}, ${MOVED_TO}]) serve(Deno.listen({ hostname: "0.0.0.0", port }));
 Deno.serve({ hostname: "0.0.0.0", port: ${WEB} }, (_, { addr }) => new Response("", { headers: { "x-who": "web" } }));
@@ -26,7 +31,9 @@ async function talk(conn) {
 }
 `;
 
-/** Four ways to be redirected: to an address of a range, with another port, by address to endpoints, by host. */
+/**
+ * Returns a config with four cases: an address range, a target port, a service address and a host.
+ */
 function services(base: string, bind: string, range: string): string {
   return `
 envoy: { bind: ${bind}, portOffset: ${OFFSET} }
@@ -47,7 +54,7 @@ services:
 }
 
 interopTest(
-  "envoy: what is redirected goes where it was meant to go, or to the endpoints of whose address it is",
+  "envoy: sends redirected connections to their original destination or its service",
   [ENVOY],
   async () => {
     await using network = await RedirectedNetwork.open([PLAIN, MOVED, WEB], OFFSET);
@@ -68,7 +75,7 @@ interopTest(
       ],
     });
     const call = (host: number, port: number) => callStream({ at: `${base}.${host}:${port}` });
-    await upstream.expect("it is reached through Envoy", async () => {
+    await upstream.expect("the upstream is reachable through Envoy", async () => {
       if (envoy.ended !== undefined) throw new Error(envoy.describe());
       return await call(249, PLAIN);
     });

@@ -1,4 +1,4 @@
-/** A real Envoy that knows nothing but our address reaches the services of the configuration. */
+/** Tests that an Envoy configured with only Pinnace's address reaches the configured services. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -13,7 +13,7 @@ import { callStream, StreamUpstream } from "./lib/upstreams.ts";
 
 for (const mode of MODES) {
   interopTest(
-    `envoy ${mode}: a request reaches its service by each of the service's names, and no other`,
+    `envoy ${mode}: routes by each of a service's names, and by no other`,
     [ENVOY],
     async () => {
       await using orders = new Fleet(["orders"], { net: 1 });
@@ -56,7 +56,7 @@ for (const mode of MODES) {
         }
       }
       assertEquals(await sendOne(through(grpc, "stock")), "stock", "HTTP/2 upstream");
-      // As a person does; HTTP/2 all the way.
+      // Use curl as a user would, with HTTP/2 end to end.
       const said = await curl("--http2-prior-knowledge", `http://stock:${grpc}/?q=1`, grpc);
       assertEquals([said.who, said.path, said.host], ["stock", "/?q=1", `stock:${grpc}`]);
       for (const host of ["stock", "ledger", "shop.example.com", "240.0.0.11"]) {
@@ -66,7 +66,7 @@ for (const mode of MODES) {
   );
 
   interopTest(
-    `envoy ${mode}: TCP by port, TLS by server name, names that Envoy looks up itself`,
+    `envoy ${mode}: routes TCP by port and TLS by SNI, and resolves DNS endpoints`,
     [ENVOY],
     async () => {
       await using authority = await Authority.create("ours");
@@ -115,7 +115,7 @@ for (const mode of MODES) {
     },
   );
 
-  interopTest(`envoy ${mode}: 10,000 requests are split 80 to 20`, [ENVOY], async () => {
+  interopTest(`envoy ${mode}: splits 10,000 requests 80/20`, [ENVOY], async () => {
     await using upstreams = new Fleet(["v1", "v2", "other"]);
     const [port, weighted] = freePorts(2) as [number, number];
     const endpoint = (version: string, more = {}) => ({
@@ -148,7 +148,7 @@ for (const mode of MODES) {
   });
 
   interopTest(
-    `envoy ${mode}: a plaintext service with subjectAltNames is reached by TLS, if it is who it must be`,
+    `envoy ${mode}: subjectAltNames originates TLS and verifies the SAN`,
     [ENVOY],
     async () => {
       await using folder = await TempFolder.create();
@@ -174,12 +174,12 @@ for (const mode of MODES) {
       const refused = `cluster.${
         cluster(bad, "bad.default.svc.cluster.local")
       }.ssl.fail_verify_san`;
-      assert(await served.envoy.stat(refused) > 0, "for its name");
+      assert(await served.envoy.stat(refused) > 0, "SAN verification failed");
     },
   );
 
   interopTest(
-    `envoy ${mode}: what edges dial in with is reached, on ports moved by portOffset`,
+    `envoy ${mode}: reaches an edge's services on ports shifted by portOffset`,
     [ENVOY],
     async () => {
       await using upstreams = new Fleet(["orders", "moved"]);
@@ -206,7 +206,7 @@ for (const mode of MODES) {
   );
 }
 
-/** What an upstream says to curl, which resolves every name to this machine. */
+/** Runs curl with every name resolved to loopback, and returns the upstream's JSON response. */
 async function curl(...args: [...words: string[], port: number]): Promise<Record<string, string>> {
   const port = args.at(-1);
   const words = args.slice(0, -1) as string[];

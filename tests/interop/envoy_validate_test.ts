@@ -1,4 +1,7 @@
-/** Envoy's own verdict on what it is served: every golden case, services at random, and what is wrong. */
+/**
+ * Runs `envoy --mode validate` on the golden cases, random services and deliberately invalid
+ * config.
+ */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import fc from "fast-check";
 import type { Json, JsonObject } from "../../lib/wire/proto_json.ts";
@@ -11,11 +14,11 @@ import { ENVOY, validate, type Verdict } from "./lib/envoy.ts";
 import { asServed, inline, type Resources, withClusters } from "./lib/static_envoy.ts";
 
 const ACCEPTED: Verdict = { kind: "accepted" };
-/** Printed by the test; `ENVOY_SEED` gives another run's back. */
+/** Printed by the test. Set `ENVOY_SEED` to reproduce a run. */
 const SEED = Number(Deno.env.get("ENVOY_SEED") ?? Date.now() % 2 ** 31);
 const RUNS = 60;
 
-/** Files that Envoy reads, wherever the settings say that they are: authorities to trust, a certificate and its key. */
+/** A real CA, certificate and key to substitute for the files that the config refers to. */
 class TrustedFile implements AsyncDisposable {
   private constructor(
     readonly files: Readonly<Record<string, string | undefined>>,
@@ -30,13 +33,13 @@ class TrustedFile implements AsyncDisposable {
       trustedCa: await folder.write("ca.pem", authority.cert),
       certificateChain: await folder.write("tls.crt", cert),
       privateKey: await folder.write("tls.key", key),
-      // One without revocations would have to be signed by each test.
+      // Dropped, because each test would have to sign an empty CRL.
       crl: undefined,
     };
     return new TrustedFile(files, folder);
   }
 
-  /** The same with those files in place of any others. */
+  /** Returns the bootstrap with its TLS file paths replaced by these files. */
   in(bootstrap: JsonObject): JsonObject {
     const text = JSON.stringify(
       bootstrap,
@@ -63,7 +66,7 @@ interopTest("envoy: every golden case passes --mode validate", [ENVOY], async ()
   }
 });
 
-interopTest(`envoy: services at random pass --mode validate`, [ENVOY], async () => {
+interopTest("envoy: random services pass --mode validate", [ENVOY], async () => {
   // deno-lint-ignore no-console
   console.log(`  seed ${SEED}`);
   await using trusted = await TrustedFile.create();
@@ -72,13 +75,13 @@ interopTest(`envoy: services at random pass --mode validate`, [ENVOY], async () 
     const said = () => JSON.stringify([...catalogue.services.values()], null, 1);
     const served = await validate(trusted.in(asServed(resources)));
     assertEquals(served, ACCEPTED, served.kind === "refused" ? said() : "");
-    // Rules may lead to services that are not there: Envoy answers with an error then.
+    // Routes may refer to missing services. Envoy answers those requests with an error.
     const whole = await validate(trusted.in(inline(withClusters(resources))));
     assertEquals(whole, ACCEPTED, whole.kind === "refused" ? said() : "");
   }
 });
 
-/** A case with something wrong in it, and what Envoy says of that. */
+/** An edit that makes a config invalid, and Envoy's error for it. */
 interface Wrong {
   readonly what: string;
   readonly from: RegExp;
@@ -88,38 +91,38 @@ interface Wrong {
 
 const WRONGS: readonly Wrong[] = [
   {
-    what: "a route to a cluster that is not there",
+    what: "a route to a missing cluster",
     from: /"cluster":"outbound[^"]*"/,
     to: '"cluster":"none"',
     reason: "unknown cluster",
   },
   {
-    what: "a domain twice",
+    what: "a duplicate domain",
     from: /"domains":\[("[^"]*")/,
     to: '"domains":[$1,$1',
     reason: "Only unique values for domains",
   },
   {
-    what: "an endpoint that has no address",
+    what: "an endpoint address that is not an IP",
     from: /"address":"192\.0\.2\.1"/,
     to: '"address":"a.example.com"',
     reason: "malformed IP address",
   },
   {
-    what: "a field that nobody knows",
+    what: "an unknown field",
     from: /"statPrefix"/,
     to: '"nobodyKnows":1,"statPrefix"',
     reason: "nobodyKnows",
   },
   {
-    what: "a bad expression",
+    what: "an invalid regex",
     from: /"prefix":"\/"/,
     to: '"safeRegex":{"regex":"(?=a)"}',
     reason: "invalid perl operator",
   },
 ];
 
-interopTest("envoy: what is wrong does not pass --mode validate", [ENVOY], async () => {
+interopTest("envoy: invalid config fails --mode validate", [ENVOY], async () => {
   const [http] = readCases().filter(({ name }) => name === "http");
   const text = JSON.stringify(inline(resourcesOf(http!.view)));
   for (const { what, from, to, reason } of WRONGS) {
@@ -132,7 +135,7 @@ interopTest("envoy: what is wrong does not pass --mode validate", [ENVOY], async
 });
 
 interopTest(
-  "envoy: a listener without its routes' source, a cluster without its endpoints' do not pass",
+  "envoy: a missing RDS or EDS config source fails --mode validate",
   [
     ENVOY,
   ],
@@ -148,7 +151,7 @@ interopTest(
   },
 );
 
-/** Expressions that are served to an Envoy: of each kind of part one, and some as large as they may be. */
+/** Regexes that Pinnace serves to Envoy: one for each construct, and some at the size limit. */
 const SERVED_PATTERNS = [
   ...[
     "abc",
@@ -196,7 +199,7 @@ const SERVED_PATTERNS = [
   ],
 ];
 
-/** What is not served, and Envoy's reason. */
+/** Regexes that Pinnace does not serve, with Envoy's error for each. */
 const REFUSED_PATTERNS: readonly (readonly [string, string])[] = [
   ["/orders/[0-9a-f-]{36}", "program size"],
   ["/\\w{1,30}/items", "program size"],
@@ -207,7 +210,7 @@ const REFUSED_PATTERNS: readonly (readonly [string, string])[] = [
 ];
 
 interopTest(
-  "envoy: each expression that it is served passes --mode validate",
+  "envoy: every served regex passes --mode validate",
   [ENVOY],
   async () => {
     const [http] = readCases().filter(({ name }) => name === "http");

@@ -1,6 +1,4 @@
-/**
- * A real Envoy on the services beside ADS: one stream for each type, state of the world and delta.
- */
+/** Tests Envoy on the single-type xDS services, with state of the world and delta. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";
@@ -15,7 +13,7 @@ const HCM =
   "type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager";
 const ROUTER = "type.googleapis.com/envoy.extensions.filters.http.router.v3.Router";
 
-/** A service with one port of this number and one endpoint. */
+/** Returns a config with one service that has one port and one endpoint. */
 function config(
   port: number,
   fleet: Fleet,
@@ -35,7 +33,7 @@ function config(
   };
 }
 
-/** Where a type comes from that is asked for on a stream of its own. */
+/** Returns a config source that uses a separate stream instead of ADS. */
 function own(mode: Mode): JsonObject {
   return {
     resource_api_version: "V3",
@@ -54,7 +52,7 @@ async function answers(envoy: Envoy, port: number, host: string, who: string): P
   });
 }
 
-/** The types asked for on each stream, as Pinnace's status has them. */
+/** Returns the subscribed types of each stream from the status. Asserts that there are no NACKs. */
 async function streams(pinnace: Pinnace): Promise<string[][]> {
   const { peers } = await pinnace.status() as {
     peers: { subscriptions: { type: string; nacks: number }[] }[];
@@ -71,7 +69,7 @@ async function streams(pinnace: Pinnace): Promise<string[][]> {
 
 for (const mode of MODES) {
   interopTest(
-    `envoy ${mode}, without ADS: endpoints of a cluster and routes of a listener of its own, each on a stream of its own`,
+    `envoy ${mode}, without ADS: static resources get EDS and RDS on separate streams`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(["first", "second"]);
@@ -115,7 +113,7 @@ for (const mode of MODES) {
   );
 
   interopTest(
-    `envoy ${mode}, clusters and listeners on streams of their own: the rest comes by ADS, as they say`,
+    `envoy ${mode}: CDS and LDS on separate streams refer to EDS and RDS over ADS`,
     [ENVOY],
     async () => {
       await using fleet = new Fleet(["first", "second"]);
@@ -139,7 +137,7 @@ for (const mode of MODES) {
       ]);
       await pinnace.write(config(other, fleet, "second"));
       await answers(envoy, other, "orders", "second");
-      // The cluster changes and its endpoints do not: Envoy must not wait for those for ever.
+      // The cluster changes but its endpoints do not. Envoy must still finish warming it.
       await pinnace.write(config(other, fleet, "second", { protocol: "HTTP2" }));
       await envoy.process.expect("the changed cluster is in use", async () => {
         const warming = await envoy.stat("cluster_manager.warming_clusters");

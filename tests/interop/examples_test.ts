@@ -1,7 +1,6 @@
 /**
- * The examples of the documentation: Istio's own validation takes every object, and what Envoy can show
- * of them it shows. The files are served as they are, but for their addresses: 192.0.2.N stands for
- * 127.0.0.N here, and the ports are free ones.
+ * Checks docs/examples with Istio's validation and, where possible, with Envoy. The files are
+ * served unchanged except that 192.0.2.N becomes 127.0.0.N and the ports are free ones.
  */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { load } from "js-yaml";
@@ -27,7 +26,7 @@ const FOLDER = new URL("../../docs/examples/", import.meta.url).pathname;
 const canBuild = await hasGo();
 
 Deno.test({
-  name: "examples: Istio's own validation takes every object of them, and warns of none",
+  name: "examples: every object passes Istio's validation without warnings",
   ignore: !canBuild,
   async fn() {
     await buildValidation();
@@ -48,12 +47,12 @@ Deno.test({
   },
 });
 
-/** An example that is served, and an Envoy that is its client. */
+/** A Pinnace that serves an example, and an Envoy connected to it. */
 class Served implements AsyncDisposable {
   #parts = new AsyncDisposableStack();
   #port = 0;
 
-  /** Serves the example with an upstream at each of its addresses that are named here. */
+  /** Serves the example and starts an upstream at each address in `upstreams`. */
   static async start(
     example: string,
     upstreams: Readonly<Record<string, string>>,
@@ -106,7 +105,7 @@ class Served implements AsyncDisposable {
     return ask({ port: this.#port, ...asked });
   }
 
-  /** Who answered each of so many requests, with how often. */
+  /** Sends `count` requests and returns how many each upstream answered. */
   async shares(asked: Omit<Asked, "port">, count: number): Promise<Record<string, number>> {
     const shares: Record<string, number> = {};
     for (let i = 0; i < count; i++) {
@@ -121,7 +120,7 @@ class Served implements AsyncDisposable {
   }
 }
 
-interopTest("examples: weighted-routing, by weight and by header", [ENVOY], async () => {
+interopTest("examples: weighted-routing routes by weight and by header", [ENVOY], async () => {
   await using served = await Served.start("weighted-routing", {
     "192.0.2.11": "v1",
     "192.0.2.12": "v2",
@@ -132,7 +131,7 @@ interopTest("examples: weighted-routing, by weight and by header", [ENVOY], asyn
   assertEquals(await served.shares({ host, headers: { "x-version": "v2" } }, 20), { v2: 20 });
 });
 
-interopTest("examples: egress-tls, TLS to a server whose name is checked", [ENVOY], async () => {
+interopTest("examples: egress-tls verifies the server's name", [ENVOY], async () => {
   await using folder = await TempFolder.create();
   await using authority = await Authority.create("example authority");
   const ca = await folder.write("ca.crt", authority.cert);
@@ -148,7 +147,7 @@ interopTest("examples: egress-tls, TLS to a server whose name is checked", [ENVO
   assertEquals((await wrong.ask({ host })).status, 503);
 });
 
-interopTest("examples: wildcard-egress, each host of the domain by its name", [ENVOY], async () => {
+interopTest("examples: wildcard-egress reaches each host by SNI", [ENVOY], async () => {
   await using authority = await Authority.create("example authority");
   const papers = await authority.issue({ names: "DNS:first.localhost,DNS:second.localhost" });
   const portOffset = 2;
@@ -160,7 +159,7 @@ interopTest("examples: wildcard-egress, each host of the domain by its name", [E
     envoy: { portOffset },
   });
   const text = Deno.readTextFileSync(`${FOLDER}wildcard-egress/istio.yaml`);
-  // Every name under localhost is this machine, here and to Envoy.
+  // Names under localhost resolve to loopback, for the test and for Envoy.
   const here = text.replace("*.example.org", "*.localhost").replace("443", `${port}`);
   await Deno.writeTextFile(`${pinnace.folder}/istio.yaml`, here);
   await pinnace.run();
@@ -175,7 +174,7 @@ interopTest("examples: wildcard-egress, each host of the domain by its name", [E
   await assertRejects(() => call("first.example.com"));
 });
 
-interopTest("examples: mirroring, the shadow gets what the service gets", [ENVOY], async () => {
+interopTest("examples: mirroring copies every request", [ENVOY], async () => {
   await using shadow = new HttpUpstream({ name: "shadow", hostname: "127.0.0.62" });
   await using served = await Served.start("mirroring", { "192.0.2.61": "search" }, {
     change: (text) =>
@@ -193,7 +192,7 @@ interopTest("examples: mirroring, the shadow gets what the service gets", [ENVOY
   assertEquals(shadow.requests, 10);
 });
 
-interopTest("examples: fault-injection, for who asks for it", [ENVOY], async () => {
+interopTest("examples: fault-injection applies only with the header", [ENVOY], async () => {
   await using served = await Served.start("fault-injection", { "192.0.2.71": "billing" });
   const host = "billing.shop.example.com";
   const plain = await served.ask({ host });
@@ -203,14 +202,14 @@ interopTest("examples: fault-injection, for who asks for it", [ENVOY], async () 
   assert(delayed.status === 200 && delayed.took >= 490, `${delayed.status}, ${delayed.took} ms`);
 });
 
-interopTest("examples: locality-failover, the first place while it is there", [ENVOY], async () => {
+interopTest("examples: locality-failover prefers the first locality", [ENVOY], async () => {
   const host = "ledger.shop.example.com";
   await using both = await Served.start("locality-failover", {
     "192.0.2.51": "fra",
     "192.0.2.52": "ams",
   });
   assertEquals(await both.shares({ host }, 20), { fra: 20 });
-  // Requests that find nobody in Frankfurt are tried again in Amsterdam.
+  // Requests that fail in Frankfurt are retried in Amsterdam.
   await using second = await Served.start("locality-failover", { "192.0.2.52": "ams" });
   assertEquals(await second.shares({ host }, 20), { ams: 20 });
 });

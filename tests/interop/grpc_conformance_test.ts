@@ -1,6 +1,6 @@
 /**
- * gRPC as its conformance suite sees it, with two clients of its own: against our listener, gate and
- * server with grpc-js's handlers, and against the streams that pushes travel on and every service is made of.
+ * Runs the gRPC conformance suite, with both of its clients, against the listener, HTTP/2 filter
+ * and server. It covers grpc-js handlers and the push streams that every service is built on.
  */
 import { assert, assertEquals } from "@std/assert";
 import { binary, interopTest } from "./lib/binaries.ts";
@@ -9,7 +9,7 @@ const FOLDER = new URL("conformance/", import.meta.url).pathname;
 const PEERS = ["connectconformance"];
 
 interopTest(
-  "grpc conformance: the suite passes but for what is argued in conformance/known_failing_grpc.txt",
+  "grpc conformance: passes except for conformance/known_failing_grpc.txt",
   PEERS,
   async () => {
     const { code, output } = await runSuite("grpc", [
@@ -21,7 +21,7 @@ interopTest(
 );
 
 interopTest(
-  "grpc conformance: push streams carry messages and a status as gRPC asks",
+  "grpc conformance: push streams deliver messages and status correctly",
   PEERS,
   async () => {
     const { code, output } = await runSuite("push", [
@@ -45,7 +45,7 @@ async function runSuite(service: string, options: readonly string[]) {
   return { code, output: decode(stderr) + decode(stdout) };
 }
 
-/** Number of cases that passed, by the suite's last words. */
+/** Returns the number of passed cases from the suite's summary line. */
 function passed(output: string): number {
   return Number(/(\d+) passed, \d+ failed/.exec(output)?.[1] ?? 0);
 }

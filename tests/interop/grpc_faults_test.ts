@@ -1,4 +1,6 @@
-/** gRPC programs without a proxy when something is amiss: we are away, an answer is refused, a service goes. And how they trust us. */
+/**
+ * Tests proxyless gRPC clients with Pinnace crashes, NACKs, deleted services and TLS to Pinnace.
+ */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -9,7 +11,7 @@ import { freePort } from "./lib/ports.ts";
 import { Spoiler } from "./lib/spoiler.ts";
 
 eachClient(
-  "no call fails while we are killed and come back, and the next change is taken",
+  "survives a Pinnace crash without a failed call and applies the next change",
   (servers) => orders([servers.at("a")]),
   async ({ servers, pinnace, client }) => {
     await client.start(TARGET);
@@ -25,7 +27,7 @@ eachClient(
   },
 );
 
-/** Waits, while calls go on, until all fail. */
+/** Waits until every background call fails. */
 async function fails(client: GrpcClient): Promise<void> {
   await client.process.expect("calls fail", async () => {
     const { answers, failures } = await client.report();
@@ -34,7 +36,7 @@ async function fails(client: GrpcClient): Promise<void> {
 }
 
 eachClient(
-  "a service that goes and comes back is called again",
+  "calls a deleted service again once it is restored",
   (servers) => orders([servers.at("a")]),
   async ({ servers, pinnace, client }) => {
     const other = { ...orders([servers.at("b")]), name: "other", hosts: ["other.example.com"] };
@@ -43,7 +45,7 @@ eachClient(
     await pinnace.write({ services: [other] });
     await fails(client);
     await pinnace.write({ services: [orders([servers.at("a")]), other] });
-    // grpc-js-xds 1.14 never asks for routes again on a channel whose Listener was gone.
+    // grpc-js-xds 1.14 never requests routes again on a channel whose Listener was deleted.
     if (client.process.name !== "grpc-node") await client.settlesOn(["a"]);
     await client.stop();
     assertEquals((await client.call(`xds:///${HOST}`, 3)).answers, { a: 3 });
@@ -51,13 +53,13 @@ eachClient(
 );
 
 eachClient(
-  "a service whose endpoints are all taken away is called again once there are others",
+  "recovers after a service had no endpoints",
   (servers) => orders([servers.at("a")]),
   async ({ servers, pinnace, client }) => {
     await client.start(TARGET);
     await client.settlesOn(["a"]);
     await pinnace.write({ services: [orders([])] });
-    // grpc-java goes on with the endpoints that it had.
+    // grpc-java keeps using its last endpoints.
     if (client.process.name === "grpc-java") await client.goesOn(200);
     else await fails(client);
     await pinnace.write({ services: [orders([servers.at("b")])] });
@@ -66,7 +68,10 @@ eachClient(
   },
 );
 
-/** A Pinnace that is dialled with TLS; `ca`: it wants certificates of clients that this vouches for. */
+/**
+ * Starts a Pinnace with a TLS listener. With `ca`, it requires client certificates signed by that
+ * CA.
+ */
 async function withTls(
   authority: Authority,
   folder: TempFolder,
@@ -86,7 +91,7 @@ async function withTls(
 
 for (const name of ["grpc-python", "grpc-go"] as const) {
   interopTest(
-    `${name}: we are dialled with mutual TLS`,
+    `${name}: connects to Pinnace with mutual TLS`,
     [name, "grpc-backend"],
     async () => {
       await using authority = await Authority.create("mesh");
@@ -111,7 +116,7 @@ for (const name of ["grpc-python", "grpc-go"] as const) {
 }
 
 interopTest(
-  "grpc-java: we are dialled with TLS, and trusted by the authorities of the JVM",
+  "grpc-java: connects to Pinnace with TLS, using the JVM trust store",
   ["grpc-java", "grpc-backend"],
   async () => {
     await using authority = await Authority.create("mesh");
@@ -133,7 +138,7 @@ interopTest(
       `-Djavax.net.ssl.trustStore=${store} -Djavax.net.ssl.trustStorePassword=changeit`;
     await using client = await GrpcClient.start("grpc-java", {
       server: served.address,
-      tls: { ca }, // which grpc-java does not read
+      tls: { ca }, // grpc-java ignores this
       env: { JAVA_TOOL_OPTIONS: options },
     });
     const { answers, failures } = await client.call(TARGET, 3);
@@ -145,7 +150,7 @@ for (const name of GRPC_CLIENTS) {
   for (const type of ["eds", "cds"] as const) {
     const peers = [name, "grpc-backend", "ads-spoiler"];
     interopTest(
-      `${name}: what it refuses of ${type.toUpperCase()} is told with its reason, it goes on with what it has, and takes what comes next`,
+      `${name}: NACKs invalid ${type.toUpperCase()} with a reason, keeps its config and recovers`,
       peers,
       () => refuses(name, type),
     );
@@ -161,7 +166,7 @@ async function refuses(name: GrpcClientName, type: "cds" | "eds"): Promise<void>
   await client.start(TARGET);
   const failures = [...await client.settlesOn(["a"])];
 
-  // Whatever it is told now is wrong: other endpoints, or a cluster of another kind.
+  // The spoiler corrupts the next update: new endpoints, or a cluster of another type.
   const changed = {
     eds: orders([servers.at("b")]),
     cds: orders([{ ...servers.at("b"), address: "localhost" }], { resolution: "DNS" }),
@@ -169,8 +174,8 @@ async function refuses(name: GrpcClientName, type: "cds" | "eds"): Promise<void>
   await spoiler.spoil(type);
   await pinnace.write({ services: [changed[type]] });
   const reason = await spoiler.refusal(type);
-  assert(reason !== "", "it says why");
-  const peer = await client.process.expect("the status tells of it", async () => {
+  assert(reason !== "", "the NACK has a reason");
+  const peer = await client.process.expect("the status shows the NACK", async () => {
     return (await nacksOf(pinnace)).find(({ lastNack }) => lastNack !== undefined);
   });
   assertMatch(peer.lastNack!, REASONS[type]);
@@ -184,7 +189,7 @@ async function refuses(name: GrpcClientName, type: "cds" | "eds"): Promise<void>
   assertEquals(failures, []);
 }
 
-/** What every client says of a spoiled answer. */
+/** Patterns that match every client's NACK of a corrupted response. */
 const REASONS = { eds: /priorit/i, cds: /lb_?policy|MAGLEV|load.?balanc/i };
 
 interface Subscription {

@@ -1,4 +1,4 @@
-/** gRPC programs without a proxy, and what VirtualServices and DestinationRules of manifests ask of them. */
+/** Tests proxyless gRPC clients with VirtualService and DestinationRule manifests. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { GRPC_CLIENTS, GrpcClient } from "./lib/grpc_client.ts";
@@ -11,7 +11,7 @@ function routes(...http: readonly object[]): Manifest {
   return { kind: "VirtualService", name: "shop/orders", spec: { hosts: [HOST], http } };
 }
 
-/** All that every library takes at once. */
+/** The features that every client library accepts, combined. */
 const EVERYTHING: readonly Manifest[] = [
   routes(
     {
@@ -37,7 +37,7 @@ const EVERYTHING: readonly Manifest[] = [
 
 for (const name of GRPC_CLIENTS) {
   interopTest(
-    `${name}: takes what VirtualServices and DestinationRules ask of it, and refuses calls on purpose`,
+    `${name}: accepts route and traffic policies, and injects aborts`,
     [name, "grpc-backend"],
     async () => {
       await using servers = await Servers.start();
@@ -50,13 +50,13 @@ for (const name of GRPC_CLIENTS) {
 
       const abort = { grpcStatus: "ABORTED", percentage: { value: 100 } };
       await writeManifests(pinnace, [routes({ fault: { abort }, route })]);
-      await client.process.expect("every call is refused", async () => {
+      await client.process.expect("every call is aborted", async () => {
         const { answers, failures } = await client.call(TARGET, 5);
         return Object.keys(answers).length === 0 &&
           failures.every((failure) => /^aborted/i.test(failure));
       });
       await writeManifests(pinnace, [routes({ route })]);
-      await client.process.expect("none is", async () => {
+      await client.process.expect("no call fails", async () => {
         return (await client.call(TARGET, 5)).failures.length === 0;
       });
       assertEquals((await pinnace.metrics()).sum("pinnace_nacks_total"), 0);

@@ -1,4 +1,4 @@
-/** gRPC programs without a proxy and the routes of a VirtualService: every client takes what is served, and goes by it. */
+/** Tests that every proxyless gRPC client accepts and follows VirtualService routes. */
 import { assert, assertEquals } from "@std/assert";
 import { encodeResource } from "../../lib/convert/convert.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
@@ -16,7 +16,7 @@ import { GRPC_CLIENTS, GrpcClient } from "./lib/grpc_client.ts";
 import { HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 
-/** Makes a VirtualService with these routes all that a source has. */
+/** Replaces the source's resources with one VirtualService that has these routes. */
 function publish(source: ProbedServer, http: Partially<VirtualService>["http"]): void {
   const metadata = { namespace: "shop", name: "orders-routes", labels: {}, annotations: {} };
   const body = virtualServiceCodec.pack({ hosts: [HOST], http });
@@ -33,24 +33,30 @@ const SAY = "/pinnace.interop.Echo/Say";
 
 type Match = NonNullable<NonNullable<Partially<VirtualService>["http"]>[number]["match"]>;
 
-/** Which version is called where the calls are `SAY`, without metadata of their own. */
+/** Route matches, each with the backend that a `SAY` call without custom metadata must reach. */
 const CASES: readonly (readonly [string, Match, "a" | "b"])[] = [
   ["an exact path", [{ uri: { exact: SAY } }], "b"],
   ["another path", [{ uri: { exact: "/pinnace.interop.Echo/Other" } }], "a"],
   ["a prefix", [{ uri: { prefix: "/pinnace.interop.Echo/" } }], "b"],
-  ["a pattern", [{ uri: { regex: "/(?P<package>[a-z.]+)\\.(Echo|Other)/[[:alpha:]]{1,9}" } }], "b"],
-  ["a choice that fits only in part", [{ uri: { regex: "/pinnace|Say" } }], "a"],
-  ["a pattern in any case", [{ uri: { regex: "(?i)/PINNACE.*" } }], "b"],
-  ["a method that no call has", [{ method: { exact: "GET" } }], "a"],
-  ["the method that every call has", [{ method: { regex: "POST|PUT" } }], "b"],
-  ["metadata that is not there", [{ headers: { "x-user": { prefix: "a" } } }], "a"],
-  ["any of several", [{ headers: { "x-user": {} } }, { uri: { prefix: "/pinnace." } }], "b"],
+  ["a regex", [{ uri: { regex: "/(?P<package>[a-z.]+)\\.(Echo|Other)/[[:alpha:]]{1,9}" } }], "b"],
+  ["an alternation that matches only part of the path", [{ uri: { regex: "/pinnace|Say" } }], "a"],
+  ["a case-insensitive regex", [{ uri: { regex: "(?i)/PINNACE.*" } }], "b"],
+  ["a method that gRPC never uses", [{ method: { exact: "GET" } }], "a"],
+  ["the method that gRPC always uses", [{ method: { regex: "POST|PUT" } }], "b"],
+  ["absent metadata", [{ headers: { "x-user": { prefix: "a" } } }], "a"],
+  [
+    "one of several matches",
+    [{ headers: { "x-user": {} } }, { uri: { prefix: "/pinnace." } }],
+    "b",
+  ],
 ];
 
-/** grpc-go 1.85 goes by new routes an instant before it has their clusters, and fails a call that comes just then. */
+/**
+ * grpc-go 1.85 applies new routes just before it has their clusters, and fails calls in between.
+ */
 const GO_RACE = /^Unavailable: unknown cluster selected for RPC/;
 
-/** Clients would wait 15 s for a cluster that is not there, whether calls go there or not. */
+/** A route to a missing cluster. Clients would wait 15 s for it, even if no call matches. */
 const NOWHERE: Partially<VirtualService>["http"] = [{
   match: [{ uri: { prefix: "/never" } }],
   route: [{ destination: { host: "nowhere.example.com" } }],
@@ -58,7 +64,7 @@ const NOWHERE: Partially<VirtualService>["http"] = [{
 
 for (const name of GRPC_CLIENTS) {
   interopTest(
-    `${name}: goes by the routes of a VirtualService`,
+    `${name}: follows VirtualService routes`,
     [name, "grpc-backend"],
     async () => {
       await using servers = await Servers.start();
@@ -78,7 +84,7 @@ for (const name of GRPC_CLIENTS) {
       await client.start(TARGET);
       const failures = [...await client.settlesOn(["a"])];
       for (const [what, match, expected] of CASES) {
-        // First to the other, so that what is seen next is of these routes.
+        // Switch to the other backend first, so that the next result comes from the new routes.
         write([{ route: to(expected === "a" ? "v2" : "v1") }]);
         failures.push(...await client.settlesOn([expected === "a" ? "b" : "a"]));
         write([...NOWHERE, { match, route: to("v2") }, { route: to("v1") }]);
@@ -93,17 +99,17 @@ for (const name of GRPC_CLIENTS) {
       assertEquals(needless, []);
 
       write([{ route: to("v1"), timeout: { seconds: 0, nanos: 200_000_000 } }]);
-      await client.process.expect("calls are given 200 ms", async () => {
+      await client.process.expect("calls time out after 200 ms", async () => {
         const late = await client.call(TARGET, 1, 2_000);
         return late.failures.length === 1 && /^deadline_?exceeded/i.test(late.failures[0]!);
       });
 
       write([{ match: [{ method: { exact: "GET" } }], route: to("v1") }]);
-      await client.process.expect("no route is left", async () => {
+      await client.process.expect("no route matches", async () => {
         const { failures: [first] } = await client.call(TARGET, 1);
         return first !== undefined && /^unavailable/i.test(first);
       });
-      assert((await pinnace.metrics()).sum("pinnace_nacks_total") === 0, "nothing was refused");
+      assert((await pinnace.metrics()).sum("pinnace_nacks_total") === 0, "there were no NACKs");
     },
   );
 }

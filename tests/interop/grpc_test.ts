@@ -1,9 +1,9 @@
-/** gRPC programs without a proxy, in four languages: each knows nothing but the address of Pinnace. */
+/** Tests proxyless gRPC clients in four languages, configured with only Pinnace's address. */
 import { assertAlmostEquals, assertEquals } from "@std/assert";
 import { eachClient, HOST, orders, share, TARGET } from "./lib/grpc_world.ts";
 
 eachClient(
-  "a service is called by host and alias, with and without the port",
+  "reaches a service by host and alias, with and without the port",
   (servers) => orders([servers.at("a")], { aliases: ["orders", "sales.example.com"] }),
   async ({ client }) => {
     for (const name of [HOST, "orders", "sales.example.com"]) {
@@ -16,7 +16,7 @@ eachClient(
 );
 
 eachClient(
-  "calls go where the endpoints are, and none fails when those change",
+  "follows endpoint changes without a failed call",
   (servers) => orders([servers.at("a")]),
   async ({ servers, pinnace, client }) => {
     const failures: string[] = [];
@@ -32,10 +32,10 @@ eachClient(
 );
 
 eachClient(
-  "an endpoint that drains gets no new calls, and those that it has end well",
+  "a draining endpoint gets no new calls and completes those in flight",
   (servers) => orders([servers.at("a"), servers.at("b")]),
   async ({ servers, pinnace, client }) => {
-    // Each call takes longer than the news of the drain.
+    // Each call outlasts the delivery of the drain.
     await client.start(TARGET, { every: 20, hold: 1000 });
     const failures = [...await client.settlesOn(["a", "b"])];
     await pinnace.write({
@@ -50,7 +50,7 @@ eachClient(
 );
 
 eachClient(
-  "traffic is split between versions as it says, to two points, and a new split is taken without a failed call",
+  "splits calls 80/20 and applies a new split without a failed call",
   (servers) =>
     orders([
       servers.at("a", { labels: { version: "v1" } }),
@@ -74,10 +74,10 @@ eachClient(
 );
 
 eachClient(
-  "endpoints of one locality get calls by their weights",
+  "honours endpoint weights within a locality",
   (servers) => orders([servers.at("a", { weight: 3 }), servers.at("b")]),
   async ({ client }) => {
-    await client.start(TARGET); // until it has connected to both
+    await client.start(TARGET); // warms up the connections to both
     await client.settlesOn(["a", "b"]);
     await client.stop();
     const calls = await client.call(TARGET, 5_000);
@@ -87,7 +87,7 @@ eachClient(
 );
 
 eachClient(
-  "calls go to the next locality once the preferred is away",
+  "fails over when the preferred locality is down",
   (servers) =>
     orders([servers.at("a", { locality: "eu/fra" }), servers.at("b", { locality: "us/nyc" })], {
       failover: ["eu", "us"],
@@ -102,7 +102,7 @@ eachClient(
 );
 
 eachClient(
-  "a name is looked up by the client, names among several by us",
+  "resolves a single DNS endpoint itself; Pinnace resolves one of several",
   (servers) => orders([{ ...servers.at("a"), address: "localhost" }], { resolution: "DNS" }),
   async ({ servers, pinnace, client }) => {
     await client.start(TARGET);
@@ -116,13 +116,13 @@ eachClient(
 );
 
 eachClient(
-  "more calls are under way at a time than the 1,024 that a client allows where it is not told otherwise",
+  "exceeds the default limit of 1,024 concurrent calls",
   (servers) => orders([servers.at("a")]),
   async ({ client }) => {
     await client.call(TARGET, 1);
     await client.start(TARGET, { every: 1, hold: 8_000 });
     const failures: string[] = [];
-    await client.process.expect("1,500 calls are under way", async () => {
+    await client.process.expect("1,500 calls are in flight", async () => {
       const calls = await client.report();
       failures.push(...calls.failures);
       return calls.unfinished > 1_500;

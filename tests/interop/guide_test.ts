@@ -1,4 +1,6 @@
-/** The configurations of docs/receiver.md as they stand there: mutual TLS from an edge to a receiver to a whole istiod. */
+/**
+ * Runs the configurations in docs/receiver.md: an edge, a receiver and istiod, connected over TLS.
+ */
 import { assert, assertEquals } from "@std/assert";
 import { dump, load } from "js-yaml";
 import { Authority } from "../net/tls/certificates.ts";
@@ -9,7 +11,7 @@ import { Pinnace, type PinnaceConfig } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
 
-/** What the guide writes of a mesh's settings. */
+/** The part of the mesh config that the guide shows. */
 interface MeshConfig {
   readonly meshConfig: {
     readonly configSources: readonly [
@@ -22,7 +24,10 @@ interface MeshConfig {
   };
 }
 
-/** The configurations of the section "Set it up". Every host is this machine, every port a free one; nothing else differs. */
+/**
+ * Returns the configurations of the section "Set it up", with local hosts and free ports
+ * substituted.
+ */
 async function setUp() {
   const guide = await section("receiver.md", "Set it up");
   const [received, served] = freePorts(2);
@@ -38,7 +43,7 @@ async function setUp() {
 }
 
 interopTest(
-  "guide: an edge, a receiver and istiod, configured as the guide says, over TLS",
+  "receiver guide: the edge, receiver and istiod configurations work over TLS",
   ["istiod"],
   async () => {
     const { receiver: receives, edge: dials, mesh } = await setUp();
@@ -67,22 +72,22 @@ interopTest(
     const [source, cluster] = mesh.meshConfig.configSources;
     assertEquals([cluster.address, source.tlsSettings.mode], ["k8s://", "SIMPLE"]);
     const tlsSettings = { ...source.tlsSettings, caCertificates: authority.cert };
-    await receiver.process.expect("the edge gave what it has", async () => {
+    await receiver.process.expect("the edge has pushed its resources", async () => {
       const { sources } = await receiver.status() as { sources: { resources: object }[] };
       return sources.some(({ resources }) => Object.keys(resources).length > 0);
     });
     await using istiod = await Istiod.start(source.address.slice("xds://".length), { tlsSettings });
     const holds = (...names: string[]) =>
-      istiod.process.expect(`it holds exactly ${names.join(" ")}`, async () => {
+      istiod.process.expect(`istiod has exactly ${names.join(" ")}`, async () => {
         assertEquals([...(await istiod.objects()).keys()].sort(), names);
         return true;
       });
     await holds("fra/fra", "shop-1/shop-1");
 
-    // Outside its namespaces nothing of a source is taken, and the edge is told why.
+    // A push outside the source's namespaces is rejected, and the edge logs the reason.
     await has("fra", "shop-1", "muc");
     const nack = await edge.process.expectObject<{ reason: string }>(
-      "it is told of the refusal",
+      "the edge logs the NACK",
       ({ msg, message }) => /rejected by the peer/.test(String(msg ?? message)),
     );
     assert(/may not write to namespace muc/.test(nack.reason), nack.reason);

@@ -1,4 +1,4 @@
-/** HTTP/2 as h2spec sees it, against the running program. */
+/** Runs h2spec against a Pinnace process. */
 import { assert, assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { binary, interopTest } from "./lib/binaries.ts";
@@ -10,16 +10,16 @@ interface Deviations {
   readonly why: string;
 }
 
-/** `overtaken`: our answer ended the stream before the frame that the case is about arrived, so that it met a closed one. */
+/** `overtaken` means that the response closed the stream before the frame under test arrived. */
 type Outcome = "passed" | "failed" | "skipped" | "overtaken";
 
 type Report = ReadonlyMap<string, { readonly outcome: Outcome; readonly said: string }>;
 
-/** How often a section is tried again for a case that was overtaken. */
+/** Number of times that a section is retried for an overtaken case. */
 const TRIES = 10;
 
 interopTest(
-  "h2spec: what fails is what is argued in h2spec/deviations.yaml, and the program lives on",
+  "h2spec: fails only the cases in h2spec/deviations.yaml, and Pinnace survives",
   ["h2spec"],
   async () => {
     await using pinnace = await Pinnace.start({ services: [ORDERS] });
@@ -56,7 +56,7 @@ async function passesWhenTriedAgain(address: string, name: string): Promise<bool
   return false;
 }
 
-/** What came of every case of the strict suite, or of some sections of it, by section and title. */
+/** Runs the strict suite, or only `sections`. Returns the outcomes by section and title. */
 async function runH2spec(address: string, sections: readonly string[]): Promise<Report> {
   const [host, port] = address.split(":") as [string, string];
   const file = await Deno.makeTempFile({ prefix: "pinnace-h2spec-" });
@@ -87,7 +87,7 @@ function readReport(xml: string): Report {
   ]));
 }
 
-/** The last line of an error is what happened, those before it what would have been right. */
+/** The last line of an error is the actual result. The lines before it are the expected results. */
 function outcomeOf(body: string): Outcome {
   if (body.includes("<skipped>")) return "skipped";
   const error = /<error>(.*)<\/error>/s.exec(body)?.[1];

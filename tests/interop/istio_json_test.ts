@@ -8,12 +8,12 @@ import { GoProgram, withoutGo } from "./protos/go_program.ts";
 import { IstioValues, jsonOf } from "./protos/istio_values.ts";
 
 const ignore = await withoutGo();
-/** Printed by each test; `JSON_SEED` gives another run's back. */
+/** Printed by each test. Set `JSON_SEED` to reproduce a run. */
 const seed = Number(Deno.env.get("JSON_SEED") ?? Date.now() % 2 ** 31);
-/** Values of each type. */
+/** Number of values per type. */
 const COUNT = Number(Deno.env.get("JSON_COUNT") ?? 200);
 
-/** Google's types that Istio's kinds have no field of, and those of MCP that have. */
+/** Well-known types that no Istio kind uses, and the MCP type that uses some of them. */
 const OTHERS = [
   ...["Any", "Timestamp", "BytesValue", "FloatValue", "Int64Value", "StringValue", "UInt64Value"]
     .map((name) => `google.protobuf.${name}`),
@@ -22,7 +22,7 @@ const OTHERS = [
 
 const SPECS = KINDS.map(({ message }) => message);
 
-/** These types, and all within them. */
+/** Returns these types and all types nested in their fields. */
 function reachableTypes(names: readonly string[]): protobuf.Type[] {
   const found = new Set<protobuf.Type>();
   const visit = (type: protobuf.Type) => {
@@ -43,7 +43,7 @@ interface Read {
   readonly ours?: string;
 }
 
-/** What Go says to the same JSON. */
+/** Go's result for the same JSON. */
 interface Answer {
   readonly error?: string;
   readonly bytes: string | null;
@@ -52,7 +52,7 @@ interface Answer {
 }
 
 function readBoth(type: string, value: unknown): Read {
-  // As a value that came out of a file.
+  // Round-trip through JSON, as for a value read from a file.
   const json = jsonOf(value);
   const read = readIstioJson(type, JSON.parse(json));
   const { message } = read;
@@ -68,18 +68,18 @@ async function askGo(go: GoProgram, list: readonly Read[]): Promise<Answer[]> {
   return answers;
 }
 
-/** How the two disagree; undefined: they do not. */
+/** Describes how the two results differ, or returns undefined if they agree. */
 function disagreement({ type, json, read, ours }: Read, answer: Answer): string | undefined {
   const what = `${type} ${json}`;
   if (ours === undefined) {
     if (answer.error !== undefined) return undefined;
-    return `${what}: we refuse it, Go does not: ${JSON.stringify(read.problems)}`;
+    return `${what}: only Pinnace rejects it: ${JSON.stringify(read.problems)}`;
   }
-  if (answer.error !== undefined) return `${what}: Go refuses it, we do not: ${answer.error}`;
+  if (answer.error !== undefined) return `${what}: only Go rejects it: ${answer.error}`;
   const { bytes, again, equal } = answer;
-  // Of the order of maps, Go and we have different notions; of the bits of NaN too.
+  // The encodings may differ in map order and in the bits of NaN.
   const same = equal && sizeOf(ours) === sizeOf(bytes) && (again === bytes || json.includes("NaN"));
-  return same ? undefined : `${what}: ours is ${ours}, Go's ${answer.bytes}`;
+  return same ? undefined : `${what}: Pinnace encodes ${ours}, Go ${answer.bytes}`;
 }
 
 function sizeOf(base64: string | null): number {
@@ -92,7 +92,7 @@ function tell(text: string): void {
 }
 
 Deno.test({
-  name: "istio json: every message of every kind is read as Istio reads it, or refused by both",
+  name: "istio json: accepts, rejects and parses every message type as Istio does",
   ignore,
   async fn() {
     tell(`JSON_SEED=${seed}`);
@@ -123,7 +123,7 @@ function hasConflict({ problems }: IstioJson): boolean {
 }
 
 Deno.test({
-  name: "istio json: a field that is unknown is found wherever it stands, and Istio skips it there",
+  name: "istio json: reports unknown fields at any depth, which Istio ignores",
   ignore,
   async fn() {
     tell(`JSON_SEED=${seed}`);

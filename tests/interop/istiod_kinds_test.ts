@@ -1,6 +1,6 @@
 /**
- * Manifests of every kind through us into a whole, unmodified istiod: what it then holds must be what
- * its own code reads in the very files. `SEED` says which objects are made; it is printed.
+ * Serves manifests of every kind to an unmodified istiod, and compares what it has with Istio's own
+ * parsing of the files. `SEED` selects the objects and is printed.
  */
 import { assert, assertEquals } from "@std/assert";
 import { dumpYaml } from "../../lib/cli/output/dump_yaml.ts";
@@ -22,13 +22,11 @@ import type { KindObject } from "./validation/samples.ts";
 
 const seed = Number(Deno.env.get("SEED") ?? Math.floor(Math.random() * 2 ** 31));
 
-/** `KINDS` narrows them, in a run by hand. */
+/** Set `KINDS` to test only some kinds. */
 const kinds = Deno.env.get("KINDS")?.split(",").filter(isKindName) ?? KIND_NAMES;
 
-/** Objects made of each kind. */
 const PER_KIND = 200;
 
-/** A manifest, as it is written. */
 interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
@@ -42,8 +40,8 @@ interface Manifest {
 }
 
 /**
- * That many manifests of objects that nobody refuses, no two of one spec, each in a namespace of its own,
- * so that none is in another's way; written in the forms that Istio takes.
+ * Returns `PER_KIND` valid manifests with distinct specs, in the various notations that Istio
+ * accepts. Each has its own namespace, so that none conflict.
  */
 function manifestsOf(kind: KindName, from: number): Manifest[] {
   const { group, versions } = kindByName(kind)!;
@@ -60,7 +58,7 @@ function manifestsOf(kind: KindName, from: number): Manifest[] {
       annotations: { "example.com/note": `number ${index}` },
     };
     if (isRefused({ ...object, metadata })) continue;
-    // istiod shows short names of services with their namespace; those it was sent have none.
+    // istiod shows short host names with their namespace appended, so they would not match.
     if (hasShortHost(object.spec)) continue;
     const { spec } = renderResource(encodeResource(metadata, specCodec(kind).pack(object.spec)));
     if (specs.size === specs.add(JSON.stringify(spec)).size) continue;
@@ -74,7 +72,7 @@ function manifestsOf(kind: KindName, from: number): Manifest[] {
   assertEquals(
     manifests.length,
     PER_KIND,
-    `${kind}: enough of the mutations are right, and unlike`,
+    `${kind}: too few valid, distinct mutations`,
   );
   return manifests;
 }
@@ -84,7 +82,7 @@ function isRefused({ kind, metadata, spec }: KindObject): boolean {
   return runRules(rulesOf(kind), subject).some(({ severity }) => severity === "error");
 }
 
-/** Whether a rule names a service without a dot. */
+/** Whether the spec has a host name without a dot. */
 function hasShortHost(part: unknown, key = ""): boolean {
   if (typeof part === "string") {
     return (key === "host" || key === "hosts") && part !== "*" && !part.includes(".");
@@ -94,7 +92,7 @@ function hasShortHost(part: unknown, key = ""): boolean {
     Object.entries(part).some(([name, value]) => hasShortHost(value, name));
 }
 
-/** Each kind is a file; they are written in every form in which manifests come. */
+/** Writes one file per kind, alternating between YAML documents, a JSON List and a YAML List. */
 async function write(folder: string, manifests: ReadonlyMap<KindName, readonly Manifest[]>) {
   await Deno.mkdir(`${folder}/istio`, { recursive: true });
   for (const [index, [kind, items]] of [...manifests].entries()) {
@@ -113,20 +111,26 @@ async function write(folder: string, manifests: ReadonlyMap<KindName, readonly M
 async function hasNoErrors(pinnace: Pinnace): Promise<void> {
   const { findings } = await pinnace.status();
   const errors = (findings as Finding[]).filter(({ severity }) => severity === "error");
-  assertEquals(errors.slice(0, 5), [], "nobody refuses what is written");
+  assertEquals(errors.slice(0, 5), [], "the manifests have no errors");
 }
 
-/** Waits until istiod holds exactly these, then has its own code compare them with the files. */
+/**
+ * Waits until istiod has exactly these objects, then compares them with the files using Istio's
+ * code.
+ */
 async function holds(istiod: Istiod, manifests: readonly Manifest[]): Promise<void> {
-  const held = await istiod.process.expect("it holds as many objects", async () => {
-    const objects = await istiod.allObjects();
-    assertEquals(objects.length, manifests.length);
-    return objects;
-  });
+  const held = await istiod.process.expect(
+    "istiod has the expected number of objects",
+    async () => {
+      const objects = await istiod.allObjects();
+      assertEquals(objects.length, manifests.length);
+      return objects;
+    },
+  );
   const byName = new Map(held.map((object) => [nameOf(object), object]));
   const questions = manifests.map((manifest) => {
     const object = byName.get(nameOf(manifest));
-    assert(object !== undefined, `${nameOf(manifest)} is not there`);
+    assert(object !== undefined, `${nameOf(manifest)} is missing`);
     const { labels = {}, annotations = {} } = object.metadata;
     assertEquals({ labels, annotations }, {
       labels: manifest.metadata.labels,
@@ -145,7 +149,7 @@ function nameOf({ kind, metadata }: Manifest | IstioObject): string {
 }
 
 interopTest(
-  `istiod: of every kind it holds what its own code reads in the manifests (SEED=${seed})`,
+  `istiod: objects of every kind match Istio's parsing of the manifests (SEED=${seed})`,
   ["istiod"],
   async () => {
     await buildValidation();
@@ -159,7 +163,7 @@ interopTest(
     await using istiod = await Istiod.start(pinnace.address);
     await holds(istiod, [...first.values()].flat());
 
-    // A quarter of each kind goes; the rest becomes something else.
+    // Delete a quarter of each kind and change the rest.
     const second = new Map(
       kinds.map((kind) => [kind, manifestsOf(kind, seed + 1).slice(0, 0.75 * PER_KIND)]),
     );

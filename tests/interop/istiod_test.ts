@@ -1,4 +1,4 @@
-/** We as the only configuration source of a whole, unmodified istiod of today. */
+/** Tests Pinnace as the only config source of a current, unmodified istiod. */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { type Disturbance, Istiod, type IstioObject } from "./lib/istiod.ts";
@@ -9,7 +9,7 @@ const PEERS = ["istiod"];
 
 type Objects = ReadonlyMap<string, IstioObject>;
 
-/** Waits until istiod shows exactly these objects, and that they are what `render` prints. */
+/** Waits until istiod has exactly these services, identical to the output of `render`. */
 async function holds(
   istiod: Istiod,
   pinnace: Pinnace,
@@ -17,14 +17,14 @@ async function holds(
 ): Promise<Objects> {
   const rendered = await pinnace.render();
   assertEquals([...rendered.keys()].sort(), namesOf(services));
-  return await istiod.process.expect("it shows exactly what render prints", async () => {
+  return await istiod.process.expect("istiod has exactly what render prints", async () => {
     const objects = await istiod.objects();
     assertEquals(comparable(objects), comparable(rendered));
     return objects;
   });
 }
 
-/** What both sides say of an object. */
+/** Returns the fields that both istiod and `render` show. */
 function comparable(objects: ReadonlyMap<string, IstioObject | Rendered>) {
   const sorted = [...objects].sort(([a], [b]) => (a < b ? -1 : 1));
   return sorted.map(([name, { apiVersion, kind, metadata, spec }]) => {
@@ -33,7 +33,7 @@ function comparable(objects: ReadonlyMap<string, IstioObject | Rendered>) {
   });
 }
 
-/** Without what proto3's JSON leaves out: the first value of an enum. */
+/** Fills in the enum defaults that proto3 JSON omits. */
 function plain(spec: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const { location, resolution, ...rest } = spec;
   return {
@@ -52,7 +52,7 @@ function difference(after: Disturbance, before: Disturbance): Disturbance {
 }
 
 interopTest(
-  "istiod: it gets ready and holds exactly our resources, also after add, change and delete",
+  "istiod: becomes ready and follows additions, changes and deletions",
   PEERS,
   async () => {
     const services = [ORDERS, simple("billing")];
@@ -82,7 +82,7 @@ interopTest(
 );
 
 interopTest(
-  "istiod: after its own restart it holds the same, under the same versions",
+  "istiod: has the same resources and versions after its own restart",
   PEERS,
   async () => {
     const services = [ORDERS, simple("billing")];
@@ -97,38 +97,39 @@ interopTest(
 );
 
 interopTest(
-  "istiod: our restart changes nothing there and makes it push nothing",
+  "istiod: a Pinnace restart changes nothing and triggers no push",
   PEERS,
   async () => {
     const services = (endpoint: string) => [ORDERS, simple("billing", endpoint), simple("ledger")];
     await using pinnace = await Pinnace.start({ services: services("10.1.0.1") });
     await using istiod = await Istiod.start(pinnace.address);
     const start = await holds(istiod, pinnace, services("10.1.0.1"));
-    assert((await istiod.disturbance()).updates >= 3, "the sign that this test watches is there");
+    assert((await istiod.disturbance()).updates >= 3, "the update counter works");
 
-    // What one change alone costs, as the measure.
+    // Measure the cost of a single change as the baseline.
     const [quiet, one] = await disturbed(istiod, async () => {
       await pinnace.write({ services: services("10.1.0.2") });
       await holds(istiod, pinnace, services("10.1.0.2"));
     });
-    assert(one.updates > 0 && one.pushes > 0, "a change is a disturbance");
+    assert(one.updates > 0 && one.pushes > 0, "a change causes updates and pushes");
 
     for (const end of ["stop", "kill"] as const) {
       const held = await istiod.objects();
       const responses = istiod.responses();
       await pinnace[end]();
-      assertEquals(await istiod.objects(), held, "it keeps what it has while we are away");
+      assertEquals(await istiod.objects(), held, "istiod keeps its config while Pinnace is down");
       await pinnace.run();
       await istiod.process.expect(
-        "it asked again and was answered",
+        "istiod has resubscribed and received a response",
         () => istiod.responses() > responses,
       );
       assertEquals(await istiod.objects(), held);
     }
-    // A change after it comes in order behind whatever the restarts brought; together they cost as much as the change alone.
+    // This change arrives after anything that the restarts caused. The total must equal the
+    // baseline.
     await pinnace.write({ services: services("10.1.0.3") });
     await holds(istiod, pinnace, services("10.1.0.3"));
-    await istiod.process.expect("as much as one change costs, and no more", async () => {
+    await istiod.process.expect("the total cost equals that of one change", async () => {
       assertEquals(difference(await istiod.disturbance(), quiet), one);
       return true;
     });
@@ -136,7 +137,7 @@ interopTest(
   },
 );
 
-/** The disturbance that `action` causes, and what the counters said when it had settled. */
+/** Runs `action`. Returns the settled counters and how much they increased. */
 async function disturbed(
   istiod: Istiod,
   action: () => Promise<void>,
@@ -144,18 +145,18 @@ async function disturbed(
   const before = await settled(istiod);
   await action();
   await istiod.process.expect(
-    "it pushed",
+    "istiod has pushed",
     async () => (await istiod.disturbance()).pushes > before.pushes,
   );
   const after = await settled(istiod);
   return [after, difference(after, before)];
 }
 
-/** The counters once they stood still for longer than istiod's debounce (100 ms). */
+/** Returns the counters once they have been stable for longer than istiod's debounce (100 ms). */
 async function settled(istiod: Istiod): Promise<Disturbance> {
   let last = await istiod.disturbance();
   let since = performance.now();
-  return await istiod.process.expect("its counters stand still", async () => {
+  return await istiod.process.expect("the counters are stable", async () => {
     const now = await istiod.disturbance();
     if (now.updates !== last.updates || now.pushes !== last.pushes) {
       [last, since] = [now, performance.now()];
@@ -164,7 +165,7 @@ async function settled(istiod: Istiod): Promise<Disturbance> {
   });
 }
 
-interopTest("istiod: what changed while we were away arrives when we are back", PEERS, async () => {
+interopTest("istiod: receives changes made while Pinnace was down", PEERS, async () => {
   await using pinnace = await Pinnace.start({ services: [ORDERS, simple("a")] });
   await using istiod = await Istiod.start(pinnace.address);
   await holds(istiod, pinnace, [ORDERS, simple("a")]);

@@ -1,6 +1,7 @@
 /**
- * An object of every kind, on every way to a mesh: MCP dialled in and out, as sinks of Istio 1.5 ask for
- * it; MCP over xDS in both variants, under every served version; and through a receiver to an istiod.
+ * Sends an object of every kind over every path to a mesh: MCP to Istio 1.5 sinks in both dial
+ * directions, MCP over xDS in both variants and every API version, and through a receiver to
+ * istiod.
  */
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { encodeResource } from "../../lib/convert/encode_resource.ts";
@@ -18,7 +19,7 @@ import { XdsClient } from "./lib/xds_client.ts";
 import { askIstio, buildValidation } from "./validation/program.ts";
 import { objectsOf } from "./validation/samples.ts";
 
-/** The sample of each kind that says most, in a namespace of its own. */
+/** The largest sample of each kind, each in its own namespace. */
 const MANIFESTS: readonly Manifest[] = KINDS.map(({ kind }): Manifest => {
   if (!isKindName(kind)) throw new TypeError(kind);
   const metadata = { name: "one", namespace: kind.toLowerCase(), labels: {}, annotations: {} };
@@ -31,7 +32,7 @@ const MANIFESTS: readonly Manifest[] = KINDS.map(({ kind }): Manifest => {
 
 const NAMES = new Map(MANIFESTS.map(({ kind, name }) => [kind, name]));
 
-/** Kinds that Istio 1.5 asks for. */
+/** Kinds that Istio 1.5 requests. */
 const OF_OLD = KINDS.filter(({ kind }) =>
   [
     "AuthorizationPolicy",
@@ -46,14 +47,14 @@ const OF_OLD = KINDS.filter(({ kind }) =>
   ].includes(kind)
 );
 
-/** An object as it came out at the other end. */
+/** An object as the peer received it. */
 interface Arrived {
   readonly kind: string;
-  /** As the peer's own code writes it. */
+  /** The spec as the peer serializes it. */
   readonly held: unknown;
 }
 
-/** Fields that came after Istio 1.5, which passes over them: each with what it is a field of. */
+/** Fields added after Istio 1.5, which ignores them, as `parent.field`. */
 const SINCE: readonly string[] = [
   ...["http.connectionPool", "ingress.connectionPool", "localityLbSetting.failoverPriority"],
   ...[
@@ -69,7 +70,7 @@ const SINCE: readonly string[] = [
   ...["retries.retryRemoteLocalities", "retries.backoff", "redirect.port", "redirect.scheme"],
 ];
 
-/** A copy without these fields. */
+/** Returns a copy without these fields. */
 function without(fields: readonly string[], value: unknown, name = "spec"): unknown {
   if (Array.isArray(value)) return value.map((item) => without(fields, item, name));
   if (typeof value !== "object" || value === null) return value;
@@ -79,7 +80,10 @@ function without(fields: readonly string[], value: unknown, name = "spec"): unkn
   );
 }
 
-/** Has Istio's code compare what arrived with the manifests; `since`: but for these fields. */
+/**
+ * Compares the received objects with the manifests using Istio's code, ignoring the fields in
+ * `since`.
+ */
 async function hasContent(
   arrived: readonly Arrived[],
   since: readonly string[] = [],
@@ -95,12 +99,12 @@ async function hasContent(
   assertEquals(unlike.filter((text) => text !== ""), []);
 }
 
-/** Waits until the sink has the object of each kind, and nothing else. */
+/** Waits until the sink has exactly one object of each kind, and checks its content. */
 async function holdsAll(sink: Sink): Promise<void> {
   const arrived: Arrived[] = [];
   for (const { collection, kind, message } of OF_OLD) {
     const change = await sink.process.expect(
-      `the ${kind} is there`,
+      `the ${kind} has arrived`,
       () => sink.changes(collection).find(({ resources }) => resources.length > 0),
     );
     const [one, ...others] = change.resources;
@@ -114,7 +118,7 @@ async function holdsAll(sink: Sink): Promise<void> {
   await hasContent(arrived, SINCE);
 }
 
-interopTest("kinds: a sink of Istio 1.5 that dials gets each kind that it asks for", [
+interopTest("kinds: an Istio 1.5 sink client receives every kind it requests", [
   "mcp-sink-client",
 ], async () => {
   await using pinnace = await withManifests([], MANIFESTS);
@@ -122,7 +126,7 @@ interopTest("kinds: a sink of Istio 1.5 that dials gets each kind that it asks f
   await holdsAll(sink);
 });
 
-interopTest("kinds: a sink of Istio 1.5 that is dialled gets each kind that it asks for", [
+interopTest("kinds: an Istio 1.5 sink server receives every kind it requests", [
   "mcp-sink-server",
 ], async () => {
   const address = `127.0.0.1:${freePort()}`;
@@ -132,7 +136,7 @@ interopTest("kinds: a sink of Istio 1.5 that is dialled gets each kind that it a
 });
 
 for (const mode of ["sotw", "delta"] as const) {
-  interopTest(`kinds: MCP over xDS, ${mode}, gives each kind under each of its versions`, [
+  interopTest(`kinds: MCP over xDS (${mode}) serves every kind in every API version`, [
     "xds-client",
   ], async () => {
     const types = KINDS.flatMap(({ kind, group, versions }) =>
@@ -153,7 +157,7 @@ for (const mode of ["sotw", "delta"] as const) {
   });
 }
 
-interopTest("kinds: an edge's objects of every kind come through a receiver to an istiod", [
+interopTest("kinds: every kind passes from an edge through a receiver to istiod", [
   "istiod",
 ], async () => {
   const ours = receiving();
@@ -163,7 +167,7 @@ interopTest("kinds: an edge's objects of every kind come through a receiver to a
     sinks: [{ name: "hub", address: ours.dialled, heartbeat: "1s" }],
   });
   await using istiod = await Istiod.start(receiver.address);
-  const held = await istiod.process.expect("it has them all", async () => {
+  const held = await istiod.process.expect("istiod has all objects", async () => {
     const objects = await istiod.allObjects();
     return objects.length === MANIFESTS.length && objects;
   });

@@ -1,7 +1,7 @@
 /**
- * Every limit of docs/limits.md is reached, by grpc-go or the framer of x/net/http2, at a listener and
- * at the receiver. Meanwhile changes go from Istio's source through both ports to an xDS client, and
- * neither of these notices anything.
+ * Exceeds every limit in docs/limits.md at a listener and at the receiver, using grpc-go or the
+ * framer of x/net/http2. Meanwhile, changes flow from Istio's MCP source through both ports to an
+ * xDS client, and neither peer may be affected.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { BOUND_NAMES, type LimitName } from "../../lib/model/bounds.ts";
@@ -16,7 +16,9 @@ const PEERS = ["abuser", "xds-client", "mcp-source"];
 const ENTRY = "networking.istio.io/v1/ServiceEntry";
 const METRIC = "pinnace_limits_reached_total";
 
-/** The longest that a change may take beside an abuser; generous, for machines that are busy. Milliseconds. */
+/**
+ * Maximum latency of a change during abuse, in milliseconds. Generous, to allow for busy machines.
+ */
 const SLOWEST = 5000;
 
 const GOAWAY = "GOAWAY ENHANCE_YOUR_CALM";
@@ -26,17 +28,19 @@ const LATE = "DeadlineExceeded";
 interface Case {
   readonly limit: LimitName;
   readonly abuse: string;
-  /** How many, or how large: beyond the limit as it is set here, and within its default. */
+  /** A count or size above the limit configured here, but within its default. */
   readonly n?: number;
-  /** What the abuser is told: a status, whose message is to name the limit, or all of it. */
+  /**
+   * The error that the abuser gets: a status whose message must name the limit, or a full pattern.
+   */
   readonly told: string | RegExp;
-  /** The one port that has this limit. Absent: the listener and the receiver. */
+  /** The only port that has this limit. If absent, both the listener and the receiver have it. */
   readonly only?: "listener";
-  /** How long it is held up at least. Milliseconds. */
+  /** Minimum duration of the abuse, in milliseconds. */
   readonly takes?: number;
 }
 
-/** Limits that do not get in each other's way share a server. */
+/** Limits that do not interfere with each other share a server. */
 const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: true }> = {
   "frames and sizes": {
     limits: {
@@ -58,7 +62,7 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
       { limit: "names", abuse: "names", n: 6, told: EXHAUSTED, only: "listener" },
     ],
   },
-  "room and requests": {
+  "connections and requests": {
     limits: { connections: 40, handshakes: 5, requests: 20 },
     cases: [
       { limit: "handshakes", abuse: "no-preface", n: 6, told: GOAWAY },
@@ -67,7 +71,7 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
       { limit: "connections", abuse: "connections", n: 40, told: GOAWAY },
     ],
   },
-  "times": {
+  "timeouts": {
     limits: {
       handshakeTime: "2s",
       firstRequest: "2s",
@@ -94,12 +98,12 @@ const AT_ADMIN: Case = {
   told: /^503 .*limits.adminConnections/,
 };
 
-Deno.test("limits: each has a case", () => {
+Deno.test("limits: every limit has a test case", () => {
   const tried = Object.values(GROUPS).flatMap(({ cases }) => cases.map(({ limit }) => limit));
   assertEquals(new Set([...tried, AT_ADMIN.limit]), new Set([...BOUND_NAMES, "message"]));
 });
 
-/** Goes beyond a limit, and sees that it is said and counted. */
+/** Exceeds a limit, and checks that the abuser gets the error and that the metric counts it. */
 async function reach(pinnace: Pinnace, one: Case, address: string, from: string): Promise<void> {
   const { limit, abuse, n = 1, told, takes = 0 } = one;
   const count = async () => (await pinnace.metrics()).sum(METRIC, { limit });
@@ -109,16 +113,19 @@ async function reach(pinnace: Pinnace, one: Case, address: string, from: string)
     command: binary("abuser"),
     args: ["-address", address, "-from", from, "-abuse", abuse, "-n", String(n)],
   });
-  const done = await abuser.expectObject("it is stopped", ({ event }) => event === "done");
+  const done = await abuser.expectObject(
+    "the abuser has finished",
+    ({ event }) => event === "done",
+  );
   const wanted = told instanceof RegExp ? told : new RegExp(`^${told}: .*\\(limits.${limit}\\)$`);
   assertMatch(String(done.told), wanted);
-  assert(Number(done.ms) >= takes, `${abuse} was over after ${done.ms} ms`);
+  assert(Number(done.ms) >= takes, `${abuse} ended after only ${done.ms} ms`);
   await pinnace.process.expect(`${limit} is counted`, async () => await count() > before);
 }
 
 for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
-  interopTest(`limits: ${name} are reached beside peers that notice nothing`, PEERS, async () => {
-    // Asked for a collection that it lacks, Istio's source would end its stream by itself.
+  interopTest(`limits: ${name} are enforced without affecting other peers`, PEERS, async () => {
+    // Istio's source ends its stream if asked for a collection that it lacks.
     const collections = ["istio/networking/v1alpha3/serviceentries"];
     const { config, dialled } = receiving("127.0.0.1", { collections }, { limits });
     await using pinnace = await Pinnace.start(config);
@@ -141,7 +148,7 @@ for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
     for (const abuse of atOnce ? [() => Promise.all(abuses.map((one) => one()))] : abuses) {
       let over = false;
       const changing = async () => {
-        do assert(await change() < SLOWEST, "a change was held up"); while (!over);
+        do assert(await change() < SLOWEST, "a change was delayed"); while (!over);
       };
       await Promise.all([abuse().finally(() => over = true), changing()]);
     }
@@ -154,7 +161,7 @@ for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
   });
 }
 
-interopTest("limits: those of the files hold after a restart, under a pin too", PEERS, async () => {
+interopTest("limits: the configured limits apply after a restart while pinned", PEERS, async () => {
   const { config, dialled } = receiving("127.0.0.1", {}, { limits: { streams: 50 } });
   await using pinnace = await Pinnace.start(config);
   const { id } = (await pinnace.status()).snapshot as { id: string };
@@ -162,13 +169,13 @@ interopTest("limits: those of the files hold after a restart, under a pin too", 
   await pinnace.stop();
   await pinnace.write({ ...config, limits: { streams: 5, adminConnections: 8 } });
   await pinnace.run();
-  // It is ready before that, with what the store has.
+  // Pinnace becomes ready from the store before it has read the config.
   await pinnace.process.expectObject(
-    "the files are read",
+    "the config is loaded",
     (line) => Object.values(line).includes("serving MCP and ADS"),
   );
   const streams: Case = { limit: "streams", abuse: "streams", n: 6, told: EXHAUSTED };
   for (const port of [pinnace.address, dialled]) await reach(pinnace, streams, port, "127.0.1.1");
-  // From the address of the scrapes, which are the honest peer here.
+  // Use the same address as the metrics scrapes, which are the well-behaved peer here.
   await reach(pinnace, AT_ADMIN, pinnace.admin, "127.0.0.1");
 });

@@ -1,4 +1,4 @@
-/** More services than a mesh should have in one file. Here, and not beside the unit tests, for its time and memory. */
+/** Tests 100,000 services in one file. It needs too much time and memory for the unit tests. */
 import { assert, assertEquals } from "@std/assert";
 import { Peer, SPEECHES } from "../daemon/peer.ts";
 import { Running, sourceLaunch } from "../daemon/running.ts";
@@ -6,10 +6,10 @@ import { Running, sourceLaunch } from "../daemon/running.ts";
 const COUNT = 100_000;
 const EDITED = "default/service-7";
 
-/** What the process may have taken at its peak: about 14 KB a service, twice what it is on an idle machine. Bytes. */
+/** Limit on peak memory, in bytes. An idle machine needs about half of it, or 14 KB per service. */
 const MEMORY = 3e9;
 
-/** How long any step may take, on a machine that has other things to do. Milliseconds. */
+/** Timeout of each step in milliseconds, allowing for a busy machine. */
 const PATIENCE = 120_000;
 
 function services(address: string): string {
@@ -26,7 +26,7 @@ async function peakOf(pid: number): Promise<number> {
   return Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1]) * 1024;
 }
 
-Deno.test("many services: 100,000 are served, edited, kept over a broken edit and over a restart", async () => {
+Deno.test("many services: serves 100,000 across an edit, a broken edit and a restart", async () => {
   await using pinnace = await Running.prepare(await sourceLaunch());
   await pinnace.write(services("192.0.2.7"));
   await pinnace.run(PATIENCE);
@@ -36,7 +36,7 @@ Deno.test("many services: 100,000 are served, edited, kept over a broken edit an
   using sotw = await Peer.open(pinnace.address, SPEECHES.sotw);
   using delta = await Peer.open(pinnace.address, SPEECHES.delta);
   const peers = [sotw, delta];
-  await wait("both peers hold all", () => peers.every(({ held }) => held.size === COUNT));
+  await wait("both peers have every service", () => peers.every(({ held }) => held.size === COUNT));
 
   await pinnace.write(services("203.0.113.1"));
   await wait(
@@ -45,20 +45,20 @@ Deno.test("many services: 100,000 are served, edited, kept over a broken edit an
   );
   await pinnace.write("services: [\n");
   await wait(
-    "the broken edit is said",
+    "the syntax error is logged",
     () => pinnace.process.text.some((line) => line.includes("config/syntax")),
   );
   assert(peers.every(({ held, over }) => held.size === COUNT && over === undefined));
   if (Deno.build.os === "linux") {
     const peak = await peakOf(pinnace.process.pid);
-    assert(peak < MEMORY, `it took ${(peak / 1e9).toFixed(1)} GB`);
+    assert(peak < MEMORY, `peak memory was ${(peak / 1e9).toFixed(1)} GB`);
   }
 
   const { code, ms } = await pinnace.end("SIGTERM");
   assertEquals(code, 0);
-  assert(ms < 5_000, `it took ${ms} ms to end`);
+  assert(ms < 5_000, `shutdown took ${ms} ms`);
   await pinnace.run(PATIENCE); // from the store, since the configuration is broken
   using late = await Peer.open(pinnace.address, SPEECHES.delta);
-  await wait("a late peer holds all", () => late.held.size === COUNT);
+  await wait("a new peer has every service", () => late.held.size === COUNT);
   assertEquals(late.held.get(EDITED)?.[0], "203.0.113.1");
 });

@@ -1,4 +1,4 @@
-/** We dial ResourceSinks; the peers are sink servers of Istio 1.5.10, unchanged. */
+/** Tests dial-out to the unmodified ResourceSink server of Istio 1.5.10. */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
@@ -8,7 +8,7 @@ import { Sink } from "./lib/sink.ts";
 
 const PEERS = ["mcp-sink-server"];
 
-/** Two sinks that are dialled, and the addresses they listen on once they run. */
+/** Returns the config for two sinks, and the addresses that they must listen on. */
 function twoSinks() {
   const [a, b] = freePorts(2).map((port) => `127.0.0.1:${port}`) as [string, string];
   const sinks = [
@@ -29,7 +29,7 @@ function headersOf(sink: Sink): Record<string, string[]> {
 }
 
 interopTest(
-  "mcp sink: two sinks, one late, hold exactly our services and got our headers",
+  "mcp sink: an early and a late sink both get the services and their headers",
   PEERS,
   async () => {
     const { a, b, sinks } = twoSinks();
@@ -38,7 +38,7 @@ interopTest(
     await using pinnace = await Pinnace.start({ services, sinks });
     await first.holds(namesOf(services));
     await first.process.expect(
-      "all its collections are answered",
+      "every collection is answered",
       () => first.changes().length >= 19,
     );
     assertEquals(headersOf(first)["x-site"], ["fra"]);
@@ -62,7 +62,7 @@ interopTest(
 );
 
 interopTest(
-  "mcp sink: a restarted sink is dialled again and filled; the other is not disturbed",
+  "mcp sink: redials and resyncs a restarted sink without disturbing the other",
   PEERS,
   async () => {
     const { a, b, sinks } = twoSinks();
@@ -75,7 +75,7 @@ interopTest(
     }
     const changed = [ORDERS, simple("billing", "10.1.0.2")];
     await pinnace.write({ services: changed, sinks });
-    await steady.change(1); // pushed although the other sink is away
+    await steady.change(1); // pushed although the other sink is down
     await using after = await Sink.listening(b);
     assertEquals(await after.holds(namesOf(changed)), await steady.holds(namesOf(changed)));
     assertEquals(steady.streams, 1);
@@ -84,7 +84,7 @@ interopTest(
 );
 
 interopTest(
-  "mcp sink: after our restart the sinks are dialled again, and an incremental one is sent only what changed",
+  "mcp sink: sends an incremental sink only the changes after a Pinnace restart",
   PEERS,
   async () => {
     const { a, sinks } = twoSinks();
@@ -106,17 +106,18 @@ interopTest(
 );
 
 interopTest(
-  "mcp sink: the trigger's own NACK is no NACK of ours, however often the heartbeat repeats it",
+  "mcp sink: does not count the sink's rejection of a heartbeat as a NACK",
   PEERS,
   async () => {
     const { a, sinks } = twoSinks();
     await using sink = await Sink.listening(a);
     await using pinnace = await Pinnace.start({ services: [ORDERS], sinks: [sinks[0]!] });
     await sink.holds(["shop/orders"]);
-    // Istio's sink logs each trigger as an unsupported collection: the opening one and two heartbeats.
+    // Istio's sink logs each trigger as an unsupported collection. Expect the initial one and two
+    // heartbeats.
     const triggers = () =>
       sink.process.text.filter((line) => line.includes("unsupported collection")).length;
-    await sink.process.expect("two heartbeats passed", () => triggers() >= 3);
+    await sink.process.expect("two heartbeats were sent", () => triggers() >= 3);
     assertEquals((await pinnace.metrics()).sum("pinnace_nacks_total"), 0);
     assert(sink.streams === 1, "an idle stream stays open");
     const warnings = pinnace.process.objects.filter((line) => /^warn/i.test(String(line.level)));

@@ -1,4 +1,4 @@
-/** We as MCP ResourceSource; the peer is the sink library of Istio 1.5.10, unchanged. */
+/** Tests Pinnace's ResourceSource with the unmodified sink library of Istio 1.5.10. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
@@ -15,21 +15,21 @@ import { until } from "./lib/wait.ts";
 
 const PEERS = ["mcp-sink-client"];
 
-/** What a response brought, in short. */
+/** Summarizes a response. */
 function brought(change: SinkChange) {
   const { incremental, resources, removed } = change;
   return { incremental, resources: resources.map((r) => r.name), removed };
 }
 
 interopTest(
-  "mcp source: all 19 collections of a Pilot are answered, ServiceEntries in full",
+  "mcp source: answers all 19 Pilot collections, with complete ServiceEntries",
   PEERS,
   async () => {
     const services = [ORDERS, simple("billing")];
     await using pinnace = await Pinnace.start({ services });
     await using sink = Sink.dialling(pinnace.address, { collections: "pilot" });
     const asked = await sink.process.expectObject(
-      "it says what it asks",
+      "the sink lists its collections",
       (o) => o.event === "asking",
     );
     const collections = asked.collections as string[];
@@ -59,13 +59,16 @@ interopTest(
 );
 
 interopTest(
-  "mcp source: a full sink follows additions, changes and removals, and is told nothing else",
+  "mcp source: pushes only changed collections to a full-state sink",
   PEERS,
   async () => {
     await using pinnace = await Pinnace.start({ services: [ORDERS, simple("a")] });
     await using sink = Sink.dialling(pinnace.address, { collections: "pilot" });
     const before = await sink.holds(["edge/a", "shop/orders"]);
-    await sink.process.expect("the rest is answered", () => sink.changes().length === 19);
+    await sink.process.expect(
+      "the other collections are answered",
+      () => sink.changes().length === 19,
+    );
 
     await pinnace.write({ services: [ORDERS, simple("a"), simple("b")] });
     const added = await sink.change(1);
@@ -82,12 +85,12 @@ interopTest(
 
     await pinnace.write({ services: [simple("a", "10.1.0.2")] });
     assertEquals(brought(await sink.change(3)).resources, ["edge/a"]);
-    assertEquals(sink.changes().length, 19 + 3, "collections that did not change are not pushed");
+    assertEquals(sink.changes().length, 19 + 3, "unchanged collections are not pushed");
   },
 );
 
 interopTest(
-  "mcp source: pushes to a sink that asks incremental hold what changed and nothing else",
+  "mcp source: pushes only changed resources to an incremental sink",
   PEERS,
   async () => {
     const many = Array.from({ length: 50 }, (_, i) => simple(`s${i}`));
@@ -114,7 +117,7 @@ interopTest(
 );
 
 interopTest(
-  "mcp source: after our restart an incremental sink gets the difference to what it held",
+  "mcp source: sends an incremental sink only the changes after a Pinnace restart",
   PEERS,
   async () => {
     await using pinnace = await Pinnace.start({ services: [ORDERS, simple("a"), simple("b")] });
@@ -134,7 +137,7 @@ interopTest(
 );
 
 interopTest(
-  "mcp source: what a sink refuses is one warning and a metric, is not sent again, and holds nothing else up",
+  "mcp source: a NACK is logged and counted once, and does not block other changes",
   PEERS,
   async () => {
     await using pinnace = await Pinnace.start({ services: [ORDERS] });
@@ -155,7 +158,7 @@ interopTest(
     await pinnace.write({ services: [ORDERS, simple("poison"), simple("good")] });
     await sink.holds(["edge/good", nameOf(ORDERS)]);
     const refused = sink.changes(SERVICE_ENTRIES).filter((change) => change.nack !== undefined);
-    assertEquals(refused.length, 1, "what was refused is not sent again");
+    assertEquals(refused.length, 1, "the rejected resource is not resent");
     assertEquals(warnings().length, 1, pinnace.process.describe());
     assertMatch(JSON.stringify(warnings()[0]), /edge\/poison/);
     assertEquals((await pinnace.metrics()).sum("pinnace_nacks_total"), 1);

@@ -1,4 +1,6 @@
-/** Edges that give endpoints of one host, which a receiver with `merge: endpoints` serves as one to a whole istiod. */
+/**
+ * Tests `merge: endpoints`: a receiver serves istiod one entry for a host that several edges share.
+ */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
@@ -8,7 +10,7 @@ import { simple } from "./lib/services.ts";
 
 const HOST = "orders.example.com";
 
-/** The same service at one site. */
+/** Returns one site's copy of the shared service. */
 function orders(namespace: string, ...addresses: readonly string[]): ServiceConfig {
   return {
     ...simple("orders", "10.0.0.0"),
@@ -18,18 +20,20 @@ function orders(namespace: string, ...addresses: readonly string[]): ServiceConf
   };
 }
 
-/** What a part of an entry says of its endpoints. */
 interface Endpoint {
   readonly address: string;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** Waits until istiod holds exactly these: `namespace/name` to its endpoints, each as `address@source`. */
+/**
+ * Waits until istiod has exactly `wanted`, which maps `namespace/name` to `address@source`
+ * endpoints.
+ */
 function holds(
   istiod: Istiod,
   wanted: Readonly<Record<string, readonly string[]>>,
 ): Promise<unknown> {
-  return istiod.process.expect(`it holds ${JSON.stringify(wanted)}`, async () => {
+  return istiod.process.expect(`istiod has ${JSON.stringify(wanted)}`, async () => {
     const held = Array.from(await istiod.objects(), ([name, { spec }]) => {
       const { endpoints } = spec as { endpoints: readonly Endpoint[] };
       const texts = endpoints.map(({ address, labels }) => {
@@ -43,7 +47,7 @@ function holds(
   });
 }
 
-/** Messages of the findings about contested hosts. */
+/** Returns the messages of the host conflict findings. */
 async function contested(receiver: Pinnace): Promise<readonly string[]> {
   const { findings } = await receiver.status() as {
     findings: readonly { rule: string; message: string }[];
@@ -52,7 +56,7 @@ async function contested(receiver: Pinnace): Promise<readonly string[]> {
     .map(({ message }) => message);
 }
 
-/** Waits until the receiver has a source of this name in this state. */
+/** Waits until the named source is in this state. */
 function stands(receiver: Pinnace, name: string, state: string): Promise<unknown> {
   return receiver.process.expect(`${name} is ${state}`, async () => {
     const { sources } = await receiver.status() as {
@@ -64,7 +68,7 @@ function stands(receiver: Pinnace, name: string, state: string): Promise<unknown
 }
 
 interopTest(
-  "merge: of one host, what two edges give is one entry in a whole istiod, that grows and shrinks with them",
+  "merge: serves one entry that follows the endpoints of both edges",
   ["istiod"],
   async () => {
     const { config, dialled } = receiving("127.0.0.1", { merge: "endpoints", keep: "2s" });
@@ -74,7 +78,8 @@ interopTest(
     await using istiod = await Istiod.start(receiver.address);
     await holds(istiod, { "a/orders": ["10.1.0.1"] });
 
-    // The second comes, changes, and goes over to what cannot be merged.
+    // The second edge connects, changes its endpoints, then switches to ports that cannot be
+    // merged.
     const both = [orders("b", "10.2.0.1", "10.2.0.2")];
     await using b = await Pinnace.start(edge("edge-b", dialled, both));
     await holds(istiod, { "a/orders": ["10.1.0.1@edge-a", "10.2.0.1@edge-b", "10.2.0.2@edge-b"] });
@@ -90,7 +95,7 @@ interopTest(
     await b.write(edge("edge-b", dialled, [orders("b", "10.2.0.2")]));
     await holds(istiod, { "a/orders": ["10.1.0.1@edge-a", "10.2.0.2@edge-b"] });
 
-    // The first goes for good: the second stands in its own name.
+    // The first edge expires, so the second edge's entry is served under its own name.
     await a.stop();
     await holds(istiod, { "b/orders": ["10.2.0.2"] });
     await a.run();
@@ -99,7 +104,7 @@ interopTest(
 );
 
 interopTest(
-  "merge: over the receiver's own death a whole istiod holds what it held, in the name it had",
+  "merge: the merged entry keeps its name and version across a receiver crash",
   ["istiod"],
   async () => {
     const { config, dialled } = receiving("127.0.0.1", { merge: "endpoints" });
@@ -123,7 +128,8 @@ interopTest(
       resourceVersion,
     );
 
-    // And the set that it has is the whole: a change of the one that came second arrives in the first's name.
+    // Merging still works after the restart: the second edge's change appears in the first one's
+    // entry.
     await a.write(edge("edge-a", dialled, [orders("a", "10.1.0.9")]));
     await a.run();
     await holds(fresh, { "b/orders": ["10.2.0.1@edge-b", "10.1.0.9@edge-a"] });
@@ -131,7 +137,7 @@ interopTest(
 );
 
 interopTest(
-  "merge: an edge limited to its namespace gives no endpoint to an entry elsewhere, whoever came first",
+  "merge: a restricted edge cannot add endpoints to an entry in another namespace",
   ["istiod"],
   async () => {
     const from = [{ source: "edge-b", namespaces: ["b"] }, "edge-a"];

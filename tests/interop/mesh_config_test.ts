@@ -1,4 +1,4 @@
-/** We as AggregatedMeshConfigService; the peer is Istio's own client of it, unchanged. */
+/** Tests Pinnace's AggregatedMeshConfigService with Istio's unmodified client. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { MeshConfigClient, SERVICE_ENTRY_MESSAGE } from "./lib/mesh_config_client.ts";
@@ -8,7 +8,7 @@ import { until } from "./lib/wait.ts";
 
 const PEERS = ["mesh-config-client"];
 
-/** Types that a Pilot 1.0 asks for besides those that there still are. */
+/** Types that Pilot 1.0 requests and that later Istio releases removed. */
 const OLD_TYPES = [
   "authentication.v1alpha1.Policy",
   "mixer.v1.config.client.HTTPAPISpec",
@@ -18,7 +18,7 @@ const OLD_TYPES = [
 ].map((name) => `type.googleapis.com/istio.${name}`);
 
 interopTest(
-  "mesh config: a client asks by message type or by collection, and follows every change",
+  "mesh config: subscriptions by message type or collection follow every change",
   PEERS,
   async () => {
     await using pinnace = await Pinnace.start({ services: [ORDERS, simple("a")] });
@@ -33,14 +33,14 @@ interopTest(
     await pinnace.write({ services: [ORDERS, simple("a", "10.1.0.2"), simple("b")] });
     for (const type of types) {
       const held = await client.holds(type, ["edge/a", "edge/b", nameOf(ORDERS)]);
-      assertEquals(held[nameOf(ORDERS)], orders.version, "what did not change keeps its version");
+      assertEquals(held[nameOf(ORDERS)], orders.version, "an unchanged resource keeps its version");
     }
     await pinnace.write({ services: [simple("b")] });
     for (const type of types) await client.holds(type, ["edge/b"]);
   },
 );
 
-interopTest("mesh config: every type is answered, those too that are no more", PEERS, async () => {
+interopTest("mesh config: answers every type, including removed ones", PEERS, async () => {
   await using pinnace = await Pinnace.start({ services: [ORDERS] });
   const types = [SERVICE_ENTRY_MESSAGE, ...OLD_TYPES];
   await using client = new MeshConfigClient(pinnace.address, { types });
@@ -48,7 +48,7 @@ interopTest("mesh config: every type is answered, those too that are no more", P
   for (const type of OLD_TYPES) await client.holds(type, []);
 });
 
-interopTest("mesh config: what a client refuses is not sent again", PEERS, async () => {
+interopTest("mesh config: does not resend a rejected resource", PEERS, async () => {
   await using pinnace = await Pinnace.start({ services: [ORDERS] });
   const types = [SERVICE_ENTRY_MESSAGE];
   await using client = new MeshConfigClient(pinnace.address, { types, refuse: "/poison$" });
@@ -64,7 +64,7 @@ interopTest("mesh config: what a client refuses is not sent again", PEERS, async
   assertEquals(refused.length, 1);
 });
 
-interopTest("mesh config: after our restart a client is answered anew", PEERS, async () => {
+interopTest("mesh config: resyncs a client after a Pinnace restart", PEERS, async () => {
   await using pinnace = await Pinnace.start({ services: [ORDERS, simple("a")] });
   const types = [SERVICE_ENTRY_MESSAGE];
   await using client = new MeshConfigClient(pinnace.address, { types });
@@ -77,7 +77,7 @@ interopTest("mesh config: after our restart a client is answered anew", PEERS, a
 });
 
 interopTest(
-  "mesh config: a rule of `peers` limits a client, and its change takes away what it forbids",
+  "mesh config: applies `peers` rules and their changes to a connected client",
   PEERS,
   async () => {
     const services = [ORDERS, simple("a")];

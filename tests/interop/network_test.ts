@@ -42,7 +42,7 @@ const services = (count: number) => Array.from({ length: count }, (_, i) => simp
 
 function holds(pinnace: Pinnace, count: number): Promise<boolean> {
   const held = async () => (await statusOf(pinnace)).sources[0]?.resources.ServiceEntry === count;
-  return until(`it holds ${count} services`, held, WAIT);
+  return until(`the peer has ${count} services`, held, WAIT);
 }
 
 /** The edge and the far ends of its paths. */
@@ -65,7 +65,7 @@ class Site extends AsyncDisposableStack {
     return this.use(await Pinnace.start({ services: [], receive }));
   }
 
-  /** `connect` is to be called once the edge runs. */
+  /** Adds a path. The caller must call the returned `connect`, if any, once the edge is running. */
   async add({ name, shape, tls, pull, proxy }: Path) {
     const security = tls ? { tls: this.tls } : {};
     const port = pull ? this.#ports[tls ? "tls" : "plain"] : freePort();
@@ -76,7 +76,7 @@ class Site extends AsyncDisposableStack {
       return { name, link, peer, connect: () => peer.write({ services: [], include }) };
     }
     const peer = await this.receiver(port, security);
-    // With the link behind the proxy, flow control tells the edge the least about its upload.
+    // With the link behind the proxy, flow control gives the edge the least feedback on its upload.
     const front = proxy ? freePort() : link.port;
     if (proxy) this.use(await startProxy({ name: proxy, port: front, backend: link.port }));
     this.sinks.push({ name, address: local(front), ...security });
@@ -97,7 +97,10 @@ async function expectBodyLimitAlert(edge: Pinnace): Promise<void> {
   }, WAIT);
   const metrics = await edge.metrics();
   assert(metrics.sum("pinnace_sink_behind_seconds", { sink: "limited" }) >= 60);
-  assert(metrics.sum("pinnace_sink_failures_total", { sink: "limited" }) < 20, "it backs off");
+  assert(
+    metrics.sum("pinnace_sink_failures_total", { sink: "limited" }) < 20,
+    "the edge backs off",
+  );
 }
 
 Deno.test("network: 10,000 services sync over slow links and through proxies", async (t) => {
@@ -145,7 +148,7 @@ Deno.test("network: 10,000 services sync over slow links and through proxies", a
 
   await step("every sink is current once nginx is fixed", async () => {
     await holds(blocked, COUNT + 1);
-    await until("nothing is behind", async () => {
+    await until("no sink is behind", async () => {
       const { sinks, alerts } = await statusOf(edge);
       assertEquals(sinks.filter(({ behind }) => behind !== undefined), []);
       return alerts.every(({ kind }) => kind !== "sinkBehind");
@@ -153,7 +156,7 @@ Deno.test("network: 10,000 services sync over slow links and through proxies", a
   });
 });
 
-Deno.test("network: the edge detects a dead link behind a live proxy, and names an xDS port", async () => {
+Deno.test("network: the edge reports a dead link behind a proxy, and an xDS port as a sink", async () => {
   await using site = new Site("");
   const proxies = ["nginx", "haproxy"] as const;
   const paths = await Array.fromAsync(
@@ -173,7 +176,7 @@ Deno.test("network: the edge detects a dead link behind a live proxy, and names 
   });
 });
 
-Deno.test("network: a receiver detects a frozen edge behind a proxy, and the edge a proxy without a backend", async () => {
+Deno.test("network: detects a frozen edge behind a proxy, and a proxy without a backend", async () => {
   await using site = new Site("");
   const peers: Pinnace[] = [];
   for (const name of ["nginx", "haproxy"] as const) {

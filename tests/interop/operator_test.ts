@@ -44,7 +44,7 @@ async function storeActions(role: string, pinnace: Pinnace, chance: Chance) {
 }
 
 interopTest(
-  `istiod never loses a service that nobody removed (seed ${SEED})`,
+  `operator: istiod never loses a service that was not removed (seed ${SEED})`,
   ["istiod"],
   async () => {
     const chance = new Chance(SEED);
@@ -86,7 +86,7 @@ interopTest(
     };
     const converge = async () => {
       await operator.repair();
-      await until(`istiod has what the files say after: ${history.join(", ")}`, () => {
+      await until(`istiod matches the files after: ${history.join(", ")}`, () => {
         assertEquals([...held].sort(), [...operator.intended].sort());
         return true;
       }, { deadline: 120_000 });

@@ -1,4 +1,4 @@
-/** We as the only configuration source of a whole Pilot 1.5.10. */
+/** Tests Pinnace as the only config source of Pilot 1.5.10. */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { Pilot15 } from "./lib/pilot15.ts";
@@ -8,14 +8,14 @@ import { namesOf, ORDERS, ORDERS_SPEC_15, simple } from "./lib/services.ts";
 const PEERS = ["pilot-1.5"];
 
 function holds(pilot: Pilot15, names: readonly string[]) {
-  return pilot.process.expect(`it shows exactly ${names.join(" ")}`, async () => {
+  return pilot.process.expect(`Pilot has exactly ${names.join(" ")}`, async () => {
     const objects = await pilot.objects();
     return [...objects.keys()].sort().join(" ") === names.join(" ") && objects;
   });
 }
 
 interopTest(
-  "pilot 1.5: it gets ready, shows our services, and follows each change",
+  "pilot 1.5: becomes ready and follows additions, changes and deletions",
   PEERS,
   async () => {
     const services = [ORDERS, simple("billing")];
@@ -28,7 +28,7 @@ interopTest(
     assertEquals(orders.creationTimestamp, "2020-01-01T00:00:00Z");
     assertEquals(orders.labels, { team: "shop" });
     await pilot.process.expect(
-      "it made services of them",
+      "Pilot has registered the hosts",
       async () =>
         (await pilot.hosts()).join() === "billing.edge.example.com,orders.shop.example.com",
     );
@@ -47,7 +47,7 @@ interopTest(
 );
 
 interopTest(
-  "pilot 1.5: it keeps our services while we are away, and takes up again what changed",
+  "pilot 1.5: keeps its services while Pinnace is down, then receives the changes",
   PEERS,
   async () => {
     await using pinnace = await Pinnace.start({ services: [ORDERS, simple("a")] });

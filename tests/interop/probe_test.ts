@@ -1,4 +1,4 @@
-/** The probe as a client of go-control-plane's server, and of istiod. */
+/** Tests `pinnace probe` against go-control-plane and istiod. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { probeUntil } from "../../lib/cli/probe/probe.ts";
 import type { ProbeFlags } from "../../lib/cli/probe/flags.ts";
@@ -67,7 +67,7 @@ const routes = (name: string, ...clusters: string[]) =>
     }],
   });
 
-/** What a server is to have: resources by name, by type. */
+/** Builds a server's state from resources keyed by type and name. */
 function world(types: Readonly<Record<XdsTypeName, Readonly<Record<string, Any>>>>): World {
   return {
     types: Object.fromEntries(
@@ -87,7 +87,7 @@ function world(types: Readonly<Record<XdsTypeName, Readonly<Record<string, Any>>
   };
 }
 
-/** Clusters of these names, with a listener and routes to them, for Envoys and for programs. */
+/** Returns these clusters with routes to them, and a listener each for Envoy and proxyless gRPC. */
 function serving(...clusters: string[]): World {
   return world({
     Cluster: Object.fromEntries(clusters.map((name) => [name, cluster(name)])),
@@ -122,7 +122,7 @@ const ENVOY = {
 
 for (const protocol of ["ads", "ads-delta"] as const) {
   interopTest(
-    `probe, ${protocol}: as an Envoy it gets all of go-control-plane's, and follows`,
+    `probe, ${protocol}: --as envoy --follow prints go-control-plane's updates`,
     [GO_CONTROL_PLANE],
     async () => {
       await using server = await RivalServer.start(serving("a"), { asksForAll: true });
@@ -132,14 +132,14 @@ for (const protocol of ["ads", "ads-delta"] as const) {
       await until("everything", () => has(ENVOY.one));
       const before = probe.out.text.length;
       await server.serve(serving("a", "b"));
-      await until("what is new", () => has(ENVOY.two.filter((l) => l.endsWith("b")), before));
+      await until("the new resources", () => has(ENVOY.two.filter((l) => l.endsWith("b")), before));
       probe.told.abort();
       assertEquals([await probe.code, probe.err.text], [0, ""]);
     },
   );
 
   interopTest(
-    `probe, ${protocol}: as an Envoy it ends once it has all of go-control-plane's`,
+    `probe, ${protocol}: --as envoy exits once it has every go-control-plane resource`,
     [GO_CONTROL_PLANE],
     async () => {
       await using server = await RivalServer.start(serving("a", "b"), { asksForAll: true });
@@ -151,7 +151,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
   );
 
   interopTest(
-    `probe, ${protocol}: as a gRPC program it finds its way by name through go-control-plane's`,
+    `probe, ${protocol}: --as grpc follows references by name in go-control-plane`,
     [GO_CONTROL_PLANE],
     async () => {
       await using server = await RivalServer.start(serving("a", "b"), { asksForAll: false });
@@ -167,7 +167,7 @@ for (const protocol of ["ads", "ads-delta"] as const) {
   );
 
   interopTest(
-    `probe, ${protocol}: what go-control-plane does not have is said`,
+    `probe, ${protocol}: reports a resource that go-control-plane lacks`,
     [GO_CONTROL_PLANE],
     async () => {
       await using server = await RivalServer.start(serving("a"), { asksForAll: false });
@@ -192,7 +192,7 @@ const SERVICE = `services:
 const SIDECAR = "sidecar~127.0.0.1~probe.default~default.svc.cluster.local";
 
 interopTest(
-  "probe: istiod answers it as it does an Envoy and a gRPC program",
+  "probe: istiod serves it as an Envoy and as a proxyless gRPC client",
   ["istiod"],
   async () => {
     await using source = await ViewedServer.start(SERVICE);

@@ -10,16 +10,16 @@ import { PARTIAL_XDS, PARTLY_CODED_XDS } from "./protos/partial_xds.ts";
 import { plainMessage, sparseMessage } from "./protos/plain_value.ts";
 
 const ignore = await withoutGo();
-/** Printed by each test that uses it; `PROTOS_SEED` gives another run's back. */
+/** Printed by each test that uses it. Set `PROTOS_SEED` to reproduce a run. */
 const seed = Number(Deno.env.get("PROTOS_SEED") ?? Date.now() % 2 ** 31);
 
 const MCP = "istio.mcp.v1alpha1";
 const ENTRY = "istio.networking.v1alpha3.ServiceEntry";
 
-/** Of MCP, newer Go modules have the messages of resources alone. */
+/** The only MCP messages that current Go modules still have. */
 const MCP_RESOURCES = [`${MCP}.Metadata`, `${MCP}.Resource`];
 
-/** What passes between sinks and sources. */
+/** Messages exchanged by sinks and sources. */
 const MCP_MESSAGES = [
   `${MCP}.RequestResources`,
   `${MCP}.Resources`,
@@ -29,7 +29,7 @@ const MCP_MESSAGES = [
   `${MCP}.IncrementalMeshConfigResponse`,
 ];
 
-/** Types of Istio that are MCP's content in every release. */
+/** Istio types that MCP carries in every release. */
 const ENTRY_TYPES = [
   ENTRY,
   `${ENTRY}.Location`,
@@ -39,13 +39,13 @@ const ENTRY_TYPES = [
   "istio.networking.v1alpha3.WorkloadSelector",
 ];
 
-/** Types that newer releases took out of ServiceEntry, and renamed; the wire stayed the same. */
+/** Former names of types that later releases renamed. The wire format is unchanged. */
 const FORMER_NAMES: Readonly<Record<string, string>> = {
   "istio.networking.v1alpha3.ServicePort": "istio.networking.v1alpha3.Port",
   "istio.networking.v1alpha3.WorkloadEntry": `${ENTRY}.Endpoint`,
 };
 
-/** All that changed between that release and the current one: additions, and the two new names. */
+/** All differences between the legacy and the current release: additions and the two renames. */
 const SINCE_THEN = [
   `${ENTRY}.Resolution: only we have DNS_ROUND_ROBIN`,
   `${ENTRY}.Resolution: only we have DYNAMIC_DNS`,
@@ -57,7 +57,7 @@ const SINCE_THEN = [
   "istio.networking.v1alpha3.WorkloadEntry: only we have service_account",
 ];
 
-/** Types that travel by themselves or in an Any. */
+/** Types that are sent on their own or in an Any. */
 const CODED = [
   ...KINDS.map(({ message }) => message),
   `${MCP}.Resource`,
@@ -69,7 +69,7 @@ const CODED = [
   "envoy.service.discovery.v3.DeltaDiscoveryResponse",
 ];
 
-/** Those of them that a peer sends to us. */
+/** The subset of `CODED` that peers send to Pinnace. */
 const REQUESTED = CODED.filter((type) => !type.endsWith("Response"));
 
 interface Line {
@@ -80,7 +80,7 @@ interface Line {
   readonly unknown?: boolean;
 }
 
-/** Go's null is a list that is empty. */
+/** Parses JSON lines and drops nulls, which Go prints for empty lists. */
 function lines(text: string): Line[] {
   const withoutNull = (_key: string, value: unknown) => value === null ? undefined : value;
   return text.trimEnd().split("\n").map((line) => JSON.parse(line, withoutNull));
@@ -91,13 +91,13 @@ function tell(text: string): void {
   console.log(`  ${text}`);
 }
 
-/** What we read of the bytes, in the form in which Go prints it. */
+/** Decodes the bytes into the form that Go prints. */
 function oursOf(type: string, bytes: Uint8Array): object {
   return plainMessage(root.lookupType(type), decode(type, bytes));
 }
 
 Deno.test({
-  name: "protos: every field, enum and method is that of today's Istio, Envoy and Google modules",
+  name: "protos: definitions match the current Istio, Envoy and Google modules",
   ignore,
   async fn() {
     await using go = await GoProgram.build("current");
@@ -124,7 +124,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "protos: every field and method of MCP is that of the last module that had all of it",
+  name: "protos: MCP definitions match the last Go module that had all of them",
   ignore,
   async fn() {
     await using go = await GoProgram.build("legacy");
@@ -142,7 +142,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "protos: what Go encodes we read as Go does, and Go reads what we make of it",
+  name: "protos: messages encoded by Go round-trip through Pinnace",
   ignore,
   async fn() {
     tell(`seed ${seed}`);
@@ -165,7 +165,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "protos: what we encode Go reads as we do, and we read what Go makes of it",
+  name: "protos: messages encoded by Pinnace round-trip through Go",
   ignore,
   async fn() {
     tell(`seed ${seed}`);
@@ -176,7 +176,7 @@ Deno.test({
     read.forEach((line, i) => {
       const { type, value } = made[i]!;
       assertEquals(line.error, undefined);
-      assert(line.unknown !== true, `${type}: Go knows every field we write`);
+      assert(line.unknown !== true, `${type}: Go found an unknown field`);
       assertEquals(line.value, plainMessage(root.lookupType(type), value));
       assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
     });
@@ -185,7 +185,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "protos: of types that we have a part of, Go reads what we encode as we do",
+  name: "protos: partially defined types round-trip through Go",
   ignore,
   async fn() {
     tell(`seed ${seed}`);
@@ -196,7 +196,7 @@ Deno.test({
     read.forEach((line, i) => {
       const { type, value } = made[i]!;
       assertEquals(line.error, undefined);
-      assert(line.unknown !== true, `${type}: Go knows every field we write`);
+      assert(line.unknown !== true, `${type}: Go found an unknown field`);
       const plain = plainMessage(root.lookupType(type), value);
       assertEquals(partOf(line.value, plain), plain);
       assertEquals(decode<object>(type, Uint8Array.fromBase64(line.bytes)), value);
@@ -205,7 +205,7 @@ Deno.test({
   },
 });
 
-/** Of a message, at all depths, the fields that ours has. */
+/** Restricts `theirs`, recursively, to the fields that `ours` has. */
 function partOf(theirs: unknown, ours: unknown): unknown {
   if (Array.isArray(theirs) && Array.isArray(ours)) {
     return theirs.map((item, i) => partOf(item, ours[i]));
@@ -220,8 +220,7 @@ function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 Deno.test({
-  name:
-    "protos: MCP's requests and responses, which Go has in an old module alone, both read alike",
+  name: "protos: MCP requests and responses round-trip through the legacy Go module",
   ignore,
   async fn() {
     tell(`seed ${seed}`);
@@ -240,7 +239,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "protos: bytes that are no message are refused by both, others read alike",
+  name: "protos: corrupted messages are rejected or decoded as in Go",
   ignore,
   async fn() {
     tell(`seed ${seed}`);
@@ -261,12 +260,15 @@ Deno.test({
       if (line.error !== undefined && overflows(Uint8Array.fromBase64(bytes))) return;
       assertEquals(ours, line.value, `${type} ${bytes}: ${line.error}`);
     });
-    tell(`${broken.length} messages with bytes changed, ${refused} of them refused`);
+    tell(`${broken.length} corrupted messages, ${refused} rejected`);
     assert(refused > 100 && refused < broken.length - 100);
   },
 });
 
-/** Whether a varint may be in there with more than 64 bits: Go refuses it, protobufjs (as C++) drops them. */
+/**
+ * Whether the bytes may contain a varint of over 64 bits. Go rejects it; protobufjs, like C++,
+ * drops the extra bits.
+ */
 function overflows(bytes: Uint8Array): boolean {
   return /(?:[89a-f][0-9a-f]){9}(?:0[2-9a-f]|[1-7][0-9a-f])/.test(bytes.toHex());
 }
@@ -277,7 +279,7 @@ interface Made {
   readonly bytes: string;
 }
 
-/** A hundred random messages of each type. */
+/** Returns 100 random messages of each type. */
 function madeByUs(types: readonly string[]): Made[] {
   return types.flatMap((type) =>
     fc.sample(arbitraryMessage(root.lookupType(type)), { numRuns: 100, seed })
@@ -289,7 +291,7 @@ function jsonLines(list: readonly { type: string; bytes: string }[]): string {
   return list.map(({ type, bytes }) => JSON.stringify({ type, bytes })).join("\n");
 }
 
-/** The same bytes with up to three of them changed, or cut short. */
+/** Returns the bytes either truncated or with up to three of them changed. */
 function damaged(base64: string, salt: number): string {
   const bytes = Uint8Array.fromBase64(base64);
   let state = salt >>> 0;

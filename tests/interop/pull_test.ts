@@ -1,4 +1,4 @@
-/** Tiers by pulling: from a Pinnace, and from a whole istiod, which serves MCP over xDS to whoever asks. */
+/** Tests pulling from another Pinnace and from istiod, which also serves MCP over xDS. */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
@@ -8,7 +8,7 @@ import { Sink } from "./lib/sink.ts";
 
 const PEERS = ["istiod", "mcp-sink-client"];
 
-/** A Pinnace with a service of its own that pulls from these addresses. */
+/** Returns a config with one local service that pulls from these addresses. */
 function puller(...from: string[]) {
   return {
     instance: "downstream",
@@ -17,7 +17,7 @@ function puller(...from: string[]) {
   };
 }
 
-/** What the downstream says of its only source. */
+/** Returns the status of the only source. */
 async function source(pinnace: Pinnace) {
   const { sources } = await pinnace.status() as {
     sources: { name: string; state: string; via: string }[];
@@ -26,7 +26,7 @@ async function source(pinnace: Pinnace) {
 }
 
 interopTest(
-  "pull: what a whole istiod has arrives by xDS, changes with it, and stays while it is away",
+  "pull: follows istiod's resources and keeps them while istiod is down",
   PEERS,
   async () => {
     await using upstream = await Pinnace.start({ instance: "upstream", services: [simple("a")] });
@@ -44,7 +44,7 @@ interopTest(
 
     await istiod.process[Symbol.asyncDispose]();
     await downstream.process.expect(
-      "its source is away",
+      "the source is stale",
       async () => (await source(downstream))?.state === "stale",
     );
     await downstream.kill();
@@ -55,9 +55,9 @@ interopTest(
   },
 );
 
-/** A Pinnace, an istiod that takes from it, a Pinnace that pulls from that istiod, and Istio's sink at the end. */
+/** Starts the chain `upstream` → istiod → a pulling Pinnace → Istio's MCP sink. */
 async function pulledThrough(upstream: Pinnace) {
-  // Else it gives what it has only to an istiod that proves with a certificate of its mesh that it is one.
+  // By default, istiod serves its config only to another istiod with a mesh certificate.
   const istiod = await Istiod.start(upstream.address, {}, {
     ENABLE_XDS_API_GENERATOR_AUTH: "false",
   });
@@ -76,7 +76,7 @@ async function pulledThrough(upstream: Pinnace) {
 }
 
 interopTest(
-  "pull: a Pinnace pulls from another what changed and nothing else; one that is taken out of include goes",
+  "pull: follows another Pinnace incrementally until it is removed from include",
   ["mcp-sink-client"],
   async () => {
     const services = (...names: string[]) => ({
@@ -91,7 +91,7 @@ interopTest(
     await upstream.write(services("a", "c"));
     await upstream.run();
     const second = await sink.holds(["edge/a", "edge/c", "edge/own"]);
-    assertEquals(second["edge/a"], first["edge/a"], "what did not change is the same");
+    assertEquals(second["edge/a"], first["edge/a"], "an unchanged resource keeps its version");
     const difference = sink.changes(SERVICE_ENTRIES).at(-1);
     assert(difference!.incremental);
     assertEquals(difference!.resources.map(({ name }) => name), ["edge/c"]);

@@ -1,4 +1,7 @@
-/** Sinks in the real world: behind a proxy, behind TLS whose certificates are replaced, many behind one name. */
+/**
+ * Tests dialling sinks through a proxy, with rotated certificates, and with several addresses per
+ * name.
+ */
 import { assert, assertEquals } from "@std/assert";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -13,7 +16,7 @@ const PEERS = ["mcp-sink-server"];
 const ONE = [simple("billing")];
 const TWO = [simple("billing"), simple("ledger")];
 
-/** Why the only link of the only sink is not up. */
+/** Returns the last error of the only link of the only sink. */
 async function lastError(pinnace: Pinnace): Promise<string | undefined> {
   const { sinks } = await pinnace.status() as {
     sinks: { links: { state: string; lastError?: string }[] }[];
@@ -21,7 +24,9 @@ async function lastError(pinnace: Pinnace): Promise<string | undefined> {
   return sinks[0]?.links[0]?.lastError;
 }
 
-/** Debian's tinyproxy, which lets those through who have the password, and to this port alone. */
+/**
+ * Starts Debian's tinyproxy, which requires a password and allows CONNECT only to `connectPort`.
+ */
 async function tinyproxy(folder: TempFolder, connectPort: number) {
   const [port] = freePorts(1);
   const log = folder.at("tinyproxy.log");
@@ -45,7 +50,7 @@ async function tinyproxy(folder: TempFolder, connectPort: number) {
     command: "tinyproxy",
     args: ["-d", "-c", config],
   });
-  await process.expect("it listens", async () => {
+  await process.expect("tinyproxy is listening", async () => {
     (await Deno.connect({ hostname: "127.0.0.1", port: port! })).close();
     return true;
   });
@@ -53,7 +58,7 @@ async function tinyproxy(folder: TempFolder, connectPort: number) {
 }
 
 interopTest(
-  "sink: through a CONNECT proxy with a password, in plaintext and in TLS",
+  "sink: connects through an authenticating CONNECT proxy, with and without TLS",
   PEERS,
   async () => {
     await using folder = await TempFolder.create();
@@ -75,7 +80,10 @@ interopTest(
       await using pinnace = await Pinnace.start({ services: ONE, sinks: [target("${WRONG}")] }, {
         env: { WRONG: "wrong", RIGHT: "secret" },
       });
-      const reason = await pinnace.process.expect("it says why", () => lastError(pinnace));
+      const reason = await pinnace.process.expect(
+        "the link has an error",
+        () => lastError(pinnace),
+      );
       assert(/40[17]/.test(reason), reason);
       assertEquals(sink.streams, 0);
       await pinnace.write({ services: ONE, sinks: [target("${RIGHT}")] });
@@ -88,7 +96,7 @@ interopTest(
 );
 
 interopTest(
-  "sink: mutual TLS whose certificates and authority are replaced while we run",
+  "sink: mutual TLS survives rotation of the certificates and the CA",
   PEERS,
   async () => {
     await using theirs = await TempFolder.create();
@@ -114,7 +122,7 @@ interopTest(
       await using sink = await Sink.listening(`127.0.0.1:${port}`, { tls });
       await pinnace.run();
       await sink.holds(["edge/billing"]);
-      // Replaced under a stream that lives: it goes on.
+      // Rotating the files does not interrupt the open stream.
       await issue(second);
       await pinnace.write({ services: TWO, sinks });
       await sink.holds(["edge/billing", "edge/ledger"]);
@@ -126,11 +134,11 @@ interopTest(
     shown.push(sink.opened[0]!.certificate);
     assertEquals(shown.map((one) => (one as { issuer: string }).issuer), ["first", "second"]);
 
-    // A sink that we do not trust gets nothing, and a person is told why.
+    // An untrusted sink receives nothing, and the status shows why.
     await sink.process[Symbol.asyncDispose]();
     await theirs.writeTls(await first.issue({ names: "DNS:localhost" }));
     await using impostor = await Sink.listening(`127.0.0.1:${port}`, { tls });
-    const reason = await pinnace.process.expect("it says why", async () => {
+    const reason = await pinnace.process.expect("the link has a certificate error", async () => {
       const found = await lastError(pinnace);
       return found !== undefined && /authority|issuer|certificate/i.test(found) && found;
     });
@@ -140,14 +148,14 @@ interopTest(
 );
 
 interopTest(
-  "sink: three replicas behind one name, of which one hangs; replicas that go and come are followed",
+  "sink: follows the replicas behind a DNS name, even if one hangs",
   PEERS,
   async () => {
     await using folder = await TempFolder.create();
     const [port] = freePorts(1);
     const name = "replicas.interop.example";
     const point = async (...hosts: number[]) => {
-      // In place: the file is mounted over /etc/hosts.
+      // Write in place, because the file is bind-mounted over /etc/hosts.
       const lines = [`127.0.0.1 localhost`, ...hosts.map((host) => `127.0.0.${host} ${name}`)];
       await Deno.writeTextFile(folder.at("hosts"), `${lines.join("\n")}\n`);
     };
@@ -169,11 +177,11 @@ interopTest(
     }
     c.process.signal("SIGCONT");
     await c.holds(["edge/billing", "edge/change-20"]);
-    assert(c.changes().length < 10, "it got the newest state and no queue of old ones");
+    assert(c.changes().length < 10, "the resumed replica got the latest state, not a backlog");
 
     await point(2, 3, 5);
     await d.holds(["edge/billing", "edge/change-20"]);
-    await pinnace.process.expect("the replica that is gone is left alone", async () => {
+    await pinnace.process.expect("the removed replica has no link", async () => {
       const { sinks } = await pinnace.status() as { sinks: { links: { address: string }[] }[] };
       const addresses = sinks[0]!.links.map(({ address }) => address).sort();
       return addresses.join() === [2, 3, 5].map((host) => `127.0.0.${host}:${port}`).join();

@@ -1,4 +1,6 @@
-/** Edges that dial a receiver, which serves what all of them have to a whole, unmodified istiod. */
+/**
+ * Tests edges that dial a receiver, which serves their combined resources to an unmodified istiod.
+ */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { edge, receiving, startEdge } from "./lib/edges.ts";
@@ -7,20 +9,20 @@ import { FirewalledNetwork } from "./lib/netns.ts";
 import { Pinnace, type ServiceConfig } from "./lib/pinnace.ts";
 import { namesOf, simple } from "./lib/services.ts";
 
-/** Waits until istiod holds exactly these objects; gives them. */
+/** Waits until istiod has exactly these objects, and returns them. */
 function holds(
   istiod: Istiod,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, IstioObject>> {
   const wanted = [...names].sort();
-  return istiod.process.expect(`it holds exactly ${wanted.join(" ")}`, async () => {
+  return istiod.process.expect(`istiod has exactly ${wanted.join(" ")}`, async () => {
     const objects = await istiod.objects();
     assertEquals([...objects.keys()].sort(), wanted);
     return objects;
   });
 }
 
-/** A service of an edge, in the edge's namespace. */
+/** Returns a service whose host includes its namespace. */
 function of(namespace: string, name: string, endpoint = "10.1.0.1"): ServiceConfig {
   return { ...simple(name, endpoint), namespace, hosts: [`${name}.${namespace}.example.com`] };
 }
@@ -30,14 +32,14 @@ function endpointOf(objects: ReadonlyMap<string, IstioObject>, name: string): un
   return endpoints.map(({ address }) => address).join(" ");
 }
 
-/** What the receiver says of its sources: name to state. */
+/** Returns the state of each source by name. */
 async function sources(receiver: Pinnace): Promise<Record<string, string>> {
   const { sources } = await receiver.status() as { sources: { name: string; state: string }[] };
   return Object.fromEntries(sources.map(({ name, state }) => [name, state]));
 }
 
 interopTest(
-  "receiver: what two edges behind firewalls dial in with is, together, what a whole istiod holds",
+  "receiver: serves istiod the union of two edges behind firewalls",
   ["istiod"],
   async () => {
     await using netA = await FirewalledNetwork.open(0);
@@ -48,23 +50,23 @@ interopTest(
     const dialled = { a: `${netA.outside}:${port}`, b: `${netB.outside}:${port}` };
     const both = [of("a", "orders"), of("a", "shared")];
     await using a = await startEdge(edge("edge-a", dialled.a, both), { prefix: netA.prefix });
-    // The name a/shared is offered by both; who came first keeps it.
+    // Both edges push a/shared. The first to push it owns the name.
     await receiver.process.expect(
-      "edge-a is there",
+      "edge-a has connected",
       async () => "edge-a" in await sources(receiver),
     );
     const others = [of("b", "billing"), of("a", "shared", "10.9.9.9")];
     await using b = await startEdge(edge("edge-b", dialled.b, others), { prefix: netB.prefix });
     await using istiod = await Istiod.start(receiver.address);
     const first = await holds(istiod, ["a/orders", "a/shared", "b/billing"]);
-    assertEquals(endpointOf(first, "a/shared"), "10.1.0.1", "the one that came first stays");
+    assertEquals(endpointOf(first, "a/shared"), "10.1.0.1", "the first source keeps the name");
     const { findings } = await receiver.status() as { findings: { message: string }[] };
     assert(
       findings.some(({ message }) => /edge-a/.test(message) && /edge-b/.test(message)),
-      "said",
+      "a finding names both sources",
     );
 
-    // Nobody can dial an edge: it is reached because it dials.
+    // The edges accept no inbound connections, so changes use the connections that they opened.
     await a.write(edge("edge-a", dialled.a, [of("a", "orders", "10.1.0.7"), of("a", "shared")]));
     await istiod.process.expect(
       "the change arrives",
@@ -78,7 +80,7 @@ interopTest(
 );
 
 interopTest(
-  "receiver: an edge's outage and restart, and the receiver's own, take nothing away",
+  "receiver: loses nothing when an edge or the receiver restarts",
   ["istiod"],
   async () => {
     const { config, dialled } = receiving();
@@ -97,12 +99,12 @@ interopTest(
     );
     await holds(istiod, all);
 
-    // Its services changed while it was away.
+    // The edge's services change while it is down.
     await a.write(edge("edge-a", dialled, [of("a", "orders"), of("a", "returns")]));
     await a.run();
     await holds(istiod, ["a/orders", "a/returns", "b/billing"]);
 
-    // The receiver dies with both edges away: istiod starts anew and is served all the same.
+    // The receiver crashes while both edges are down. A new istiod still gets their resources.
     await a.stop();
     await b.stop();
     await receiver.kill();
@@ -114,12 +116,12 @@ interopTest(
     const before = (await istiod.objects()).get("b/billing")!.metadata.resourceVersion;
     await b.run();
     await receiver.process.expect(
-      "edge-b is back",
+      "edge-b has reconnected",
       async () => (await sources(receiver))["edge-b"] === "connected",
     );
     await b.write(edge("edge-b", dialled, [of("b", "billing", "10.1.0.9")]));
     await fresh.process.expect(
-      "its change arrives",
+      "edge-b's change arrives",
       async () => endpointOf(await fresh.objects(), "b/billing") === "10.1.0.9",
     );
     assert((await fresh.objects()).get("b/billing")!.metadata.resourceVersion !== before);
@@ -127,7 +129,7 @@ interopTest(
   },
 );
 
-interopTest("receiver: istiod keeps every service while a receiver that lost its store warms up", [
+interopTest("receiver: istiod keeps its services during warm-up after a lost store", [
   "istiod",
 ], async () => {
   const { config, dialled } = receiving("127.0.0.1", { from: ["a", "b"], warmup: "unlimited" });
@@ -143,12 +145,12 @@ interopTest("receiver: istiod keeps every service while a receiver that lost its
   await Deno.remove(`${receiver.folder}/store`, { recursive: true });
   await receiver.run();
   const peers = async () => (await receiver.status()).peers as { bytesSent: number }[];
-  await receiver.process.expect("istiod is back", async () => (await peers()).length > 0, {
+  await receiver.process.expect("istiod has reconnected", async () => (await peers()).length > 0, {
     deadline: 70_000,
   });
   await a.run();
   await receiver.process.expect(
-    "only b is awaited",
+    "warm-up is waiting only for b",
     async () => JSON.stringify((await receiver.status()).withheld).includes("waiting for b "),
   );
   assertEquals((await peers()).map(({ bytesSent }) => bytesSent), [0]);

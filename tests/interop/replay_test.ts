@@ -1,6 +1,6 @@
 /**
- * What real clients were recorded to ask is answered by our server as by go-control-plane's, but for
- * differences that are meant.
+ * Replays recorded client requests against Pinnace and go-control-plane. The responses must match
+ * except for the intended differences.
  */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
@@ -21,11 +21,11 @@ import { WORLDS } from "./replay/worlds.ts";
 const RECORDED = new URL("../testdata/recorded/", import.meta.url);
 const FILES = [...Deno.readDirSync(RECORDED)].map(({ name }) => name).sort();
 
-/** Comparisons at a time: most of it is waiting for what does not come. */
+/** Number of concurrent comparisons. Each mostly waits to confirm that no more responses arrive. */
 const AT_ONCE = 3;
 
 interopTest(
-  `replay: ${FILES.length} recorded transcripts are answered as by go-control-plane, but for what is meant`,
+  `replay: ${FILES.length} transcripts match go-control-plane except for known differences`,
   [GO_CONTROL_PLANE],
   async () => {
     const left = [...FILES];
@@ -39,20 +39,24 @@ interopTest(
     await Promise.all(Array.from({ length: AT_ONCE }, worker));
     const unknown = found.filter((difference) => !KNOWN.some(({ fits }) => fits(difference)));
     assertEquals(unknown, [], JSON.stringify(unknown, undefined, 1));
-    // Of those that would be met no more, nobody would take the argument out.
+    // Every known difference must occur, so that obsolete entries are removed.
     const met = new Set(found.map((one) => KNOWN.find(({ fits }) => fits(one))?.name));
-    assertEquals(KNOWN.map(({ name }) => name).filter((name) => !met.has(name)), [], "not met");
+    assertEquals(
+      KNOWN.map(({ name }) => name).filter((name) => !met.has(name)),
+      [],
+      "known differences that did not occur",
+    );
   },
 );
 
-interopTest("replay: every difference that is meant is argued", [], async () => {
+interopTest("replay: every known difference is documented", [], async () => {
   const text = await Deno.readTextFile(new URL("../../docs/differences.md", import.meta.url));
   const headings = [...text.matchAll(/^## (.+)$/gm)].map(([, heading]) => heading!);
   for (const { name } of KNOWN) assert(headings.includes(name), `no heading: ${name}`);
   assertEquals(headings.filter((h) => !KNOWN.some(({ name }) => name === h)), []);
 });
 
-/** Plays a transcript against both. */
+/** Plays a transcript against both servers and returns the differences. */
 async function compare(name: string, transcript: Transcript): Promise<readonly Difference[]> {
   await using pinnace = await Pinnace.start(config("first"));
   const published = async (world: string) => {
@@ -80,7 +84,7 @@ async function compare(name: string, transcript: Transcript): Promise<readonly D
   return differences({ transcript: name, mode: transcript.mode, ours, theirs });
 }
 
-/** How go-control-plane is set up for such a client. */
+/** Returns the go-control-plane options for the transcript's client. */
 function optionsFor({ steps }: Transcript): ServerOptions {
   const first = (type: string) =>
     steps.find((step) => step.do === "ask" && step.type.endsWith(type));

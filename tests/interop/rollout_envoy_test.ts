@@ -1,4 +1,4 @@
-/** A real Envoy as the canary of a sink that we dial, and that sink as the canary of a third wave. */
+/** Tests a three-wave rollout with Envoy in the first wave and dialled sinks in the other two. */
 import { assert, assertEquals } from "@std/assert";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -8,11 +8,11 @@ import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
 import { Sink } from "./lib/sink.ts";
 
 for (const mode of MODES) {
-  interopTest(`rollout: what an Envoy (${mode}) or a dialled sink refuses goes no further`, [
+  interopTest(`rollout: a NACK from Envoy (${mode}) or a dialled sink stops the change`, [
     ENVOY,
     "mcp-sink-server",
   ], async () => {
-    // Envoy refuses a listener that it cannot bind.
+    // Envoy rejects a listener that it cannot bind.
     using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const [http, ...ports] = freePorts(3);
     const sinks = ports.map((port, at) => ({ address: `127.0.0.1:${port}`, wave: at + 2 }));

@@ -1,4 +1,4 @@
-/** Waves, pins, rollbacks and reading back, with grpc-go clients and a whole istiod. */
+/** Tests waves, pins, rollbacks and verification with grpc-go clients and istiod. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -25,7 +25,7 @@ function wasSent(client: XdsClient, name: string): boolean {
   return client.responses().some((one) => one.resources.some((r) => r.name === `default/${name}`));
 }
 
-/** Waits until the waves are at these phases; gives the status. */
+/** Waits until the waves are in these phases, and returns the status. */
 function reaches(pinnace: Pinnace, phases: string) {
   return pinnace.process.expect(`the waves are ${phases}`, async () => {
     const status = statusSchema.parse(await pinnace.status());
@@ -40,7 +40,7 @@ async function crash(pinnace: Pinnace): Promise<void> {
 }
 
 interopTest(
-  "rollout: 3 waves of 5, a NACK in the second, killed at each step",
+  "rollout: a NACK stops the second of three waves, with a crash at each step",
   ["xds-client"],
   async () => {
     const config = { peers, push: { waves: { hold: "2s" } } };
@@ -82,7 +82,7 @@ interopTest(
 );
 
 interopTest(
-  "rollout: promoted by hand; a pin over a broken configuration",
+  "rollout: manual promotion and pinning work, even with a broken config",
   ["xds-client"],
   async () => {
     const config = { peers: peers.slice(0, 2), push: { waves: { advance: "manual" } } };
@@ -111,7 +111,7 @@ interopTest(
     await hold([late], "a");
     await pinnace.write({ ...config, services: servicesOf("a", "c") });
     await pinnace.process.expect(
-      "it is published",
+      "the change is published",
       async () => (await pinnace.snapshots("diff", id)).out.includes("default/c"),
     );
     assert(!wasSent(late, "b") && !wasSent(late, "c"));
@@ -121,7 +121,7 @@ interopTest(
 );
 
 interopTest(
-  "rollout: a NACK is rolled back, and a webhook that failed hears of it",
+  "rollout: rolls back on a NACK and retries the webhook",
   ["xds-client"],
   async () => {
     const notices: Record<string, string>[] = [];
@@ -129,7 +129,7 @@ interopTest(
       { hostname: "127.0.0.1", port: 0, onListen: () => {} },
       async (request) => {
         const notice = await request.json();
-        // Whether a save is slow just when alerts are looked at is up to the machine.
+        // A saveSlow alert depends on the machine's load, so it is ignored.
         const isTaken = notice.kind === "saveSlow" || notices.push(notice) > 1;
         return new Response(null, { status: isTaken ? 204 : 503 });
       },
@@ -141,11 +141,11 @@ interopTest(
     await using strict = join(pinnace, 1, 1, "bad");
     await hold([lax, strict], "a");
     await pinnace.write({ ...config, services: servicesOf("a", "bad") });
-    await pinnace.process.expect("it is told twice", () => notices.length === 2);
+    await pinnace.process.expect("the webhook is called twice", () => notices.length === 2);
     assert(wasSent(lax, "bad"));
     await hold([lax], "a");
     await pinnace.write({ ...config, services: servicesOf("a") });
-    await pinnace.process.expect("it is told the end", () => notices.length === 3);
+    await pinnace.process.expect("the webhook gets the resolution", () => notices.length === 3);
     assertEquals(notices[0], notices[1]);
     assertEquals(notices.slice(1).map(({ kind, status }) => `${kind} ${status}`), [
       "waveStopped firing",
@@ -155,15 +155,15 @@ interopTest(
   },
 );
 
-interopTest("rollout: what istiod drops and ACKs is read back, and stops its wave", [
+interopTest("rollout: verification stops a wave when istiod ACKs but drops an object", [
   "istiod",
   "xds-client",
 ], async () => {
-  // It is sent objects of a revision that is not its own, which it drops without a word.
+  // istiod is sent objects of another revision, which it drops silently.
   const rules = [peers[1], { match: {}, revision: "canary" }];
   const base = { peers: rules, push: { waves: { hold: "0s" } } };
   await using pinnace = await Pinnace.start({ ...base, services: servicesOf("a") });
-  // Without a revision of its own it would take them all.
+  // Without its own revision, istiod would accept every object.
   await using istiod = await Istiod.start(pinnace.address, {}, { REVISION: "stable" });
   await using second = join(pinnace, 2, 0);
   const config = { ...base, verify: { istiod: istiod.monitoring, within: "2s" } };
@@ -171,7 +171,7 @@ interopTest("rollout: what istiod drops and ACKs is read back, and stops its wav
 
   await pinnace.write({ ...base, verify: { istiod: "http://127.0.0.1:2" }, services: changed });
   await pinnace.process.expect(
-    "it says so",
+    "the verifyFailed alert is logged",
     () => pinnace.process.text.some((line) => line.includes("verifyFailed")),
   );
   await reaches(pinnace, "pushing settled");
@@ -186,7 +186,7 @@ interopTest("rollout: what istiod drops and ACKs is read back, and stops its wav
   await hold([second], "b", "c");
   assert(!wasSent(second, "dropped"));
   await pinnace.process.expect(
-    "it is logged",
+    "the dropped object is logged",
     () =>
       pinnace.process.text.some((line) => /\(verification failed\).*default\/dropped/.test(line)),
   );

@@ -1,8 +1,9 @@
 /**
- * `deno task interop [--build-only] [FILE…] [options of deno test]`: builds the peers, then tests the
- * running program against them. FILEs are relative to this folder; none: all of them.
+ * `deno task interop [--build-only] [FILE…] [options of deno test]` builds the peers and runs the
+ * interop tests. Each FILE is relative to this folder; the default is all tests.
  *
- * Where a peer cannot be built, its tests are ignored and that is said; where `CI` is set, the task fails.
+ * If a peer cannot be built, the task reports it and skips its tests. If `CI` is set, the task
+ * fails instead.
  *
  * @module
  */
@@ -14,10 +15,10 @@ const failed = (await buildPeers(say)).filter((result) => result.kind === "faile
 for (const [reason, results] of Map.groupBy(failed, (result) => result.reason)) {
   const names = results.map(({ peer }) => peer.binary).join(", ");
   say(`cannot build ${names}: ${reason}`);
-  say("tests against a peer that was never built are skipped");
+  say("skipping the tests of peers that were never built");
 }
 if (failed.length > 0 && (Deno.env.get("CI") ?? "") !== "") {
-  say("CI is set, so nothing may be skipped");
+  say("CI is set, so tests must not be skipped");
   Deno.exit(1);
 }
 if (Deno.args.includes("--build-only")) Deno.exit(failed.length === 0 ? 0 : 1);
@@ -26,7 +27,7 @@ const options = Deno.args.filter((arg) => arg.startsWith("-"));
 const files = Deno.args.filter((arg) => !arg.startsWith("-"));
 const folder = new URL(".", import.meta.url).pathname;
 
-/** These mostly wait for timers and slow links, so a full run takes them side by side. */
+/** These mostly wait for timers and slow links, so a full run executes them in parallel. */
 const WAITING = ["network_test.ts", "operator_test.ts", "reach_test.ts", "store_disk_test.ts"]
   .map((file) => folder + file);
 

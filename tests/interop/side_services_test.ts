@@ -1,6 +1,6 @@
 /**
- * The services beside ADS and MCP, asked by the tools that people use: grpcurl, grpc-health-probe, and
- * grpc-go's own clients of reflection and health.
+ * Tests the services other than ADS and MCP with grpcurl, grpc-health-probe, and grpc-go's
+ * reflection and health clients.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { XDS_TYPES } from "../../lib/model/xds_type.ts";
@@ -28,7 +28,6 @@ const ON_RECEIVE = [...EVERYWHERE, "istio.mcp.v1alpha1.ResourceSink"].sort();
 
 const ENTRY = "networking.istio.io/v1/ServiceEntry";
 
-/** What a tool says, and how it ends. */
 interface Said {
   readonly code: number;
   readonly out: string;
@@ -42,7 +41,9 @@ async function run(tool: string, ...args: readonly string[]): Promise<Said> {
   return { code, out: decode(stdout), error: decode(stderr) };
 }
 
-/** What grpcurl gives for a call, every Any in it read by what reflection says of its type. */
+/**
+ * Calls a method with grpcurl, which decodes each Any through reflection, and returns the response.
+ */
 async function call(
   address: string,
   method: string,
@@ -54,7 +55,7 @@ async function call(
   return JSON.parse(out);
 }
 
-/** Messages and enums at the top of every .proto file of ours. */
+/** Returns the top-level messages and enums of every .proto file under `folder`. */
 function definitions(folder: string): string[] {
   return [...Deno.readDirSync(folder)].flatMap(({ name, isDirectory }) => {
     const path = `${folder}/${name}`;
@@ -67,7 +68,7 @@ function definitions(folder: string): string[] {
 }
 
 interopTest(
-  "side services: grpcurl lists and describes every service, on both kinds of address",
+  "side services: grpcurl lists and describes every service on both ports",
   ["grpcurl"],
   async () => {
     const receive = `127.0.0.1:${freePorts(1)[0]}`;
@@ -96,7 +97,7 @@ interopTest(
 );
 
 interopTest(
-  "side services: what reflection gives is whole to protobuf-go, and is what Go's own packages have",
+  "side services: reflection descriptors are complete and match Go's packages",
   ["side-client"],
   async () => {
     await using pinnace = await Pinnace.start({ services: [simple("a")] });
@@ -115,7 +116,7 @@ interopTest(
 );
 
 interopTest(
-  "side services: CDS, EDS, LDS and RDS are fetched with grpcurl, which can read every resource",
+  "side services: grpcurl fetches and decodes CDS, EDS, LDS and RDS",
   ["grpcurl"],
   async () => {
     await using pinnace = await Pinnace.start({ services: [simple("a"), simple("b")] });
@@ -152,7 +153,7 @@ interopTest(
 );
 
 interopTest(
-  "side services: grpcurl tells what each client holds, and what it refused",
+  "side services: CSDS reports what each client accepted and rejected",
   ["grpcurl", "xds-client"],
   async () => {
     await using pinnace = await Pinnace.start({ services: [simple("a"), simple("poison")] });
@@ -173,7 +174,7 @@ interopTest(
       const config = answer.config as { genericXdsConfigs: Record<string, unknown>[] }[];
       return config.flatMap(({ genericXdsConfigs }) => genericXdsConfigs);
     };
-    const entries = await picky.process.expect("its refusal is told", async () => {
+    const entries = await picky.process.expect("CSDS shows the NACK", async () => {
       const all = await told();
       return all.length === 3 && all.some((one) => one.clientStatus === "NACKED") && all;
     });
@@ -194,7 +195,7 @@ interopTest(
 );
 
 interopTest(
-  "side services: grpc-health-probe finds the server and each service serving, and no other",
+  "side services: grpc-health-probe reports SERVING only for known services",
   ["grpc-health-probe"],
   async () => {
     const receive = `127.0.0.1:${freePorts(1)[0]}`;
@@ -225,7 +226,7 @@ interopTest(
 );
 
 interopTest(
-  "side services: who watches with grpc-go hears that the server stops before it is gone",
+  "side services: a health watch gets NOT_SERVING before shutdown",
   ["side-client"],
   async () => {
     const receive = `127.0.0.1:${freePorts(1)[0]}`;
@@ -244,11 +245,11 @@ interopTest(
     await using receiver = watch(receive);
     const all = [whole, one, receiver];
     for (const watching of all) {
-      await watching.expectObject("it hears SERVING", ({ status }) => status === "SERVING");
+      await watching.expectObject("the watch gets SERVING", ({ status }) => status === "SERVING");
     }
     await pinnace.stop();
     for (const watching of all) {
-      await watching.expectObject("its stream ends", ({ event }) => event === "end");
+      await watching.expectObject("the stream ends", ({ event }) => event === "end");
       assertEquals(
         watching.objects.map(({ event, status = "" }) => `${event} ${status}`),
         ["status SERVING", "status NOT_SERVING", "end "],

@@ -1,6 +1,6 @@
 /**
- * An hour of two busy edges in two minutes: 2,000 changes at random, processes killed in between, and at
- * the end exactly what the edges have at a whole istiod. `SOAK_SEED=N` runs it again as it was.
+ * Makes 2,000 random changes at two edges in about two minutes while killing processes. istiod must
+ * end up with exactly the edges' resources. Set `SOAK_SEED` to reproduce a run.
  */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
@@ -14,23 +14,28 @@ import { pause } from "./lib/wait.ts";
 
 const CHANGES = 2000;
 
-/** Changes after which everything is waited for. */
+/** Number of changes between convergence checks. */
 const CHECK_EVERY = 250;
 
-/** Between two changes: more than a push takes, so that most are pushed one by one. Milliseconds. */
+/**
+ * Pause between changes in milliseconds. It outlasts a push, so most changes are pushed separately.
+ */
 const APART = 30;
 
-/** When the memory is measured first. The receiver is killed twice well before, and then no more until it is measured again. */
+/**
+ * The change at which baseline memory is measured. The receiver is killed twice well before it, and
+ * not again until the final measurement.
+ */
 const QUARTER = CHANGES / 4;
 
-/** An edge, with what its file says now. */
+/** An edge and its current services. */
 interface Edge {
   readonly name: string;
   readonly pinnace: Pinnace;
   readonly services: RandomServices;
 }
 
-/** Ends and starts what is to be killed, each some changes later. */
+/** Kills processes and restarts them a few changes later. */
 class Reaper {
   readonly #random: Random;
   readonly #away = new Map<Pinnace, number>();
@@ -40,7 +45,7 @@ class Reaper {
     this.#random = random;
   }
 
-  /** Kills one that runs; it is started 5 to 29 changes later. */
+  /** Kills a running process and schedules its restart 5 to 29 changes later. */
   async kill(pinnace: Pinnace, at: number): Promise<void> {
     if (this.#away.has(pinnace)) return;
     await pinnace.kill();
@@ -48,7 +53,7 @@ class Reaper {
     this.#away.set(pinnace, at + 5 + below(this.#random, 25));
   }
 
-  /** Starts those whose time has come; Infinity: all. */
+  /** Restarts the processes that are due. Pass Infinity to restart all. */
   async revive(at: number): Promise<void> {
     for (const [pinnace, due] of [...this.#away]) {
       if (due > at) continue;
@@ -58,7 +63,7 @@ class Reaper {
   }
 }
 
-/** By name, the first endpoint of each entry that the sink holds. */
+/** Returns the first endpoint address of each of the sink's entries, by name. */
 function heldBy(sink: Sink): Map<string, unknown> {
   const held = new Map<string, unknown>();
   for (const { incremental, resources, removed } of sink.changes(SERVICE_ENTRIES)) {
@@ -73,7 +78,6 @@ function firstAddress(spec: Readonly<Record<string, unknown>>): unknown {
   return (spec.endpoints as { address: string }[])[0]?.address;
 }
 
-/** What all edges have. */
 function union(edges: readonly Edge[]): Map<string, string> {
   return new Map(edges.flatMap(({ services }) => [...services.addresses]));
 }
@@ -82,29 +86,29 @@ function sorted(map: ReadonlyMap<string, unknown>): [string, unknown][] {
   return [...map].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** Waits until Istio's sink holds exactly what the edges have. */
+/** Waits until Istio's sink has exactly the edges' services. */
 async function arrived(sink: Sink, edges: readonly Edge[]): Promise<void> {
   const wanted = sorted(union(edges));
-  await sink.process.expect("it holds exactly what the edges have", () => {
+  await sink.process.expect("the sink has exactly the edges' services", () => {
     assertEquals(sorted(heldBy(sink)), wanted);
     return true;
   }, { every: 200 });
 }
 
-/** Waits until istiod holds, to the last field, what the edges' own command prints. */
+/** Waits until istiod's objects match the edges' `render` output in every field. */
 async function agrees(istiod: Istiod, edges: readonly Edge[]): Promise<void> {
   const rendered = new Map<string, Rendered>();
   for (const { pinnace } of edges) {
     for (const [name, object] of await pinnace.render()) rendered.set(name, object);
   }
   const wanted = comparable(rendered);
-  await istiod.process.expect("it holds exactly what the edges print", async () => {
+  await istiod.process.expect("istiod has exactly what the edges render", async () => {
     assertEquals(comparable(await istiod.objects()), wanted);
     return true;
   }, { every: 500, deadline: 90_000 });
 }
 
-/** Without the one value that proto3's JSON leaves out. */
+/** Fills in the one default that proto3 JSON omits. */
 function comparable(objects: ReadonlyMap<string, IstioObject | Rendered>) {
   return sorted(objects).map(([name, object]) => {
     const { kind, spec } = object as Rendered;
@@ -128,9 +132,9 @@ async function stateOf(pinnace: Pinnace): Promise<State> {
   return await pinnace.status() as unknown as State;
 }
 
-/** Nothing is left to complain of, and everyone is connected. */
+/** Waits until all peers are connected, then asserts that there are no findings or alerts. */
 async function isWell(receiver: Pinnace, edges: readonly Edge[]): Promise<void> {
-  await receiver.process.expect("everyone is connected", async () => {
+  await receiver.process.expect("all peers are connected", async () => {
     const { sources, peers } = await stateOf(receiver);
     assertEquals(
       sources.map(({ name, state }) => `${name} ${state}`).sort(),
@@ -155,7 +159,7 @@ function say(line: string): void {
 }
 
 interopTest(
-  "soak: 2,000 changes at two edges, which are killed as the receiver is, are all at istiod in the end",
+  "soak: istiod converges after 2,000 changes at two edges with process kills",
   ["istiod", "mcp-sink-client"],
   async () => {
     const seed = Number(Deno.env.get("SOAK_SEED") ?? Math.floor(Math.random() * 2 ** 32));
@@ -198,11 +202,11 @@ interopTest(
     }
     const late = await memory(receiver);
     const pushes = (await receiver.metrics()).sum("pinnace_source_pushes_total");
-    assert(late <= 1.5 * early, `memory: ${early} bytes after a quarter, ${late} in the end`);
-    assert(pushes > CHANGES / 4, `most changes were pushes of their own: ${pushes}`);
-    assert(reaper.kills >= 4, `${reaper.kills} were killed`);
+    assert(late <= 1.5 * early, `memory: ${early} bytes after a quarter, ${late} at the end`);
+    assert(pushes > CHANGES / 4, `too few separate pushes: ${pushes}`);
+    assert(reaper.kills >= 4, `too few kills: ${reaper.kills}`);
 
-    // Once more with everything at once, then one change each: nobody is lost for good.
+    // Kill everything at once, then make one change at each edge to show that all of them recover.
     for (const pinnace of [receiver, ...edges.map((one) => one.pinnace)]) {
       await reaper.kill(pinnace, CHANGES);
     }

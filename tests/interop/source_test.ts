@@ -1,4 +1,7 @@
-/** Istio's own source library, unchanged, dials our receiver; what it sees is what its own sink would do. */
+/**
+ * Tests the receiver with Istio's unmodified MCP source library, and compares it with Istio's own
+ * sink.
+ */
 import { assert, assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
@@ -8,16 +11,16 @@ import { SERVICE_ENTRIES, simple } from "./lib/services.ts";
 import { Sink } from "./lib/sink.ts";
 import { Source } from "./lib/source.ts";
 
-/** Waits until a sink that dials the receiver holds exactly these. */
+/** Waits until a sink connected to the receiver has exactly these names. */
 async function serves(sink: Sink, names: readonly string[]): Promise<void> {
   await sink.holds(names);
 }
 
 for (const incremental of [false, true]) {
   interopTest(
-    `receiver: Istio's own source, ${
+    `receiver: validates, serves and keeps ${
       incremental ? "incremental" : "full"
-    }: taken, changed, refused with a reason, kept while away`,
+    } pushes from Istio's source`,
     ["mcp-source", "mcp-sink-client"],
     async () => {
       const { config, dialled } = receiving();
@@ -30,24 +33,24 @@ for (const incremental of [false, true]) {
         await source.publish({ "edge/a": "10.0.0.1", "edge/c": "10.0.0.3" });
         await serves(sink, ["edge/a", "edge/c"]);
 
-        // What Istio itself would refuse is refused whole, and nothing that was good goes.
+        // A push that Istio would reject is rejected as a whole, and the accepted resources stay.
         await source.publish({ "edge/a": "", "edge/c": "10.0.0.4" });
-        await source.process.expect("the refusal arrives", () => source.answers().nacks > 0);
+        await source.process.expect("the NACK arrives", () => source.answers().nacks > 0);
         const status = await pinnace.status() as {
           sources: { name: string; refused?: { message: string } }[];
         };
         const refused = status.sources[0]?.refused;
         assert(/edge\/a/.test(refused?.message ?? ""), refused?.message);
-        assert(/istio\//.test(refused?.message ?? ""), "the rule is named");
+        assert(/istio\//.test(refused?.message ?? ""), "the NACK names the rule");
         await serves(sink, ["edge/a", "edge/c"]);
         await source.publish({ "edge/a": "10.0.0.5", "edge/c": "10.0.0.4" });
-        await sink.process.expect("what is mended arrives", () => {
+        await sink.process.expect("the corrected resource arrives", () => {
           const [last] = sink.changes(SERVICE_ENTRIES).slice(-1);
           return JSON.stringify(last?.resources ?? []).includes("10.0.0.5");
         });
         assertEquals(source.answers().acks > 0, true);
       }
-      await pinnace.process.expect("its source is away", async () => {
+      await pinnace.process.expect("the source is stale", async () => {
         const { sources } = await pinnace.status() as { sources: { state: string }[] };
         return sources[0]?.state === "stale";
       });
@@ -55,7 +58,7 @@ for (const incremental of [false, true]) {
       await pinnace.run();
       await using later = Sink.dialling(pinnace.address);
       await serves(later, ["edge/a", "edge/c"]);
-      // It comes back with one more: nothing else moves.
+      // The source reconnects with one more resource. The others stay.
       await using back = Source.dialling(dialled, { incremental });
       await back.publish({ "edge/a": "10.0.0.5", "edge/c": "10.0.0.4", "edge/d": "10.0.0.6" });
       await serves(later, ["edge/a", "edge/c", "edge/d"]);
@@ -64,7 +67,7 @@ for (const incremental of [false, true]) {
 }
 
 interopTest(
-  "dial-out: Istio's own sink and our receiver are dialled alike and hold the same, byte for byte",
+  "dial-out: Istio's sink and a Pinnace receiver get identical resources",
   ["mcp-sink-server", "mcp-sink-client"],
   async () => {
     const [port] = freePorts(1);
@@ -78,10 +81,10 @@ interopTest(
       sinks: [{ name: "ours", address: dialled }, { name: "theirs", address: theirs }],
     });
     await using pinnace = await Pinnace.start(both(services));
-    // What the receiver took, as a sink of the same library sees it.
+    // Observe the receiver's resources through the same sink library.
     await using downstream = Sink.dialling(receiver.address, { incremental: true });
     const names = ["edge/billing", "edge/ledger"];
-    assertEquals(await downstream.holds(names), await sink.holds(names), "versions too");
+    assertEquals(await downstream.holds(names), await sink.holds(names), "the versions match");
     await pinnace.write(both([simple("billing", "10.1.0.9"), simple("stock")]));
     const after = ["edge/billing", "edge/stock"];
     assertEquals(await downstream.holds(after), await sink.holds(after));

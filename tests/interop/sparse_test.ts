@@ -1,4 +1,7 @@
-/** Of many endpoints a state-of-the-world client is sent what changed, and keeps the rest. */
+/**
+ * Tests that state-of-the-world clients with many clusters are sent only changed endpoints and keep
+ * the rest.
+ */
 import { assert, assertEquals } from "@std/assert";
 import { SPARSE_MIN_SIZE } from "../../lib/protocol/subscription.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -14,10 +17,10 @@ const NAMES = Array.from({ length: SPARSE_MIN_SIZE }, (_, i) => `v${i}`);
 function assertSparse({ process }: Pinnace): void {
   const pushes = process.text.filter((line) => /"pushed".*ClusterLoadAssignment/.test(line));
   const sizes = pushes.map((line) => Number(/"bytes":(\d+)/.exec(line)![1]));
-  assert(sizes.at(-1)! < Math.max(...sizes) / 10, `endpoints were pushed as ${sizes} bytes`);
+  assert(sizes.at(-1)! < Math.max(...sizes) / 10, `EDS push sizes in bytes: ${sizes}`);
 }
 
-interopTest("envoy sotw: endpoints that a push leaves out stay", [ENVOY], async () => {
+interopTest("envoy sotw: keeps endpoints that a push omits", [ENVOY], async () => {
   await using fleet = new Fleet(["a", "b", "c"]);
   const port = freePort();
   const config = (first: string) => ({
@@ -36,7 +39,10 @@ interopTest("envoy sotw: endpoints that a push leaves out stay", [ENVOY], async 
   await served.answers(through(port, "v1"), "a");
 });
 
-/** A subset for each name: half of all calls go to `moved`, half to the others, which are all at `a`. */
+/**
+ * Returns a service with one subset per name, all at `a`. Half of the calls go to these and half to
+ * `moved`.
+ */
 function split(servers: Parameters<Parameters<typeof eachClient>[1]>[0], moved: "a" | "b") {
   const labelsOf = (name: string) => ({
     labels: { name, ...(name === moved && { moved: "here" }) },
@@ -51,7 +57,7 @@ function split(servers: Parameters<Parameters<typeof eachClient>[1]>[0], moved: 
 }
 
 eachClient(
-  "endpoints that a push leaves out stay",
+  "keeps endpoints that a push omits",
   (servers) => split(servers, "b"),
   async ({ servers, pinnace, client }) => {
     await client.start(TARGET);

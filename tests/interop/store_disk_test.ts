@@ -1,14 +1,16 @@
-/** The running program on a real disk that fills up, is mounted read-only, emptied and taken away. */
+/**
+ * Tests a Pinnace process whose store is on a real disk that is filled, made read-only, emptied and
+ * unmounted.
+ */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
 import { Peer, SPEECHES } from "../daemon/peer.ts";
 import { Running, sourceLaunch } from "../daemon/running.ts";
 import { until } from "./lib/wait.ts";
 
-/** Size of the disk that the store is on. */
 const DISK = "512k";
 
-/** So many services with the same address, which tells revisions apart. */
+/** Returns a config of `count` services. Their shared address identifies the revision. */
 function services(address: string, count = 20): string {
   const one = (i: number) =>
     `  - name: service-${i}\n    ports: [443/GRPC]\n    endpoints: [${address}]\n`;
@@ -20,7 +22,7 @@ async function system(command: string, ...args: string[]): Promise<void> {
   assertEquals(code, 0, `${command} ${args.join(" ")}: ${new TextDecoder().decode(stderr)}`);
 }
 
-/** A disk of its own at `place`; gone when disposed. */
+/** Mounts a tmpfs at `place`. Disposing the result unmounts it. */
 async function mounted(place: string): Promise<AsyncDisposable> {
   await Deno.mkdir(place);
   await system("mount", "-t", "tmpfs", "-o", `size=${DISK}`, "tmpfs", place);
@@ -28,7 +30,7 @@ async function mounted(place: string): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: async () => void await unmount() };
 }
 
-/** Writes into a file until there is no room at all. */
+/** Writes to a file until the disk is completely full. */
 async function fill(path: string): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const file = stack.adopt(await Deno.open(path, { write: true, create: true }), (f) => {
@@ -44,7 +46,7 @@ async function fill(path: string): Promise<void> {
   }
 }
 
-Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, tells and recovers", async (t) => {
+Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", async (t) => {
   await using pinnace = await Running.prepare(await sourceLaunch());
   await using _ = await mounted(pinnace.store);
   await pinnace.write(services("192.0.2.1"));
@@ -52,7 +54,7 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
   using peer = await Peer.open(pinnace.address, SPEECHES.delta);
   const served = (address: string) =>
     pinnace.process.expect(
-      `the peer holds ${address}`,
+      `the peer has ${address}`,
       () =>
         [...peer.held.values()].filter((held) => JSON.stringify(held).includes(address)).length ===
           20,
@@ -61,20 +63,20 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
     (await pinnace.status()).alerts.map(({ kind }: { kind: string }) => kind) as string[];
   const writable = async () =>
     /^pinnace_store_writable(?:\{.*\})? (\d)$/m.exec((await pinnace.get("/metrics")).text)?.[1];
-  /** Waits until it is told that nothing can be saved, and why. */
+  /** Waits for the storeUnwritable alert and for its reason in the log. */
   const told = async (why: RegExp) => {
     const from = performance.now();
     await until("the alert", async () => (await alerts()).includes("storeUnwritable"));
-    assert(performance.now() - from < 10_000, "it took too long");
+    assert(performance.now() - from < 10_000, "the alert came too late");
     await pinnace.logged(why);
     assertEquals(await writable(), "0");
     assertEquals((await pinnace.get("/readyz")).status, 200);
   };
-  /** Waits until what is served is on the disk and nothing is told any more. */
+  /** Waits until the alert has cleared and the served snapshot is on disk. */
   const recovered = async () => {
     await until("no alert", async () => !(await alerts()).includes("storeUnwritable"));
     const { snapshot } = await pinnace.status();
-    await until("what is served is on the disk", () => {
+    await until("the served snapshot is on disk", () => {
       const [newest] = storedFiles(pinnace.store);
       return newest !== undefined && readSnapshotFile(newest).snapshot.id === snapshot.id;
     });
@@ -83,7 +85,7 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
   await served("192.0.2.1");
   await recovered();
 
-  await t.step("a full disk", async () => {
+  await t.step("recovers from a full disk", async () => {
     await fill(`${pinnace.store}/ballast`);
     await told(/cannot save to the store.*os error 28.*free up disk space/);
     await pinnace.write(services("192.0.2.2"));
@@ -92,8 +94,9 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
     await recovered();
   });
 
-  await t.step("mounted read-only, then for writing again", async () => {
-    // On top of itself: a disk is not made read-only by hand while a file is open for writing.
+  await t.step("recovers from a read-only mount", async () => {
+    // Use a bind mount, because a disk cannot be remounted read-only while a file is open for
+    // writing.
     await system("mount", "--bind", pinnace.store, pinnace.store);
     await system("mount", "-o", "remount,bind,ro", pinnace.store);
     await told(/cannot save to the store.*os error 30.*remount the disk read-write/);
@@ -103,7 +106,7 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
     await recovered();
   });
 
-  await t.step("emptied", async () => {
+  await t.step("saves again after the store is emptied", async () => {
     for (const { name } of Deno.readDirSync(pinnace.store)) {
       await Deno.remove(`${pinnace.store}/${name}`, { recursive: true });
     }
@@ -111,7 +114,7 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
     await recovered();
   });
 
-  await t.step("taken away: the folder beneath is taken; back again: it too", async () => {
+  await t.step("saves to the mount point while unmounted, then to the disk", async () => {
     const disk = `${pinnace.folder}/disk`;
     await Deno.mkdir(disk);
     await system("mount", "--bind", pinnace.store, disk);
@@ -122,31 +125,31 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
     await recovered();
     await system("mount", "--bind", disk, pinnace.store);
     await system("umount", "--lazy", disk);
-    await until("the disk has what is served", async () => {
+    await until("the remounted disk has the served snapshot", async () => {
       const [newest] = storedFiles(pinnace.store);
       const { snapshot } = await pinnace.status();
       return newest !== undefined && readSnapshotFile(newest).snapshot.id === snapshot.id;
     });
   });
 
-  await t.step("killed, with a broken configuration, it starts with what was saved", async () => {
+  await t.step("starts from the store after a crash with a broken config", async () => {
     await pinnace.end("SIGKILL");
     await pinnace.write("services: [{ nmae: x }]\n");
     await pinnace.run();
     using late = await Peer.open(pinnace.address, SPEECHES.sotw);
-    await pinnace.process.expect("the peer holds 20", () => late.held.size === 20);
+    await pinnace.process.expect("the peer has 20 services", () => late.held.size === 20);
     assert(JSON.stringify([...late.held.values()]).includes("192.0.2.4"));
     await pinnace.end("SIGKILL");
   });
 
   await t.step(
-    "started on a disk that is read-only, it serves from it, and uses it once it may",
+    "starts from a read-only disk and saves once it is writable",
     async () => {
       await system("mount", "--bind", pinnace.store, pinnace.store);
       await system("mount", "-o", "remount,bind,ro", pinnace.store);
       await pinnace.run();
       using late = await Peer.open(pinnace.address, SPEECHES.sotw);
-      await pinnace.process.expect("the peer holds 20", () => late.held.size === 20);
+      await pinnace.process.expect("the peer has 20 services", () => late.held.size === 20);
       assertEquals((await pinnace.status()).store.durable, false);
       await pinnace.write(services("192.0.2.5"));
       await pinnace.process.expect(
@@ -154,7 +157,10 @@ Deno.test("store on a disk: full, read-only, emptied or taken away, it serves, t
         () => [...late.held.values()].every(([address]) => address === "192.0.2.5"),
       );
       await system("umount", pinnace.store);
-      await until("the store is used", async () => (await pinnace.status()).store.durable === true);
+      await until(
+        "the store is durable",
+        async () => (await pinnace.status()).store.durable === true,
+      );
       await recovered();
       assertEquals((await pinnace.end("SIGTERM")).code, 0);
       const [newest] = storedFiles(pinnace.store);

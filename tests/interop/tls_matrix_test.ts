@@ -1,4 +1,4 @@
-/** What can be wrong with certificates and tokens, and what can change about them, with grpc-go and Envoy as clients. */
+/** Tests invalid and changing certificates and tokens, with grpc-go and Envoy as clients. */
 import { assertEquals, assertMatch } from "@std/assert";
 import type { Status } from "../../lib/admin/status_schema.ts";
 import { type Authority, DAY, LONG_AGO, stamp, TempFolder } from "../net/tls/certificates.ts";
@@ -15,7 +15,7 @@ const SERVER = "IP:127.0.0.1";
 const ca = authority.cert;
 const good = { ca, ...await authority.issue({ names: `URI:${CLIENT}` }) };
 
-/** Certificates that should have these names, by what is wrong with them. */
+/** Returns invalid certificates for these names, keyed by their fault. */
 async function faulty(names: string) {
   return Object.entries({
     "expired": await authority.issue({ names, from: LONG_AGO, to: stamp(-DAY) }),
@@ -25,7 +25,7 @@ async function faulty(names: string) {
   });
 }
 
-/** A Pinnace with one port that has TLS. */
+/** Starts a Pinnace with one TLS listener. */
 async function serve(clients: Clients, rules: object = { allow: [CLIENT] }) {
   await using opened = new AsyncDisposableStack();
   const folder = opened.use(await TempFolder.create());
@@ -45,15 +45,17 @@ async function serve(clients: Clients, rules: object = { allow: [CLIENT] }) {
   const held = opened.move();
   return {
     ...{ folder, address, write },
-    logged: (pattern: RegExp) => process.expect(`it logs ${pattern}`, () => has(pattern)),
+    logged: (pattern: RegExp) => process.expect(`Pinnace logs ${pattern}`, () => has(pattern)),
     peers: async () => (await pinnace.status() as Status).peers,
     [Symbol.asyncDispose]: () => held.disposeAsync(),
   };
 }
 
-/** The first call of grpc-go may fail before it knows why. */
+/**
+ * Waits for a failure with this reason. grpc-go's first call may fail before the reason is known.
+ */
 async function refusedFor(client: SecureClient, reason: RegExp): Promise<void> {
-  await until("the client says why it is refused", async () => {
+  await until("the client reports the reason", async () => {
     assertMatch(await client.refused(), reason);
     return true;
   });
@@ -65,7 +67,7 @@ async function faultyClients(clients: Clients): Promise<void> {
     "expired": /expired on/,
     "not yet valid": /is not valid before/,
     "wrong name": /other.example is not in the allow list/,
-    // Go keeps back a certificate whose authority the server does not name.
+    // Go withholds a certificate whose CA the server does not list.
     "wrong CA": /not signed by a trusted CA|presented no certificate/,
     "none": /presented no certificate/,
   };
@@ -108,7 +110,7 @@ async function removed(clients: Clients): Promise<void> {
   await port.write("b", { allow: ["other.example"] });
   await port.logged(/recheck failed: .* is not in the allow list/);
   assertEquals(await port.peers(), []);
-  await client.reaches("a"); // it learnt nothing of the change that put it out
+  await client.reaches("a"); // the evicted client did not receive the change
   await port.write("b");
   await client.reaches("b");
   assertEquals(await client.failures(), []);
@@ -136,7 +138,7 @@ async function rotated(clients: Clients): Promise<void> {
   await using late = await clients.dial(port.address, { ...good, ca: stranger.cert });
   await late.reaches("a");
   await until(
-    "who trusts the newest authority alone is in",
+    "a client that trusts only the new CA is connected",
     async () => (await streams()).length === 2,
   );
 }
@@ -162,12 +164,11 @@ async function bearing(clients: Clients): Promise<void> {
 }
 
 const MATRIX = {
-  "with a certificate that is expired, not yet valid, of a wrong name or CA, or none, it gets nothing":
-    faultyClients,
-  "it refuses our certificate that is expired, not yet valid, of a wrong name or CA": faultyServers,
-  "taken out of allow while connected it gets no more, and put back it does": removed,
-  "two rotations under load cost neither its stream nor a call": rotated,
-  "it comes in by JWT without a certificate, until the key is withdrawn": bearing,
+  "a client with an invalid or missing certificate is rejected": faultyClients,
+  "the client rejects an invalid server certificate": faultyServers,
+  "removal from allow evicts the client until it is added again": removed,
+  "two rotations under load interrupt no stream or call": rotated,
+  "a JWT authenticates the client until its key is removed": bearing,
 };
 
 for (const { name, peers, open } of SECURE_CLIENTS) {

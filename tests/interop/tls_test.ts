@@ -1,4 +1,4 @@
-/** Who may connect to us: mutual TLS against grpc-go, whose handshakes and reconnects nobody here wrote. */
+/** Tests a mutual TLS listener against grpc-go's handshakes and reconnects. */
 import { assert, assertEquals } from "@std/assert";
 import { Authority, DAY, LONG_AGO, stamp, TempFolder } from "../net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -8,7 +8,7 @@ import { simple } from "./lib/services.ts";
 import { Sink } from "./lib/sink.ts";
 
 interopTest(
-  "listen: mutual TLS lets in who is allowed, by grpc-go; certificates and authorities are replaced while it runs",
+  "listen: mutual TLS enforces allow and reloads certificates and CAs",
   ["mcp-sink-client"],
   async () => {
     await using ours = await TempFolder.create();
@@ -19,7 +19,7 @@ interopTest(
       ...await authority.issue({ names: "DNS:localhost" }),
       ca: authority.cert,
     });
-    /** Files of a client, by a name of their own. */
+    /** Writes a client's TLS files under `name`. */
     const client = async (name: string, issued: { cert: string; key: string }, ca = authority) => ({
       ca: await theirs.write(`${name}.ca`, ca.cert),
       cert: await theirs.write(`${name}.crt`, issued.cert),
@@ -48,8 +48,8 @@ interopTest(
     await byName.holds(["edge/billing"]);
 
     const wrong = {
-      "another name": await client("named", await authority.issue({ names: "DNS:mesh.example" })),
-      "another authority": await client("signed", await other.issue({ names: istiod })),
+      "wrong name": await client("named", await authority.issue({ names: "DNS:mesh.example" })),
+      "wrong CA": await client("signed", await other.issue({ names: istiod })),
       "expired": await client(
         "old",
         await authority.issue({ names: istiod, from: LONG_AGO, to: stamp(-DAY) }),
@@ -59,7 +59,7 @@ interopTest(
         await authority.issue({ names: istiod, from: stamp(DAY) }),
       ),
       "no certificate": { ca: good.ca },
-      "no trust in us": { ...good, ca: await theirs.write("foreign.ca", other.cert) },
+      "untrusted server": { ...good, ca: await theirs.write("foreign.ca", other.cert) },
     };
     for (const [what, trust] of Object.entries(wrong)) {
       await using refused = dial(trust);
@@ -69,22 +69,22 @@ interopTest(
       );
       assertEquals(refused.changes(), [], what);
     }
-    const refusals = await pinnace.process.expect("each refusal is said", () => {
+    const refusals = await pinnace.process.expect("the rejections are logged", () => {
       const lines = pinnace.process.objects.filter(({ msg }) => msg === "connection refused");
       return lines.length >= 2 && lines;
     });
     assert(
       refusals.some((line) => JSON.stringify(line).includes("mesh.example")),
-      "who was not allowed is named",
+      "the log names the rejected client",
     );
 
-    // Our certificate changes and an authority is added; streams that live go on.
+    // Rotate the server certificate and add a CA. Open streams continue.
     await ours.writeTls({
       ...await other.issue({ names: "DNS:localhost" }),
       ca: authority.cert + other.cert,
     });
     await pinnace.process.expectObject(
-      "new files are in use",
+      "the TLS files are reloaded",
       ({ msg }) => msg === "reloaded TLS files",
     );
     await pinnace.write(config("billing", "ledger"));
@@ -92,18 +92,18 @@ interopTest(
     assertEquals(
       allowed.process.objects.filter(({ event }) => event === "stream-open").length,
       1,
-      "the stream is the same",
+      "the stream was not reopened",
     );
     await using renewed = dial(await client("new", await other.issue({ names: istiod }), other));
     await renewed.holds(["edge/billing", "edge/ledger"]);
     await ours.writeTls({ ca: other.cert });
     await pinnace.process.expectObject(
-      "clients of the old authority are put out",
+      "clients of the old CA are evicted",
       ({ detail }) => /^recheck failed: .* not signed by/.test(String(detail)),
     );
     await using old = dial(good);
     await old.process.expect(
-      "the old authority counts no more",
+      "a client of the old CA is rejected",
       () => old.process.objects.some(({ event }) => event === "stream-refused"),
     );
   },

@@ -1,6 +1,6 @@
 /**
- * What directs the traffic of a service, as a whole, unmodified istiod of today holds it and tells its
- * sidecars, and as a Pilot 1.5 takes it by MCP.
+ * Tests generated VirtualServices and DestinationRules in an unmodified istiod, in the config that
+ * it sends to sidecars, and in Pilot 1.5.
  */
 import { assert, assertEquals } from "@std/assert";
 import {
@@ -16,7 +16,7 @@ import { Pinnace, type Rendered, type ServiceConfig } from "./lib/pinnace.ts";
 
 const HOST = "orders.shop.example.com";
 
-/** A service with all that directs traffic; `v2`: the weight of the second version. */
+/** Returns a service that uses every traffic setting. `v2` is the weight of the second version. */
 function orders(v2: number, more: ServiceConfig = {}): ServiceConfig {
   return {
     name: "orders",
@@ -38,7 +38,7 @@ function orders(v2: number, more: ServiceConfig = {}): ServiceConfig {
   };
 }
 
-/** The objects of {@link orders} in Istio's JSON, written down by hand. */
+/** Returns the handwritten Istio JSON expected for {@link orders}. */
 function expected(v2: number): Readonly<Record<string, unknown>> {
   const destination = (subset: string, weight: number) => ({
     destination: { host: HOST, subset },
@@ -114,7 +114,7 @@ function byKey(objects: readonly (IstioObject | Rendered)[]): Record<string, unk
 }
 
 interopTest(
-  "istiod: it holds the VirtualService and the DestinationRules of a split service, through change and removal",
+  "istiod: follows the VirtualService and DestinationRules of a split service",
   ["istiod"],
   async () => {
     await using pinnace = await Pinnace.start({ services: [orders(20)] });
@@ -126,26 +126,27 @@ interopTest(
         assertEquals(byKey(objects), wanted);
         return objects;
       });
-    const first = await holds(expected(20), "it shows what was written");
+    const first = await holds(expected(20), "istiod has the initial objects");
     for (const { metadata } of first) {
       assertEquals(metadata.labels, { team: "shop" });
       assertEquals(metadata.creationTimestamp, "2020-01-01T00:00:00Z");
     }
 
     await pinnace.write({ services: [orders(50)] });
-    const second = await holds(expected(50), "it shows the new weights");
+    const second = await holds(expected(50), "istiod has the new weights");
     const version = (objects: readonly IstioObject[], kind: string) =>
       objects.filter((o) => o.kind === kind).map((o) => o.metadata.resourceVersion).sort();
     for (const kind of ["ServiceEntry", "DestinationRule"]) {
-      assertEquals(version(second, kind), version(first, kind), `${kind} is as it was`);
+      assertEquals(version(second, kind), version(first, kind), `${kind} is unchanged`);
     }
     assert(version(second, "VirtualService")[0] !== version(first, "VirtualService")[0]);
 
-    // What is stored is served before the configuration is read, and nothing of it is lost or doubled.
+    // After a restart, the store is served before the config is read. Nothing may be lost or
+    // duplicated.
     await pinnace.kill();
     await pinnace.run();
     await pinnace.write({ services: [orders(51)] });
-    await holds(expected(51), "it shows what was written after the restart");
+    await holds(expected(51), "istiod has the change made after the restart");
 
     const { split: _split, failover: _failover, subsets: _subsets, ...plain } = orders(50);
     await pinnace.write({ services: [plain] });
@@ -160,7 +161,7 @@ const CLUSTER = "type.googleapis.com/envoy.config.cluster.v3.Cluster";
 const ASSIGNMENT = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment";
 const ROUTES = "type.googleapis.com/envoy.config.route.v3.RouteConfiguration";
 
-/** Addresses of a cluster's endpoints by priority, as a sidecar is told. */
+/** Returns a cluster's endpoint addresses by priority, as istiod sends them to a sidecar. */
 async function prioritiesOf(istiod: Istiod, cluster: string): Promise<string[][]> {
   const [any] = await askAsSidecar(istiod.xds, ASSIGNMENT, [cluster]);
   const priorities: string[][] = [];
@@ -171,7 +172,7 @@ async function prioritiesOf(istiod: Istiod, cluster: string): Promise<string[][]
   return priorities.map((addresses) => addresses.sort());
 }
 
-/** Weights by cluster of the first route to a host, as a sidecar is told. */
+/** Returns the cluster weights of a host's first route, as istiod sends them to a sidecar. */
 async function weightsOf(istiod: Istiod, host: string): Promise<unknown> {
   const [any] = await askAsSidecar(istiod.xds, ROUTES, ["80"]);
   const { virtualHosts } = routeConfigurationCodec.decode(any!.value);
@@ -181,7 +182,7 @@ async function weightsOf(istiod: Istiod, host: string): Promise<unknown> {
 }
 
 interopTest(
-  "istiod: its sidecars split, fail over and drain as the service says",
+  "istiod: configures sidecars to split, fail over and drain",
   ["istiod"],
   async () => {
     const written = orders(20, {
@@ -203,7 +204,8 @@ interopTest(
       assertEquals(await weightsOf(istiod, HOST), { [subset("blue")]: 20, [subset("v1")]: 80 });
       return true;
     });
-    // us before nothing at all: both are under none of `failover`, so neither goes first.
+    // `failover` covers neither the `us` endpoint nor the one without a locality, so they share a
+    // priority.
     assertEquals(await prioritiesOf(istiod, subset("")), [
       ["10.0.0.1"],
       ["10.0.0.2"],
@@ -217,12 +219,12 @@ interopTest(
     );
     assertEquals(whole!.commonLbConfig?.healthyPanicThreshold?.value, 50);
 
-    // With the preferred ones gone, the next ones come first.
+    // Once the preferred endpoints drain, the next locality has the highest priority.
     const endpoints = (written.endpoints as { address: string }[]).map((endpoint) =>
       endpoint.address === "10.0.0.1" ? { ...endpoint, drain: true } : endpoint
     );
     await pinnace.write({ services: [{ ...written, endpoints }] });
-    await istiod.process.expect("who drains is gone", async () => {
+    await istiod.process.expect("the draining endpoint is removed", async () => {
       assertEquals(await prioritiesOf(istiod, subset("")), [["10.0.0.2"], [
         "10.0.0.3",
         "10.0.0.5",
@@ -233,7 +235,7 @@ interopTest(
 );
 
 interopTest(
-  "pilot 1.5: it holds what directs traffic, but no weights that do not add up to 100",
+  "pilot 1.5: accepts traffic rules unless their weights do not sum to 100",
   ["pilot-1.5"],
   async () => {
     const scaled = orders(20, { split: { v1: 4, blue: 1 } });
@@ -241,19 +243,22 @@ interopTest(
     const services = [scaled, { ...uneven, hosts: ["uneven.shop.example.com"] }];
     await using pinnace = await Pinnace.start({ services });
     await using pilot = await Pilot15.start(pinnace.address);
-    const objects = await pilot.process.expect("it shows what it takes", async () => {
-      const all = await pilot.allObjects();
-      const keys = all.map(({ type, namespace, name }) => `${type} ${namespace}/${name}`).sort();
-      assertEquals(keys, [
-        "DestinationRule shop/orders",
-        "DestinationRule shop/orders-host-2",
-        "DestinationRule shop/uneven",
-        "ServiceEntry shop/orders",
-        "ServiceEntry shop/uneven",
-        "VirtualService shop/orders",
-      ]);
-      return all;
-    });
+    const objects = await pilot.process.expect(
+      "Pilot has the objects that it accepts",
+      async () => {
+        const all = await pilot.allObjects();
+        const keys = all.map(({ type, namespace, name }) => `${type} ${namespace}/${name}`).sort();
+        assertEquals(keys, [
+          "DestinationRule shop/orders",
+          "DestinationRule shop/orders-host-2",
+          "DestinationRule shop/uneven",
+          "ServiceEntry shop/orders",
+          "ServiceEntry shop/uneven",
+          "VirtualService shop/orders",
+        ]);
+        return all;
+      },
+    );
     const { Spec } = objects.find(({ type }) => type === "VirtualService")!;
     assertEquals(Spec, expected(20)["VirtualService shop/orders"]);
   },

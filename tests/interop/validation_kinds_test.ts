@@ -1,8 +1,10 @@
 /**
- * Istio's own validation against our `istio/*` rules, for every kind: on objects made by hand and on
- * mutations of them both must refuse the same, and warn of the same that they take. Istio's verdicts on
- * the first of them are kept beside the golden files, so that the quick tests hold our rules to them as
- * well; UPDATE_GOLDEN=1 writes them anew. `KINDS_RUNS` and `SEED` say how many mutations of which seed.
+ * Compares the `istio/*` rules with Istio's validation for every kind, on handwritten objects and
+ * mutations. Both must reject the same objects and warn about the same accepted ones.
+ *
+ * Istio's verdicts on a fixed subset are stored with the golden files for the unit tests;
+ * `UPDATE_GOLDEN=1` rewrites them. `KINDS_RUNS` and `SEED` set the number of mutations and their
+ * seed.
  */
 import { assert, assertEquals } from "@std/assert";
 import {
@@ -28,26 +30,30 @@ const runs = Number(Deno.env.get("KINDS_RUNS") ?? 1000);
 
 for (const kind of KIND_NAMES) {
   Deno.test({
-    name: `istio rules: of ${kind} Istio's own validation refuses and warns of the same` +
-      (canBuild ? "" : " (needs the Go toolchain, which is not there)"),
+    name: `istio rules: ${kind} errors and warnings match Istio's validation` +
+      (canBuild ? "" : " (needs the Go toolchain)"),
     ignore: !canBuild,
     async fn() {
       await buildValidation();
       const samples = objectsOf(kind, "samples");
-      assert(samples.length >= 3, `samples/${kind}.yaml holds objects to start from`);
+      assert(samples.length >= 3, `samples/${kind}.yaml has too few objects`);
       const known = [...byHand(kind), ...mutations(kind, KEPT.seed, KEPT.count)];
       const verdicts = await compare(known);
       const refused = samples.filter((_, index) => saidByIstio(verdicts[index]!) === "error");
-      assertEquals(refused.map(({ title }) => title), [], "Istio takes every sample");
+      assertEquals(refused.map(({ title }) => title), [], "Istio accepts every sample");
       keep(writeVerdicts(verdicts.map(saidByIstio)), keptFile(kind));
       const found = new Set(known.flatMap((object) => findIn(object).map(({ rule }) => rule)));
-      assertEquals(istioRulesOf(kind).filter((id) => !found.has(id)), [], "every rule is proved");
+      assertEquals(
+        istioRulesOf(kind).filter((id) => !found.has(id)),
+        [],
+        "every rule is triggered",
+      );
       await compare([...mutations(kind, seed, runs)]);
     },
   });
 }
 
-/** Istio's verdicts; fails where ours is another. */
+/** Returns Istio's verdicts. Throws if Pinnace's differ. */
 async function compare(objects: readonly KindObject[]): Promise<Verdict[]> {
   const verdicts = await askIstio(objects.map(questionOf));
   const counts = { error: 0, warning: 0, fine: 0 };
@@ -58,9 +64,9 @@ async function compare(objects: readonly KindObject[]): Promise<Verdict[]> {
     counts[said]++;
     if (said !== saidByUs(ours)) differences.push(describeKind(object, verdicts[index]!, ours));
   });
-  // deno-lint-ignore no-console -- figures of a run are for whoever reads its log
+  // deno-lint-ignore no-console -- prints the run's statistics
   console.log(
-    `SEED=${seed}: ${counts.error} refused, ${counts.warning} warned of, ${counts.fine} taken`,
+    `SEED=${seed}: ${counts.error} rejected, ${counts.warning} with warnings, ${counts.fine} valid`,
   );
   assertEquals(
     differences.length,
@@ -75,5 +81,5 @@ function keep(text: string, file: URL): void {
     Deno.mkdirSync(new URL(".", file), { recursive: true });
     Deno.writeTextFileSync(file, text);
   }
-  assertEquals(text, Deno.readTextFileSync(file), "Istio's verdicts moved: UPDATE_GOLDEN=1");
+  assertEquals(text, Deno.readTextFileSync(file), "Istio's verdicts changed; set UPDATE_GOLDEN=1");
 }

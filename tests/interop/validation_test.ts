@@ -1,8 +1,10 @@
 /**
- * Istio's own validation, built from its module, against our `istio/*` rules: on every object both must
- * say the same, and as often. What Istio says of the objects made by hand is kept beside the golden
- * files, so that the quick tests hold our rules to it as well; UPDATE_GOLDEN=1 writes it anew.
- * And of what services become it must take everything.
+ * Compares the `istio/*` rules with Istio's validation, built from its Go module. Both must report
+ * the same number of errors and warnings for every object, and Istio must accept every object
+ * generated from a service.
+ *
+ * Istio's verdicts on the handwritten objects are stored with the golden files for the unit tests;
+ * `UPDATE_GOLDEN=1` rewrites them.
  */
 import { assert, assertEquals } from "@std/assert";
 import { encodeResource } from "../../lib/convert/convert.ts";
@@ -24,17 +26,17 @@ import {
 
 const KEPT = new URL("../testdata/convert/istio_verdicts.txt", import.meta.url);
 
-/** Objects made by chance in each run. */
+/** Number of random objects per run. */
 const BY_CHANCE = 10_000;
 
-/** Services made by chance in each run; about every second is refused by us. */
+/** Number of random services per run. Pinnace rejects about half of them. */
 const SERVICES_BY_CHANCE = 6_000;
 
 const canBuild = await hasGo();
 
 Deno.test({
-  name: "istio rules: Istio's own validation says the same of every object" +
-    (canBuild ? "" : " (needs the Go toolchain, which is not there)"),
+  name: "istio rules: match Istio's validation on every object" +
+    (canBuild ? "" : " (needs the Go toolchain)"),
   ignore: !canBuild,
   fn: async (t) => {
     await buildValidation();
@@ -43,20 +45,20 @@ Deno.test({
     const check = async (name: string, subjects: readonly Subject[]) => {
       const verdicts = await askIstio(subjects.map(question));
       const figures = compare(subjects, verdicts, seen);
-      // deno-lint-ignore no-console -- figures of a run are for whoever reads its log
+      // deno-lint-ignore no-console -- prints the run's statistics
       console.log(`${name}: ${figures}`);
       return verdicts;
     };
-    await t.step("objects made by hand", async () => {
-      keep(await check("made by hand", [...corners(), ...singleChanges()]));
+    await t.step("handwritten objects", async () => {
+      keep(await check("handwritten", [...corners(), ...singleChanges()]));
     });
-    await t.step(`objects made by chance (SEED=${seed})`, async () => {
-      await check("made by chance", [...byChance(seed, BY_CHANCE)]);
+    await t.step(`random objects (SEED=${seed})`, async () => {
+      await check("random", [...byChance(seed, BY_CHANCE)]);
     });
-    await t.step(`what services become (SEED=${seed})`, async () => {
+    await t.step(`objects generated from services (SEED=${seed})`, async () => {
       await takesAll([...objectsByChance(seed, SERVICES_BY_CHANCE)]);
     });
-    await t.step("every rule found something, so that none agrees by saying nothing", () => {
+    await t.step("every rule was triggered", () => {
       assertEquals([...seen].sort(), ISTIO_RULES);
     });
   },
@@ -86,7 +88,7 @@ function compare(
     `${differences.length} of ${subjects.length} differ:\n${differences.slice(0, 10).join("\n")}`,
   );
   const refused = subjects.length - valid;
-  return `${subjects.length} objects, ${refused} refused and ${warned} warned of by both`;
+  return `${subjects.length} objects, ${refused} rejected and ${warned} with warnings in both`;
 }
 
 function count({ errors, warnings }: Verdict): Count {
@@ -96,10 +98,10 @@ function count({ errors, warnings }: Verdict): Count {
 function keep(verdicts: readonly Verdict[]): void {
   const text = writeCounts(verdicts.map(count)).replace(/(.{1,98})( |$)/g, "$1\n");
   if (Deno.env.get("UPDATE_GOLDEN") === "1") Deno.writeTextFileSync(KEPT, text);
-  assertEquals(text, Deno.readTextFileSync(KEPT), "Istio's verdicts moved: UPDATE_GOLDEN=1");
+  assertEquals(text, Deno.readTextFileSync(KEPT), "Istio's verdicts changed; set UPDATE_GOLDEN=1");
 }
 
-/** Istio refuses none of these objects, and of what directs traffic it does not even warn. */
+/** Asserts that Istio accepts every object, and warns only about ServiceEntries. */
 async function takesAll(made: readonly Made[]): Promise<void> {
   const verdicts = await askIstio(made.map(({ question }) => question));
   const wrong = made.flatMap(({ kind, title, question }, index) => {
@@ -109,12 +111,12 @@ async function takesAll(made: readonly Made[]): Promise<void> {
       ? []
       : [`${kind} of ${title}\n  ${JSON.stringify({ said, unlike, question })}`];
   });
-  assertEquals(wrong.length, 0, `${wrong.length} refused:\n${wrong.slice(0, 5).join("\n")}`);
+  assertEquals(wrong.length, 0, `${wrong.length} rejected:\n${wrong.slice(0, 5).join("\n")}`);
   const counts = [...Map.groupBy(made, ({ kind }) => kind)].map(([kind, all]) =>
     `${all.length} ${kind}`
   );
-  // deno-lint-ignore no-console -- figures of a run are for whoever reads its log
-  console.log(`what services become: ${counts.join(", ")}`);
+  // deno-lint-ignore no-console -- prints the run's statistics
+  console.log(`generated from services: ${counts.join(", ")}`);
   for (const kind of GENERATED_KINDS) {
     assert(made.filter((one) => one.kind === kind).length > 500, kind);
   }

@@ -1,4 +1,7 @@
-/** MCP over xDS, both variants; the peer is a client with the types of go-control-plane and istio.io/api. */
+/**
+ * Tests MCP over xDS, state of the world and delta, with a client built on the go-control-plane and
+ * istio.io/api types.
+ */
 import { assertEquals, assertMatch } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
@@ -12,7 +15,7 @@ const ENTRY_TYPES = ["v1", "v1beta1", "v1alpha3"].map((v) =>
   `networking.istio.io/${v}/ServiceEntry`
 );
 
-/** What a Pilot of today asks for, beside ServiceEntry. */
+/** The types that a current istiod requests besides ServiceEntry. */
 const OTHER_TYPES = [
   "core/v1alpha1/MeshConfig",
   "extensions.istio.io/v1alpha1/TrafficExtension",
@@ -31,14 +34,14 @@ const OTHER_TYPES = [
   "telemetry.istio.io/v1/Telemetry",
 ];
 
-/** What a response brought, in short. */
+/** Summarizes a response. */
 function brought({ resources, removed }: XdsResponse) {
   return { resources: resources.map((r) => r.name), removed };
 }
 
 for (const mode of ["sotw", "delta"] as const) {
   interopTest(
-    `xds ${mode}: each type that is asked is answered under its own name`,
+    `xds ${mode}: answers each type under the requested type URL`,
     PEERS,
     async () => {
       const services = [ORDERS, simple("billing")];
@@ -63,7 +66,7 @@ for (const mode of ["sotw", "delta"] as const) {
     },
   );
 
-  interopTest(`xds ${mode}: a refusal is counted, and other changes go on`, PEERS, async () => {
+  interopTest(`xds ${mode}: a NACK is counted and blocks no other change`, PEERS, async () => {
     await using pinnace = await Pinnace.start({ services: [ORDERS] });
     await using client = new XdsClient(pinnace.address, {
       mode,
@@ -82,7 +85,7 @@ for (const mode of ["sotw", "delta"] as const) {
   });
 
   interopTest(
-    `xds ${mode}: names that are given up and asked for again come again`,
+    `xds ${mode}: resends a resource after unsubscribe and resubscribe`,
     PEERS,
     async () => {
       await using pinnace = await Pinnace.start({
@@ -98,7 +101,7 @@ for (const mode of ["sotw", "delta"] as const) {
       const seen = client.responses(ENTRY).length;
       await client.subscribe(ENTRY, ["edge/a"]);
       await client.process.expect(
-        "the name comes again",
+        "the resource is resent",
         () =>
           client.responses(ENTRY).slice(seen).some((r) => brought(r).resources.includes("edge/a")),
       );
@@ -106,7 +109,7 @@ for (const mode of ["sotw", "delta"] as const) {
     },
   );
 
-  interopTest(`xds ${mode}: a name that does not exist is waited for`, PEERS, async () => {
+  interopTest(`xds ${mode}: sends a requested resource once it exists`, PEERS, async () => {
     await using pinnace = await Pinnace.start({ services: [simple("a")] });
     const names = ["edge/a", "edge/later"];
     await using client = new XdsClient(pinnace.address, { mode, types: [ENTRY], names });
@@ -116,20 +119,20 @@ for (const mode of ["sotw", "delta"] as const) {
   });
 
   interopTest(
-    `xds ${mode}: a type that is not served ends the stream with a reason`,
+    `xds ${mode}: an unsupported type ends the stream with a reason`,
     PEERS,
     async () => {
       await using pinnace = await Pinnace.start({ services: [ORDERS] });
       const types = ["type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret"];
       await using client = new XdsClient(pinnace.address, { mode, types });
-      await client.process.expect("its stream ends", () => client.ends.length > 0);
+      await client.process.expect("the stream ends", () => client.ends.length > 0);
       assertMatch(client.ends[0]!, /code = InvalidArgument .*Secret/);
       assertEquals(client.responses(), []);
     },
   );
 }
 
-interopTest("xds sotw: each response is the whole state", PEERS, async () => {
+interopTest("xds sotw: each response has the full state", PEERS, async () => {
   await using pinnace = await Pinnace.start({ services: [ORDERS, simple("a")] });
   await using client = new XdsClient(pinnace.address, { mode: "sotw", types: ENTRY_TYPES });
   const first = await client.holds(ENTRY, ["edge/a", "shop/orders"]);
@@ -145,7 +148,7 @@ interopTest("xds sotw: each response is the whole state", PEERS, async () => {
   assertEquals(again.version, client.responses(ENTRY)[1]!.version);
 });
 
-interopTest("xds delta: each response holds what changed and nothing else", PEERS, async () => {
+interopTest("xds delta: each response has only the changes", PEERS, async () => {
   const many = Array.from({ length: 50 }, (_, i) => simple(`s${i}`));
   await using pinnace = await Pinnace.start({ services: many });
   await using client = new XdsClient(pinnace.address, { mode: "delta", types: [ENTRY] });
@@ -165,7 +168,7 @@ interopTest("xds delta: each response holds what changed and nothing else", PEER
 });
 
 interopTest(
-  "xds delta: a client that comes back gets the difference to what it holds",
+  "xds delta: a reconnecting client gets only the changes",
   PEERS,
   async () => {
     await using pinnace = await Pinnace.start({ services: [ORDERS, simple("a"), simple("b")] });
