@@ -24,7 +24,7 @@ Deno.test("health: a push loop that has work and gets nowhere is no longer healt
   loop = { waiting: true, progressedAt: 50_000 };
   assertEquals(heartbeat.check(), { ok: true });
   until(66_000);
-  const reason = "pushes wait and none gets on its way";
+  const reason = "queued pushes are making no progress";
   assertEquals(heartbeat.check(), { ok: false, reason });
   loop = { waiting: true, progressedAt: 65_900 };
   assertEquals(heartbeat.check(), { ok: true });

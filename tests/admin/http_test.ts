@@ -86,7 +86,7 @@ Deno.test("admin: events are asked for by number, and a wrong question is said t
   for (const query of ["after=x", "limit=-1", "limit=1e3", "since=1", "after="]) {
     const wrong = await ask(`/api/v1/events?${query}`);
     assertEquals([query, wrong.status], [query, 400]);
-    assertMatch((await wrong.json()).error, /whole number|there is no since/);
+    assertMatch((await wrong.json()).error, /non-negative integer|unknown parameter since/);
   }
   assertEquals(asked.length, 1);
 });
@@ -99,7 +99,10 @@ Deno.test("admin: a name that is not loopback's is refused on loopback (DNS rebi
     for (const path of ["/api/v1/status", "/metrics", "/api/v1/snapshots"]) {
       const answer = await ask(path, {}, host);
       assertEquals([host, answer.status], [host, 401]);
-      assertMatch((await answer.json()).error, /admin\.token, or .* localhost as the host asked/);
+      assertMatch(
+        (await answer.json()).error,
+        /admin\.token, or .* localhost or a loopback address as the Host/,
+      );
     }
   }
   assertEquals((await ask("/metrics", { headers: bearer }, "evil.example")).status, 200);
@@ -130,7 +133,10 @@ Deno.test("admin: without a token there are no actions, and it is said why", asy
   const { ask } = bench({ token: { kind: "none", reason: "the disk is full" } });
   const answer = await ask("/api/v1/snapshots/held/confirm", { method: "POST", headers: bearer });
   assertEquals(answer.status, 403);
-  assertEquals((await answer.json()).error, "this needs the admin token: the disk is full");
+  assertEquals(
+    (await answer.json()).error,
+    "the admin token is required but unavailable: the disk is full",
+  );
   assertEquals((await ask("/api/v1/status")).status, 200);
 });
 
@@ -264,7 +270,7 @@ Deno.test("admin: resources are lines of what is published, for those who may re
   assertEquals((await none.text()).trimEnd().split("\n").length, 2);
   const wrong = await ask("/api/v1/resources?kind=Pod");
   assertEquals(wrong.status, 400);
-  assertMatch((await wrong.json()).error, /^kind is one of ServiceEntry, /);
+  assertMatch((await wrong.json()).error, /^unknown kind; expected one of ServiceEntry, /);
   assertEquals((await ask("/api/v1/resources", {}, "evil.example")).status, 401);
   assertEquals((await bench().ask("/api/v1/resources")).status, 503);
 });

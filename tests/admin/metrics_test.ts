@@ -229,5 +229,5 @@ Deno.test("metrics: one that cannot be read is an error that names it, not a gap
   };
   await using metrics = new Metrics(sources({ connections }));
   const error = await assertRejects(() => metrics.render(), AggregateError);
-  assertEquals(error.message, "pinnace_connections cannot be read: no server");
+  assertEquals(error.message, "cannot read pinnace_connections: no server");
 });

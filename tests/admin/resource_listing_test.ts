@@ -81,7 +81,7 @@ Deno.test("resource listing: only a few are told at a time; one that is read, le
       while (!(await late.read()).done);
     },
     Error,
-    "too long",
+    "timed out",
   );
   const again = Array.from({ length: 4 }, () => listings.open(listed));
   assert(again.every((one) => one !== undefined));

@@ -46,7 +46,7 @@ Deno.test("token: where it can be neither read nor made, there is none and it is
     for (const name of ["taken", "large", "absent"]) {
       const token = await loadToken(`${folder}/${name}`);
       assert(token.kind === "none", name);
-      assertStringIncludes(token.reason, `${name}/admin.token can be neither read nor made: `);
+      assertStringIncludes(token.reason, `cannot read or create ${folder}/${name}/admin.token: `);
     }
     assertEquals((await Deno.readTextFile(`${folder}/large/admin.token`)).length, 5000);
   } finally {

@@ -189,7 +189,7 @@ Deno.test("client kinds: a stream whose client the rules now call another ends, 
   assertEquals(envoy.stream.ended?.code, "UNAVAILABLE");
   assertStringIncludes(
     envoy.stream.ended!.message!,
-    "now say that this client is dubbo, not envoy",
+    "changed the kind of this client from envoy to dubbo",
   );
   assertEquals(envoy.stream.written.length, before, "nothing of another kind is sent before");
   assertEquals(bench.closed.length, 2);

@@ -320,7 +320,7 @@ Deno.test("client status: it is told to this machine alone", () => {
   for (const address of ["192.0.2.7", "::ffff:192.0.2.7", "2001:db8::1", ""]) {
     const refused = bench.answer({}, { address }) as EndStatus;
     assertEquals(refused.code, "PERMISSION_DENIED");
-    assertStringIncludes(refused.message, "this machine");
+    assertStringIncludes(refused.message, "connect to a loopback address");
   }
 });
 

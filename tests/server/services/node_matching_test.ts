@@ -130,11 +130,11 @@ Deno.test("node matching: what cannot be used is named", () => {
   assertStringIncludes(refused({ nodeMetadatas: [{ value: { boolMatch: true } }] }), "no path");
   assertStringIncludes(refused({ nodeMetadatas: [{ path: [{ key: "a" }] }] }), "no value");
   assertStringIncludes(refused({ nodeMetadatas: [{ path: [{}], value: {} }] }), "path[0]");
-  assertStringIncludes(refused(at("a", {})), "says nothing");
+  assertStringIncludes(refused(at("a", {})), "has no supported match pattern");
   assertThrows(
     () => compileNodeMatchers(read(...Array(101).fill({}))),
     NodeMatcherError,
-    "at most 100",
+    "the limit is 100",
   );
 });
 
@@ -150,8 +150,8 @@ Deno.test("node matching: expressions are bounded before they are compiled, alon
     assertThrows(() => compileNodeMatchers(regexes(count, regex)), NodeMatcherError).message;
   assertStringIncludes(refused(1, ".{1000}".repeat(142)), "too large");
   assertStringIncludes(refused(1, ".{200}"), "too large");
-  assertStringIncludes(refused(100, ".{100}"), "all expressions together");
-  assertStringIncludes(refused(1, "((a{100}){100}){100}"), "every RE2 takes");
+  assertStringIncludes(refused(100, ".{100}"), "combined limit");
+  assertStringIncludes(refused(1, "((a{100}){100}){100}"), "portable RE2 syntax");
   compileNodeMatchers(regexes(100, "edge-[0-9]+\\.example\\.com"));
 });
 

@@ -169,7 +169,7 @@ for (const type of XDS_TYPES) {
       typeUrl: "networking.istio.io/v1/ServiceEntry",
       resourceNames: ["a"],
     };
-    const error = await assertRejects(() => served.fetch(type, request), Error, "alone");
+    const error = await assertRejects(() => served.fetch(type, request), Error, "serves only");
     assertEquals((error as Error & { code: number }).code, 3);
   });
 
@@ -203,14 +203,14 @@ Deno.test("fetch: what asks for nothing that can be given hears what to ask for"
   served.publish("a@1");
   const eds = await refusal(xdsType("ClusterLoadAssignment"), { node: ENVOY });
   assertEquals(eds[0], 3);
-  assertStringIncludes(eds[1], "EDS is asked for by resource_names");
+  assertStringIncludes(eds[1], "EDS must be requested by name; set resource_names");
   const grpc = await refusal(xdsType("Cluster"), { node: GRPC });
   assertEquals(grpc[0], 3);
   assertStringIncludes(grpc[1], "grpc");
   const wildcard = { node: GRPC, resourceNames: ["*"] };
   const [code, message] = await refusal(xdsType("Cluster"), wildcard);
   assertEquals(code, 3);
-  assertStringIncludes(message, "none of these resource_names");
+  assertStringIncludes(message, "resource_names has no usable name");
   const anonymous = await refusal(xdsType("Cluster"), {});
   assertEquals(anonymous[0], 3);
   assertStringIncludes(anonymous[1], "node.id");

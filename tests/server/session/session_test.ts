@@ -139,7 +139,7 @@ Deno.test("session: a message that is none ends the stream with INVALID_ARGUMENT
   bench.stream.request(Uint8Array.of(0xff, 0xff, 0xff));
   await settle();
   assertEquals(bench.stream.ended?.code, "INVALID_ARGUMENT");
-  assertMatch(bench.seen.at(-1)!, /^closed not a valid request/);
+  assertMatch(bench.seen.at(-1)!, /^closed invalid request/);
   assertEquals(bench.sessions.list(), []);
 });
 

@@ -172,7 +172,7 @@ Deno.test("dial-out: a look-up that hangs holds up neither other sinks nor the e
   await bench.clock.pass(60_000);
   assertEquals([...new Set(bench.dialled.map((d) => d.host))], ["192.0.2.7"]);
   assertEquals(looked.filter((host) => host === "slow.example").length, 1);
-  assertEquals(bench.dialer.status()[0]!.unresolved, "nothing looked up within 10 s");
+  assertEquals(bench.dialer.status()[0]!.unresolved, "DNS lookup timed out after 10 s");
   hanging.resolve(["192.0.2.8"]);
   await bench.clock.pass(12_000);
   assertEquals(bench.dialled.some(({ host }) => host === "192.0.2.8"), true);

@@ -96,5 +96,8 @@ Deno.test("two addresses: a sink with other collections does not stand by, and i
   await settle();
   bench.streams[1]!.cut(declined(labels(bench)[0]![1]!));
   await settle();
-  assertMatch(bench.dialer.status()[1]!.behind!.reason, /sink mesh-a leads to the same receiver/);
+  assertMatch(
+    bench.dialer.status()[1]!.behind!.reason,
+    /sink mesh-a connects to the same receiver/,
+  );
 });

@@ -54,7 +54,7 @@ Deno.test("receiver door: who came with a token that is taken away is put out, a
   await until("both are in", () => door.streams.length === 2);
   Deno.removeSync(folder.at("a"));
   await until("one is put out", () => a.call.status !== undefined);
-  const details = "the token of edge-a was replaced or withdrawn";
+  const details = "the token of edge-a was replaced or revoked";
   assertEquals(a.call.status, { code: 16, details });
   assertEquals([b.call.status, door.streams.map(({ source }) => source)], [undefined, ["edge-b"]]);
   await using again = dial("alpha");

@@ -38,7 +38,7 @@ Deno.test("receiver: a source that sends more than can be kept is ended, by numb
     source.push("n".repeat(900));
     const { code, details } = await source.call.ended();
     assertEquals(code, 8);
-    assertMatch(details, /wait for the answer/);
+    assertMatch(details, /wait for the response/);
   }
 });
 
@@ -52,7 +52,7 @@ Deno.test("receiver: where sources together send more than can be kept, the one 
   for (let i = 0; i < 4; i++) two.push("n".repeat(900));
   const { code, details } = await two.call.ended();
   assertEquals(code, 8);
-  assertMatch(details, /this one the most/);
+  assertMatch(details, /this source has the largest/);
   assertEquals(bench.receiver.list().map(({ source }) => source), ["edge-1"]);
 });
 
@@ -63,7 +63,7 @@ Deno.test("receiver: pushes of one collection without waiting for answers are en
   for (let i = 0; i < 6; i++) source.push(`${i}`, ["shop/a@bad"]);
   const { code, details } = await source.call.ended();
   assertEquals(code, 8);
-  assertMatch(details, /too many pushes without waiting/);
+  assertMatch(details, /too many pushes sent without waiting/);
 });
 
 Deno.test("receiver: of a push that breaks off in the middle nothing is taken, and the source is away", async () => {
@@ -105,7 +105,7 @@ Deno.test("receiver: a push that could not be judged is refused for now, and the
   assertEquals(source.call.status, undefined);
   await clock.pass(1);
   const { code, details } = await source.call.ended();
-  assertEquals([code, details], [14, "come again: the worker died"]);
+  assertEquals([code, details], [14, "reconnect and resend: the worker died"]);
 });
 
 Deno.test("receiver: what was not asked for is not judged", async () => {
@@ -136,7 +136,7 @@ Deno.test("receiver: what could not be saved is refused, and the source is made 
   assertEquals(source.call.status, undefined);
   await clock.pass(1);
   const { code, details } = await source.call.ended();
-  assertEquals([code, details], [14, "come again: no space left on device"]);
+  assertEquals([code, details], [14, "reconnect and resend: no space left on device"]);
   assertEquals(bench.entries("127.0.0.1"), undefined);
 });
 
@@ -212,6 +212,6 @@ Deno.test("receiver: a connection that is gone before its stream is heard is no 
   await using bench = await Bench.start();
   const stream = new FakeStream({ address: "", port: 0 });
   bench.receiver.open(stream);
-  assertEquals(stream.ended, { code: "UNAVAILABLE", message: "the connection is gone" });
+  assertEquals(stream.ended, { code: "UNAVAILABLE", message: "the connection is closed" });
   assertEquals([bench.sources.size, bench.log], [0, []]);
 });

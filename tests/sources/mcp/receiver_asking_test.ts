@@ -68,7 +68,7 @@ Deno.test("receiver: a difference where all there is was asked for is refused, w
   await source.hears(`? ${ENTRIES}`);
   source.push("2", ["shop/a@1"], { incremental: true });
   await until(() => source.said.some((text) => text.startsWith("- 2 3 ")), "it is refused");
-  assertMatch(source.said.find((text) => text.startsWith("- 2"))!, /only a difference came/);
+  assertMatch(source.said.find((text) => text.startsWith("- 2"))!, /received an incremental one/);
   source.push("3", ["shop/a@1"]);
   await source.hears("+ 3");
   assertEquals(bench.entries("127.0.0.1"), { "shop/a": "1" });
@@ -162,10 +162,10 @@ Deno.test("receiver: a push beyond our limit says nothing against its collection
     assertEquals((await source.call.ended()).code, 8);
     await until(() => bench.receiver.list().length === 0, "the stream is over");
   }
-  for (const told of ["refused a push has ", "closed edge-1: a push has "]) {
+  for (const told of ["refused a push of ", "closed edge-1: a push of "]) {
     const lines = bench.log.filter((line) => line.startsWith(told));
     assertEquals(lines.length, 8);
-    assertMatch(lines[0]!, /178\d{5} bytes, and limits\.message lets 16777216 pass/);
+    assertMatch(lines[0]!, /178\d{5} bytes exceeds limits\.message \(16777216\)/);
   }
 });
 

@@ -13,7 +13,7 @@ Deno.test("receiver: a name once proved cannot be taken by saying it", async () 
   await using other = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-a" });
   const { code, details } = await other.call.ended();
   assertEquals(code, 7);
-  assertMatch(details, /edge-a is the name of a source that proved it/);
+  assertMatch(details, /edge-a requires a certificate or token, because it has authenticated/);
   assertEquals(proved.call.status, undefined);
 });
 
@@ -35,7 +35,7 @@ Deno.test("receiver: a stream ends when its token is withdrawn or replaced, and 
   tokens = new TokenIndex([["edge-b", "b2"], ["edge-c", "c"]], ["edge-a"]);
   bench.receiver.recheck();
   for (const [source, name] of [[a!, "edge-a"], [b!, "edge-b"]] as const) {
-    const details = `the token of ${name} was replaced or withdrawn`;
+    const details = `the token of ${name} was replaced or revoked`;
     assertEquals(await source.call.ended(), { code: 16, details });
   }
   assertEquals([c!.call.status, other!.call.status], [undefined, undefined]);

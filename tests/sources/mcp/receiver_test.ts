@@ -79,7 +79,7 @@ Deno.test("receiver: who may not come hears why, and nobody is connected", async
   const cases = [
     [{}, 16, /client certificate or a token/],
     [{ "x-pinnace-instance": "edge-1" }, 16, /client certificate or a token/],
-    [{ authorization: "Bearer wrong" }, 16, /no source with this token/],
+    [{ authorization: "Bearer wrong" }, 16, /unknown token/],
   ] as const;
   for (const [headers, code, why] of cases) {
     await using source = new RawSource(bench.serving.port, headers);
@@ -110,7 +110,10 @@ Deno.test("receiver: a second stream of one name takes the place of the first", 
   await first.hears(`? ${ENTRIES}`);
   await using second = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   const status = await first.call.ended();
-  assertEquals([status.code, status.details], [10, "another stream of this source took its place"]);
+  assertEquals([status.code, status.details], [
+    10,
+    "replaced by a newer stream from the same source",
+  ]);
   second.push("1", ["shop/a@1"]);
   await second.hears("+ 1");
   assertEquals(bench.receiver.list().map(({ source, key }) => [source, key]), [["edge-1", 2]]);
@@ -135,7 +138,10 @@ Deno.test("receiver: two sources of one name that keep taking each other's place
   const late = await dial();
   const { code, details } = await late.call.ended();
   assertEquals(code, 7);
-  assertMatch(details, /edge is connected from 127\.0\.0\.1:\d+, .* give each a name of its own/);
+  assertMatch(
+    details,
+    /edge is already connected from 127\.0\.0\.1:\d+, .* give each its own name/,
+  );
   for (let times = 0; times < 10; times++) {
     await clock.pass(30_000);
     assertEquals((await (await dial()).call.ended()).code, 7);

@@ -140,7 +140,7 @@ export class Bench implements AsyncDisposable {
         const kept = this.sources.get(source.name) ??
           { held: new Map(), streams: 0, end: undefined };
         this.sources.set(source.name, kept);
-        kept.end?.("another stream of this source took its place");
+        kept.end?.("replaced by a newer stream from the same source");
         kept.end = source.end;
         kept.streams++;
         return {

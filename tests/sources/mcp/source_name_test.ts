@@ -143,9 +143,9 @@ Deno.test("source name: tokens are asked for at each stream", () => {
 
 Deno.test("source name: an instance that could be taken for a proved name is refused", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    [SPIFFE, /must not look like the URI/],
-    ["x://y", /must not look like the URI/],
-    ["192.0.2.9", /must not look like an address/],
+    [SPIFFE, /must not be a URI/],
+    ["x://y", /must not be a URI/],
+    ["192.0.2.9", /must not be an IP address/],
     ["edge-a", /is the name of a token/],
     ["edge a", /letters, digits/],
     ["edge\u0000a", /letters, digits/],

@@ -20,7 +20,7 @@ Deno.test("unsaved: the stream ends after a pause, once, with the first reason",
   await clock.pass(999);
   assertEquals(ended, []);
   await clock.pass(60_000);
-  assertEquals(ended, ["come again: no space"]);
+  assertEquals(ended, ["reconnect and resend: no space"]);
 });
 
 Deno.test("unsaved: it does not end where every collection was saved after all", async () => {

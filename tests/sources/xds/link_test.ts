@@ -96,7 +96,7 @@ Deno.test("pull: where an address serves none of Istio's types the next is tried
   };
   await refuseAll();
   assertEquals(bench.dialled.at(-1)!.host, "192.0.2.2");
-  const none = "the server serves none of Istio's types";
+  const none = "the server does not serve any Istio types";
   assert(bench.log.includes(`learned 192.0.2.1:15010: ${none}`));
   await refuseAll();
   assertEquals(bench.log.at(-1), `down 192.0.2.2:15010 for 300000: ${none}`);
@@ -177,12 +177,12 @@ Deno.test("pull: a look-up that hangs, or finds nothing, is no end of pulling", 
   await using bench = new PullBench({ resolve: () => found });
   bench.pulls.configure([TARGET]);
   await bench.pass(10_000);
-  assertMatch(bench.log[0]!, /nothing looked up within 10 s/);
+  assertMatch(bench.log[0]!, /DNS lookup timed out after 10 s/);
   await bench.pulls[Symbol.asyncDispose]();
   found = Promise.resolve([]);
   bench.pulls.configure([TARGET]);
   await bench.pass(1000);
-  assertMatch(bench.log.at(-1)!, /no address is behind that name/);
+  assertMatch(bench.log.at(-1)!, /the name resolves to no address/);
   assertEquals(bench.dialled, []);
 });
 

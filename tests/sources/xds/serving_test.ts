@@ -62,7 +62,7 @@ Deno.test("pull, served: from oneself nothing is taken", async () => {
   upstream.publish(converted(3));
   downstream.pulls.configure([at(upstream.port)]);
   await until(() => downstream.log.length > 0, "it is noticed");
-  assertMatch(downstream.log[0]!, /^down: the server is this Pinnace itself/);
+  assertMatch(downstream.log[0]!, /^down: the server is this Pinnace, or another/);
   assertEquals(namesOf(downstream, at(upstream.port)), []);
 });
 
@@ -79,7 +79,7 @@ Deno.test("pull, served: of two that pull from each other, the one whose name co
   await until(() => namesOf(ofA, at(b.port)).length === 3, "a has what b gives");
   ofB.pulls.configure([at(a.port)]);
   await until(() => ofB.log.some((line) => line.startsWith("down")), "it is noticed");
-  assertMatch(ofB.log.at(-1)!, /^down: the server, a, pulls from this Pinnace, b: /);
+  assertMatch(ofB.log.at(-1)!, /^down: the server \(a\) also pulls from this Pinnace \(b\), /);
   assertEquals(namesOf(ofB, at(a.port)), []);
 });
 

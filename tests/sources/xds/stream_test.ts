@@ -145,7 +145,7 @@ Deno.test("pull stream: from oneself nothing is taken", async () => {
   stream.respond("n1", ["shop/a@1"], { controlPlane: "edge-1" });
   await bench.rest();
   assertEquals([bench.registry.names(), stream.signal.aborted], [[], true]);
-  assertStringIncludes(bench.pulls.status()[0]!.lastError!, "this Pinnace itself");
+  assertStringIncludes(bench.pulls.status()[0]!.lastError!, "the server is this Pinnace");
 });
 
 Deno.test("pull stream: of two that pull from each other, the one whose name comes later gives way", async () => {
@@ -161,7 +161,7 @@ Deno.test("pull stream: of two that pull from each other, the one whose name com
   stream.respond("n3", ["shop/a@1"], { controlPlane: "a" });
   await bench.rest();
   assertEquals(bench.registry.names(), ["shop/b", "shop/z"]);
-  assertStringIncludes(bench.pulls.status()[0]!.lastError!, "let only one of them pull");
+  assertStringIncludes(bench.pulls.status()[0]!.lastError!, "pull in one direction only");
 });
 
 Deno.test("pull stream: only a client of ADS at the server's own address makes it one that pulls from us", async () => {
@@ -217,7 +217,7 @@ Deno.test("pull stream: a response that cannot be answered, or read, ends the st
   await bench.pass(1000);
   bench.stream.request(new Uint8Array([0x0a, 0xff]));
   await bench.rest();
-  assertStringIncludes(bench.stream.ended!.message, "not a discovery response");
+  assertStringIncludes(bench.stream.ended!.message, "invalid discovery response");
   assertEquals(bench.registry.names(), []);
 });
 
@@ -259,7 +259,10 @@ Deno.test("pull stream: a judge that fails ends the stream, with a reason, and i
   });
   (await bench.start()).respond("n1", ["shop/a@1"]);
   await bench.rest();
-  assertStringIncludes(bench.pulls.status()[0]!.lastError!, "could not be checked: it crashed");
+  assertStringIncludes(
+    bench.pulls.status()[0]!.lastError!,
+    "cannot validate the server's response: it crashed",
+  );
   works = true;
   await bench.pass(1000);
   bench.stream.respond("n1", ["shop/a@1"]);

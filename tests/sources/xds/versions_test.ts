@@ -192,5 +192,5 @@ Deno.test("pull versions: a server that refuses every type is left alone for a w
     bench.stream.fail(`INVALID_ARGUMENT: ${asked.join(", ")}`);
     await bench.pass(100);
   }
-  assertMatch(bench.log.at(-1)!, /for 300000: the server serves none of Istio's types/);
+  assertMatch(bench.log.at(-1)!, /for 300000: the server does not serve any Istio types/);
 });
