@@ -14,7 +14,7 @@ function bench(limit?: number) {
   return { events, publish, pass: (ms: number) => now += ms };
 }
 
-Deno.test("events: an event tells what came, became another and went", () => {
+Deno.test("events: lists added, changed and removed resources", () => {
   const { events, publish } = bench();
   publish({ "a/1": "x", "a/2": "x" }, { kind: "start" });
   const event = publish({ "a/2": "y", "a/3": "x" }, file("shop.yaml"));
@@ -30,7 +30,7 @@ Deno.test("events: an event tells what came, became another and went", () => {
   assertEquals(events.list()[1]!.services.added, { count: 2, names: ["a/1", "a/2"] });
 });
 
-Deno.test("events: of changes that went out as one every reason stays, then their number", () => {
+Deno.test("events: keeps merged causes up to the limit and counts the rest", () => {
   const { publish } = bench();
   let causes: readonly Cause[] = [];
   for (let i = 0; i < 250; i++) causes = mergeCauses(causes, [file(`${i % 120}.yaml`)]);
@@ -41,7 +41,7 @@ Deno.test("events: of changes that went out as one every reason stays, then thei
   assertEquals(eventSchema.parse(event), event);
 });
 
-Deno.test("events: names are listed up to 50, counted beyond, and cut where they are long", () => {
+Deno.test("events: lists at most 50 names, counts all, and truncates long names", () => {
   const { publish } = bench();
   const many = Object.fromEntries(Array.from({ length: 3000 }, (_, i) => [`a/${i}`, "x"]));
   const event = publish(many, { kind: "source", name: "s".repeat(100_000) });
@@ -49,7 +49,7 @@ Deno.test("events: names are listed up to 50, counted beyond, and cut where they
   assert(JSON.stringify(event).length < 10_000);
 });
 
-Deno.test("events: the oldest are forgotten, and answers to them are nobody's", () => {
+Deno.test("events: evicts the oldest events and ignores responses to them", () => {
   const { events, publish } = bench(3);
   for (let i = 0; i < 5; i++) publish({ "a/1": String(i) });
   assertEquals(events.list().map(({ seq }) => seq), [5, 4, 3]);
@@ -61,7 +61,7 @@ Deno.test("events: the oldest are forgotten, and answers to them are nobody's", 
   for (const { answers } of events.list()) assertEquals([answers.acks, answers.pending], [0, 0]);
 });
 
-Deno.test("events: answers are counted, the slowest from the change noticed", () => {
+Deno.test("events: counts responses and measures the slowest from the time of the change", () => {
   const { events, publish, pass } = bench();
   publish({ "a/1": "x" });
   events.sent([1]);
@@ -78,18 +78,18 @@ Deno.test("events: answers are counted, the slowest from the change noticed", ()
   assertEquals(answers, { acks: 1, nacks: 1, lost: 1, pending: 1, slowestMs: 70 });
 });
 
-Deno.test("events: a push carries the events since the last one that changed its kind", () => {
+Deno.test("events: lists later events, optionally only those that changed a kind", () => {
   const { events, publish } = bench();
   publish({ "a/1": "x" });
   publish({ "a/1": "y" });
-  publish({ "a/1": "y" }); // nothing of any kind
+  publish({ "a/1": "y" }); // No resource changes.
   publish({ "a/1": "z" });
   assertEquals(events.since(1, "ServiceEntry"), [2, 4]);
   assertEquals(events.since(1, "Gateway"), []);
   assertEquals(events.since(1), [2, 3, 4]);
 });
 
-Deno.test("events: the time of an event is from before anything is compared", () => {
+Deno.test("events: takes the timestamp before comparing snapshots", () => {
   const { events, pass } = bench();
   const slow = new Proxy(snapshotOf({ "a/1": "x" }), {
     get(snapshot, key) {

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { Heartbeat } from "../../lib/admin/health.ts";
 
-/** A timer that goes off when told to. */
+/** Returns a timer that the test fires manually. */
 function byHand() {
   const timer = { beat: () => {}, stopped: 0 };
   const every = (_: number, beat: () => void): Disposable => {
@@ -11,7 +11,7 @@ function byHand() {
   return { timer, every };
 }
 
-Deno.test("health: a push loop that has work and gets nowhere is no longer healthy", () => {
+Deno.test("health: fails if queued pushes make no progress", () => {
   let now = 0;
   let loop = { waiting: false, progressedAt: 0 };
   const { timer, every } = byHand();
@@ -20,7 +20,7 @@ Deno.test("health: a push loop that has work and gets nowhere is no longer healt
     for (; now < end; now += 500) timer.beat();
   };
   until(60_000);
-  assertEquals(heartbeat.check(), { ok: true }); // nothing to do is no fault
+  assertEquals(heartbeat.check(), { ok: true }); // An idle loop is healthy.
   loop = { waiting: true, progressedAt: 50_000 };
   assertEquals(heartbeat.check(), { ok: true });
   until(66_000);
@@ -30,12 +30,12 @@ Deno.test("health: a push loop that has work and gets nowhere is no longer healt
   assertEquals(heartbeat.check(), { ok: true });
 });
 
-Deno.test("health: an event loop that was held up shows by how much, for a minute", () => {
+Deno.test("health: reports an event loop delay for one minute", () => {
   let now = 0;
   const { timer, every } = byHand();
   {
     using heartbeat = new Heartbeat(() => now, () => ({ waiting: false, progressedAt: 0 }), every);
-    now = 20_500; // nothing turned until now
+    now = 20_500; // The event loop was blocked until now.
     assertEquals([heartbeat.delay, heartbeat.check().ok], [20, false]);
     timer.beat();
     assertEquals([heartbeat.delay, heartbeat.check().ok], [20, false]);
@@ -51,11 +51,11 @@ Deno.test("health: an event loop that was held up shows by how much, for a minut
   assertEquals(timer.stopped, 1);
 });
 
-Deno.test("health: the beat goes by the system's timer", async () => {
+Deno.test("health: uses the system timer by default", async () => {
   let now = 0;
   using heartbeat = new Heartbeat(() => now, () => ({ waiting: false, progressedAt: 0 }));
   now = 20_500;
-  await new Promise((resolve) => setTimeout(resolve, 700)); // a beat
-  now += 500; // without it, this would be later still
+  await new Promise((resolve) => setTimeout(resolve, 700)); // Waits for one tick.
+  now += 500; // Without that tick, the delay would exceed 20 s.
   assertEquals(heartbeat.delay, 20);
 });

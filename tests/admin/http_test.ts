@@ -16,7 +16,7 @@ import { NO_STEERING, status } from "./statuses.ts";
 
 const TOKEN = "t".repeat(64);
 
-/** An admin application whose confirmations are written down. */
+/** Creates an admin application that records confirmations and event queries. */
 function bench(options: Partial<AdminOptions> = {}, shown: Status = status()) {
   const confirmed: string[] = [];
   const asked: EventQuery[] = [];
@@ -61,14 +61,14 @@ function bench(options: Partial<AdminOptions> = {}, shown: Status = status()) {
 
 const bearer = { authorization: `Bearer ${TOKEN}` };
 
-Deno.test("admin: health is 200, readiness 503 with the reason", async () => {
+Deno.test("admin: /healthz returns 200 while /readyz returns 503 with the reason", async () => {
   const { ask } = bench();
   assertEquals((await ask("/healthz")).status, 200);
   const ready = await ask("/readyz");
   assertEquals([ready.status, await ready.text()], [503, "there is nothing to serve yet\n"]);
 });
 
-Deno.test("admin: on loopback, reads need no token", async () => {
+Deno.test("admin: reads need no token on loopback", async () => {
   const { ask } = bench();
   for (const host of ["127.0.0.1:1", "localhost:1", "[::1]:1"]) {
     assertEquals((await ask("/api/v1/status", {}, host)).status, 200);
@@ -78,7 +78,7 @@ Deno.test("admin: on loopback, reads need no token", async () => {
   assertEquals(await metrics.text(), "pinnace_build_info 1\n");
 });
 
-Deno.test("admin: events are asked for by number, and a wrong question is said to be one", async () => {
+Deno.test("admin: passes event query parameters on and rejects invalid ones", async () => {
   const { ask, asked } = bench();
   const answer = await ask("/api/v1/events?after=7&limit=3");
   assertEquals([answer.status, asked], [200, [{ after: 7, limit: 3 }]]);
@@ -91,7 +91,7 @@ Deno.test("admin: events are asked for by number, and a wrong question is said t
   assertEquals(asked.length, 1);
 });
 
-Deno.test("admin: a name that is not loopback's is refused on loopback (DNS rebinding)", async () => {
+Deno.test("admin: requires the token for a non-loopback Host (DNS rebinding)", async () => {
   const { ask } = bench();
   for (
     const host of ["evil.example", "evil.example:15014", "127.0.0.1.evil.example", "localhost.evil"]
@@ -108,7 +108,7 @@ Deno.test("admin: a name that is not loopback's is refused on loopback (DNS rebi
   assertEquals((await ask("/metrics", { headers: bearer }, "evil.example")).status, 200);
 });
 
-Deno.test("admin: off loopback everything needs the token, but for health", async () => {
+Deno.test("admin: requires the token on a non-loopback address, except for health", async () => {
   const { ask } = bench({ host: "0.0.0.0" });
   assertEquals((await ask("/healthz")).status, 200);
   for (const path of ["/metrics", "/api/v1/status", "/api/v1/snapshots"]) {
@@ -118,7 +118,7 @@ Deno.test("admin: off loopback everything needs the token, but for health", asyn
   }
 });
 
-Deno.test("admin: an action needs the token even on loopback", async () => {
+Deno.test("admin: actions require the token even on loopback", async () => {
   const { ask, confirmed } = bench();
   const path = "/api/v1/snapshots/held/confirm";
   assertEquals((await ask(path, { method: "POST" })).status, 401);
@@ -129,7 +129,7 @@ Deno.test("admin: an action needs the token even on loopback", async () => {
   assertEquals(confirmed, ["held", "x"]);
 });
 
-Deno.test("admin: without a token there are no actions, and it is said why", async () => {
+Deno.test("admin: rejects actions with a reason if the token is unavailable", async () => {
   const { ask } = bench({ token: { kind: "none", reason: "the disk is full" } });
   const answer = await ask("/api/v1/snapshots/held/confirm", { method: "POST", headers: bearer });
   assertEquals(answer.status, 403);
@@ -140,7 +140,7 @@ Deno.test("admin: without a token there are no actions, and it is said why", asy
   assertEquals((await ask("/api/v1/status")).status, 200);
 });
 
-Deno.test("admin: snapshots are listed with the one that is held", async () => {
+Deno.test("admin: the snapshot list includes held snapshots and sources", async () => {
   const held = {
     id: "h",
     since: "2026-01-01T00:00:00.000Z",
@@ -155,7 +155,7 @@ Deno.test("admin: snapshots are listed with the one that is held", async () => {
   assertEquals([id, source], ["h1", "spiffe://example.org/edge/fra"]);
 });
 
-Deno.test("admin: what is not there is answered with what is", async () => {
+Deno.test("admin: the 404 response and the index list the available routes", async () => {
   const { ask } = bench();
   for (const path of ["/nope", "/api/v1/", "/metrics/"]) {
     const answer = await ask(path);
@@ -169,7 +169,7 @@ Deno.test("admin: what is not there is answered with what is", async () => {
   }
 });
 
-Deno.test("admin: a port in use is an error that names the address", async () => {
+Deno.test("admin: names the address if the port is in use", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = taken.addr;
   const error = await assertRejects(() => openAdmin({ ...bench().options, port }), ListenError);
@@ -179,7 +179,7 @@ Deno.test("admin: a port in use is an error that names the address", async () =>
   assertEquals([answer.status, await answer.text()], [200, "ok\n"]);
 });
 
-Deno.test("admin: what fails inside is a 500 in JSON, and the next answer is fine", async () => {
+Deno.test("admin: returns an internal error as a JSON 500 and keeps serving", async () => {
   const sources = {
     ...bench().options.sources,
     snapshots: () => Promise.reject(new Error("the store cannot be read")),
@@ -190,7 +190,7 @@ Deno.test("admin: what fails inside is a 500 in JSON, and the next answer is fin
   assertEquals((await ask("/api/v1/status")).status, 200);
 });
 
-/** Sends text on a connection of its own, and waits until an answer begins where one is due. */
+/** Sends `text` on a new connection and, if `answered` is set, waits for the response to start. */
 async function connect(address: string, text: string, answered = true): Promise<Deno.TcpConn> {
   const [hostname, port] = address.split(":");
   const connection = await Deno.connect({ hostname: hostname!, port: Number(port) });
@@ -204,11 +204,11 @@ Deno.test("admin: no client can keep the listener from closing", async (t) => {
   const large: Status = { ...status(), version: "x".repeat(50_000_000) };
   const host = "host: localhost\r\n";
   const requests: Record<string, [string, boolean]> = {
-    "half a request": ["GET /healthz HT", false],
-    "half a body": [`POST /x HTTP/1.1\r\n${host}content-length: 1000\r\n\r\nabc`, true],
-    "an answer left unread": [`GET /api/v1/status HTTP/1.1\r\n${host}\r\n`, true],
-    "an answer that never comes": [`GET /metrics HTTP/1.1\r\n${host}\r\n`, false],
-    "a connection kept alive": [`GET /healthz HTTP/1.1\r\n${host}\r\n`, true],
+    "a partial request line": ["GET /healthz HT", false],
+    "a partial body": [`POST /x HTTP/1.1\r\n${host}content-length: 1000\r\n\r\nabc`, true],
+    "an unread response": [`GET /api/v1/status HTTP/1.1\r\n${host}\r\n`, true],
+    "a hanging handler": [`GET /metrics HTTP/1.1\r\n${host}\r\n`, false],
+    "an idle keep-alive connection": [`GET /healthz HTTP/1.1\r\n${host}\r\n`, true],
   };
   for (const [name, [text, answered]] of Object.entries(requests)) {
     await t.step(name, async () => {
@@ -224,7 +224,7 @@ Deno.test("admin: no client can keep the listener from closing", async (t) => {
   }
 });
 
-Deno.test("admin: an answer under way when the listener closes is still given", async () => {
+Deno.test("admin: completes an in-flight response while closing", async () => {
   const { options } = bench();
   const answer = Promise.withResolvers<string>();
   const asked = Promise.withResolvers<void>();
@@ -242,7 +242,7 @@ Deno.test("admin: an answer under way when the listener closes is still given", 
   await closed;
 });
 
-Deno.test("admin: at the limit a silent connection gives way, and one that has asked does not", async () => {
+Deno.test("admin: at the connection limit, evicts a silent connection but not an active one", async () => {
   const { options } = bench();
   const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
   const metrics = () => (asked.resolve(), answer.promise);
@@ -260,7 +260,7 @@ Deno.test("admin: at the limit a silent connection gives way, and one that has a
   assertMatch(await told(honest), /^HTTP.1.1 200 .*all of it$/s);
 });
 
-Deno.test("admin: resources are lines of what is published, for those who may read", async () => {
+Deno.test("admin: lists published resources as JSON lines to authorized clients", async () => {
   const published = () => ({ snapshot: largeSnapshot(300), instance: "edge-1" });
   const { options } = bench();
   const { ask } = bench({ sources: { ...options.sources, published } });

@@ -1,8 +1,8 @@
-/** The admin application on a real port, without the rest of the program. */
+/** Runs the admin application on a real port without the daemon. */
 import { adminApp, type AdminOptions, type AdminServer } from "../../lib/admin/http.ts";
 import { HttpPort } from "../../lib/net/listen/http_port.ts";
 
-/** Opens it in plaintext. */
+/** Opens a plaintext admin listener. */
 export function openAdmin(options: AdminOptions, connections = 256): Promise<AdminServer> {
   const app = adminApp(options);
   const answer = (request: Request) => app.fetch(request);

@@ -5,7 +5,7 @@ async function samples(meters: Meters): Promise<string[]> {
   return (await meters.render()).split("\n").filter((line) => line.startsWith("level"));
 }
 
-Deno.test("meters: a gauge moves on when the clock is set back", async () => {
+Deno.test("meters: a gauge keeps updating after the clock is set back", async () => {
   await using meters = new Meters();
   let value = 0;
   meters.gauge("level", "A level.", () => [{ value: ++value }]);
@@ -19,7 +19,7 @@ Deno.test("meters: a gauge moves on when the clock is set back", async () => {
   }
 });
 
-Deno.test("meters: a gauge no longer shows labels that are gone", async () => {
+Deno.test("meters: a gauge drops series that are no longer reported", async () => {
   await using meters = new Meters();
   let reading: Reading = { value: 1, labels: { of: "old" } };
   meters.gauge("level", "A level.", () => [reading]);

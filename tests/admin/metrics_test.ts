@@ -31,7 +31,7 @@ function sources(changed: Partial<MetricSources> = {}): MetricSources {
   };
 }
 
-/** Everything happens once. */
+/** Records one event of every kind. */
 function exercise(metrics: Metrics): void {
   metrics.opened("ads");
   metrics.pushed("ads", "t", 1000);
@@ -56,7 +56,7 @@ function exercise(metrics: Metrics): void {
   metrics.saveFailed();
 }
 
-Deno.test("metrics: each is explained in docs/metrics.md, and nothing else is", async () => {
+Deno.test("metrics: docs/metrics.md documents exactly the exported metrics", async () => {
   await using metrics = new Metrics(sources());
   exercise(metrics);
   const text = await metrics.render();
@@ -66,7 +66,7 @@ Deno.test("metrics: each is explained in docs/metrics.md, and nothing else is", 
   assertEquals(named.toSorted(), explained.toSorted());
 });
 
-Deno.test("metrics: values are in seconds and bytes, under their labels", async () => {
+Deno.test("metrics: exports labelled values in seconds and bytes", async () => {
   await using metrics = new Metrics(sources());
   exercise(metrics);
   const lines = (await metrics.render()).split("\n");
@@ -114,10 +114,10 @@ Deno.test("metrics: values are in seconds and bytes, under their labels", async 
       `pinnace_store_write_seconds_sum 0.007`,
       `pinnace_store_writes_total{result="error"} 1`,
     ]
-  ) assert(lines.includes(line), `${line} is not among\n${lines.join("\n")}`);
+  ) assert(lines.includes(line), `${line} is missing from\n${lines.join("\n")}`);
 });
 
-Deno.test("metrics: a certificate that could not be read has no end, and is none of them", async () => {
+Deno.test("metrics: omits the expiry of an unreadable certificate", async () => {
   await using metrics = new Metrics(sources());
   const ends = (await metrics.render()).split("\n")
     .filter((line) => line.startsWith("pinnace_certificate_not_after_seconds{"));
@@ -126,7 +126,7 @@ Deno.test("metrics: a certificate that could not be read has no end, and is none
   assertEquals(sources().certificates().length, 3);
 });
 
-Deno.test("metrics: a scrape asks once for the sources, and each scrape anew", async () => {
+Deno.test("metrics: reads the sources once per scrape", async () => {
   let asked = 0;
   await using metrics = new Metrics(sources({
     sources: () => statusSources().sources.slice(0, ++asked),
@@ -136,7 +136,7 @@ Deno.test("metrics: a scrape asks once for the sources, and each scrape anew", a
   assertEquals([count(await metrics.render()), asked], [2, 2]);
 });
 
-Deno.test("metrics: what peers choose cannot make them grow without bound", async () => {
+Deno.test("metrics: bounds the number and length of peer-controlled labels", async () => {
   await using metrics = new Metrics(sources());
   for (let i = 0; i < 2000; i++) {
     metrics.nacked("ads", `x.istio.io/v1/Kind${i}`, `node-${i}`);
@@ -150,7 +150,7 @@ Deno.test("metrics: what peers choose cannot make them grow without bound", asyn
   assertStringIncludes(text, `pinnace_nacks_total{protocol="ads",type="other"} 1901`);
 });
 
-Deno.test("metrics: types made up by a peer do not crowd out those of kinds", async () => {
+Deno.test("metrics: unknown types do not displace the labels of known kinds", async () => {
   await using metrics = new Metrics(sources());
   for (let i = 0; i < 2000; i++) metrics.pushed("ads", `x.istio.io/v1/Kind${i}`, 1);
   metrics.pushed("ads", "networking.istio.io/v1/Sidecar", 7);
@@ -171,7 +171,7 @@ Deno.test("metrics: a node id cannot forge a sample", async () => {
   ]);
 });
 
-Deno.test("metrics: before anything happened, what may happen stands at 0", async () => {
+Deno.test("metrics: initializes known series to 0", async () => {
   await using metrics = new Metrics(sources());
   const lines = (await metrics.render()).split("\n");
   for (
@@ -185,10 +185,10 @@ Deno.test("metrics: before anything happened, what may happen stands at 0", asyn
       `pinnace_streams{protocol="mcp-source"} 0`,
       `pinnace_streams_cut_total 0`,
     ]
-  ) assert(lines.includes(line), `${line} is not among\n${lines.join("\n")}`);
+  ) assert(lines.includes(line), `${line} is missing from\n${lines.join("\n")}`);
 });
 
-Deno.test("metrics: before anything is published there are no figures of a snapshot", async () => {
+Deno.test("metrics: omits snapshot metrics before the first publication", async () => {
   await using metrics = new Metrics(sources({
     snapshot: () => undefined,
     publisher: () => ({
@@ -207,7 +207,7 @@ Deno.test("metrics: before anything is published there are no figures of a snaps
   assertStringIncludes(text, "\npinnace_unacked_age_seconds 0\n");
 });
 
-Deno.test("metrics: a hundred thousand streams are no more than a small scrape", async () => {
+Deno.test("metrics: aggregates 200,000 streams", async () => {
   const stream = { protocol: "ads", oldestUnacked: undefined };
   const streams = Array.from({ length: 200_000 }, () => stream);
   await using metrics = new Metrics(sources({ streams: () => streams }));
@@ -216,14 +216,14 @@ Deno.test("metrics: a hundred thousand streams are no more than a small scrape",
   assertStringIncludes(text, "\npinnace_unacked_age_seconds 0\n");
 });
 
-Deno.test("metrics: thousands of sinks keep a sample each", async () => {
+Deno.test("metrics: keeps one series for each of 3,000 sinks", async () => {
   const sinks = Array.from({ length: 3000 }, (_, i) => ({ name: `s${i}`, links: [] }));
   await using metrics = new Metrics(sources({ sinks: () => sinks }));
   const text = await metrics.render();
   assertEquals(text.match(/^pinnace_sink_links\{sink="s\d+",state="up"\} 0$/gm)?.length, 3000);
 });
 
-Deno.test("metrics: one that cannot be read is an error that names it, not a gap", async () => {
+Deno.test("metrics: fails the scrape and names a metric that cannot be read", async () => {
   const connections = () => {
     throw new Error("no server");
   };

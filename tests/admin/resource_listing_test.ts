@@ -12,7 +12,7 @@ async function read(stream: ReadableStream<Uint8Array> | undefined): Promise<Res
   return text.trimEnd().split("\n").map((line) => resourceLineSchema.parse(JSON.parse(line)));
 }
 
-Deno.test("resource listing: every resource with its bytes, a head and an end", async () => {
+Deno.test("resource listing: streams a header, every resource with its bytes, and an end marker", async () => {
   const origins = new Map([[
     "ServiceEntry",
     Collection.of(ORIGINS_ANY_TYPE, [
@@ -48,7 +48,7 @@ Deno.test("resource listing: every resource with its bytes, a head and an end", 
   ]);
 });
 
-Deno.test("resource listing: others have their turn between pieces, and pieces are small", async () => {
+Deno.test("resource listing: sends small chunks and yields between them", async () => {
   const snapshot = largeSnapshot(10_000);
   let turns = 0;
   const timer = setInterval(() => turns++, 0);
@@ -58,11 +58,14 @@ Deno.test("resource listing: others have their turn between pieces, and pieces a
     largest = Math.max(largest, piece.length);
   }
   clearInterval(timer);
-  assert(pieces > 30 && largest < 1024 * 1024, `${pieces} pieces, the largest of ${largest} bytes`);
-  assert(turns > pieces / 2, `${turns} turns during ${pieces} pieces`);
+  assert(
+    pieces > 30 && largest < 1024 * 1024,
+    `${pieces} chunks, the largest has ${largest} bytes`,
+  );
+  assert(turns > pieces / 2, `${turns} event loop turns during ${pieces} chunks`);
 });
 
-Deno.test("resource listing: only a few are told at a time; one that is read, left or late makes room", async () => {
+Deno.test("resource listing: limits concurrency and frees a slot on completion, cancel or timeout", async () => {
   const listed = { snapshot: largeSnapshot(1000), instance: "edge" };
   const listings = new ResourceListings(200);
   const open = Array.from({ length: 4 }, () => listings.open(listed)!);
@@ -88,6 +91,6 @@ Deno.test("resource listing: only a few are told at a time; one that is read, le
   for (const one of again) await one!.cancel();
 });
 
-Deno.test("resource listing: docs/api/resources.schema.json is that of the schema (else run deno task schema)", async () => {
+Deno.test("resource listing: docs/api/resources.schema.json is up to date (deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/resources.schema.json"), resourcesJsonSchema());
 });

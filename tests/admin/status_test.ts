@@ -4,7 +4,7 @@ import { buildStatus } from "../../lib/admin/status.ts";
 import { statusSchema } from "../../lib/admin/status_schema.ts";
 import { status, statusSources } from "./statuses.ts";
 
-Deno.test("status: what is built is what the schema says, no more and no less", () => {
+Deno.test("status: matches the schema exactly", () => {
   assertEquals(statusSchema.strict().parse(status()), status());
   const bare = buildStatus({
     ...statusSources(),
@@ -21,7 +21,7 @@ Deno.test("status: what is built is what the schema says, no more and no less", 
   assertEquals(bare.snapshot, undefined);
 });
 
-Deno.test("status: ages and places are what a reader can use", () => {
+Deno.test("status: reports ages, finding positions, link states and counts", () => {
   const { peers, findings, sinks, reload, held } = status();
   assertEquals(peers[0]!.oldestUnackedMs, 70);
   assertEquals(findings[0], {
@@ -36,7 +36,7 @@ Deno.test("status: ages and places are what a reader can use", () => {
   assertEquals([reload!.errors, reload!.warnings, held!.removes], [1, 0, 20]);
 });
 
-Deno.test("status: what a peer says of itself cannot swell it", () => {
+Deno.test("status: truncates peer-controlled strings", () => {
   const long = "n".repeat(1_000_000);
   const [peer] = statusSources().peers;
   const subscriptions = () => [{ type: long, pending: false, acks: 0, nacks: 0, parked: 0 }];
@@ -47,15 +47,15 @@ Deno.test("status: what a peer says of itself cannot swell it", () => {
   assertEquals(status().peers[0]!.node, "istiod-1");
 });
 
-Deno.test("status: docs/api/status.schema.json is that of the schema (else run deno task schema)", async () => {
+Deno.test("status: docs/api/status.schema.json is up to date (deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/status.schema.json"), statusJsonSchema());
 });
 
-Deno.test("status: docs/api/events.schema.json is that of the schema (else run deno task schema)", async () => {
+Deno.test("status: docs/api/events.schema.json is up to date (deno task schema)", async () => {
   assertEquals(await Deno.readTextFile("docs/api/events.schema.json"), eventsJsonSchema());
 });
 
-Deno.test("status: a source says where it stands, and what it was told", () => {
+Deno.test("status: reports each source's state, resources and last rejection", () => {
   const [edge, hub] = status().sources;
   assertEquals(edge!.resources, { ServiceEntry: 3 });
   assertEquals(edge!.refused?.message, "shop/a: no host");
@@ -66,7 +66,7 @@ Deno.test("status: a source says where it stands, and what it was told", () => {
   ]);
 });
 
-Deno.test("status: of the history only the newest events are shown", () => {
+Deno.test("status: includes only the newest events", () => {
   const [event] = statusSources().events;
   const events = Array.from({ length: 200 }, (_, i) => ({ ...event!, seq: 200 - i }));
   const shown = buildStatus({ ...statusSources(), events }).events;

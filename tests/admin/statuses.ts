@@ -1,4 +1,4 @@
-/** Statuses to test with. */
+/** Status fixtures. */
 import type { RolloutControl } from "../../lib/admin/rollout_routes.ts";
 import { buildStatus, type Status, type StatusSources } from "../../lib/admin/status.ts";
 import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
@@ -7,7 +7,10 @@ import { snapshotOf } from "../snapshot/snapshots.ts";
 
 const NOW = Date.UTC(2026, 0, 2);
 
-/** What a status is made of: a snapshot of one entry, a peer, a sink in each state. */
+/**
+ * Returns status inputs with a one-entry snapshot, a peer, and a sink with one link up and one
+ * waiting.
+ */
 export function statusSources(): StatusSources {
   const snapshot = snapshotOf({ "shop/a": "x" });
   const alerts = [{ kind: "held", since: NOW - 10, message: "it would remove too much" }] as const;
@@ -131,14 +134,14 @@ function eventsOf(snapshot: Snapshot) {
   return events.list();
 }
 
-/** A status with something of everything. */
+/** Returns a status with every section populated. */
 export function status(): Status {
   return buildStatus(statusSources());
 }
 
 const unasked = () => Promise.reject(new Error("this test has no rollout"));
 
-/** For an admin listener that is not asked to steer. */
+/** A rollout control that rejects every call, for tests that do not use the rollout routes. */
 export const NO_STEERING: RolloutControl = {
   find: unasked,
   pin: unasked,

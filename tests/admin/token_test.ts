@@ -7,14 +7,14 @@ async function textOf(folder: string): Promise<string> {
   return token.text;
 }
 
-Deno.test("token: made once, long, readable to its user alone, kept over restarts", async () => {
+Deno.test("token: generates a 64-digit token with mode 0600 and reuses it after a restart", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const token = await textOf(folder);
     assertMatch(token, /^[0-9a-f]{64}$/);
     assertEquals((await Deno.stat(`${folder}/admin.token`)).mode! & 0o777, 0o600);
     assertEquals(await textOf(folder), token);
-    for (const cut of ["", token.slice(0, 20)]) { // by a crash
+    for (const cut of ["", token.slice(0, 20)]) { // Simulates truncation by a crash.
       await Deno.writeTextFile(`${folder}/admin.token`, cut);
       await Deno.writeTextFile(`${folder}/admin.token.new`, cut, { mode: 0o644 });
       assertMatch(await textOf(folder), /^[0-9a-f]{64}$/);
@@ -26,7 +26,7 @@ Deno.test("token: made once, long, readable to its user alone, kept over restart
   }
 });
 
-Deno.test("token: one chosen by a person is kept", async () => {
+Deno.test("token: keeps a user-supplied token", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const chosen = "correct-horse-battery-staple-and-more";
@@ -37,7 +37,7 @@ Deno.test("token: one chosen by a person is kept", async () => {
   }
 });
 
-Deno.test("token: where it can be neither read nor made, there is none and it is said why", async () => {
+Deno.test("token: reports the reason if the file cannot be read or created", async () => {
   const folder = await Deno.makeTempDir();
   try {
     await Deno.mkdir(`${folder}/taken/admin.token`, { recursive: true });
@@ -54,7 +54,7 @@ Deno.test("token: where it can be neither read nor made, there is none and it is
   }
 });
 
-Deno.test("token: only the whole token passes", () => {
+Deno.test("token: accepts only an exact bearer token", () => {
   const token = "a".repeat(64);
   assert(hasBearerToken(`Bearer ${token}`, token));
   assert(hasBearerToken(`bearer  ${token}`, token));
@@ -63,7 +63,7 @@ Deno.test("token: only the whole token passes", () => {
   }
 });
 
-Deno.test("token: the file that a running program loses is written again, the same; none is made", async () => {
+Deno.test("token: restores a deleted file with the same token but never generates one", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const keeper = new TokenKeeper(folder);

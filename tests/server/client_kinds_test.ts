@@ -1,6 +1,4 @@
-/**
- * Sessions by kind of client: who is served what, and how transitions end in time.
- */
+/** Tests how sessions determine the kind of a client, and how xDS transitions time out. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import type { ClientKind, PeerRule } from "../../lib/model/settings.ts";
 import { xdsType } from "../../lib/model/xds_type.ts";
@@ -95,7 +93,7 @@ class Bench implements Disposable {
   }
 }
 
-/** What a client says of itself. */
+/** The node fields that a client sends to identify itself. */
 interface Node {
   readonly id: string;
   readonly userAgent?: string;
@@ -107,7 +105,7 @@ function nodeOf({ id, userAgent = "", generator }: Node) {
   return { id, userAgentName: userAgent, metadata: { fields } };
 }
 
-/** A state-of-the-world client that answers only when told. */
+/** A state-of-the-world client that sends requests and ACKs only when the test calls it. */
 class TestClient {
   constructor(
     readonly stream: FakeStream,
@@ -132,14 +130,14 @@ class TestClient {
       .filter((response) => response.typeUrl === typeUrl);
   }
 
-  /** Content of the last response of a type, as `name@version`. */
+  /** Returns the resources in the last response of a type, as `name@version`. */
   last(typeUrl: string): string[] | undefined {
     const response = this.responses(typeUrl).at(-1);
     return response?.resources.map(({ value }) => new TextDecoder().decode(value));
   }
 }
 
-Deno.test("client kinds: who says nothing of itself is what it asks for first", async () => {
+Deno.test("client kinds: infers the kind from the node and the first requested type", async () => {
   using bench = new Bench();
   await bench.publish({ CDS: { c: "1" }, ServiceEntry: { "shop/a": "1" } });
   const kindOf = async (node: Node, typeUrl: string) =>
@@ -154,7 +152,7 @@ Deno.test("client kinds: who says nothing of itself is what it asks for first", 
   assertEquals(bench.deltaClient({ id: "proxy-1" }, CDS).kind, "envoy");
 });
 
-Deno.test("client kinds: what was asked for first counts, whatever comes later", async () => {
+Deno.test("client kinds: later requests do not change the kind", async () => {
   using bench = new Bench();
   await bench.publish({ CDS: { c: "1" }, ServiceEntry: { "shop/a": "1" } });
   const client = await bench.client({ id: "x" }).ask(SERVICE_ENTRY);
@@ -164,7 +162,7 @@ Deno.test("client kinds: what was asked for first counts, whatever comes later",
   assertStringIncludes(client.stream.ended!.message!, "`as: envoy`");
 });
 
-Deno.test("client kinds: the kind is known before the first request is answered", async () => {
+Deno.test("client kinds: resolves the kind before answering the first request", async () => {
   using bench = new Bench();
   const contents = { LDS: { l: "1" }, EDS: {}, ServiceEntry: { "shop/a": "1" } };
   await bench.publish(contents, [as("grpc")]);
@@ -174,7 +172,7 @@ Deno.test("client kinds: the kind is known before the first request is answered"
   assertEquals([dubbo.session.kind, dubbo.last(EDS)], ["grpc", []]);
 });
 
-Deno.test("client kinds: a stream whose client the rules now call another ends, so that it comes back as that", async () => {
+Deno.test("client kinds: ends the stream when a rule changes the client's kind", async () => {
   using bench = new Bench();
   const contents = { CDS: { c: "1" } };
   await bench.publish(contents);
@@ -183,7 +181,7 @@ Deno.test("client kinds: a stream whose client the rules now call another ends, 
   const delta = bench.deltaClient({ id: "z", userAgent: "envoy" }, CDS);
   await settle();
   await bench.publish(contents, [as("envoy")]);
-  assertEquals(envoy.stream.ended, undefined, "the same kind by a rule");
+  assertEquals(envoy.stream.ended, undefined, "a rule that assigns the same kind keeps the stream");
   const before = envoy.stream.written.length;
   await bench.publish(contents, [as("dubbo")]);
   assertEquals(envoy.stream.ended?.code, "UNAVAILABLE");
@@ -191,13 +189,13 @@ Deno.test("client kinds: a stream whose client the rules now call another ends, 
     envoy.stream.ended!.message!,
     "changed the kind of this client from envoy to dubbo",
   );
-  assertEquals(envoy.stream.written.length, before, "nothing of another kind is sent before");
+  assertEquals(envoy.stream.written.length, before, "no response is sent for the new kind");
   assertEquals(bench.closed.length, 2);
   assertEquals(bench.sessions.list().map(({ key }) => key), [silent.session.key]);
   assert(delta.kind === "dubbo");
 });
 
-Deno.test("client kinds: an MCP sink stays, whatever kind the rules call it", async () => {
+Deno.test("client kinds: keeps an MCP sink's stream when a rule changes its kind", async () => {
   using bench = new Bench();
   await bench.publish({ ServiceEntry: { "shop/a": "1" } });
   const stream = new FakeStream();
@@ -214,7 +212,7 @@ Deno.test("client kinds: an MCP sink stays, whatever kind the rules call it", as
   assertEquals(stream.ended, undefined);
 });
 
-Deno.test("client kinds: without a view a client waits; it is not answered empty", async () => {
+Deno.test("client kinds: waits for a view instead of sending an empty response", async () => {
   using bench = new Bench();
   await bench.publish({ ServiceEntry: { "shop/a": "1" } });
   const client = await bench.client({ id: "x", userAgent: "envoy" }).ask(CDS);
@@ -223,7 +221,7 @@ Deno.test("client kinds: without a view a client waits; it is not answered empty
   assertEquals(client.last(CDS), ["c@1"]);
 });
 
-/** An Envoy that has accepted `a` and a route to it; then `b` takes its place. */
+/** Returns an Envoy that has ACKed cluster `a` and a route to it, after `b` has replaced `a`. */
 async function inTransition(bench: Bench): Promise<TestClient> {
   await bench.publish({ CDS: { a: "1" }, RDS: { r: "a" } });
   const client = await bench.client({ id: "x", userAgent: "envoy" }).ask(CDS);
@@ -235,7 +233,7 @@ async function inTransition(bench: Bench): Promise<TestClient> {
   return client;
 }
 
-Deno.test("transitions: routes wait for the new cluster, the old one for the routes; status tells how far it is", async () => {
+Deno.test("transitions: adds clusters, updates routes, then removes clusters, reporting each phase", async () => {
   using bench = new Bench();
   const client = await inTransition(bench);
   const since = bench.clock.now();
@@ -250,7 +248,7 @@ Deno.test("transitions: routes wait for the new cluster, the old one for the rou
   assertEquals(bench.overdue, []);
 });
 
-Deno.test("transitions: one that is not answered ends in time, and is told", async () => {
+Deno.test("transitions: times out and notifies the observer without an ACK", async () => {
   using bench = new Bench();
   const client = await inTransition(bench);
   await bench.clock.pass(TRANSITION_TIMEOUT - 1);
@@ -262,7 +260,7 @@ Deno.test("transitions: one that is not answered ends in time, and is told", asy
   assertEquals(client.last(CDS), ["b@1"]);
 });
 
-Deno.test("transitions: newer snapshots do not put its end off", async () => {
+Deno.test("transitions: newer snapshots do not extend the timeout", async () => {
   using bench = new Bench();
   const client = await inTransition(bench);
   for (let i = 0; i < 10; i++) {
@@ -273,7 +271,7 @@ Deno.test("transitions: newer snapshots do not put its end off", async () => {
   assertEquals(client.responses(RDS).length, 2);
 });
 
-Deno.test("transitions: one that goes on to a newer goal has its own time for that", async () => {
+Deno.test("transitions: restarts the timeout when moving on to a newer target", async () => {
   using bench = new Bench();
   const client = await inTransition(bench);
   await bench.clock.pass(6000);
@@ -288,7 +286,7 @@ Deno.test("transitions: one that goes on to a newer goal has its own time for th
   assertEquals([client.last(RDS), bench.overdue], [["r@c"], ["clusters"]]);
 });
 
-Deno.test("transitions: nothing is left to wait for when the stream is over", async () => {
+Deno.test("transitions: cancels the timeout when the stream ends", async () => {
   using bench = new Bench();
   const client = await inTransition(bench);
   client.stream.leave();

@@ -1,6 +1,4 @@
-/**
- * What the rules of `peers` do to live sessions, whichever protocol they speak.
- */
+/** Tests how `peers` rules apply to live sessions of every protocol. */
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { PeerMatch, PeerRule, Settings } from "../../lib/model/settings.ts";
@@ -68,23 +66,23 @@ function snapshotOf(names: readonly string[], peers: readonly PeerRule[] = []): 
   return makeSnapshot({ ...empty, collections });
 }
 
-/** What a response says. */
+/** The protocol-independent fields of a response. */
 interface Said {
   readonly names: readonly string[];
   readonly removed: readonly string[];
   readonly nonce: string;
 }
 
-/** A protocol as the peer speaks it. */
+/** The client side of a protocol. */
 interface Speaker {
-  /** Whether its responses hold everything. */
+  /** Whether responses carry the full state. */
   readonly full: boolean;
   open(sessions: Sessions, stream: FakeStream): Session<unknown>;
   request(id: string, nonce: string, told: Readonly<Record<string, string>>): Uint8Array;
   read(bytes: Uint8Array): Said;
 }
 
-/** Opens sessions of one protocol; their pushes are noted. */
+/** Returns a function that opens sessions of one protocol and records their pushes. */
 function opener<Request>(
   codec: SessionCodec<Request>,
   machine: (prefix: string) => StreamMachine<Request>,
@@ -92,7 +90,7 @@ function opener<Request>(
   return (sessions, stream) => sessions.open(stream, machine, noting(codec)) as Session<unknown>;
 }
 
-/** Every push that was laid out, newest last. */
+/** Every push that was encoded, newest last. */
 const pushes: Push[] = [];
 
 function noting<Request>(codec: SessionCodec<Request>): SessionCodec<Request> {
@@ -220,14 +218,14 @@ class Bench implements Disposable {
   }
 }
 
-/** One peer: it ACKs all it gets and knows what it holds. */
+/** A peer that ACKs every response and tracks the resources it holds. */
 class TestPeer {
   readonly stream: FakeStream;
   readonly session: Session<unknown>;
   readonly held = new Set<string>();
   readonly #id: string;
   readonly #speaker: Speaker;
-  /** Responses looked at. */
+  /** Number of responses processed. */
   seen = 0;
 
   constructor(speaker: Speaker, bench: Bench, id: string, peer: Partial<Peer> = {}) {
@@ -242,14 +240,14 @@ class TestPeer {
     return await this.take();
   }
 
-  /** Takes and ACKs what has come, until nothing more comes. */
+  /** Applies and ACKs responses until no more arrive. */
   async take(): Promise<this> {
     await settle();
     while (this.seen < this.stream.written.length) {
       const { names, removed, nonce } = this.#speaker.read(this.stream.written[this.seen++]!);
       if (this.#speaker.full) this.held.clear();
       for (const name of removed) {
-        assert(this.held.delete(name), `${name} is said to be gone, but was never there`);
+        assert(this.held.delete(name), `${name} was removed but never sent`);
       }
       for (const name of names) this.held.add(name);
       this.stream.request(this.#speaker.request(this.#id, nonce, {}));
@@ -264,7 +262,7 @@ class TestPeer {
 }
 
 for (const [protocol, speaker] of Object.entries(SPEAKERS)) {
-  Deno.test(`peer rules, ${protocol}: each peer gets what its rule lets it, through changes`, async () => {
+  Deno.test(`peer rules, ${protocol}: filters each peer's resources across updates`, async () => {
     using bench = new Bench();
     const rules = [rule({ id: "shop-*" }, { namespaces: ["shop"] }), rule({ id: "nobody" })];
     await bench.publish(["shop/a", "shop/b", "pay/c"], rules);
@@ -281,7 +279,7 @@ for (const [protocol, speaker] of Object.entries(SPEAKERS)) {
     assertEquals((await other.take()).names, ["pay/c", "shop/b", "shop/e"]);
   });
 
-  Deno.test(`peer rules, ${protocol}: rules that change live change what each peer has`, async () => {
+  Deno.test(`peer rules, ${protocol}: applies changed rules to connected peers`, async () => {
     using bench = new Bench();
     const names = ["shop/a", "shop/bb", "pay/c"];
     await bench.publish(names);
@@ -302,7 +300,7 @@ for (const [protocol, speaker] of Object.entries(SPEAKERS)) {
     assertEquals([peer.session.rule, peer.session.wave], [undefined, 1]);
   });
 
-  Deno.test(`peer rules, ${protocol}: peers of one select share what is laid out`, async () => {
+  Deno.test(`peer rules, ${protocol}: peers with the same selector share push content`, async () => {
     using bench = new Bench();
     const shop = { namespaces: ["shop"], labels: {} };
     const rules = [rule({ id: "a-*" }, shop), rule({ id: "b-*" }, { ...shop, wave: 2 })];
@@ -320,7 +318,7 @@ for (const [protocol, speaker] of Object.entries(SPEAKERS)) {
   });
 }
 
-Deno.test("peer rules: a peer is told nothing before it said who it is", async () => {
+Deno.test("peer rules: applies no rule and sends nothing before the first request", async () => {
   using bench = new Bench();
   await bench.publish(["shop/a"], [rule({}, { namespaces: ["shop"], as: "dubbo", wave: 4 })]);
   const peer = new TestPeer(SPEAKERS["sotw"]!, bench, "x");
@@ -331,7 +329,7 @@ Deno.test("peer rules: a peer is told nothing before it said who it is", async (
   assertEquals([peer.session.rule, peer.session.kind, peer.session.wave], [1, "dubbo", 4]);
 });
 
-Deno.test("peer rules: a sink that does not say who it is falls under rules that do not ask it", async () => {
+Deno.test("peer rules: an anonymous sink matches only rules without an id", async () => {
   using bench = new Bench();
   const rules = [rule({ id: "pilot*" }), rule({}, { namespaces: ["shop"] })];
   await bench.publish(["shop/a", "pay/b"], rules);
@@ -340,7 +338,7 @@ Deno.test("peer rules: a sink that does not say who it is falls under rules that
   assertEquals([(await peer.take()).names, peer.session.rule], [["shop/a"], 2]);
 });
 
-Deno.test("peer rules: who says later who it is falls under another rule from then on", async () => {
+Deno.test("peer rules: matches again when a peer sends its id in a later request", async () => {
   using bench = new Bench();
   await bench.publish(["shop/a", "pay/b"], [rule({ id: "pilot*" }, { namespaces: ["shop"] })]);
   const peer = new TestPeer(SPEAKERS["mcp"]!, bench, "pilot-1");
@@ -350,7 +348,7 @@ Deno.test("peer rules: who says later who it is falls under another rule from th
   assertEquals([(await peer.take()).names, peer.session.rule], [["shop/a"], 1]);
 });
 
-Deno.test("peer rules: a peer that changes its name afterwards stays who it was", async () => {
+Deno.test("peer rules: ignores a change of id on an open stream", async () => {
   using bench = new Bench();
   await bench.publish(["shop/a", "pay/b"], [rule({ id: "pilot*" }, { namespaces: ["shop"] })]);
   const peer = await new TestPeer(SPEAKERS["mcp"]!, bench, "pilot-1").ask();
@@ -358,7 +356,7 @@ Deno.test("peer rules: a peer that changes its name afterwards stays who it was"
   assertEquals([(await peer.take()).names, peer.session.peer?.id], [["shop/a"], "pilot-1"]);
 });
 
-Deno.test("peer rules: by annotations, metadata, identity, listener and sink", async () => {
+Deno.test("peer rules: matches on annotations, metadata, identity, listener and sink", async () => {
   using bench = new Bench();
   await bench.publish(["shop/a"], [
     rule({ annotations: { site: "fra" } }),
@@ -401,7 +399,7 @@ Deno.test("peer rules: by annotations, metadata, identity, listener and sink", a
   assertEquals(session.wave, 2);
 });
 
-Deno.test("peer rules: where no rule says its wave, a sink we dial is in its own", async () => {
+Deno.test("peer rules: a dialled sink uses its configured wave if no rule sets one", async () => {
   using bench = new Bench();
   await bench.publish(["shop/a"]);
   const session = bench.sessions.open(
@@ -413,7 +411,7 @@ Deno.test("peer rules: where no rule says its wave, a sink we dial is in its own
   assertEquals(session.wave, 3);
 });
 
-Deno.test("peer rules: what a peer says of itself is kept at no great length", () => {
+Deno.test("peer rules: truncates a peer's id, annotations and metadata", () => {
   const many = Object.fromEntries(
     Array.from({ length: 1000 }, (_, i) => [`${i}`.padStart(999, "k"), "v".repeat(9999)]),
   );

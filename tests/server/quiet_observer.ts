@@ -1,5 +1,5 @@
 /**
- * An observer of sessions that does nothing; tests replace what they look at.
+ * A no-op session observer. Tests override the callbacks that they need.
  *
  * @module
  */

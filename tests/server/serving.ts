@@ -1,5 +1,5 @@
 /**
- * A push server on a loopback port, and ordinary grpc-js clients for it.
+ * A push server on a loopback port, and grpc-js clients for it.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { now, until } from "../net/sockets.ts";
 /** The method that {@link Serving} serves. */
 export const PATH = "/test.Service/Stream";
 
-/** A server with one streaming method; every stream opened is kept. */
+/** A server with one streaming method. It records every stream that is opened. */
 export class Serving implements AsyncDisposable {
   readonly server: PushServer;
   readonly streams: PushStream[] = [];
@@ -56,7 +56,7 @@ export class Serving implements AsyncDisposable {
   }
 }
 
-/** An ordinary client. */
+/** A grpc-js client. */
 export class Caller implements AsyncDisposable {
   readonly client: grpc.Client;
 
@@ -73,7 +73,7 @@ export class Caller implements AsyncDisposable {
     return new Call(this.client.makeBidiStreamRequest(path, buffer, buffer, metadata));
   }
 
-  /** A call with one request and one response. */
+  /** Makes a unary call. */
   unary(path: string, request: Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       this.client.makeUnaryRequest(path, buffer, buffer, request, (error, response) => {
@@ -89,16 +89,16 @@ export class Caller implements AsyncDisposable {
   }
 }
 
-/** A stream as its client sees it. */
+/** The client side of a stream. */
 export class Call {
   readonly raw: grpc.ClientDuplexStream<Uint8Array, Uint8Array>;
   readonly received: Uint8Array[] = [];
-  /** How it ended. */
+  /** The final status, once the call has ended. */
   status: { readonly code: number; readonly details: string } | undefined;
 
   constructor(raw: grpc.ClientDuplexStream<Uint8Array, Uint8Array>) {
     this.raw = raw;
-    raw.on("error", () => {}); // "status" says the same
+    raw.on("error", () => {}); // The "status" event carries the same information.
     raw.on("status", ({ code, details }) => {
       this.status = { code, details };
     });
@@ -116,7 +116,7 @@ export class Call {
   }
 }
 
-/** A message of these pieces. */
+/** Builds a message from the given pieces. */
 export function messageOf(...pieces: readonly Uint8Array[]): Message {
   return { pieces, length: pieces.reduce((sum, piece) => sum + piece.length, 0) };
 }

@@ -1,5 +1,5 @@
 /**
- * Tiers: Pinnaces that pull from one another over real connections.
+ * Fixtures for Pinnace instances that pull from each other over real connections.
  *
  * @module
  */
@@ -26,10 +26,10 @@ import { Serving } from "./serving.ts";
 import { now } from "../net/sockets.ts";
 import { quietObserver } from "./quiet_observer.ts";
 
-/** A Pinnace that serves what it is told to. */
+/** An xDS server that serves the resources that the test publishes. */
 export class Upstream implements AsyncDisposable {
   readonly events: Event[] = [];
-  /** Resources in each push of service entries. */
+  /** Number of resources in each ServiceEntry push. */
   readonly pushes: number[] = [];
   streams = 0;
   readonly cache = new SnapshotCache();
@@ -93,12 +93,11 @@ export class Upstream implements AsyncDisposable {
   }
 }
 
-/** How who pulls differs from others. */
 export interface DownstreamOptions extends Pick<PullContext, "hasClient"> {
   readonly ping?: Ping;
 }
 
-/** Who pulls. */
+/** An xDS source that pulls into an in-memory registry. */
 export class Downstream implements AsyncDisposable {
   readonly registry = new MemoryRegistry();
   readonly log: string[] = [];
@@ -114,7 +113,7 @@ export class Downstream implements AsyncDisposable {
         validate: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
         sender: this.#sender,
         clock: systemClock,
-        random: () => 1, // the shortest pauses
+        random: () => 1, // Selects the shortest backoff.
         resolve: (host) => Promise.resolve([host]),
         dial: (target, address, path, { signal }) =>
           dialTarget(target, address, path, {
@@ -138,12 +137,12 @@ export class Downstream implements AsyncDisposable {
   }
 }
 
-/** The server at a loopback port, as a target. */
+/** Returns the pull target for a loopback port. */
 export function at(port: number): PullTarget {
   return { url: `xds://127.0.0.1:${port}`, host: "127.0.0.1", port, headers: {} };
 }
 
-/** Service entries that came from a server. */
+/** Returns the names of the ServiceEntries pulled from a server. */
 export function namesOf(downstream: Downstream, { url }: PullTarget): string[] {
   return downstream.registry.names("ServiceEntry", url);
 }

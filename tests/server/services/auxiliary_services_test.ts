@@ -1,6 +1,4 @@
-/**
- * Health and reflection on a real port, with ordinary clients of another library.
- */
+/** Tests the health and reflection services on a real port with grpc-js clients. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import http2 from "node:http2";
 import protobuf from "protobufjs/light.js";
@@ -33,7 +31,7 @@ const NAMES = [
   "grpc.reflection.v1alpha.ServerReflection",
 ];
 
-/** A server with the side services and a method beside them. */
+/** A server with the auxiliary services and a stub ADS method. */
 class Side implements AsyncDisposable {
   readonly state = new ServingState();
   readonly server: PushServer;
@@ -47,7 +45,7 @@ class Side implements AsyncDisposable {
     this.caller = new Caller(listener.address.port);
     addAuxiliaryServices(server, { state: this.state, sender: this.#sender });
     server.addStream(`/${ADS}/StreamAggregatedResources`, (stream) => stream.end());
-    addCertificateService(server); // which only says why not
+    addCertificateService(server); // Only returns UNIMPLEMENTED, with an explanation.
   }
 
   static async start(): Promise<Side> {
@@ -55,7 +53,7 @@ class Side implements AsyncDisposable {
     return new Side(server, await listen({ host: "127.0.0.1", port: 0 }, server, { now }));
   }
 
-  /** What a health check of this service says. */
+  /** Returns the health status of a service. */
   async check(service: string): Promise<string> {
     const bytes = await this.caller.unary(
       "/grpc.health.v1.Health/Check",
@@ -70,7 +68,7 @@ class Side implements AsyncDisposable {
     return call;
   }
 
-  /** Opens a stream whose reader takes nothing. A drain waits for it until it is disposed. */
+  /** Opens a stream whose client never reads. It blocks a drain until it is disposed. */
   async stall(): Promise<Disposable> {
     const path = "/test.Stalled/Read";
     const opened = Promise.withResolvers<void>();
@@ -99,7 +97,7 @@ class Side implements AsyncDisposable {
   }
 }
 
-/** One stream of reflection. */
+/** A client stream of the reflection service. */
 class Reflection {
   readonly call: Call;
   readonly #version: ReflectionVersion;
@@ -120,11 +118,11 @@ class Reflection {
   async ask(request: Parameters<Reflection["send"]>[0]): Promise<ServerReflectionResponse> {
     const before = this.call.received.length;
     this.send(request);
-    await until(() => this.call.received.length > before, "an answer");
+    await until(() => this.call.received.length > before, "a response arrives");
     return this.answers[before]!;
   }
 
-  /** Paths of the files that describe a symbol, in the order in which they come. */
+  /** Returns the paths of the files that describe a symbol, in response order. */
   async files(fileContainingSymbol: string): Promise<string[]> {
     const { fileDescriptorResponse } = await this.ask({ fileContainingSymbol });
     return fileDescriptorResponse!.fileDescriptorProto.map((bytes) => fileOf(bytes).name as string);
@@ -141,20 +139,20 @@ function statuses(call: Call): string[] {
   return call.received.map((bytes) => healthCheckResponseCodec.decode(bytes).status);
 }
 
-Deno.test("health: the server and each service are SERVING once something can be served, and not before", async () => {
+Deno.test("health: reports NOT_SERVING until the server is ready, then SERVING", async () => {
   await using side = await Side.start();
   for (const service of ["", ...NAMES]) assertEquals(await side.check(service), "NOT_SERVING");
   side.state.set(true);
   for (const service of ["", ...NAMES]) assertEquals(await side.check(service), "SERVING");
 });
 
-Deno.test("health: a service that is not there is NOT_FOUND, and says where to look", async () => {
+Deno.test("health: Check returns NOT_FOUND for an unknown service", async () => {
   await using side = await Side.start();
   const error = await assertRejects(() => side.check("no.such.Service"), Error, "no.such.Service");
   assertEquals((error as Error & { code: number }).code, 5);
 });
 
-Deno.test("health: the list has each service and the server itself", async () => {
+Deno.test("health: List includes every service and the server itself", async () => {
   await using side = await Side.start();
   side.state.set(true);
   const bytes = await side.caller.unary("/grpc.health.v1.Health/List", new Uint8Array(0));
@@ -165,35 +163,39 @@ Deno.test("health: the list has each service and the server itself", async () =>
   );
 });
 
-Deno.test("health: whoever watches hears the status at once and each change of it", async () => {
+Deno.test("health: Watch sends the current status, then every change", async () => {
   await using side = await Side.start();
   const calls = [side.watch(""), side.watch(ADS)];
-  for (const call of calls) await until(() => call.received.length === 1, "the first status");
+  for (const call of calls) {
+    await until(() => call.received.length === 1, "the first status arrives");
+  }
   side.state.set(true);
-  for (const call of calls) await until(() => call.received.length === 2, "the change");
+  for (const call of calls) {
+    await until(() => call.received.length === 2, "the second status arrives");
+  }
   side.state.set(true); // no change
   side.state.set(false);
   for (const call of calls) {
-    await until(() => call.received.length === 3, "the change back");
+    await until(() => call.received.length === 3, "the third status arrives");
     assertEquals(statuses(call), ["NOT_SERVING", "SERVING", "NOT_SERVING"]);
     assertEquals(call.status, undefined);
   }
 });
 
-Deno.test("health: a watch of a service that is not there stays, with SERVICE_UNKNOWN", async () => {
+Deno.test("health: Watch of an unknown service stays open with SERVICE_UNKNOWN", async () => {
   await using side = await Side.start();
   const call = side.watch("no.such.Service");
-  await until(() => call.received.length === 1, "the status");
+  await until(() => call.received.length === 1, "the status arrives");
   side.state.set(true);
   await side.check("");
   assertEquals([statuses(call), call.status], [["SERVICE_UNKNOWN"], undefined]);
 });
 
-Deno.test("health: while the server drains, watches are told before they end, and checks are answered", async () => {
+Deno.test("health: a drain sends NOT_SERVING to watches and still answers checks", async () => {
   await using side = await Side.start();
   side.state.set(true);
   const call = side.watch("");
-  await until(() => call.received.length === 1, "the first status");
+  await until(() => call.received.length === 1, "the first status arrives");
   let drained: Promise<void>;
   {
     using _ = await side.stall();
@@ -206,7 +208,7 @@ Deno.test("health: while the server drains, watches are told before they end, an
   await drained;
 });
 
-Deno.test("health: a request that is none, more than one, or larger than any could be, is refused", async () => {
+Deno.test("health: rejects malformed, missing, repeated and oversized requests", async () => {
   await using side = await Side.start();
   const refused = await assertRejects(() =>
     side.caller.unary("/grpc.health.v1.Health/Check", Uint8Array.of(10, 200))
@@ -223,14 +225,14 @@ Deno.test("health: a request that is none, more than one, or larger than any cou
 });
 
 for (const version of REFLECTION_VERSIONS) {
-  Deno.test(`reflection ${version}: lists every service of the server, whenever it was added`, async () => {
+  Deno.test(`reflection ${version}: lists services added before and after it`, async () => {
     await using side = await Side.start();
     const answer = await side.reflection(version).ask({ host: "h", listServices: "" });
     assertEquals(answer.validHost, "h");
     assertEquals(answer.listServicesResponse!.service.map(({ name }) => name), NAMES);
   });
 
-  Deno.test(`reflection ${version}: a symbol comes with its file and all that it imports, each once a stream`, async () => {
+  Deno.test(`reflection ${version}: returns a symbol's file, and each import once per stream`, async () => {
     await using side = await Side.start();
     const stream = side.reflection(version);
     const files = await stream.files(ADS);
@@ -246,7 +248,7 @@ for (const version of REFLECTION_VERSIONS) {
   });
 }
 
-Deno.test("reflection: files by their paths are what the .proto files say", async () => {
+Deno.test("reflection: returns a descriptor that matches the .proto file", async () => {
   await using side = await Side.start();
   const { fileDescriptorResponse } = await side.reflection("v1").ask({
     fileByFilename: "envoy/service/discovery/v3/discovery.proto",
@@ -276,7 +278,7 @@ interface Named {
   readonly nestedType: [Named];
 }
 
-Deno.test("reflection: what is not there is said, and the stream goes on", async () => {
+Deno.test("reflection: reports unknown names and keeps the stream open", async () => {
   await using side = await Side.start();
   const stream = side.reflection("v1");
   const wrong = [
@@ -300,7 +302,7 @@ Deno.test("reflection: what is not there is said, and the stream goes on", async
   );
 });
 
-Deno.test("reflection: what was asked before the client closed its side is answered, then the stream ends well", async () => {
+Deno.test("reflection: answers pending requests after a half-close, then ends with OK", async () => {
   await using side = await Side.start();
   const stream = side.reflection("v1");
   for (let i = 0; i < 20; i++) stream.send({ host: String(i), listServices: "*" });
@@ -309,7 +311,7 @@ Deno.test("reflection: what was asked before the client closed its side is answe
   assertEquals(stream.answers.map(({ validHost }) => Number(validHost)), [...Array(20).keys()]);
 });
 
-Deno.test("reflection: a request beyond all that could be meant ends the stream", async () => {
+Deno.test("reflection: ends the stream on an oversized request", async () => {
   await using side = await Side.start();
   const large = side.reflection("v1");
   large.send({ fileContainingSymbol: "x".repeat(20_000) });

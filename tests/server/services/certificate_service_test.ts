@@ -2,7 +2,7 @@ import { assertMatch, assertRejects } from "@std/assert";
 import { addCertificateService } from "../../../lib/server/services/certificate_service.ts";
 import { Caller, Serving } from "../serving.ts";
 
-Deno.test("certificate service: whoever wants a certificate is told what to set instead", async () => {
+Deno.test("certificate service: returns UNIMPLEMENTED with the settings to use instead", async () => {
   await using serving = await Serving.start();
   addCertificateService(serving.server);
   await using caller = new Caller(serving.port);

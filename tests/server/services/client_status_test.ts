@@ -1,6 +1,6 @@
 /**
- * What is told of clients: sessions with the machines of the program on streams in memory, and both
- * methods on a real port.
+ * Tests the client status service (CSDS) with real state machines on in-memory streams, and both of
+ * its methods on a real port.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { XDS_TYPES, xdsType } from "../../../lib/model/xds_type.ts";
@@ -46,7 +46,7 @@ const CDS = xdsType("Cluster").typeUrl;
 const EDS = xdsType("ClusterLoadAssignment").typeUrl;
 const LDS = xdsType("Listener").typeUrl;
 
-/** Sessions in memory, and what is told of them. */
+/** In-memory sessions and the client status that is reported for them. */
 class Bench implements Disposable {
   readonly clock = new FakeClock();
   readonly cache = new SnapshotCache();
@@ -63,7 +63,7 @@ class Bench implements Disposable {
     variant: (routes) => routes,
   });
 
-  /** Publishes resources of every xDS type under these names, `name@version` each. */
+  /** Publishes resources of every xDS type, each given as `name@version`. */
   async publish(...names: readonly string[]): Promise<void> {
     const empty = emptySnapshot(SETTINGS);
     const collections = new Map(empty.collections);
@@ -123,7 +123,7 @@ class Bench implements Disposable {
   }
 }
 
-/** An Envoy on a stream in memory. */
+/** An Envoy on an in-memory stream. */
 class SotwClient {
   readonly stream: FakeStream;
   readonly #id: string;
@@ -139,7 +139,7 @@ class SotwClient {
     await settle();
   }
 
-  /** Accepts the last response, or refuses it with this message. */
+  /** ACKs the last response, or NACKs it if an error message is given. */
   async settle(resourceNames: readonly string[], refusal?: string): Promise<void> {
     const { typeUrl, nonce, versionInfo } = discoveryResponseCodec.decode(
       this.stream.written.at(-1)!,
@@ -154,7 +154,7 @@ class SotwClient {
   }
 }
 
-/** An entry in short: what it is of, the two states, the version. */
+/** Formats an entry as its name, client status, config status and version. */
 function brief({ name, clientStatus, configStatus, versionInfo }: GenericXdsConfig): string {
   return [name, clientStatus, configStatus, versionInfo].join(" ").trim();
 }
@@ -163,7 +163,7 @@ function entries(config: ClientConfig | undefined, type: string): string[] {
   return config!.genericXdsConfigs.filter(({ typeUrl }) => typeUrl === type).map(brief);
 }
 
-Deno.test("client status: each client with its node, in the order of ids, and of a type asked for whole one entry", async () => {
+Deno.test("client status: lists clients by node id, with one entry per wildcard type", async () => {
   using bench = new Bench();
   await bench.publish("a@1", "b@1");
   const second = bench.sotw("envoy-2", 1002);
@@ -183,7 +183,7 @@ Deno.test("client status: each client with its node, in the order of ids, and of
   assertEquals(told[0]!.genericXdsConfigs[0]!.lastUpdated!.seconds, 1_700_000_000);
 });
 
-Deno.test("client status: a type asked for by names has an entry for each, with its version and content", async () => {
+Deno.test("client status: reports the version and content of each named resource", async () => {
   using bench = new Bench();
   await bench.publish("a@1", "b@1");
   const client = bench.sotw("e", 1);
@@ -201,7 +201,7 @@ Deno.test("client status: a type asked for by names has an entry for each, with 
   assertEquals(entries(bench.tell()[0], EDS), ["a ACKED STALE 1", "later REQUESTED STALE"]);
 });
 
-Deno.test("client status: a name given up is gone at once; a listener that is not there does not exist", async () => {
+Deno.test("client status: drops unsubscribed names and marks missing listeners DOES_NOT_EXIST", async () => {
   using bench = new Bench();
   await bench.publish("a@1", "b@1");
   const client = bench.sotw("e", 1);
@@ -210,7 +210,7 @@ Deno.test("client status: a name given up is gone at once; a listener that is no
   assertEquals(entries(bench.tell()[0], LDS), ["a ACKED SYNCED 1", "none DOES_NOT_EXIST SYNCED"]);
 });
 
-Deno.test("client status: what a client refused is told with its reason until it takes something else", async () => {
+Deno.test("client status: reports a NACK and its reason until the next ACK", async () => {
   using bench = new Bench();
   await bench.publish("a@1", "b@1");
   const client = bench.sotw("e", 1);
@@ -233,7 +233,7 @@ Deno.test("client status: what a client refused is told with its reason until it
   assertEquals(entries(bench.tell()[0], EDS), ["a ACKED SYNCED 3", "b ACKED SYNCED 2"]);
 });
 
-Deno.test("client status: the first push refused leaves a type with nothing but the error", async () => {
+Deno.test("client status: reports only the error if the first push is NACKed", async () => {
   using bench = new Bench();
   await bench.publish("a@1");
   const client = bench.sotw("e", 1);
@@ -244,7 +244,7 @@ Deno.test("client status: the first push refused leaves a type with nothing but 
   assertEquals(config!.genericXdsConfigs[0]!.errorState!.details, "no");
 });
 
-Deno.test("client status: a delta client's resources, and those of which only it has the content", async () => {
+Deno.test("client status: includes resources that a delta client already held", async () => {
   using bench = new Bench();
   await bench.publish("a@1", "b@1");
   const stream = bench.delta(1);
@@ -266,7 +266,7 @@ Deno.test("client status: a delta client's resources, and those of which only it
   assertEquals(entries(bench.tell()[0], EDS), ["b ACKED SYNCED 1"]);
 });
 
-Deno.test("client status: streams of one node on one connection are one client; who left is not told of, nor are MCP's sinks", async () => {
+Deno.test("client status: groups streams by node and connection, omitting closed and MCP streams", async () => {
   using bench = new Bench();
   await bench.publish("a@1");
   const cds = bench.sotw("e", 1);
@@ -293,7 +293,7 @@ Deno.test("client status: streams of one node on one connection are one client; 
   assertEquals(bench.watch.of(3, CDS), undefined);
 });
 
-Deno.test("client status: node matchers choose clients; one that cannot be used is refused", async () => {
+Deno.test("client status: filters by node matchers and rejects invalid requests", async () => {
   using bench = new Bench();
   await bench.publish("a@1");
   for (const [i, id] of ["edge-1", "edge-2", "core-1"].entries()) {
@@ -312,7 +312,7 @@ Deno.test("client status: node matchers choose clients; one that cannot be used 
   assertEquals((none as EndStatus).code, "INVALID_ARGUMENT");
 });
 
-Deno.test("client status: it is told to this machine alone", () => {
+Deno.test("client status: serves only loopback callers", () => {
   using bench = new Bench();
   for (const address of ["127.0.0.1", "127.8.0.1", "::1", "::ffff:127.0.0.1"]) {
     assertEquals(bench.tell({}, { address }), []);
@@ -324,7 +324,7 @@ Deno.test("client status: it is told to this machine alone", () => {
   }
 });
 
-Deno.test("client status: where all is too much, contents go first, then names, then it says how to ask", async () => {
+Deno.test("client status: an oversized response drops contents, then names, then fails", async () => {
   using bench = new Bench();
   await bench.publish(...Array.from({ length: 20 }, (_, i) => `name-${i}@${"v".repeat(100)}`));
   const client = bench.sotw("e", 1);
@@ -344,7 +344,7 @@ Deno.test("client status: where all is too much, contents go first, then names, 
   assertStringIncludes(refused.message, "node_matchers");
 });
 
-Deno.test("client status: of a client that names thousands each type is told whole", async () => {
+Deno.test("client status: reports one entry for a type with over 1,000 names", async () => {
   using bench = new Bench();
   await bench.publish("a@1");
   const client = bench.sotw("e", 1);
@@ -355,7 +355,7 @@ Deno.test("client status: of a client that names thousands each type is told who
   assertEquals(entries(bench.tell()[0], EDS), ["REQUESTED STALE"]);
 });
 
-Deno.test("client status: asked once or on a stream, over a connection", async () => {
+Deno.test("client status: serves the unary and streaming methods over a connection", async () => {
   using bench = new Bench();
   await bench.publish("a@1");
   await bench.sotw("envoy-1", 1).send({ typeUrl: CDS });

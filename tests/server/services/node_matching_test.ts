@@ -15,13 +15,13 @@ import {
   type ValueMatcher,
 } from "../../../lib/wire/messages.ts";
 
-/** Matchers as they come from the wire. */
+/** Round-trips matchers through the wire format. */
 function read(...nodeMatchers: readonly Partially<NodeMatcher>[]): readonly NodeMatcher[] {
   return clientStatusRequestCodec.decode(clientStatusRequestCodec.encode({ nodeMatchers }))
     .nodeMatchers;
 }
 
-/** A node as it comes from the wire. */
+/** Round-trips a node through the wire format. */
 function node(parts: Partially<Node>): Node {
   return deltaDiscoveryRequestCodec.decode(deltaDiscoveryRequestCodec.encode({ node: parts }))
     .node!;
@@ -39,7 +39,7 @@ function at(path: string, value: Partially<ValueMatcher>): Partially<NodeMatcher
   return { nodeMetadatas: [{ path: path.split("/").map((key) => ({ key })), value }] };
 }
 
-Deno.test("node matching: texts, exact or by a part, with case or without", () => {
+Deno.test("node matching: supports every string matcher, with and without ignore_case", () => {
   const table: [Partially<StringMatcher>, string, boolean][] = [
     [{ exact: "edge-1" }, "edge-1", true],
     [{ exact: "edge" }, "edge-1", false],
@@ -54,7 +54,7 @@ Deno.test("node matching: texts, exact or by a part, with case or without", () =
     [{ contains: "GE-", ignoreCase: true }, "edge-1", true],
     [{ contains: "xx" }, "edge-1", false],
     [{ safeRegex: { regex: "edge-[0-9]+" } }, "edge-12", true],
-    [{ safeRegex: { regex: "edge" } }, "edge-12", false], // the whole text
+    [{ safeRegex: { regex: "edge" } }, "edge-12", false], // The regex must match the whole string.
     [{ exact: "" }, "", true],
   ];
   for (const [nodeId, id, expected] of table) {
@@ -62,7 +62,7 @@ Deno.test("node matching: texts, exact or by a part, with case or without", () =
   }
 });
 
-Deno.test("node matching: none asks for all; of several any must fit, and of one all that it says", () => {
+Deno.test("node matching: ORs matchers, ANDs their fields, and matches all if empty", () => {
   assertEquals(fits({ id: "a" }), true);
   assertEquals(fits({ id: "a" }, {}), true);
   assertEquals(fits({ id: "b" }, { nodeId: { exact: "a" } }, { nodeId: { exact: "b" } }), true);
@@ -73,7 +73,7 @@ Deno.test("node matching: none asks for all; of several any must fit, and of one
   assertEquals(fits({ id: "n" }, both), false);
 });
 
-Deno.test("node matching: metadata by path, of every type of value", () => {
+Deno.test("node matching: matches metadata of every value type by path", () => {
   const metadata = withMetadata({
     text: { stringValue: "edge" },
     yes: { boolValue: true },
@@ -119,7 +119,7 @@ Deno.test("node matching: metadata by path, of every type of value", () => {
   }
 });
 
-Deno.test("node matching: what cannot be used is named", () => {
+Deno.test("node matching: names the invalid field in errors", () => {
   const refused = (matcher: Partially<NodeMatcher>, ...others: Partially<NodeMatcher>[]) =>
     assertThrows(() => compileNodeMatchers(read(...others, matcher)), NodeMatcherError).message;
   assertStringIncludes(refused({ nodeId: {} }, {}), "node_matchers[1].node_id");
@@ -138,12 +138,12 @@ Deno.test("node matching: what cannot be used is named", () => {
   );
 });
 
-Deno.test("node matching: a pattern that others would try for ever is tried in time", () => {
+Deno.test("node matching: evaluates a regex without catastrophic backtracking", () => {
   const nodeId = { safeRegex: { regex: "(a+)+b" } };
   assertEquals(fits({ id: "a".repeat(200) }, { nodeId }), false);
 });
 
-Deno.test("node matching: expressions are bounded before they are compiled, alone and together", () => {
+Deno.test("node matching: limits the size of each regex and of all regexes combined", () => {
   const regexes = (count: number, regex: string) =>
     read(...Array<Partially<NodeMatcher>>(count).fill({ nodeId: { safeRegex: { regex } } }));
   const refused = (count: number, regex: string) =>
@@ -155,7 +155,7 @@ Deno.test("node matching: expressions are bounded before they are compiled, alon
   compileNodeMatchers(regexes(100, "edge-[0-9]+\\.example\\.com"));
 });
 
-Deno.test("brief node: what is kept is bounded, whatever is sent", () => {
+Deno.test("brief node: limits the length, count and depth of retained fields", () => {
   const fields: Record<string, Value> = {};
   for (let i = 0; i < 1000; i++) fields[`key-${i}`] = { stringValue: "x".repeat(10_000) };
   const { metadata, id, locality } = briefNode(node({

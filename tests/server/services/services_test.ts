@@ -1,6 +1,4 @@
-/**
- * The services on a real port, with ordinary clients of another library.
- */
+/** Tests AggregatedMeshConfigService on a real port with grpc-js clients. */
 import { assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
 import { collectionResolver, typeUrlResolver } from "../../../lib/protocol/resolve.ts";
@@ -28,7 +26,7 @@ import { quietObserver } from "../quiet_observer.ts";
 const SERVICE = "/istio.mcp.v1alpha1.AggregatedMeshConfigService";
 const TYPE = "type.googleapis.com/istio.networking.v1alpha3.ServiceEntry";
 
-/** The listener's address as it might be configured. */
+/** The listener's address as written in the configuration. */
 const NAME = "${HOST}:0";
 
 /** Every service on a loopback port. */
@@ -81,7 +79,7 @@ class Services implements AsyncDisposable {
   }
 }
 
-Deno.test("services: AggregatedMeshConfigService, state of the world", async () => {
+Deno.test("AggregatedMeshConfigService: serves the full state and follows changes", async () => {
   const { services, listener } = await Services.start();
   await using _services = services;
   await using _listener = listener;
@@ -93,21 +91,24 @@ Deno.test("services: AggregatedMeshConfigService, state of the world", async () 
       meshConfigRequestCodec.encode({ sinkNode: { id: "old" }, typeUrl: TYPE, responseNonce }),
     );
   ask("");
-  await until(() => call.received.length === 1, "an answer");
+  await until(() => call.received.length === 1, "a response arrives");
   const first = meshConfigResponseCodec.decode(call.received[0]!);
   assertEquals(first.typeUrl, TYPE);
   assertEquals(first.resources.map((r) => r.metadata!.name), ["shop/a", "shop/b"]);
   ask(first.nonce);
-  await until(() => services.sessions.list()[0]!.subscriptions()[0]!.acks === 1, "the ACK");
+  await until(
+    () => services.sessions.list()[0]!.subscriptions()[0]!.acks === 1,
+    "the ACK is recorded",
+  );
   services.publish("shop/a@2");
-  await until(() => call.received.length === 2, "the change");
+  await until(() => call.received.length === 2, "the update arrives");
   const second = meshConfigResponseCodec.decode(call.received[1]!);
   assertEquals(second.resources.map((r) => r.metadata!.version), ["2"]);
   const { protocol, kind, listener: name } = services.sessions.list()[0]!;
   assertEquals([protocol, kind, name], ["mesh-config", "istio", NAME]);
 });
 
-Deno.test("services: AggregatedMeshConfigService, incremental", async () => {
+Deno.test("AggregatedMeshConfigService: serves incremental updates", async () => {
   const { services, listener } = await Services.start();
   await using _services = services;
   await using _listener = listener;
@@ -124,15 +125,18 @@ Deno.test("services: AggregatedMeshConfigService, incremental", async () => {
       }),
     );
   ask("", { "shop/a": "1", "shop/b": "1", "shop/gone": "1" });
-  await until(() => call.received.length === 1, "an answer");
+  await until(() => call.received.length === 1, "a response arrives");
   const first = incrementalMeshConfigResponseCodec.decode(call.received[0]!);
   assertEquals(first.resources.map((r) => r.metadata!.name), ["shop/b"]);
   assertEquals(first.removedResources, ["shop/gone"]);
   assertEquals(first.nonce.endsWith(`/${TYPE}`), true);
   ask(first.nonce);
-  await until(() => services.sessions.list()[0]!.subscriptions()[0]!.acks === 1, "the ACK");
+  await until(
+    () => services.sessions.list()[0]!.subscriptions()[0]!.acks === 1,
+    "the ACK is recorded",
+  );
   services.publish("shop/b@2");
-  await until(() => call.received.length === 2, "the change");
+  await until(() => call.received.length === 2, "the update arrives");
   const second = incrementalMeshConfigResponseCodec.decode(call.received[1]!);
   assertEquals([second.resources, second.removedResources], [[], ["shop/a"]]);
 });

@@ -1,6 +1,4 @@
-/**
- * CDS, EDS, LDS and RDS on a real port, with ordinary clients of another library.
- */
+/** Tests CDS, EDS, LDS and RDS on a real port with grpc-js clients. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { XDS_TYPES, type XdsType, xdsType } from "../../../lib/model/xds_type.ts";
 import { xdsResolvers } from "../../../lib/protocol/xds/resolver.ts";
@@ -32,7 +30,7 @@ import { quietObserver } from "../quiet_observer.ts";
 const ENVOY: Partially<Node> = { id: "e1", userAgentName: "envoy" };
 const GRPC: Partially<Node> = { id: "g1", userAgentName: "gRPC Go" };
 
-/** The services on a loopback port. */
+/** The per-type xDS services on a loopback port. */
 class Served implements AsyncDisposable {
   readonly cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
@@ -65,7 +63,7 @@ class Served implements AsyncDisposable {
     return new Served(server, await listen({ host: "127.0.0.1", port: 0 }, server, { now }));
   }
 
-  /** Publishes resources of every xDS type under these names, `name@version` each. */
+  /** Publishes resources of every xDS type, each given as `name@version`. */
   publish(...names: readonly string[]): void {
     const empty = emptySnapshot(SETTINGS);
     const collections = new Map(empty.collections);
@@ -95,7 +93,7 @@ class Served implements AsyncDisposable {
   }
 }
 
-/** The resources of a response as they were published. */
+/** Returns the resources of a response, decoded as strings. */
 function contents({ resources }: DiscoveryResponse): string[] {
   return resources.map(({ value }) => new TextDecoder().decode(value));
 }
@@ -104,28 +102,31 @@ for (const type of XDS_TYPES) {
   const { name, shortName, typeUrl } = type;
   const names = type.wildcard ? [] : ["a", "b"];
 
-  Deno.test(`${shortName}: a stream needs no type_url, and follows changes`, async () => {
+  Deno.test(`${shortName}: a stream follows changes without a type_url`, async () => {
     await using served = await Served.start();
     served.publish("a@1", "b@1");
     const call = served.caller.call(xdsPaths(type).stream);
     const ask = (responseNonce: string) =>
       call.send(discoveryRequestCodec.encode({ node: ENVOY, resourceNames: names, responseNonce }));
     ask("");
-    await until(() => call.received.length === 1, "the first answer");
+    await until(() => call.received.length === 1, "the first response arrives");
     const first = discoveryResponseCodec.decode(call.received[0]!);
     assertEquals([first.typeUrl, contents(first)], [typeUrl, [`${name} a@1`, `${name} b@1`]]);
     assertEquals(first.resources.map((one) => one.typeUrl), [typeUrl, typeUrl]);
     assertEquals(first.controlPlane?.identifier, "test");
     ask(first.nonce);
-    await until(() => served.sessions.list()[0]!.subscriptions()[0]?.acks === 1, "the ACK");
+    await until(
+      () => served.sessions.list()[0]!.subscriptions()[0]?.acks === 1,
+      "the ACK is recorded",
+    );
     served.publish("a@2", "b@1");
-    await until(() => call.received.length === 2, "the change");
+    await until(() => call.received.length === 2, "the update arrives");
     const second = discoveryResponseCodec.decode(call.received[1]!);
     assertEquals(contents(second), [`${name} a@2`, `${name} b@1`]);
     assertEquals(served.sessions.list()[0]!.kind, "envoy");
   });
 
-  Deno.test(`${shortName}: a delta stream needs no type_url, and gives what changed`, async () => {
+  Deno.test(`${shortName}: a delta stream sends changes and accepts ACKs without a type_url`, async () => {
     await using served = await Served.start();
     served.publish("a@1", "b@1");
     const call = served.caller.call(xdsPaths(type).delta);
@@ -137,19 +138,22 @@ for (const type of XDS_TYPES) {
         initialResourceVersions: { a: "1" },
       }),
     );
-    await until(() => call.received.length === 1, "the first answer");
+    await until(() => call.received.length === 1, "the first response arrives");
     const first = deltaDiscoveryResponseCodec.decode(call.received[0]!);
     const got = first.resources.map((one) => one.name);
     assertEquals([first.typeUrl, got], [typeUrl, type.wildcard ? ["b"] : ["a", "b"]]);
     call.send(deltaDiscoveryRequestCodec.encode({ responseNonce: first.nonce }));
-    await until(() => served.sessions.list()[0]!.subscriptions()[0]?.acks === 1, "the ACK");
+    await until(
+      () => served.sessions.list()[0]!.subscriptions()[0]?.acks === 1,
+      "the ACK is recorded",
+    );
     served.publish("a@1");
-    await until(() => call.received.length === 2, "the change");
+    await until(() => call.received.length === 2, "the update arrives");
     const second = deltaDiscoveryResponseCodec.decode(call.received[1]!);
     assertEquals([second.resources, second.removedResources], [[], ["b"]]);
   });
 
-  Deno.test(`${shortName}: another type is refused with the service that serves it`, async () => {
+  Deno.test(`${shortName}: rejects another type and names the service for it`, async () => {
     await using served = await Served.start();
     served.publish("a@1");
     const other = XDS_TYPES.find((one) => one !== type)!;
@@ -173,7 +177,7 @@ for (const type of XDS_TYPES) {
     assertEquals((error as Error & { code: number }).code, 3);
   });
 
-  Deno.test(`${shortName}: a fetch is answered in full, whatever version it claims`, async () => {
+  Deno.test(`${shortName}: a fetch returns the full state regardless of version_info`, async () => {
     await using served = await Served.start();
     served.publish("a@1", "b@1", "c@1");
     const first = await served.fetch(type, { node: ENVOY, resourceNames: names });
@@ -194,7 +198,7 @@ for (const type of XDS_TYPES) {
   });
 }
 
-Deno.test("fetch: what asks for nothing that can be given hears what to ask for", async () => {
+Deno.test("fetch: rejects an unanswerable request and says what to set", async () => {
   await using served = await Served.start();
   const refusal = async (type: XdsType, request: Partially<DiscoveryRequest>) => {
     const error = await assertRejects(() => served.fetch(type, request), Error);
@@ -218,19 +222,19 @@ Deno.test("fetch: what asks for nothing that can be given hears what to ask for"
   assertEquals((await refusal(xdsType("Cluster"), { node: istiod }))[0], 3);
 });
 
-Deno.test("fetch: what comes before there is anything to serve is answered as soon as there is", async () => {
+Deno.test("fetch: waits for the first snapshot", async () => {
   await using served = await Served.start();
   const fetching = served.fetch(xdsType("Cluster"), { node: ENVOY });
   const gone = served.caller.call(xdsPaths(xdsType("Cluster")).fetch);
   gone.send(discoveryRequestCodec.encode({ node: ENVOY })).raw.end();
-  await until(() => served.server.streams === 2, "both are asked");
+  await until(() => served.server.streams === 2, "both calls are open");
   gone.raw.cancel();
-  await until(() => served.server.streams === 1, "one is given up");
+  await until(() => served.server.streams === 1, "the cancelled call is closed");
   served.publish("a@1");
   assertEquals(contents(await fetching), ["Cluster a@1"]);
 });
 
-Deno.test("fetch: names that are not there are left out, and an empty answer is one", async () => {
+Deno.test("fetch: omits unknown names, even if the response is then empty", async () => {
   await using served = await Served.start();
   served.publish("a@1");
   for (const type of XDS_TYPES) {
@@ -241,12 +245,12 @@ Deno.test("fetch: names that are not there are left out, and an empty answer is 
   }
 });
 
-Deno.test("fetch: a hundred at once are all answered, and nothing of them is left", async () => {
+Deno.test("fetch: answers 100 concurrent calls and leaks no streams", async () => {
   await using served = await Served.start();
   served.publish(...Array.from({ length: 200 }, (_, i) => `service-${i}@1`));
   const answers = await Promise.all(
     Array.from({ length: 100 }, () => served.fetch(xdsType("Cluster"), { node: ENVOY })),
   );
   assertEquals(new Set(answers.map(({ resources }) => resources.length)), new Set([200]));
-  await until(() => served.server.streams === 0, "every call is over");
+  await until(() => served.server.streams === 0, "every call has ended");
 });

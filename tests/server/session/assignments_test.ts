@@ -61,7 +61,7 @@ function namesFor(assignments: Assignments, peer: PeerFacts): string[] {
   return [...snapshot.collections.get("Gateway")!].map(({ name }) => name.slice("shop/".length));
 }
 
-Deno.test("assignments: an object that names a revision goes to istiods of that revision alone", () => {
+Deno.test("assignments: sends a resource with a revision label only to that revision", () => {
   const assignments = new Assignments();
   assignments.update(publicationOf(snapshotOf(ALL)));
   assertEquals(namesFor(assignments, istiod("canary")), ["all", "canary"]);
@@ -69,7 +69,7 @@ Deno.test("assignments: an object that names a revision goes to istiods of that 
   assertEquals(namesFor(assignments, istiod("other")), ["all"]);
 });
 
-Deno.test("assignments: a sink that says no revision may be a relay and gets everything", () => {
+Deno.test("assignments: sends everything to a sink without a revision, which may be a relay", () => {
   const assignments = new Assignments();
   assignments.update(publicationOf(snapshotOf(ALL)));
   assertEquals(namesFor(assignments, PEER), ["all", "canary", "stable"]);
@@ -77,14 +77,14 @@ Deno.test("assignments: a sink that says no revision may be a relay and gets eve
   assertEquals(namesFor(assignments, sink), ["all", "canary", "stable"]);
 });
 
-Deno.test("assignments: a client that is served directly is of no revision", () => {
+Deno.test("assignments: withholds resources with a revision label from direct xDS clients", () => {
   const assignments = new Assignments();
   assignments.update(publicationOf(snapshotOf(ALL)));
   const envoy: PeerFacts = { ...PEER, userAgent: "envoy", metadata: {} };
   assertEquals(namesFor(assignments, envoy), ["all"]);
 });
 
-Deno.test("assignments: a rule says of which revision its peers are", () => {
+Deno.test("assignments: a rule can set the revision of its peers", () => {
   const rule: PeerRule = {
     match: { sink: "mesh-a" },
     namespaces: [],
@@ -97,7 +97,7 @@ Deno.test("assignments: a rule says of which revision its peers are", () => {
   assertEquals(namesFor(assignments, sink), ["all", "stable"]);
 });
 
-Deno.test("assignments: without objects that name a revision nothing is filtered, nor asked again", () => {
+Deno.test("assignments: neither filters nor reassigns peers without revision labels", () => {
   const assignments = new Assignments();
   const snapshot = snapshotOf([gateway("all")]);
   assignments.update(publicationOf(snapshot));
@@ -107,7 +107,7 @@ Deno.test("assignments: without objects that name a revision nothing is filtered
   assertStrictEquals(assignments.rules, rules);
 });
 
-Deno.test("assignments: peers are asked again when a revision comes into use or goes", () => {
+Deno.test("assignments: reassigns peers when a revision appears or disappears", () => {
   const assignments = new Assignments();
   assignments.update(publicationOf(snapshotOf([gateway("all")])));
   const before = assignments.rules;
@@ -120,7 +120,7 @@ Deno.test("assignments: peers are asked again when a revision comes into use or 
   assertEquals(namesFor(assignments, istiod("stable")), ["all"]);
 });
 
-Deno.test("assignments: peers of one revision share what they get, and so do all of revisions that nothing names", () => {
+Deno.test("assignments: shares one snapshot per revision, and one among unused revisions", () => {
   const assignments = new Assignments();
   assignments.update(publicationOf(snapshotOf(ALL)));
   const of = (revision: string) => assignments.snapshotOf(assignments.assign(istiod(revision)));

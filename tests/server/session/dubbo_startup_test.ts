@@ -14,13 +14,13 @@ const LDS = xdsType("Listener").typeUrl;
 const RDS = xdsType("RouteConfiguration").typeUrl;
 const EDS = xdsType("ClusterLoadAssignment").typeUrl;
 
-/** Streams from one address, and how many of them were ended. */
+/** Opens streams from one address and counts how many the server ends. */
 class Bench {
   readonly clock = new FakeClock();
   readonly #starts = new DubboStartups();
   ended = 0;
 
-  /** A new stream that asks for these. */
+  /** Opens a Dubbo stream that requests the given types. */
   open(...types: readonly string[]): (...types: readonly string[]) => void {
     return this.openAs("dubbo", ...types);
   }
@@ -47,7 +47,7 @@ class Bench {
   }
 }
 
-Deno.test("dubbo start: a stream on which it goes quiet is ended", async () => {
+Deno.test("Dubbo startup: ends a stream that stalls before requesting endpoints", async () => {
   for (const asked of [[LDS], [LDS, LDS], [LDS, RDS, LDS, RDS]]) {
     const bench = new Bench();
     bench.open(...asked);
@@ -58,7 +58,7 @@ Deno.test("dubbo start: a stream on which it goes quiet is ended", async () => {
   }
 });
 
-Deno.test("dubbo start: it is quiet from the last request on", async () => {
+Deno.test("Dubbo startup: every request resets the idle timeout", async () => {
   const bench = new Bench();
   const hear = bench.open(LDS);
   for (let i = 0; i < 5; i++) {
@@ -68,7 +68,7 @@ Deno.test("dubbo start: it is quiet from the last request on", async () => {
   assertEquals(bench.ended, 0);
 });
 
-Deno.test("dubbo start: with endpoints asked for it is through", async () => {
+Deno.test("Dubbo startup: completes once endpoints are requested", async () => {
   const bench = new Bench();
   bench.open(LDS, RDS, LDS, EDS);
   bench.open(RDS, EDS, LDS);
@@ -76,7 +76,7 @@ Deno.test("dubbo start: with endpoints asked for it is through", async () => {
   assertEquals(bench.ended, 0);
 });
 
-Deno.test("dubbo start: who comes back during a start is ended again, but not for ever", async () => {
+Deno.test("Dubbo startup: ends stalled reconnects up to the reset limit", async () => {
   const bench = new Bench();
   bench.open(LDS);
   await bench.clock.pass(STARTUP_IDLE_TIMEOUT);
@@ -87,7 +87,7 @@ Deno.test("dubbo start: who comes back during a start is ended again, but not fo
   assertEquals(bench.ended, MAX_STREAM_RESETS);
 });
 
-Deno.test("dubbo start: who comes back at any other time is left alone", async () => {
+Deno.test("Dubbo startup: ignores reconnects outside the startup window", async () => {
   const bench = new Bench();
   bench.open(RDS, LDS);
   await bench.clock.pass(STARTUP_IDLE_TIMEOUT);
@@ -99,7 +99,7 @@ Deno.test("dubbo start: who comes back at any other time is left alone", async (
   assertEquals(bench.ended, 0);
 });
 
-Deno.test("dubbo start: each start at one address has its own chances", async () => {
+Deno.test("Dubbo startup: counts resets separately for each startup from an address", async () => {
   const bench = new Bench();
   for (let i = 0; i < 2 * MAX_STREAM_RESETS; i++) {
     bench.open(LDS, RDS);
@@ -108,7 +108,7 @@ Deno.test("dubbo start: each start at one address has its own chances", async ()
   assertEquals(bench.ended, 2 * MAX_STREAM_RESETS);
 });
 
-Deno.test("dubbo start: other clients are left alone", async () => {
+Deno.test("Dubbo startup: ignores other kinds of client", async () => {
   const bench = new Bench();
   for (const kind of ["envoy", "grpc"] as const) bench.openAs(kind, LDS, RDS);
   bench.openAs("istio", undefined);

@@ -20,14 +20,14 @@ import { quietObserver } from "../quiet_observer.ts";
 
 const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 
-/** Lets turns of the event loop pass, a thousand at most. */
+/** Yields to the event loop until `done` returns true, at most 1,000 times. */
 async function turnsUntil(done: () => boolean): Promise<void> {
   for (let turn = 0; turn < 1000 && !done(); turn++) {
     await new Promise<void>((resolve) => setImmediate(resolve));
   }
 }
 
-/** One sink, on a stream in memory. */
+/** One MCP sink on an in-memory stream. */
 class Bench implements Disposable {
   readonly clock = new FakeClock();
   readonly cache = new SnapshotCache();
@@ -87,7 +87,7 @@ class Bench implements Disposable {
   }
 }
 
-Deno.test("pacing: a sink that opens anew at each answer is answered twice a second after a burst", async () => {
+Deno.test("response throttle: limits a resubscribing sink to two responses a second after a burst", async () => {
   using bench = new Bench();
   const sink = async () => {
     for (let seen = bench.answers; seen < 1000;) {
@@ -99,16 +99,16 @@ Deno.test("pacing: a sink that opens anew at each answer is answered twice a sec
   };
   await sink();
   const burst = bench.answers;
-  assert(burst >= 15 && burst <= 25, `${burst} answers at once`);
+  assert(burst >= 15 && burst <= 25, `${burst} responses in the burst`);
   for (let half = 0; half < 20; half++) {
     await bench.clock.pass(500);
     await sink();
   }
   const later = bench.answers - burst;
-  assert(later >= 19 && later <= 21, `${later} answers in ten seconds`);
+  assert(later >= 19 && later <= 21, `${later} responses in ten seconds`);
 });
 
-Deno.test("pacing: whoever asks a thousand times without waiting gets one answer, of the newest state", async () => {
+Deno.test("response throttle: answers a flood of requests once, with the latest state", async () => {
   using bench = new Bench();
   for (let i = 0; i < 1000; i++) bench.say("");
   await settle();
@@ -124,7 +124,7 @@ Deno.test("pacing: whoever asks a thousand times without waiting gets one answer
   assertEquals(bench.answers, 1);
 });
 
-Deno.test("pacing: a sink that refuses every change waits after a burst, and gets the newest then", async () => {
+Deno.test("response throttle: delays a sink that NACKs every push, then sends the latest state", async () => {
   using bench = new Bench();
   bench.say("");
   await settle();
@@ -134,13 +134,13 @@ Deno.test("pacing: a sink that refuses every change waits after a burst, and get
     await settle();
   }
   const burst = bench.answers;
-  assert(burst <= 22, `${burst} answers at once`);
+  assert(burst <= 22, `${burst} responses in the burst`);
   await bench.clock.pass(1000);
-  assertEquals(bench.answers, burst + 1, "it answers no more, so there is one");
+  assertEquals(bench.answers, burst + 1, "only one response follows without an ACK or NACK");
   assertEquals(bench.last().resources[0]!.metadata!.version, "100");
 });
 
-Deno.test("pacing: a sink that ACKs 2,000 changes in a row, each at once, waits for none", async () => {
+Deno.test("response throttle: does not delay a sink that ACKs 2,000 consecutive pushes", async () => {
   using bench = new Bench();
   bench.say("");
   await settle();
@@ -153,14 +153,14 @@ Deno.test("pacing: a sink that ACKs 2,000 changes in a row, each at once, waits 
   assertEquals(bench.paced, 0);
 });
 
-Deno.test("pacing: a sink that opens many collections, each once, waits for none", async () => {
+Deno.test("response throttle: does not delay first requests for many collections", async () => {
   using bench = new Bench();
   for (let i = 0; i < 100; i++) bench.say("", false, `collection/${i}`);
   await turnsUntil(() => bench.answers === 100);
   assertEquals([bench.answers, bench.paced], [100, 0]);
 });
 
-Deno.test("pacing: a stream that ends while answers wait leaves nothing behind", async () => {
+Deno.test("response throttle: drops delayed responses when the stream ends", async () => {
   using bench = new Bench();
   for (let i = 0; i < 100; i++) bench.say("");
   await settle();

@@ -35,7 +35,7 @@ function snapshotOf(...names: string[]): Snapshot {
   });
 }
 
-/** Sessions over fake streams, with everything observed written down. */
+/** Sessions over fake streams, with a log of observer calls. */
 class Bench implements Disposable {
   readonly clock = new FakeClock();
   readonly cache = new SnapshotCache();
@@ -43,7 +43,7 @@ class Bench implements Disposable {
   readonly seen: string[] = [];
   readonly sessions = this.restart();
 
-  /** The sessions of another run of the program. */
+  /** Creates a new `Sessions`, as a restarted process would. */
   restart(): Sessions {
     return new Sessions({
       targets: this.cache,
@@ -93,7 +93,7 @@ class Bench implements Disposable {
   }
 }
 
-Deno.test("session: nothing is answered before the first publication", async () => {
+Deno.test("session: sends no response before the first publication", async () => {
   using bench = new Bench();
   bench.open();
   await bench.ask();
@@ -103,7 +103,7 @@ Deno.test("session: nothing is answered before the first publication", async () 
   assertEquals(bench.last().resources.map((r) => r.metadata?.name), ["shop/a"]);
 });
 
-Deno.test("session: the latency of an ACK counts from the change, not for the first answer", async () => {
+Deno.test("session: measures ACK latency from the change, except for the first response", async () => {
   using bench = new Bench();
   bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
   bench.open();
@@ -119,7 +119,7 @@ Deno.test("session: the latency of an ACK counts from the change, not for the fi
   assertEquals(bench.seen.filter((line) => line.startsWith("ack")), ["ack", "ack after 50"]);
 });
 
-Deno.test("session: the oldest push without ACK is known by its age", async () => {
+Deno.test("session: reports when the oldest unacknowledged push was sent", async () => {
   using bench = new Bench();
   bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
   const session = bench.open();
@@ -133,7 +133,7 @@ Deno.test("session: the oldest push without ACK is known by its age", async () =
   assertEquals(session.peer, { id: "pilot-1" });
 });
 
-Deno.test("session: a message that is none ends the stream with INVALID_ARGUMENT", async () => {
+Deno.test("session: ends the stream with INVALID_ARGUMENT on a malformed request", async () => {
   using bench = new Bench();
   bench.open();
   bench.stream.request(Uint8Array.of(0xff, 0xff, 0xff));
@@ -143,7 +143,7 @@ Deno.test("session: a message that is none ends the stream with INVALID_ARGUMENT
   assertEquals(bench.sessions.list(), []);
 });
 
-Deno.test("session: one whose stream is over is listed and told of publications no more", async () => {
+Deno.test("session: is removed and gets no publications after its stream ends", async () => {
   using bench = new Bench();
   bench.open();
   await bench.ask();
@@ -155,7 +155,7 @@ Deno.test("session: one whose stream is over is listed and told of publications 
   assertEquals(bench.seen.at(-1), "closed undefined");
 });
 
-Deno.test("session: nonces of another run or another stream are never ours", async () => {
+Deno.test("session: nonces are unique across streams and restarts", async () => {
   const nonces: string[] = [];
   for (const later of [0, 1]) {
     using bench = new Bench();
@@ -171,14 +171,14 @@ Deno.test("session: nonces of another run or another stream are never ours", asy
   assertEquals(new Set(nonces).size, 4);
 });
 
-Deno.test("session: asking again without a change in between is no change, however late", async () => {
+Deno.test("session: reports no ACK latency for a resubscription without a change", async () => {
   using bench = new Bench();
   bench.cache.publish({ snapshot: snapshotOf("shop/a"), changedAt: bench.clock.now() });
   bench.open();
   await bench.ask();
   await bench.ask(bench.last().nonce);
   await bench.clock.pass(30_000);
-  await bench.ask(); // an empty nonce opens the subscription anew
+  await bench.ask(); // An empty nonce restarts the subscription.
   await bench.ask(bench.last().nonce);
   assertEquals(bench.seen.filter((line) => line.startsWith("ack")), ["ack", "ack"]);
 });

@@ -17,7 +17,7 @@ import { quietObserver } from "../quiet_observer.ts";
 const CDS = xdsType("Cluster").typeUrl;
 const EDS = xdsType("ClusterLoadAssignment").typeUrl;
 
-/** Streams of Envoys that answer only when the test says so. */
+/** Envoy streams that send requests and ACKs only when the test calls them. */
 class Bench implements Disposable {
   readonly cache = new SnapshotCache();
   readonly #sender = new Sender({ now });
@@ -32,7 +32,7 @@ class Bench implements Disposable {
     variant: (routes) => routes,
   });
 
-  /** Publishes clusters in these versions; the endpoints of each stay as they are. */
+  /** Publishes clusters with the given versions. Their endpoints keep the same version. */
   async publish(clusters: Readonly<Record<string, string>>): Promise<void> {
     const empty = emptySnapshot(SETTINGS);
     const collections = new Map(empty.collections);
@@ -84,7 +84,7 @@ class Client {
     await settle();
   }
 
-  /** Accepts the last answer of a type. */
+  /** ACKs the last response of a type. */
   async accept(typeUrl: string, resourceNames: readonly string[] = []): Promise<void> {
     const answers = this.#stream.written.map((bytes) => discoveryResponseCodec.decode(bytes));
     const { nonce } = answers.findLast((answer) => answer.typeUrl === typeUrl)!;
@@ -92,7 +92,7 @@ class Client {
   }
 }
 
-Deno.test("siblings: once a changed cluster is accepted on a stream of its own, its endpoints come again on the other", async () => {
+Deno.test("siblings: resends endpoints on the EDS stream after a changed cluster is ACKed", async () => {
   using bench = new Bench();
   await bench.publish({ a: "1", b: "1" });
   const clusters = bench.open("e", "192.0.2.1", 1);
@@ -105,16 +105,20 @@ Deno.test("siblings: once a changed cluster is accepted on a stream of its own, 
     await one.accept(EDS, ["a"]);
   }
   await bench.publish({ a: "2", b: "1" });
-  assertEquals([clusters.answers, endpoints.answers], [2, 1], "not before it is accepted");
+  assertEquals(
+    [clusters.answers, endpoints.answers],
+    [2, 1],
+    "endpoints are not resent before the ACK",
+  );
   await clusters.accept(CDS);
   assertEquals([endpoints.answers, ...others.map((one) => one.answers)], [2, 1, 1]);
   await endpoints.accept(EDS, ["a"]);
   await bench.publish({ a: "2", b: "2", c: "1" });
   await clusters.accept(CDS);
-  assertEquals(endpoints.answers, 2, "nothing that it asks for has changed");
+  assertEquals(endpoints.answers, 2, "no subscribed cluster has changed");
 });
 
-Deno.test("siblings: a stream that has both is not told twice", async () => {
+Deno.test("siblings: a stream with both CDS and EDS does not trigger a resend on others", async () => {
   using bench = new Bench();
   await bench.publish({ a: "1" });
   const both = bench.open("e", "192.0.2.1", 1);

@@ -4,7 +4,7 @@ import { requestResourcesCodec, resourcesCodec } from "../../../lib/wire/message
 import { settle } from "../../net/fakes.ts";
 import { Bench, COLLECTION, SINK } from "./sink_bench.ts";
 
-Deno.test("dial-out: the first message is the trigger, without a nonce, and headers go along", async () => {
+Deno.test("dial-out: sends the headers, then a trigger without a nonce", async () => {
   await using bench = new Bench();
   bench.dialer.configure([SINK]);
   await settle();
@@ -22,13 +22,13 @@ Deno.test("dial-out: the first message is the trigger, without a nonce, and head
   }]);
   const first = resourcesCodec.decode(bench.streams[0]!.written[0]!);
   assertEquals([first.collection, first.nonce], ["$triggerCollection", ""]);
-  assertEquals(bench.log, []); // up only once the sink has spoken
+  assertEquals(bench.log, []); // The link is up only after the sink's first message.
   bench.ask();
   await settle();
   assertEquals(bench.log, ["up mesh-a 192.0.2.1:9901"]);
 });
 
-Deno.test("dial-out: every address behind a name has a stream; a replica that comes or goes is followed", async () => {
+Deno.test("dial-out: keeps one stream per resolved address as replicas change", async () => {
   await using bench = new Bench();
   bench.addresses = ["192.0.2.1", "2001:db8::1"];
   bench.dialer.configure([SINK]);
@@ -45,7 +45,7 @@ Deno.test("dial-out: every address behind a name has a stream; a replica that co
   ]);
 });
 
-Deno.test("dial-out: a sink that is down is dialled for ever, ever slower up to 30 s", async () => {
+Deno.test("dial-out: retries indefinitely, backing off up to 30 s", async () => {
   await using bench = new Bench();
   bench.refuse = new Error("connection refused");
   bench.dialer.configure([SINK]);
@@ -54,7 +54,7 @@ Deno.test("dial-out: a sink that is down is dialled for ever, ever slower up to 
     await bench.clock.pass(30_000);
     attempts.push(bench.dialled.length);
   }
-  // after 1, 2, 4, 8, 16 s, then every 30 s
+  // The delays are 1, 2, 4, 8 and 16 s, then 30 s.
   assertEquals(attempts, [5, 6, 7, 8, 9, 10, 11, 12, 13, 14]);
   const link = bench.dialer.status()[0]!.links[0]!;
   assertEquals([link.state.kind, link.lastError], ["waiting", "connection refused"]);
@@ -91,7 +91,7 @@ for (const direction of ["sendIdle", "receiveIdle"] as const) {
   });
 }
 
-Deno.test("dial-out: a sink that never answers the trigger gets a new connection", async () => {
+Deno.test("dial-out: reconnects if the sink never answers the trigger", async () => {
   await using bench = new Bench();
   bench.dialer.configure([SINK]);
   await bench.clock.pass(5000);
@@ -101,7 +101,7 @@ Deno.test("dial-out: a sink that never answers the trigger gets a new connection
   assertEquals(bench.dialled.length, 2);
 });
 
-Deno.test("dial-out: an idle stream is asked by the trigger; an answer keeps it, silence ends it", async () => {
+Deno.test("dial-out: sends heartbeats on an idle stream and ends it if one is unanswered", async () => {
   await using bench = new Bench();
   bench.dialer.configure([SINK]);
   await settle();
@@ -122,7 +122,7 @@ Deno.test("dial-out: an idle stream is asked by the trigger; an answer keeps it,
   assertEquals(stream.ended?.code, "DEADLINE_EXCEEDED");
 });
 
-Deno.test("dial-out: a name that does not resolve is reported and tried again, and takes no link away", async () => {
+Deno.test("dial-out: reports a failed DNS lookup and keeps existing links", async () => {
   await using bench = new Bench();
   bench.dialer.configure([SINK]);
   await settle();
@@ -134,7 +134,7 @@ Deno.test("dial-out: a name that does not resolve is reported and tried again, a
   assertEquals([status.unresolved, status.links.length], ["no such host", 1]);
 });
 
-Deno.test("dial-out: changed settings dial anew, unchanged ones leave the stream alone, removed ones end it", async () => {
+Deno.test("dial-out: redials changed sinks, keeps unchanged ones and closes removed ones", async () => {
   await using bench = new Bench();
   const other = { ...SINK, name: "mesh-b" };
   bench.dialer.configure([SINK, other]);
@@ -148,7 +148,7 @@ Deno.test("dial-out: changed settings dial anew, unchanged ones leave the stream
   assertExists(bench.streams[1]!.ended);
 });
 
-Deno.test("dial-out: a sink behind a proxy is one link, by its name, and nobody looks that up", async () => {
+Deno.test("dial-out: opens one link through a proxy without a DNS lookup", async () => {
   await using bench = new Bench();
   bench.addresses = new Error("no such host");
   bench.dialer.configure([{ ...SINK, proxy: { host: "proxy.example", port: 3128 } }]);
@@ -159,7 +159,7 @@ Deno.test("dial-out: a sink behind a proxy is one link, by its name, and nobody 
   assertEquals(bench.log, ["up mesh-a sink.example:9901"]);
 });
 
-Deno.test("dial-out: a look-up that hangs holds up neither other sinks nor the end, and is not repeated meanwhile", async () => {
+Deno.test("dial-out: a hanging DNS lookup is not repeated and does not block other sinks", async () => {
   await using bench = new Bench();
   const hanging = Promise.withResolvers<readonly string[]>();
   const looked: string[] = [];
@@ -179,7 +179,7 @@ Deno.test("dial-out: a look-up that hangs holds up neither other sinks nor the e
   assertEquals(bench.dialer.status()[0]!.unresolved, undefined);
 });
 
-Deno.test("dial-out: disposing does not wait for a look-up that hangs", async () => {
+Deno.test("dial-out: disposal does not wait for a hanging DNS lookup", async () => {
   const bench = new Bench();
   bench.resolve = () => new Promise(() => {});
   bench.dialer.configure([SINK]);
@@ -188,7 +188,7 @@ Deno.test("dial-out: disposing does not wait for a look-up that hangs", async ()
   assertEquals(bench.dialled, []);
 });
 
-Deno.test("dial-out: a link that does not end holds up no other", async () => {
+Deno.test("dial-out: a link that cannot be stopped does not block other links", async () => {
   const stuck = Promise.withResolvers<never>();
   await using bench = new Bench();
   bench.addresses = ["192.0.2.1"];
@@ -202,7 +202,7 @@ Deno.test("dial-out: a link that does not end holds up no other", async () => {
   stuck.reject(new Error("at last"));
 });
 
-Deno.test("dial-out: every change of how a sink is reached or what it gets dials anew", async () => {
+Deno.test("dial-out: redials when TLS, token, proxy, collections or wave change", async () => {
   await using bench = new Bench();
   const folder = (name: string) => ({ kind: "folder", folder: name }) as const;
   const steps: readonly SinkTarget[] = [
@@ -226,7 +226,7 @@ Deno.test("dial-out: every change of how a sink is reached or what it gets dials
   }
 });
 
-Deno.test("dial-out: a collection that a sink may not have is answered as an unknown one", async () => {
+Deno.test("dial-out: treats an excluded collection as unknown", async () => {
   await using bench = new Bench();
   bench.dialer.configure([{ ...SINK, collections: [COLLECTION] }]);
   await settle();

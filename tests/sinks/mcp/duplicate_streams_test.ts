@@ -27,7 +27,7 @@ Deno.test("two addresses: one stands by, and takes over when the other fails", a
   await until(() => edge.sink.behind === undefined, "the failed address does not count as lag");
 });
 
-Deno.test("two addresses: replicas with the same instance name both get the data", async () => {
+Deno.test("two addresses: replicas with the same instance name both receive the data", async () => {
   await using one = await Bench.start();
   await using two = await Bench.start();
   await using edge = new OwnSource([one.serving.port, two.serving.port], "edge-1");
@@ -89,7 +89,7 @@ Deno.test("two addresses: a standby is checked every 30 s and may find another r
   assertEquals(bench.dialer.status()[0]!.behind?.reason, "192.0.2.2:9901: not connected: gone");
 });
 
-Deno.test("two addresses: a sink with other collections does not stand by, and is behind", async () => {
+Deno.test("two addresses: a sink with different collections is behind instead of on standby", async () => {
   await using bench = new SinkBench();
   await bench.publish("1");
   bench.dialer.configure([SINK, { ...SINK, name: "other", collections: [ENTRIES] }]);

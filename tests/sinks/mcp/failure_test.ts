@@ -7,7 +7,7 @@ import { dial, fateOf, SecureServing } from "../../net/tls/secure_serving.ts";
 import { Serving } from "../../server/serving.ts";
 import { until } from "../../net/sockets.ts";
 
-Deno.test("dial errors: plaintext to a TLS port names TLS", async () => {
+Deno.test("dial errors: plaintext to a TLS port suggests enabling TLS", async () => {
   await using ca = await Authority.create("ca");
   await using serving = await SecureServing.start(await ca.issue({ names: "DNS:sink.example" }));
   assertMatch(await fateOf(dial(serving.port)), /^the port requires TLS.*enable `tls`/);
@@ -19,14 +19,14 @@ Deno.test("dial errors: an HTTP/1 answer or a silent close suggests TLS, an HTTP
   assertEquals(wrongProtocol("\0\0\0\x04\0\0\0\0"), undefined);
 });
 
-Deno.test("dial errors: a gRPC port without ResourceSink is named as an xDS port", async () => {
+Deno.test("dial errors: a gRPC port without ResourceSink is reported as a possible xDS port", async () => {
   await using serving = await Serving.start();
   await using edge = new OwnSource(serving.port, "edge-1");
   await until(() => edge.sink.links[0]?.lastError !== undefined, "the dial fails");
   assertMatch(edge.sink.links[0]!.lastError!, /xDS port.*`receive` address.*UNIMPLEMENTED/);
 });
 
-Deno.test("dial errors: a hint is added only where it can apply", () => {
+Deno.test("dial errors: adds a hint only if it can apply", () => {
   const explain = (failure: string, bytesSent = 5_000_000) =>
     explainSinkEnd({ failure, answered: true, pushing: true, bytesSent });
   const reset = "INTERNAL: Received RST_STREAM with code 2";

@@ -40,7 +40,7 @@ Deno.test("sink lag: an unanswered push alerts after a minute, across reconnects
   assertEquals(behind(bench), undefined);
 });
 
-Deno.test("sink lag: constant changes do not add up while the sink keeps acknowledging", async () => {
+Deno.test("sink lag: does not accumulate while the sink keeps acknowledging changes", async () => {
   await using bench = new Bench();
   const stream = await sync(bench);
   await bench.publish("2");

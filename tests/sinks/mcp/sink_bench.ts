@@ -22,7 +22,7 @@ import { snapshotOf } from "../../protocol/fixtures.ts";
 import { FakeClock, FakeStream, settle } from "../../net/fakes.ts";
 import { quietObserver } from "../../server/quiet_observer.ts";
 
-/** The sink that tests dial. */
+/** The default sink target. */
 export const SINK: SinkTarget = {
   name: "mesh-a",
   host: "sink.example",
@@ -33,10 +33,10 @@ export const SINK: SinkTarget = {
   wave: 1,
 };
 
-/** The collection that it requests. */
+/** The collection that the sink requests. */
 export const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 
-/** A dialer whose sinks, addresses and streams are the test's. */
+/** A dialer whose DNS results and streams are controlled by the test. */
 export class Bench implements AsyncDisposable {
   readonly cache = new SnapshotCache();
   readonly clock = new FakeClock();
@@ -84,12 +84,12 @@ export class Bench implements AsyncDisposable {
     })
   );
 
-  /** The newest stream's sink asks for its collection. */
+  /** Requests {@link COLLECTION} on a stream, by default the newest. */
   ask(stream = this.streams.at(-1)!): void {
     stream.request(requestResourcesCodec.encode({ collection: COLLECTION }));
   }
 
-  /** Publishes one ServiceEntry in this version. */
+  /** Publishes one ServiceEntry with the given version. */
   async publish(version: string): Promise<void> {
     const name = "shop/a";
     const bytes = mcpResourceCodec.encode({ metadata: { name, version } });

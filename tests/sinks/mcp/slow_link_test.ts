@@ -40,7 +40,7 @@ Deno.test("slow link: a download with a huge window outlasts the keepalive until
   using link = await SlowLink.start(serving.port, { rate: 1_000_000 });
   await using caller = new Caller(link.port, { "grpc-node.flow_control_window": 2 ** 28 });
   caller.call();
-  await until(() => link.bytes > 3_000_000, "part of it has arrived", LONG);
+  await until(() => link.bytes > 3_000_000, "3 MB have arrived", LONG);
   assertEquals(serving.server.streams, 1);
   link.dead = true;
   await until(() => serving.server.connections === 0, "the dead link is detected", LONG);
@@ -72,7 +72,7 @@ Deno.test("slow link: a download outlasts limits.stalled between two window upda
   using link = await SlowLink.start(serving.port, { rate: 1_000_000 });
   await using caller = new Caller(link.port, { "grpc-node.flow_control_window": 8_000_000 });
   caller.call();
-  await until(() => link.bytes > 3_000_000, "part of it has arrived", LONG);
+  await until(() => link.bytes > 3_000_000, "3 MB have arrived", LONG);
   assertEquals(serving.streams[0]!.failure, undefined);
 });
 
@@ -108,7 +108,7 @@ Deno.test("slow link: a PING waits for the end of a header block", async () => {
   gate.write(headers.subarray(4));
   gate.write(continuation);
   const expected = concat(headers, continuation, PING_FRAME);
-  await until(() => concat(...chunks).length === expected.length, "all is written");
+  await until(() => concat(...chunks).length === expected.length, "every frame is written");
   assertEquals(concat(...chunks), expected);
 });
 
@@ -142,14 +142,14 @@ Deno.test("slow link: pushes that are cut off never make a receiver skip the col
     source.push("1", [`shop/a@${"1".repeat(900_000)}`]);
     await until(() => link.bytes > before + 20_000, "the push has begun");
     link.cut();
-    await until(() => bench.receiver.list().length === 0, "the stream is over");
+    await until(() => bench.receiver.list().length === 0, "the stream has ended");
   }
 });
 
 Deno.test("slow link: cuts during an edge's warm-up never make a receiver skip a collection", async () => {
   await using bench = await Bench.start();
   for (let i = 0; i < 8; i++) {
-    await until(() => bench.receiver.list().length === 0, "the last stream is over");
+    await until(() => bench.receiver.list().length === 0, "the previous stream has ended");
     await using source = new RawSource(bench.serving.port, { ...EDGE, [WITHHELD_HEADER]: "1" });
     await source.hears(`? ${ENTRIES}`);
   }
@@ -161,7 +161,7 @@ const TRANSFERS = {
 };
 
 for (const [name, traffic] of Object.entries(TRANSFERS)) {
-  Deno.test(`slow link: a pull waits while its first ${name} is moving`, async () => {
+  Deno.test(`slow link: a pull waits while its first ${name} is in transit`, async () => {
     await using bench = new PullBench();
     const stream = await bench.start();
     Object.assign(stream.traffic, traffic);

@@ -10,7 +10,7 @@ import { until } from "../../interop/lib/wait.ts";
 import { judge, RawSource } from "./receiving_bench.ts";
 import { now } from "../../net/sockets.ts";
 
-/** Lets everyone in, and keeps nothing. */
+/** A registry that accepts every source and stores nothing. */
 const everyone: SourceRegistry = {
   connect: ({ name, namespaces = [] }) => ({
     ...{ name, namespaces, cautious: false },
@@ -21,7 +21,7 @@ const everyone: SourceRegistry = {
   }),
 };
 
-Deno.test("receiver door: who came with a token that is taken away is put out, and does not come in again", async () => {
+Deno.test("receiver listener: disconnects and rejects a source whose token file is removed", async () => {
   using folder = new TempFolder();
   folder.write("a", "alpha");
   folder.write("b", "beta");
@@ -51,9 +51,9 @@ Deno.test("receiver door: who came with a token that is taken away is put out, a
   const dial = (token: string) => new RawSource(port!, { authorization: `Bearer ${token}` });
   await using a = dial("alpha");
   await using b = dial("beta");
-  await until("both are in", () => door.streams.length === 2);
+  await until("both sources are connected", () => door.streams.length === 2);
   Deno.removeSync(folder.at("a"));
-  await until("one is put out", () => a.call.status !== undefined);
+  await until("edge-a is disconnected", () => a.call.status !== undefined);
   const details = "the token of edge-a was replaced or revoked";
   assertEquals(a.call.status, { code: 16, details });
   assertEquals([b.call.status, door.streams.map(({ source }) => source)], [undefined, ["edge-b"]]);

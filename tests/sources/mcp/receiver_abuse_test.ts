@@ -7,7 +7,7 @@ import { concat, data, grpcRequest, headers, PREFACE, settings } from "../../net
 import { Bench, ENTRIES, judge, RawSource, WORKLOADS } from "./receiving_bench.ts";
 import { RawPeer, until } from "../../net/sockets.ts";
 
-Deno.test("receiver: a message that is none ends the stream, and only that", async () => {
+Deno.test("receiver: a malformed message ends only its own stream", async () => {
   await using bench = await Bench.start();
   await using good = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   await using bad = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-2" });
@@ -17,16 +17,16 @@ Deno.test("receiver: a message that is none ends the stream, and only that", asy
   await good.hears("+ 1");
 });
 
-Deno.test("receiver: a message beyond the limit ends the stream", async () => {
+Deno.test("receiver: an oversized message ends the stream", async () => {
   await using bench = await Bench.start();
   await using source = new RawSource(bench.serving.port);
   await source.hears(`? ${ENTRIES}`);
   source.call.send(new Uint8Array(17 * 1024 * 1024));
   assertEquals((await source.call.ended()).code, 8);
-  await until(() => bench.receiver.list().length === 0, "the stream is over");
+  await until(() => bench.receiver.list().length === 0, "the stream has ended");
 });
 
-Deno.test("receiver: a source that sends more than can be kept is ended, by number and by bytes", async () => {
+Deno.test("receiver: ends a stream that exceeds its queue's message or byte limit", async () => {
   const never: PushValidator = (_, __, signal) =>
     new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
   const cases = [{ messages: 3, bytes: 1e9 }, { messages: 1e6, bytes: 6500 }];
@@ -34,7 +34,7 @@ Deno.test("receiver: a source that sends more than can be kept is ended, by numb
     await using bench = await Bench.start({ validate: never, inbox });
     await using source = new RawSource(bench.serving.port);
     for (let i = 0; i < 3; i++) source.push("n".repeat(900));
-    await until(() => bench.receiver.list()[0]?.bytesReceived! > 5000, "three came");
+    await until(() => bench.receiver.list()[0]?.bytesReceived! > 5000, "three pushes arrive");
     source.push("n".repeat(900));
     const { code, details } = await source.call.ended();
     assertEquals(code, 8);
@@ -42,7 +42,7 @@ Deno.test("receiver: a source that sends more than can be kept is ended, by numb
   }
 });
 
-Deno.test("receiver: where sources together send more than can be kept, the one with the most is ended", async () => {
+Deno.test("receiver: ends the stream with the largest queue when the shared limit is exceeded", async () => {
   const never: PushValidator = (_, __, signal) =>
     new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
   await using bench = await Bench.start({ validate: never, maxQueuedBytes: 5000 });
@@ -56,17 +56,17 @@ Deno.test("receiver: where sources together send more than can be kept, the one 
   assertEquals(bench.receiver.list().map(({ source }) => source), ["edge-1"]);
 });
 
-Deno.test("receiver: pushes of one collection without waiting for answers are ended", async () => {
+Deno.test("receiver: ends a stream that keeps pushing a collection without waiting for ACKs", async () => {
   await using bench = await Bench.start();
   await using source = new RawSource(bench.serving.port);
-  // refused again and again: each answer is later than the one before
+  // Every push is rejected, so each response is delayed longer than the previous one.
   for (let i = 0; i < 6; i++) source.push(`${i}`, ["shop/a@bad"]);
   const { code, details } = await source.call.ended();
   assertEquals(code, 8);
   assertMatch(details, /too many pushes sent without waiting/);
 });
 
-Deno.test("receiver: of a push that breaks off in the middle nothing is taken, and the source is away", async () => {
+Deno.test("receiver: discards a truncated push and disconnects the source", async () => {
   await using bench = await Bench.start();
   const push = resourcesCodec.encode({
     collection: ENTRIES,
@@ -86,12 +86,12 @@ Deno.test("receiver: of a push that breaks off in the middle nothing is taken, a
     ));
     await until(() => bench.receiver.list().length === 1, "the stream is open");
   }
-  await until(() => bench.sources.get("127.0.0.1")!.streams === 0, "the source is away");
+  await until(() => bench.sources.get("127.0.0.1")!.streams === 0, "the source is disconnected");
   assertEquals(bench.log, ["opened 127.0.0.1", "closed 127.0.0.1: left"]);
   assertEquals(bench.entries("127.0.0.1"), undefined);
 });
 
-Deno.test("receiver: a push that could not be judged is refused for now, and the source is made to come again", async () => {
+Deno.test("receiver: NACKs with UNAVAILABLE and forces a reconnect if the validator fails", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({
     clock,
@@ -108,7 +108,7 @@ Deno.test("receiver: a push that could not be judged is refused for now, and the
   assertEquals([code, details], [14, "reconnect and resend: the worker died"]);
 });
 
-Deno.test("receiver: what was not asked for is not judged", async () => {
+Deno.test("receiver: does not validate a push of an unrequested collection", async () => {
   let judged = 0;
   await using bench = await Bench.start({
     validate: (...args) => {
@@ -118,14 +118,17 @@ Deno.test("receiver: what was not asked for is not judged", async () => {
   });
   await using source = new RawSource(bench.serving.port);
   source.push("n".repeat(900), ["shop/a@1"], { collection: "k8s/core/v1/pods" });
-  await until(() => source.said.some((text) => text.includes("unsupported collection")), "no");
+  await until(
+    () => source.said.some((text) => text.includes("unsupported collection")),
+    "the push is rejected",
+  );
   assertEquals(judged, 0);
   source.push("1", ["shop/a@1"]);
   await source.hears("+ 1");
   assertEquals(judged, 1);
 });
 
-Deno.test("receiver: what could not be saved is refused, and the source is made to come again", async () => {
+Deno.test("receiver: NACKs with UNAVAILABLE and forces a reconnect if a save fails", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   bench.unsaved = "no space left on device";
@@ -140,7 +143,7 @@ Deno.test("receiver: what could not be saved is refused, and the source is made 
   assertEquals(bench.entries("127.0.0.1"), undefined);
 });
 
-Deno.test("receiver: a source whose pushes can never be saved comes again ever later", async () => {
+Deno.test("receiver: backs off forced reconnects while saves keep failing", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   bench.unsaved = "no space left on device";
@@ -155,7 +158,7 @@ Deno.test("receiver: a source whose pushes can never be saved comes again ever l
   }
 });
 
-Deno.test("receiver: a later push that can be saved makes up for the one that could not", async () => {
+Deno.test("receiver: a successful save cancels the forced reconnect", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   bench.unsaved = "no space left on device";
@@ -170,7 +173,7 @@ Deno.test("receiver: a later push that can be saved makes up for the one that co
   await source.hears("+ 3");
 });
 
-Deno.test("receiver: a source that sends at once what was refused is slowed down, others of its collections are not", async () => {
+Deno.test("receiver: backs off repeated NACKs without delaying other collections", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   await using source = new RawSource(bench.serving.port);
@@ -182,24 +185,24 @@ Deno.test("receiver: a source that sends at once what was refused is slowed down
     source.push(`other ${index}`, [], { collection: WORKLOADS });
     await source.hears(`+ other ${index}`);
     await clock.pass(pause - 1);
-    assert(!source.said.some((text) => text.startsWith(`- again ${index}`)), "it waits");
+    assert(!source.said.some((text) => text.startsWith(`- again ${index}`)), "the NACK is delayed");
     await clock.pass(1);
     await source.hears(`- again ${index} 3 shop/a: it is bad`);
   }
   source.push("good", ["shop/a@1"]);
   await source.hears("+ good");
   source.push("last", ["shop/a@bad"]);
-  await source.hears("- last 3 shop/a: it is bad"); // at once: it was good in between
+  await source.hears("- last 3 shop/a: it is bad"); // The accepted push has reset the backoff.
 });
 
-Deno.test("receiver: a storm of triggers is answered ever slower", async () => {
+Deno.test("receiver: backs off responses to a flood of triggers, then ends the stream", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   await using source = new RawSource(bench.serving.port);
   const answers = () => source.said.filter((text) => text.startsWith("- ")).length;
   for (let i = 0; i < 8; i++) source.push("", [], { collection: "$triggerCollection" });
   for (const [index, pause] of [50, 100, 200, 400, 800].entries()) {
-    await until(() => answers() === index + 1, `answer ${index + 1}`);
+    await until(() => answers() === index + 1, `response ${index + 1} arrives`);
     await clock.pass(pause - 1);
     assertEquals(answers(), index + 1);
     await clock.pass(1);
@@ -208,7 +211,7 @@ Deno.test("receiver: a storm of triggers is answered ever slower", async () => {
   assertEquals(await source.call.ended(), { code: 8, details: "too many triggers" });
 });
 
-Deno.test("receiver: a connection that is gone before its stream is heard is no source without a name", async () => {
+Deno.test("receiver: registers no source for a connection that has already closed", async () => {
   await using bench = await Bench.start();
   const stream = new FakeStream({ address: "", port: 0 });
   bench.receiver.open(stream);

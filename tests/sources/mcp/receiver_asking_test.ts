@@ -4,7 +4,7 @@ import { Bench, ENTRIES, judge, RawSource, WORKLOADS } from "./receiving_bench.t
 import { Caller } from "../../server/serving.ts";
 import { until } from "../../net/sockets.ts";
 
-/** What the one live stream does not ask for. */
+/** Returns the collections that the only open stream is skipping. */
 function notAsked(bench: Bench): string[] {
   const collections = bench.receiver.list()[0]!.collections();
   return collections.flatMap(({ collection, askedAgainAt }) =>
@@ -12,11 +12,11 @@ function notAsked(bench: Bench): string[] {
   );
 }
 
-Deno.test("receiver: only who says that it heeds what is held is asked for a difference from that", async () => {
+Deno.test("receiver: sends initial versions only to sources that declare they can resume", async () => {
   await using bench = await Bench.start();
   const cases: readonly (readonly [string, Record<string, string>])[] = [
     ["edge-1", { "x-pinnace-instance": "edge-1", "x-pinnace-resumes": "1" }],
-    ["edge-2", { "x-pinnace-instance": "edge-2" }], // Istio's library, named as we advise
+    ["edge-2", { "x-pinnace-instance": "edge-2" }], // Istio's MCP library, with a name
     ["127.0.0.1", {}],
   ];
   for (const [name, headers] of cases) {
@@ -25,7 +25,7 @@ Deno.test("receiver: only who says that it heeds what is held is asked for a dif
       source.push("1", ["shop/a@7"]);
       await source.hears("+ 1");
     }
-    await until(() => bench.sources.get(name)!.streams === 0, "the first stream is over");
+    await until(() => bench.sources.get(name)!.streams === 0, "the first stream has ended");
     await using source = new RawSource(bench.serving.port, headers);
     await source.hears(`? ${ENTRIES}`);
     const { incremental, initialResourceVersions } = source.requests[0]!;
@@ -38,7 +38,7 @@ Deno.test("receiver: only who says that it heeds what is held is asked for a dif
   }
 });
 
-Deno.test("receiver: what a source removed while it was away goes, though it only has a name", async () => {
+Deno.test("receiver: applies offline deletions from a named source that cannot resume", async () => {
   await using bench = await Bench.start();
   const headers = { "x-pinnace-instance": "galley-a" };
   {
@@ -46,35 +46,35 @@ Deno.test("receiver: what a source removed while it was away goes, though it onl
     source.push("1", ["shop/a@1", "shop/b@1"]);
     await source.hears("+ 1");
   }
-  await until(() => bench.receiver.list().length === 0, "the first stream is over");
+  await until(() => bench.receiver.list().length === 0, "the first stream has ended");
   await using source = new RawSource(bench.serving.port, headers);
   await source.hears(`? ${ENTRIES}`);
-  // it pays no heed to what is held, only to whether a difference is asked for
+  // This source honours `incremental` but ignores the initial versions.
   const { incremental } = source.requests.find(({ collection }) => collection === ENTRIES)!;
   source.push("2", ["shop/a@1"], { incremental });
   await source.hears("+ 2");
   assertEquals(bench.entries("galley-a"), { "shop/a": "1" });
 });
 
-Deno.test("receiver: a difference where all there is was asked for is refused, with the reason", async () => {
+Deno.test("receiver: NACKs an incremental push if a full push was requested", async () => {
   await using bench = await Bench.start();
   {
     await using source = new RawSource(bench.serving.port);
     source.push("1", ["shop/a@1", "shop/b@1"]);
     await source.hears("+ 1");
   }
-  await until(() => bench.receiver.list().length === 0, "the first stream is over");
+  await until(() => bench.receiver.list().length === 0, "the first stream has ended");
   await using source = new RawSource(bench.serving.port);
   await source.hears(`? ${ENTRIES}`);
   source.push("2", ["shop/a@1"], { incremental: true });
-  await until(() => source.said.some((text) => text.startsWith("- 2 3 ")), "it is refused");
+  await until(() => source.said.some((text) => text.startsWith("- 2 3 ")), "the push is rejected");
   assertMatch(source.said.find((text) => text.startsWith("- 2"))!, /received an incremental one/);
   source.push("3", ["shop/a@1"]);
   await source.hears("+ 3");
   assertEquals(bench.entries("127.0.0.1"), { "shop/a": "1" });
 });
 
-Deno.test("receiver: a cautious stream goes on to ask where a collection is met with silence", async () => {
+Deno.test("receiver: a cautious stream requests the next collection after a timeout", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   bench.cautious = true;
@@ -88,7 +88,7 @@ Deno.test("receiver: a cautious stream goes on to ask where a collection is met 
   await source.hears("+ 1");
 });
 
-Deno.test("receiver: a source that ends the stream at a collection it does not serve gets the others next", async () => {
+Deno.test("receiver: skips a collection at which the source abandoned its stream", async () => {
   await using bench = await Bench.start();
   bench.cautious = true;
   await using caller = new Caller(bench.serving.port);
@@ -96,15 +96,15 @@ Deno.test("receiver: a source that ends the stream at a collection it does not s
   first.push("", [], { collection: "$triggerCollection" });
   await first.hears("-  12 unsupported collection $triggerCollection");
   assertEquals(first.said[0], `? ${ENTRIES}`);
-  assertEquals(first.said.length, 2, "nothing more is asked before the answer");
-  // Istio's library only stops using the stream, and opens another on the same connection.
+  assertEquals(first.said.length, 2, "no further collection is requested before the response");
+  // Istio's MCP library abandons the stream and opens another on the same connection.
   await using second = new RawSource(bench.serving.port, {}, caller);
   await second.hears(`? ${WORKLOADS}`);
   assertEquals(second.said, [`? ${WORKLOADS}`]);
   assertEquals(notAsked(bench), [ENTRIES]);
 });
 
-Deno.test("receiver: a connection that is lost says nothing about a collection, unless time and again", async () => {
+Deno.test("receiver: skips a collection only after repeated connection losses", async () => {
   await using bench = await Bench.start();
   bench.cautious = true;
   for (let times = 0; times < 3; times++) {
@@ -112,14 +112,14 @@ Deno.test("receiver: a connection that is lost says nothing about a collection, 
     await source.hears(`? ${ENTRIES}`);
     assertEquals(notAsked(bench), []);
     await source[Symbol.asyncDispose]();
-    await until(() => bench.receiver.list().length === 0, "the stream is over");
+    await until(() => bench.receiver.list().length === 0, "the stream has ended");
   }
   await using source = new RawSource(bench.serving.port);
   await source.hears(`? ${WORKLOADS}`);
   assertEquals(notAsked(bench), [ENTRIES]);
 });
 
-Deno.test("receiver: what a source may not serve is asked for again while the stream lives, each time later", async () => {
+Deno.test("receiver: retries a skipped collection on the open stream, with backoff", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   bench.cautious = true;
@@ -127,7 +127,7 @@ Deno.test("receiver: what a source may not serve is asked for again while the st
     await using source = new RawSource(bench.serving.port);
     await source.hears(asked);
     await source[Symbol.asyncDispose]();
-    await until(() => bench.receiver.list().length === 0, "the stream is over");
+    await until(() => bench.receiver.list().length === 0, "the stream has ended");
   };
   for (let times = 0; times < 3; times++) await ends(`? ${ENTRIES}`);
   for (const pause of [60_000, 120_000]) {
@@ -142,14 +142,14 @@ Deno.test("receiver: what a source may not serve is asked for again while the st
     if (pause > 60_000) source.push("e", ["shop/a@1"]);
     if (pause > 60_000) await source.hears("+ e");
     await source[Symbol.asyncDispose]();
-    await until(() => bench.receiver.list().length === 0, "the stream is over");
+    await until(() => bench.receiver.list().length === 0, "the stream has ended");
   }
   await using source = new RawSource(bench.serving.port);
   await source.hears(`? ${ENTRIES}`);
-  assertEquals(notAsked(bench), [], "it has answered about it");
+  assertEquals(notAsked(bench), [], "an answered collection is not skipped");
 });
 
-Deno.test("receiver: a push beyond our limit says nothing against its collection, and is told of with the setting", async () => {
+Deno.test("receiver: an oversized push reports limits.message and does not skip the collection", async () => {
   await using bench = await Bench.start();
   await using sources = new AsyncDisposableStack();
   const large = "x".repeat(17 * 1024 * 1024);
@@ -160,7 +160,7 @@ Deno.test("receiver: a push beyond our limit says nothing against its collection
     assertEquals(notAsked(bench), []);
     source.push("1", [], { systemVersionInfo: large });
     assertEquals((await source.call.ended()).code, 8);
-    await until(() => bench.receiver.list().length === 0, "the stream is over");
+    await until(() => bench.receiver.list().length === 0, "the stream has ended");
   }
   for (const told of ["refused a push of ", "closed edge-1: a push of "]) {
     const lines = bench.log.filter((line) => line.startsWith(told));
@@ -169,7 +169,7 @@ Deno.test("receiver: a push beyond our limit says nothing against its collection
   }
 });
 
-Deno.test("receiver: a push that came and still waits to be judged is an answer, though the connection is lost", async () => {
+Deno.test("receiver: a push awaiting validation counts as an answer if the connection is lost", async () => {
   const judging = Promise.withResolvers<void>();
   await using bench = await Bench.start({
     validate: async (...args) => {
@@ -177,7 +177,7 @@ Deno.test("receiver: a push that came and still waits to be judged is an answer,
       return await judge(...args);
     },
   });
-  using _ = { [Symbol.dispose]: () => judging.resolve() }; // else the receiver waits for its judge
+  using _ = { [Symbol.dispose]: () => judging.resolve() }; // Unblocks the receiver's disposal.
   bench.cautious = true;
   for (let times = 0; times < 3; times++) {
     await using source = new RawSource(bench.serving.port);
@@ -187,16 +187,16 @@ Deno.test("receiver: a push that came and still waits to be judged is an answer,
     const [stream] = bench.receiver.list();
     const before = stream!.bytesReceived;
     source.push("2", [], { collection: WORKLOADS });
-    await until(() => stream!.bytesReceived > before, "it waits");
+    await until(() => stream!.bytesReceived > before, "the second push is queued");
     await source[Symbol.asyncDispose]();
-    await until(() => bench.receiver.list().length === 0, "the stream is over");
+    await until(() => bench.receiver.list().length === 0, "the stream has ended");
   }
   await using source = new RawSource(bench.serving.port);
   await source.hears(`? ${ENTRIES}`);
   assertEquals(notAsked(bench), []);
 });
 
-Deno.test("receiver: a stream that we end says nothing about a collection", async () => {
+Deno.test("receiver: does not skip a collection after ending the stream itself", async () => {
   await using bench = await Bench.start();
   bench.cautious = true;
   await using caller = new Caller(bench.serving.port);
@@ -211,21 +211,21 @@ Deno.test("receiver: a stream that we end says nothing about a collection", asyn
   assertEquals(notAsked(bench), []);
 });
 
-Deno.test("receiver: a Pinnace that ends its streams at a collection that it does not know gives the others in the end", async () => {
+Deno.test("receiver: eventually skips a collection at which a Pinnace keeps ending streams", async () => {
   await using bench = await Bench.start();
   const header = { "x-pinnace-instance": "edge-1" };
   let streams = 0;
   for (let done = false; !done; streams++) {
     await using source = new RawSource(bench.serving.port, header);
-    await until(() => source.said.length > 0, "it is asked");
+    await until(() => source.said.length > 0, "a request arrives");
     done = notAsked(bench).length > 0;
-    // it answers, up to the collection that it does not know
+    // The source answers requests until it reaches the collection that it does not know.
     if (!done && !source.said.includes(`? ${WORKLOADS}`)) {
       source.push("1", ["shop/a@1"]);
-      await until(() => source.said.includes(`? ${WORKLOADS}`), "the other is asked for");
+      await until(() => source.said.includes(`? ${WORKLOADS}`), "the next collection is requested");
     }
     await source[Symbol.asyncDispose]();
-    await until(() => bench.receiver.list().length === 0, "the stream is over");
+    await until(() => bench.receiver.list().length === 0, "the stream has ended");
   }
   assertEquals(streams, 7);
   await using source = new RawSource(bench.serving.port, header);

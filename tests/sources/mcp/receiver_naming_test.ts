@@ -2,14 +2,14 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
 import { Bench, ENTRIES, RawSource } from "./receiving_bench.ts";
 
-Deno.test("receiver: a name once proved cannot be taken by saying it", async () => {
+Deno.test("receiver: a name that has authenticated cannot be claimed without credentials", async () => {
   let tokens = new TokenIndex([["edge-a", "secret"]]);
   await using bench = await Bench.start({
     naming: { tokens: () => tokens, allowUnauthenticated: true, from: [] },
   });
   await using proved = new RawSource(bench.serving.port, { authorization: "Bearer secret" });
   await proved.hears(`? ${ENTRIES}`);
-  tokens = new TokenIndex([]); // its token's name alone no longer gives it away
+  tokens = new TokenIndex([]); // Only the earlier authentication still protects the name.
   await using other = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-a" });
   const { code, details } = await other.call.ended();
   assertEquals(code, 7);
@@ -17,7 +17,7 @@ Deno.test("receiver: a name once proved cannot be taken by saying it", async () 
   assertEquals(proved.call.status, undefined);
 });
 
-Deno.test("receiver: a stream ends when its token is withdrawn or replaced, and no other does", async () => {
+Deno.test("receiver: ends only the streams whose token was revoked or replaced", async () => {
   let tokens = new TokenIndex([["edge-a", "a"], ["edge-b", "b"], ["edge-c", "c"]]);
   await using bench = await Bench.start({
     naming: { tokens: () => tokens, allowUnauthenticated: true, from: [] },

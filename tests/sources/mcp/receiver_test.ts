@@ -4,51 +4,57 @@ import { FakeClock } from "../../net/fakes.ts";
 import { Bench, ENTRIES, judge, OwnSource, RawSource, WORKLOADS } from "./receiving_bench.ts";
 import { until } from "../../net/sockets.ts";
 
-Deno.test("receiver: our own dial-out arrives, change by change, and is resumed where it stood", async () => {
+Deno.test("receiver: stores updates from a Pinnace dial-out and resumes after a reconnect", async () => {
   await using bench = await Bench.start();
   {
     await using source = new OwnSource(bench.serving.port, "edge-1");
     source.publish({ "shop/a": "1", "shop/b": "1" });
-    await until(() => bench.entries("edge-1")?.["shop/b"] === "1", "the first set is kept");
+    await until(() => bench.entries("edge-1")?.["shop/b"] === "1", "the first push is stored");
     source.publish({ "shop/a": "2" });
-    await until(() => bench.entries("edge-1")?.["shop/a"] === "2", "the change is kept");
+    await until(() => bench.entries("edge-1")?.["shop/a"] === "2", "the change is stored");
     assertEquals(bench.entries("edge-1"), { "shop/a": "2" });
-    await until(() => source.events.filter((e) => e === `ack ${ENTRIES}`).length === 2, "2 ACKs");
-    assert(source.events.includes(`sent ${ENTRIES} delta`), "as a difference");
+    await until(
+      () => source.events.filter((e) => e === `ack ${ENTRIES}`).length === 2,
+      "two ACKs arrive",
+    );
+    assert(source.events.includes(`sent ${ENTRIES} delta`), "the change is sent as a delta");
   }
-  await until(() => bench.receiver.list().length === 0, "the stream is over");
+  await until(() => bench.receiver.list().length === 0, "the stream has ended");
   await using again = new OwnSource(bench.serving.port, "edge-1");
   again.publish({ "shop/c": "1" });
-  await until(() => bench.entries("edge-1")?.["shop/c"] === "1", "what changed meanwhile is kept");
+  await until(() => bench.entries("edge-1")?.["shop/c"] === "1", "the offline change is stored");
   assertEquals(bench.entries("edge-1"), { "shop/c": "1" });
-  assert(!again.events.includes(`sent ${ENTRIES} full`), "as a difference");
+  assert(!again.events.includes(`sent ${ENTRIES} full`), "the resumed stream sends no full push");
 });
 
-Deno.test("receiver: our own dial-out hears why a push was refused, and what follows is taken", async () => {
+Deno.test("receiver: NACKs a Pinnace dial-out with a reason and accepts the next push", async () => {
   await using bench = await Bench.start();
   await using source = new OwnSource(bench.serving.port, "edge-1");
   source.publish({ "shop/a": "bad" });
-  await until(() => source.events.includes(`nack ${ENTRIES} shop/a: it is bad`), "the reason");
+  await until(
+    () => source.events.includes(`nack ${ENTRIES} shop/a: it is bad`),
+    "the NACK arrives",
+  );
   assertEquals(bench.entries("edge-1"), undefined);
   source.publish({ "shop/a": "good" });
-  await until(() => bench.entries("edge-1")?.["shop/a"] === "good", "the repaired one is kept");
+  await until(() => bench.entries("edge-1")?.["shop/a"] === "good", "the corrected push is stored");
 });
 
-Deno.test("receiver: two sources have a set each", async () => {
+Deno.test("receiver: stores the resources of each source separately", async () => {
   await using bench = await Bench.start();
   await using one = new OwnSource(bench.serving.port, "edge-1");
   await using two = new OwnSource(bench.serving.port, "edge-2");
   one.publish({ "shop/a": "1" });
   two.publish({ "shop/a": "2" });
-  await until(() => bench.entries("edge-1") !== undefined, "one's set");
-  await until(() => bench.entries("edge-2") !== undefined, "two's set");
+  await until(() => bench.entries("edge-1") !== undefined, "edge-1's push is stored");
+  await until(() => bench.entries("edge-2") !== undefined, "edge-2's push is stored");
   assertEquals([bench.entries("edge-1"), bench.entries("edge-2")], [
     { "shop/a": "1" },
     { "shop/a": "2" },
   ]);
 });
 
-Deno.test("receiver: requests come first, each push is answered after it was saved, the trigger as Istio does", async () => {
+Deno.test("receiver: sends requests first, NACKs the trigger like Istio, and ACKs after saving", async () => {
   await using bench = await Bench.start();
   const saving = Promise.withResolvers<void>();
   bench.saving = saving.promise;
@@ -58,17 +64,17 @@ Deno.test("receiver: requests come first, each push is answered after it was sav
   assertEquals(source.said.slice(0, 2), [`? ${ENTRIES}`, `? ${WORKLOADS}`]);
   assertEquals(source.requests[0]!.sinkNode!.id, "receiver-1");
   source.push("1", ["shop/a@1"]);
-  await until(() => bench.log.includes("push 1 accepted"), "it is judged");
+  await until(() => bench.log.includes("push 1 accepted"), "the push is validated");
   assertEquals(source.said.length, 3);
   saving.resolve();
   await source.hears("+ 1");
   assertEquals(bench.entries("127.0.0.1"), { "shop/a": "1" });
   source.push("2", ["shop/b@1"], { collection: "k8s/apps/v1/deployments" });
   await source.hears("- 2 12 unsupported collection k8s/apps/v1/deployments");
-  assertEquals(bench.log.filter((line) => line.includes(" 2 ")), [], "it is nobody's push");
+  assertEquals(bench.log.filter((line) => line.includes(" 2 ")), [], "the push is not reported");
 });
 
-Deno.test("receiver: who may not come hears why, and nobody is connected", async () => {
+Deno.test("receiver: rejects an unauthorized source with a reason", async () => {
   const from = [{ source: "edge-*", namespaces: ["shop"] }];
   const naming = {
     tokens: () => new TokenIndex([["edge-a", "secret"]]),
@@ -97,14 +103,14 @@ Deno.test("receiver: who may not come hears why, and nobody is connected", async
   assertEquals([name, namedBy, namespaces, address], ["edge-a", "token", ["shop"], "127.0.0.1"]);
 });
 
-Deno.test("receiver: a source that the registry turns away hears the reason", async () => {
+Deno.test("receiver: forwards the registry's reason for rejecting a source", async () => {
   await using bench = await Bench.start();
   bench.refused = "there are too many sources";
   await using source = new RawSource(bench.serving.port);
   assertEquals(await source.call.ended(), { code: 7, details: "there are too many sources" });
 });
 
-Deno.test("receiver: a second stream of one name takes the place of the first", async () => {
+Deno.test("receiver: a second stream with the same name replaces the first", async () => {
   await using bench = await Bench.start();
   await using first = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   await first.hears(`? ${ENTRIES}`);
@@ -120,13 +126,16 @@ Deno.test("receiver: a second stream of one name takes the place of the first", 
   assertEquals(bench.sources.get("edge-1")!.streams, 1);
 });
 
-Deno.test("receiver: two sources of one name that keep taking each other's place: the one that has it stays", async () => {
+Deno.test("receiver: keeps the current stream if two sources keep replacing each other", async () => {
   const clock = new FakeClock();
   await using bench = await Bench.start({ clock });
   await using sources = new AsyncDisposableStack();
   const dial = async () => {
     const source = sources.use(new RawSource(bench.serving.port, { "x-pinnace-instance": "edge" }));
-    await until(() => source.said.length > 0 || source.call.status !== undefined, "an answer");
+    await until(
+      () => source.said.length > 0 || source.call.status !== undefined,
+      "a request or a status arrives",
+    );
     return source;
   };
   let current = await dial();
@@ -152,13 +161,13 @@ Deno.test("receiver: two sources of one name that keep taking each other's place
   assertEquals((await dial()).call.status, undefined);
 });
 
-Deno.test("receiver: what an ended stream was still saving is not acknowledged, and not applied", async () => {
+Deno.test("receiver: neither applies nor ACKs a push whose stream ends while saving", async () => {
   await using bench = await Bench.start();
   const saving = Promise.withResolvers<void>();
   bench.saving = saving.promise;
   await using first = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   first.push("1", ["shop/old@1"]);
-  await until(() => bench.log.includes("push 1 accepted"), "it is judged");
+  await until(() => bench.log.includes("push 1 accepted"), "the push is validated");
   bench.saving = undefined;
   await using second = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   await first.call.ended();
@@ -171,7 +180,7 @@ Deno.test("receiver: what an ended stream was still saving is not acknowledged, 
   assertEquals(bench.log.filter((line) => line.startsWith("acked")), ["acked 1", "acked 2"]);
 });
 
-Deno.test("receiver: a trigger is answered while a push is judged", async () => {
+Deno.test("receiver: answers a trigger while validating a push", async () => {
   const judging = Promise.withResolvers<void>();
   await using bench = await Bench.start({
     validate: async (...args) => {
@@ -182,14 +191,14 @@ Deno.test("receiver: a trigger is answered while a push is judged", async () => 
   await using source = new RawSource(bench.serving.port);
   source.push("1").push("", [], { collection: "$triggerCollection" });
   await source.hears("-  12 unsupported collection $triggerCollection");
-  source.call.send(new Uint8Array()); // as before April 2019
+  source.call.send(new Uint8Array()); // The trigger that Istio sent before April 2019.
   await source.hears("-  12 unsupported collection ");
   assert(!source.said.includes("+ 1"));
   judging.resolve();
   await source.hears("+ 1");
 });
 
-Deno.test("receiver: a source that never answers keeps its stream and holds nobody up", async () => {
+Deno.test("receiver: a silent source keeps its stream and does not block others", async () => {
   await using bench = await Bench.start();
   await using silent = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
   await silent.hears(`? ${WORKLOADS}`);
@@ -204,7 +213,7 @@ Deno.test("receiver: a source that never answers keeps its stream and holds nobo
   ]);
 });
 
-Deno.test("receiver: a source that leaves while its push is judged leaves nothing behind", async () => {
+Deno.test("receiver: discards a push if the source disconnects during validation", async () => {
   const judging = Promise.withResolvers<void>();
   let aborted = false;
   await using bench = await Bench.start({
@@ -217,9 +226,9 @@ Deno.test("receiver: a source that leaves while its push is judged leaves nothin
   {
     await using source = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
     source.push("1", ["shop/a@1"]);
-    await until(() => bench.receiver.list()[0]?.bytesReceived! > 0, "it came");
+    await until(() => bench.receiver.list()[0]?.bytesReceived! > 0, "the push arrives");
   }
-  await until(() => bench.sources.get("edge-1")!.streams === 0, "the stream is over");
+  await until(() => bench.sources.get("edge-1")!.streams === 0, "the stream has ended");
   assert(aborted);
   judging.resolve();
   await using next = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
@@ -229,7 +238,7 @@ Deno.test("receiver: a source that leaves while its push is judged leaves nothin
   assertEquals(bench.log.filter((line) => line.includes(" 1")), []);
 });
 
-Deno.test("receiver: disposing it while a push is judged ends the streams and waits for the judge", async () => {
+Deno.test("receiver: disposal ends the streams and waits for running validations", async () => {
   const judging = Promise.withResolvers<void>();
   const bench = await Bench.start({
     validate: async (bytes, options, signal) => {
@@ -239,7 +248,7 @@ Deno.test("receiver: disposing it while a push is judged ends the streams and wa
   });
   await using source = new RawSource(bench.serving.port);
   source.push("1", ["shop/a@1"]);
-  await until(() => bench.receiver.list()[0]?.bytesReceived! > 0, "it came");
+  await until(() => bench.receiver.list()[0]?.bytesReceived! > 0, "the push arrives");
   let disposed = false;
   const disposing = bench.receiver[Symbol.asyncDispose]().then(() => disposed = true);
   assertEquals(await source.call.ended(), { code: 14, details: "shutting down" });
@@ -252,7 +261,7 @@ Deno.test("receiver: disposing it while a push is judged ends the streams and wa
   await bench[Symbol.asyncDispose]();
 });
 
-Deno.test("receiver: status tells of each stream who, from where, since when, and what of each collection", async () => {
+Deno.test("receiver: reports each stream's source, address, start time and collections", async () => {
   await using bench = await Bench.start();
   const before = Date.now();
   await using source = new RawSource(bench.serving.port, { "x-pinnace-instance": "edge-1" });
@@ -275,7 +284,7 @@ Deno.test("receiver: status tells of each stream who, from where, since when, an
   });
   assert(lastPushAt! >= info!.openedAt);
   await source[Symbol.asyncDispose]();
-  await until(() => bench.log.includes("closed edge-1: left"), "its end is told");
+  await until(() => bench.log.includes("closed edge-1: left"), "the close is reported");
   assertEquals(bench.log, [
     "opened edge-1",
     "push 1 accepted",

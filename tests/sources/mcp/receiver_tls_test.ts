@@ -9,7 +9,7 @@ import { Bench, ENTRIES, RawSource } from "./receiving_bench.ts";
 import { Call } from "../../server/serving.ts";
 import { now } from "../../net/sockets.ts";
 
-/** A client that dials with TLS and shows a certificate if it has one. */
+/** A TLS client with an optional client certificate. */
 class SecureCaller implements Disposable {
   readonly #client: grpc.Client;
 
@@ -33,7 +33,7 @@ class SecureCaller implements Disposable {
   }
 }
 
-Deno.test("receiver: over TLS a certificate names the source, else a token does, else nobody comes", async () => {
+Deno.test("receiver: over TLS, names a source by certificate, then token, and requires one", async () => {
   await using authority = await Authority.create("Test Authority");
   await using folder = await TempFolder.create();
   const server = await authority.issue({ names: "DNS:localhost" });

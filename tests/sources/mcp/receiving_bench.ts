@@ -1,6 +1,6 @@
 /**
- * A receiver on a loopback port, with a judge and a registry of sources that the test can steer; and
- * sources that dial it: our own, and one that says whatever the test wants.
+ * Fixtures for receiver tests: a receiver on a loopback port with a fake validator and registry, a
+ * Pinnace dial-out, and a scripted source.
  *
  * @module
  */
@@ -31,21 +31,21 @@ import { resourceOf, snapshotOf } from "../../protocol/fixtures.ts";
 import { type Call, Caller, Serving } from "../../server/serving.ts";
 import { now, until } from "../../net/sockets.ts";
 
-/** Collection of service entries. */
+/** The ServiceEntry collection. */
 export const ENTRIES = KINDS[0]!.collection;
 
-/** Collection of workload entries. */
+/** The WorkloadEntry collection. */
 export const WORKLOADS = KINDS[1]!.collection;
 
-/** What the registry of a bench keeps of a source. */
+/** The fake registry's state for one source. */
 export interface Kept {
-  /** By collection and name, the source's versions. */
+  /** Upstream versions by collection and resource name. */
   readonly held: Map<string, Record<string, string>>;
   streams: number;
   end: ((reason: string) => void) | undefined;
 }
 
-/** Judges a push as ours does, but refuses resources of which the version is `bad`. */
+/** A fake validator that rejects a push if any resource has the version `bad`. */
 export const judge: PushValidator = (bytes) => {
   let push: Resources;
   try {
@@ -77,7 +77,7 @@ export const judge: PushValidator = (bytes) => {
   return Promise.resolve(judgement);
 };
 
-/** A receiver and what it works with. */
+/** A receiver with a fake registry and a log of observer calls. */
 export class Bench implements AsyncDisposable {
   readonly serving: Serving;
   readonly receiver: Receiver;
@@ -86,9 +86,9 @@ export class Bench implements AsyncDisposable {
   readonly connected: SourceStreamInfo[] = [];
   readonly log: string[] = [];
   cautious = false;
-  /** Where set, a push cannot be saved, for this reason. */
+  /** If set, saving a push fails with this reason. */
   unsaved: string | undefined;
-  /** Where set, a push is saved only when this resolves. */
+  /** If set, saving a push waits for this promise. */
   saving: Promise<void> | undefined;
   refused: string | undefined;
 
@@ -121,7 +121,7 @@ export class Bench implements AsyncDisposable {
     return new Bench(await Serving.start(), options);
   }
 
-  /** What is held of a source's service entries, by name its version. */
+  /** Returns the upstream versions of a source's ServiceEntries, by name. */
   entries(source: string): Record<string, string> | undefined {
     return this.sources.get(source)?.held.get(ENTRIES);
   }
@@ -154,7 +154,9 @@ export class Bench implements AsyncDisposable {
             if (signal.aborted) return { ok: false, message: "too late" };
             const { head: { type, incremental }, resources, removed } = push;
             const set = incremental ? { ...kept.held.get(type) } : {};
-            for (const { resource, upstreamVersion: told } of resources) set[resource.name] = told;
+            for (const { resource, upstreamVersion } of resources) {
+              set[resource.name] = upstreamVersion;
+            }
             for (const name of removed) delete set[name];
             kept.held.set(type, set);
             return { ok: true };
@@ -170,12 +172,12 @@ export class Bench implements AsyncDisposable {
   }
 }
 
-/** A source that says what the test wants. */
+/** An MCP source whose messages are scripted by the test. */
 export class RawSource implements AsyncDisposable {
   readonly #own: Caller | undefined;
   readonly call: Call;
 
-  /** With `caller`, another stream on that one's connection. */
+  /** Opens the stream on the connection of `caller` if given, otherwise on a new connection. */
   constructor(
     port: number,
     headers: Readonly<Record<string, string>> = {},
@@ -192,7 +194,7 @@ export class RawSource implements AsyncDisposable {
     return this.call.received.map((bytes) => requestResourcesCodec.decode(bytes));
   }
 
-  /** Requests as short texts: `? collection`, `+ nonce`, `- nonce code message`. */
+  /** Requests formatted as `? collection`, `+ nonce` (ACK) or `- nonce code message` (NACK). */
   get said(): string[] {
     return this.requests.map(({ collection, responseNonce, errorDetail }) => {
       if (errorDetail !== undefined) {
@@ -214,9 +216,9 @@ export class RawSource implements AsyncDisposable {
     return this;
   }
 
-  /** Waits for a request that reads so. */
+  /** Waits for a request with the given formatted text. */
   async hears(text: string): Promise<void> {
-    await until(() => this.said.includes(text), `${text} is said; ${this.said}`);
+    await until(() => this.said.includes(text), `${text} is received; got ${this.said}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -238,7 +240,7 @@ export class OwnSource implements AsyncDisposable {
   readonly #dialer: SinkDialer;
   readonly events: string[] = [];
 
-  /** With several ports, the sink's name has one address for each. */
+  /** Given several ports, the sink's host name resolves to one address per port. */
   constructor(ports: number | readonly number[], instance: string) {
     const routes = new Map([ports].flat().map((port, i) => [`192.0.2.${i + 1}`, port]));
     this.#sessions = new Sessions({
@@ -262,7 +264,7 @@ export class OwnSource implements AsyncDisposable {
     this.#dialer = new SinkDialer({ ...at, heartbeat: 30_000, collections: [], wave: 1 }, {
       sessions: this.#sessions,
       clock: systemClock,
-      random: () => 1, // the shortest back-off
+      random: () => 1, // Selects the shortest backoff.
       collections: () => collectionResolver({ unknownCollection: "empty" }),
       resolve: () => Promise.resolve([...routes.keys()]),
       instance,
@@ -281,7 +283,7 @@ export class OwnSource implements AsyncDisposable {
     return this.#dialer.status();
   }
 
-  /** Makes these the service entries. */
+  /** Replaces the published ServiceEntries, given as versions by name. */
   publish(entries: Readonly<Record<string, string>>): void {
     const resources = Object.entries(entries).map(([name, version]) => ({
       name,

@@ -3,7 +3,7 @@ import { SourceHistory } from "../../../lib/sources/mcp/source_history.ts";
 
 const HOUR = 3_600_000;
 
-Deno.test("source memory: a stream given up at a collection, and another by the same connection, tell", () => {
+Deno.test("source history: skips a collection if the stream reopens on the same connection", () => {
   const memory = new SourceHistory();
   memory.opened("a:1", 0);
   memory.end({ abrupt: true, unanswered: "A" }, 5);
@@ -15,7 +15,7 @@ Deno.test("source memory: a stream given up at a collection, and another by the 
   assertEquals(memory.skip.size, 0);
 });
 
-Deno.test("source memory: by other connections, three streams in a row at the same collection tell, for a while", () => {
+Deno.test("source history: briefly skips a collection after three lost connections in a row", () => {
   const memory = new SourceHistory();
   const learned = [1, 2, 3, 4].map((port) => {
     memory.opened(`a:${port}`, port);
@@ -26,7 +26,7 @@ Deno.test("source memory: by other connections, three streams in a row at the sa
   assertEquals(learned, [[], [], [], [["A", 4 + 60_000]]]);
 });
 
-Deno.test("source memory: a stream that ends where a collection was asked for again makes the doubt last longer", () => {
+Deno.test("source history: doubles the skip time after each failed retry, up to an hour", () => {
   const memory = new SourceHistory();
   memory.opened("a:1", 0);
   for (const port of [2, 3, 4]) {
@@ -40,10 +40,10 @@ Deno.test("source memory: a stream that ends where a collection was asked for ag
   });
   assertEquals(lasts, [2, 4, 8, 16, 32, 60, 60, 60]);
   memory.end({ abrupt: false }, 0);
-  assertEquals(memory.skip.size, 1, "a stream that we ended tells nothing");
+  assertEquals(memory.skip.size, 1, "a stream ended by the receiver changes nothing");
 });
 
-Deno.test("source memory: another collection, or none, begins the count anew", () => {
+Deno.test("source history: resets the count if a stream ends at another collection or none", () => {
   for (const between of ["B", undefined]) {
     const memory = new SourceHistory();
     for (const collection of ["A", "A", between, "A", "A"]) {
@@ -56,7 +56,7 @@ Deno.test("source memory: another collection, or none, begins the count anew", (
   }
 });
 
-Deno.test("source memory: a source that ends stream after stream without answering all is asked with caution", () => {
+Deno.test("source history: becomes cautious after three abrupt ends in a row", () => {
   const memory = new SourceHistory();
   const after = [true, true, false, true, true, true, true, false].map((abrupt) => {
     memory.end({ abrupt }, 0);
@@ -65,7 +65,7 @@ Deno.test("source memory: a source that ends stream after stream without answeri
   assertEquals(after, [false, false, false, false, false, true, true, false]);
 });
 
-Deno.test("source memory: places taken over too often are not given any more, as long as someone tries", () => {
+Deno.test("source history: refuses frequent takeovers until the attempts stop", () => {
   const memory = new SourceHistory();
   const takes = (...times: readonly number[]) => times.map((at) => memory.tryTakeover(at));
   assertEquals(takes(0, 1, 2, 3, 4, 5), [true, true, true, true, true, false]);
@@ -73,7 +73,7 @@ Deno.test("source memory: places taken over too often are not given any more, as
   assertEquals(takes(210_000), [true]);
 });
 
-Deno.test("source memory: places taken over now and then are given", () => {
+Deno.test("source history: allows occasional takeovers", () => {
   const memory = new SourceHistory();
   for (let at = 0; at < 1_000_000; at += 13_000) assertEquals(memory.tryTakeover(at), true);
 });

@@ -47,7 +47,7 @@ function denied(dialled: Dialled, options: Partial<NamingOptions> = {}) {
   return naming;
 }
 
-Deno.test("source name: the certificate's SPIFFE URI first, then its DNS name, the token, the instance, the address", () => {
+Deno.test("source name: prefers SPIFFE URI, DNS name, token, instance, then address", () => {
   const all = {
     uris: ["https://example.org/x", SPIFFE],
     dnsNames: ["fra.edge.example", "other.example"],
@@ -71,7 +71,7 @@ Deno.test("source name: the certificate's SPIFFE URI first, then its DNS name, t
   );
 });
 
-Deno.test("source name: what a source calls itself is told along, whatever it is named by", () => {
+Deno.test("source name: reports a valid instance header alongside the authenticated name", () => {
   const naming = name({ uris: [SPIFFE], instance: "edge-fra-1" });
   assertEquals(naming, {
     kind: "named",
@@ -85,7 +85,7 @@ Deno.test("source name: what a source calls itself is told along, whatever it is
   assert(garbled.kind === "named" && garbled.instance === undefined);
 });
 
-Deno.test("source name: whether a source heeds what is held it says by a header of its own, not by having a name", () => {
+Deno.test("source name: only the x-pinnace-resumes header enables resuming", () => {
   const resumes = (metadata: Readonly<Record<string, readonly string[]>>) => {
     const peer = { address: "192.0.2.7", port: 4321 };
     const naming = nameSource({ peer, metadata }, {
@@ -99,12 +99,12 @@ Deno.test("source name: whether a source heeds what is held it says by a header 
   }
 });
 
-Deno.test("source name: an address is named without its IPv4-mapped form", () => {
+Deno.test("source name: strips the IPv4-mapped prefix from an address", () => {
   assertEquals(named({ address: "::ffff:192.0.2.7" }), ["address", "192.0.2.7"]);
   assertEquals(named({ address: "2001:db8::1" }), ["address", "2001:db8::1"]);
 });
 
-Deno.test("source name: where identity must be proved, neither header nor address will do", () => {
+Deno.test("source name: rejects an instance or address if authentication is required", () => {
   for (const dialled of [{}, { instance: "edge-a" }, { uris: [], instance: "x" }]) {
     const { code, message } = denied(dialled, { allowUnauthenticated: false });
     assertEquals(code, "UNAUTHENTICATED");
@@ -116,15 +116,15 @@ Deno.test("source name: where identity must be proved, neither header nor addres
   ]);
 });
 
-Deno.test("source name: a wrong token is refused, even where none is needed", () => {
+Deno.test("source name: rejects a wrong token even if authentication is optional", () => {
   for (const token of ["aaaa-secreT", "aaaa-secret2", "a", "edge-a"]) {
     const { code, message } = denied({ token, instance: "edge-x" });
     assertEquals(code, "UNAUTHENTICATED");
-    assert(!message.includes(token), "the token is not repeated");
+    assert(!message.includes(token), "the message does not contain the token");
   }
 });
 
-Deno.test("source name: an empty token is nobody's, and where no token is known none is asked after", () => {
+Deno.test("source name: never matches an empty token, and ignores tokens if none is configured", () => {
   const empty = { tokens: () => new TokenIndex([["edge-a", ""]]) };
   assertEquals(denied({ token: "x" }, empty).code, "UNAUTHENTICATED");
   assertEquals(named({ token: "" }, empty), ["address", "192.0.2.7"]);
@@ -134,14 +134,14 @@ Deno.test("source name: an empty token is nobody's, and where no token is known 
   ]);
 });
 
-Deno.test("source name: tokens are asked for at each stream", () => {
+Deno.test("source name: reads the current tokens for every stream", () => {
   let tokens = new TokenIndex([["edge-a", "one"]]);
   assertEquals(named({ token: "one" }, { tokens: () => tokens })[1], "edge-a");
   tokens = new TokenIndex([["edge-a", "two"]]);
   assertEquals(denied({ token: "one" }, { tokens: () => tokens }).code, "UNAUTHENTICATED");
 });
 
-Deno.test("source name: an instance that could be taken for a proved name is refused", () => {
+Deno.test("source name: rejects an instance that is malformed or imitates another kind of name", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     [SPIFFE, /must not be a URI/],
     ["x://y", /must not be a URI/],
@@ -160,20 +160,20 @@ Deno.test("source name: an instance that could be taken for a proved name is ref
   }
 });
 
-Deno.test("source name: no instance makes a name with anything but letters, digits, and -_.", () => {
+Deno.test("source name: names from an instance contain only letters, digits and -_.", () => {
   fc.assert(fc.property(fc.string({ unit: "binary", maxLength: 30 }), (instance) => {
     const naming = name({ instance });
     if (naming.kind === "named") assertMatch(naming.name, /^[\w.-]+$/);
   }));
 });
 
-Deno.test("source name: a certificate's name that would garble a log is refused", () => {
+Deno.test("source name: rejects a certificate name that is unsafe to log", () => {
   for (const uri of ["spiffe://a/\u001b[31m", "spiffe://a/b c", `spiffe://${"a".repeat(2050)}`]) {
     assertEquals(denied({ uris: [uri] }).code, "PERMISSION_DENIED");
   }
 });
 
-Deno.test("source name: the first rule that matches says which namespaces; without rules all are open", () => {
+Deno.test("source name: takes namespaces from the first matching rule, or allows all without rules", () => {
   const from = [
     { source: "spiffe://example.org/edge/*", namespaces: ["shop", "edge-*"] },
     { source: "edge-?", namespaces: ["never"] },
@@ -190,13 +190,13 @@ Deno.test("source name: the first rule that matches says which namespaces; witho
   assertEquals(sourceRule([], "anyone", "token")?.namespaces, []);
 });
 
-Deno.test("source name: a rule for a DNS name counts whatever its case, one for a token does not", () => {
+Deno.test("source name: rules ignore case for DNS names but not for token names", () => {
   const from = [{ source: "Edge-A.example", namespaces: ["a"] }, { source: "*", namespaces: [] }];
   assertEquals(sourceRule(from, "edge-a.example", "dns")?.namespaces, ["a"]);
   assertEquals(sourceRule(from, "edge-a.example", "token")?.namespaces, []);
 });
 
-Deno.test("source name: a source that no rule is for hears its name and which setting decides", () => {
+Deno.test("source name: names the source and receive.from if no rule matches", () => {
   const from = [{ source: "edge-b", namespaces: [] }];
   const { code, message } = denied({ uris: [SPIFFE] }, { from });
   assertEquals(code, "PERMISSION_DENIED");
@@ -204,7 +204,7 @@ Deno.test("source name: a source that no rule is for hears its name and which se
   assertMatch(message, /receive\.from/);
 });
 
-Deno.test("source name: rules match as patterns do", () => {
+Deno.test("source name: rule matching agrees with matchesPattern", () => {
   const text = fc.stringMatching(/^[ab*]{0,5}$/);
   fc.assert(fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), text, (patterns, who) => {
     const from = patterns.map((source, index) => ({ source, namespaces: [`${index}`] }));

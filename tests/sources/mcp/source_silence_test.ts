@@ -31,7 +31,7 @@ Deno.test("source silence: ends a stream 20 s after a missed heartbeat, and not 
   assertEquals(state.result, "no heartbeat from the source for 50 s");
 });
 
-Deno.test("source silence: leaves a source without a valid heartbeat header alone", async () => {
+Deno.test("source silence: ignores a source without a valid heartbeat header", async () => {
   for (const heartbeat of [undefined, "", "0", "-5", "30s", "9".repeat(20)]) {
     const { clock, state } = watched(heartbeat);
     await clock.advance(0);
@@ -39,7 +39,7 @@ Deno.test("source silence: leaves a source without a valid heartbeat header alon
   }
 });
 
-Deno.test("source silence: stops with its stream", async () => {
+Deno.test("source silence: stops watching when the stream ends", async () => {
   const { clock, end, state } = watched("1000");
   end.abort();
   await clock.advance(0);

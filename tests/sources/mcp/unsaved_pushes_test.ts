@@ -12,7 +12,7 @@ function start(retries = new RetryBackoff({ initial: 1000, max: 8000 })) {
   return { clock, over, ended, unsaved };
 }
 
-Deno.test("unsaved: the stream ends after a pause, once, with the first reason", async () => {
+Deno.test("unsaved pushes: ends the stream once, after a delay, with the first reason", async () => {
   const { clock, ended, unsaved } = start();
   unsaved.add("A", "no space");
   unsaved.add("A", "still none");
@@ -23,7 +23,7 @@ Deno.test("unsaved: the stream ends after a pause, once, with the first reason",
   assertEquals(ended, ["reconnect and resend: no space"]);
 });
 
-Deno.test("unsaved: it does not end where every collection was saved after all", async () => {
+Deno.test("unsaved pushes: keeps the stream only if every collection is saved later", async () => {
   const { clock, ended, unsaved } = start();
   unsaved.add("A", "no space");
   unsaved.add("B", "no space");
@@ -32,12 +32,12 @@ Deno.test("unsaved: it does not end where every collection was saved after all",
   await clock.pass(60_000);
   assertEquals(ended, []);
   unsaved.add("A", "no space");
-  unsaved.delete("B"); // which says nothing about A
+  unsaved.delete("B"); // A is still unsaved.
   await clock.pass(60_000);
   assertEquals(ended.length, 1);
 });
 
-Deno.test("unsaved: a stream that is over is not ended", async () => {
+Deno.test("unsaved pushes: does not end a stream that has already ended", async () => {
   const { clock, over, ended, unsaved } = start();
   unsaved.add("A", "no space");
   over.abort();

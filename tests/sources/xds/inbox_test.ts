@@ -11,7 +11,7 @@ function nonces(inbox: PullInbox): string[] {
   return all;
 }
 
-Deno.test("pull inbox: of full responses only the newest of a type waits, in the order of coming", () => {
+Deno.test("pull inbox: keeps only the newest full response per type, in arrival order", () => {
   const inbox = new PullInbox("sotw");
   inbox.put(response("a", "1"));
   inbox.put(response("b", "2"));
@@ -19,13 +19,13 @@ Deno.test("pull inbox: of full responses only the newest of a type waits, in the
   assertEquals(nonces(inbox), ["2", "3"]);
 });
 
-Deno.test("pull inbox: differences all wait, in order", () => {
+Deno.test("pull inbox: keeps every delta response in order", () => {
   const inbox = new PullInbox("delta");
   for (const nonce of ["1", "2", "3"]) inbox.put(response("a", nonce));
   assertEquals(nonces(inbox), ["1", "2", "3"]);
 });
 
-Deno.test("pull inbox: bytes are bounded, a single response is not; taking makes room", () => {
+Deno.test("pull inbox: limits queued bytes but admits a single oversized response", () => {
   const inbox = new PullInbox("delta");
   assert(inbox.put(response("a", "1", 65 << 20)));
   assert(!inbox.put(response("a", "2")));
@@ -35,13 +35,13 @@ Deno.test("pull inbox: bytes are bounded, a single response is not; taking makes
   assert(!inbox.put(response("a", "5")));
 });
 
-Deno.test("pull inbox: what is superseded makes room", () => {
+Deno.test("pull inbox: superseded responses do not count toward the byte limit", () => {
   const inbox = new PullInbox("sotw");
   for (let i = 0; i < 10; i++) assert(inbox.put(response("a", `${i}`, 40 << 20)));
   assertEquals(nonces(inbox), ["9"]);
 });
 
-Deno.test("pull inbox: the number of responses is bounded", () => {
+Deno.test("pull inbox: limits the number of queued responses", () => {
   const inbox = new PullInbox("delta");
   let taken = 0;
   while (taken < 5000 && inbox.put(response("a", `${taken}`, 0))) taken++;

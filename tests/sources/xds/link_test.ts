@@ -5,7 +5,7 @@ import { PullBench, sotwBench, TARGET } from "./pulling.ts";
 const DELTA = ADS_PATHS.delta;
 const SOTW = ADS_PATHS.sotw;
 
-Deno.test("pull: the configured headers and our instance go along", async () => {
+Deno.test("pull link: sends the configured headers and the instance name", async () => {
   await using bench = new PullBench();
   await bench.start();
   assertEquals(bench.dialled, [{
@@ -22,7 +22,7 @@ for (
     "RESOURCE_EXHAUSTED: received message larger than max (5000000 vs. 4194304)",
   ]
 ) {
-  Deno.test(`pull: a server that answers the delta variant with ${failure.split(":")[0]} is asked for all there is`, async () => {
+  Deno.test(`pull link: falls back to state-of-the-world if delta fails with ${failure.split(":")[0]}`, async () => {
     await using bench = new PullBench();
     (await bench.start()).fail(failure);
     await bench.pass(100);
@@ -31,11 +31,11 @@ for (
     bench.stream.respond("n1", ["shop/a@1"]);
     await bench.rest();
     assertEquals(bench.registry.names(), ["shop/a"]);
-    // it stays so while the server only hangs up …
+    // The fallback persists if the server only closes the stream.
     bench.stream.leave();
     await bench.pass(1000);
     assertEquals(bench.stream.path, SOTW);
-    // … and is tried again when it was away
+    // Delta is retried after the server was unavailable.
     assertEquals(bench.streams.length, 3);
     bench.stream.fail("UNAVAILABLE: gone");
     await bench.pass(2000);
@@ -43,7 +43,7 @@ for (
   });
 }
 
-Deno.test("pull: a server that never answers is dialled anew, first for all there is", async () => {
+Deno.test("pull link: alternates between variants if the server never responds", async () => {
   await using bench = new PullBench();
   await bench.start();
   await bench.pass(30_100);
@@ -53,7 +53,7 @@ Deno.test("pull: a server that never answers is dialled anew, first for all ther
   assertEquals(bench.streams.map(({ path }) => path), [DELTA, SOTW, DELTA]);
 });
 
-Deno.test("pull: a stream that says nothing more after the first response is left alone while its connection lives", async () => {
+Deno.test("pull link: keeps an idle stream open after the first response", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   stream.respond("n1");
@@ -61,7 +61,7 @@ Deno.test("pull: a stream that says nothing more after the first response is lef
   assertEquals([bench.streams.length, stream.signal.aborted], [1, false]);
 });
 
-Deno.test("pull: a server that is away is dialled for ever, ever slower, and nothing is taken away", async () => {
+Deno.test("pull link: retries indefinitely with backoff and keeps the pulled resources", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("n1", ["shop/a@1"]);
   await bench.rest();
@@ -79,7 +79,7 @@ Deno.test("pull: a server that is away is dialled for ever, ever slower, and not
   assertEquals([status!.state.kind, status!.lastError], ["waiting", "connection refused"]);
 });
 
-Deno.test("pull: where an address serves none of Istio's types the next is tried, and all again later", async () => {
+Deno.test("pull link: skips an address without Istio types and retries all addresses later", async () => {
   await using bench = new PullBench();
   bench.addresses = ["192.0.2.1", "192.0.2.2"];
   await bench.start();
@@ -88,10 +88,10 @@ Deno.test("pull: where an address serves none of Istio's types the next is tried
     while (bench.dialled.at(-1)!.host === host) {
       const before = bench.dialled.length;
       const asked = bench.stream.requests().map(({ typeUrl }) => typeUrl);
-      assert(asked.length > 0, `${host} is asked`);
+      assert(asked.length > 0, `${host} receives a request`);
       bench.stream.fail(`INVALID_ARGUMENT: unsupported type ${asked.join(" ")}`);
       await bench.pass(200);
-      if (bench.dialled.length === before) return; // nobody is dialled any more
+      if (bench.dialled.length === before) return; // No address is left to dial.
     }
   };
   await refuseAll();
@@ -105,7 +105,7 @@ Deno.test("pull: where an address serves none of Istio's types the next is tried
   assertEquals(bench.dialled.slice(before).map(({ host }) => host), ["192.0.2.1"]);
 });
 
-Deno.test("pull: only a stream that held starts the back-off anew", async () => {
+Deno.test("pull link: resets the backoff only after a stream has stayed up for 30 s", async () => {
   await using bench = new PullBench();
   await bench.start();
   const delays = () => bench.log.map((line) => /for (\d+)/.exec(line)?.[1]).filter(Boolean);
@@ -122,7 +122,7 @@ Deno.test("pull: only a stream that held starts the back-off anew", async () => 
   assertEquals(delays(), ["1000", "2000", "4000", "1000"]);
 });
 
-Deno.test("pull: where one address fails, the next behind the name is tried", async () => {
+Deno.test("pull link: tries the next resolved address after a failure", async () => {
   await using bench = new PullBench();
   bench.addresses = ["192.0.2.1", "192.0.2.2"];
   bench.dial = (host) => host === "192.0.2.1" ? Promise.reject(new Error("refused")) : undefined;
@@ -132,7 +132,7 @@ Deno.test("pull: where one address fails, the next behind the name is tried", as
   assertEquals(bench.streams.length, 1);
 });
 
-Deno.test("pull: what was learned of one address is not held against another", async () => {
+Deno.test("pull link: tracks server capabilities per address", async () => {
   await using bench = new PullBench();
   bench.addresses = ["192.0.2.1", "192.0.2.2"];
   (await bench.start()).fail("UNIMPLEMENTED: no delta");
@@ -143,7 +143,7 @@ Deno.test("pull: what was learned of one address is not held against another", a
   assertEquals([bench.dialled.at(-1)!.host, bench.stream.path], ["192.0.2.2", DELTA]);
 });
 
-Deno.test("pull: a proxy looks the name up itself", async () => {
+Deno.test("pull link: leaves DNS resolution to the proxy", async () => {
   await using bench = new PullBench();
   bench.addresses = new Error("no DNS here");
   await bench.start({ ...TARGET, proxy: { host: "proxy.example", port: 3128 } });
@@ -151,7 +151,7 @@ Deno.test("pull: a proxy looks the name up itself", async () => {
   assertEquals(bench.pulls.status()[0]!.address, "upstream.example:15010");
 });
 
-Deno.test("pull: an attempt that hangs is given up after 10 s", async () => {
+Deno.test("pull link: times out a connection attempt after 10 s", async () => {
   await using bench = new PullBench();
   bench.dial = () => new Promise(() => {});
   bench.pulls.configure([TARGET]);
@@ -161,7 +161,7 @@ Deno.test("pull: an attempt that hangs is given up after 10 s", async () => {
   assertEquals(bench.dialled.length, 2);
 });
 
-Deno.test("pull: a name that does not resolve is tried again", async () => {
+Deno.test("pull link: retries a failed DNS lookup", async () => {
   await using bench = new PullBench();
   bench.addresses = new Error("no such host");
   bench.pulls.configure([TARGET]);
@@ -172,7 +172,7 @@ Deno.test("pull: a name that does not resolve is tried again", async () => {
   assertEquals(bench.streams.length, 1);
 });
 
-Deno.test("pull: a look-up that hangs, or finds nothing, is no end of pulling", async () => {
+Deno.test("pull link: reports a DNS lookup that hangs or returns no address", async () => {
   let found: Promise<string[]> = new Promise(() => {});
   await using bench = new PullBench({ resolve: () => found });
   bench.pulls.configure([TARGET]);
@@ -186,7 +186,7 @@ Deno.test("pull: a look-up that hangs, or finds nothing, is no end of pulling", 
   assertEquals(bench.dialled, []);
 });
 
-Deno.test("pull: a registry that does not take the source in says why, and is asked again later", async () => {
+Deno.test("pull link: reports a rejection by the registry and retries", async () => {
   await using bench = new PullBench();
   bench.registry.refuse = "two settings name it";
   await bench.start();
@@ -197,7 +197,7 @@ Deno.test("pull: a registry that does not take the source in says why, and is as
   assertEquals(bench.registry.connected, 1);
 });
 
-Deno.test("pull: the registry can end a stream", async () => {
+Deno.test("pull link: the registry can end a stream", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   bench.registry.introductions[0]!.end("another stream of the same name");
@@ -206,7 +206,7 @@ Deno.test("pull: the registry can end a stream", async () => {
   assertEquals(bench.registry.connected, 0);
 });
 
-Deno.test("pull: unchanged servers are left alone, changed ones dialled anew, those gone ended", async () => {
+Deno.test("pull link: redials changed servers, keeps unchanged ones and closes removed ones", async () => {
   await using bench = new PullBench();
   const other = { ...TARGET, url: "xds://other.example:15010", host: "other.example" };
   await bench.start(TARGET, other);
@@ -222,7 +222,7 @@ Deno.test("pull: unchanged servers are left alone, changed ones dialled anew, th
   assertExists(bench.streams[1]!.ended);
 });
 
-Deno.test("pull: disposing while dialling, waiting and up ends everything", async () => {
+Deno.test("pull link: disposal stops a link that is dialling, waiting or up", async () => {
   for (const moment of ["dialling", "waiting", "up"]) {
     const bench = new PullBench();
     if (moment === "dialling") bench.dial = () => new Promise(() => {});
@@ -239,10 +239,10 @@ Deno.test("pull: disposing while dialling, waiting and up ends everything", asyn
   }
 });
 
-Deno.test("pull: what was learned of a server is forgotten when it cannot be reached", async () => {
+Deno.test("pull link: resets the capabilities of an unreachable server", async () => {
   await using bench = await sotwBench();
   bench.dial = () => Promise.reject(new Error("connection refused"));
-  bench.stream.leave(); // which alone forgets nothing
+  bench.stream.leave(); // Closing the stream alone does not reset the capabilities.
   await bench.pass(1000);
   bench.dial = undefined;
   await bench.pass(4000);

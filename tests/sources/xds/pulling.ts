@@ -1,6 +1,5 @@
 /**
- * What pulling works with in tests: a registry in memory, servers whose streams are the test's, a clock
- * that the test moves.
+ * Fixtures for xDS source tests: an in-memory registry, fake server streams and a fake clock.
  *
  * @module
  */
@@ -31,10 +30,10 @@ import {
 import { mcpResource } from "../../ingest/pushes.ts";
 import { FakeClock, FakeStream, settle } from "../../net/fakes.ts";
 
-/** The type that tests serve. */
+/** The default type URL of responses. */
 export const SERVICE_ENTRY = "networking.istio.io/v1/ServiceEntry";
 
-/** Where tests pull from, unless they say otherwise. */
+/** The default pull target. */
 export const TARGET: PullTarget = {
   url: "xds://upstream.example:15010",
   host: "upstream.example",
@@ -44,14 +43,14 @@ export const TARGET: PullTarget = {
 
 type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
-/** Keeps what each source gave, by kind: name → the source's version. */
+/** Stores each source's resources by kind, as a map from name to upstream version. */
 export class MemoryRegistry implements SourceRegistry {
   readonly sets = new Map<string, Map<string, Map<string, string>>>();
   readonly log: string[] = [];
   readonly introductions: SourceStreamInfo[] = [];
   connected = 0;
   refuse: string | undefined;
-  /** What takes come to, in place of being kept. */
+  /** If set, `take` fails with this message and stores nothing. */
   fault: string | undefined;
 
   connect(source: SourceStreamInfo): SourceConnection | { readonly refused: string } {
@@ -71,7 +70,7 @@ export class MemoryRegistry implements SourceRegistry {
     };
   }
 
-  /** Names that a source gave, of a kind. */
+  /** Returns the sorted names of a source's resources of one kind. */
   names(kind = "ServiceEntry", url = TARGET.url): string[] {
     return [...this.sets.get(url)?.get(kind)?.keys() ?? []].sort();
   }
@@ -83,13 +82,13 @@ export class MemoryRegistry implements SourceRegistry {
     this.log.push(`took ${head.nonce}`);
     const set = new Map(head.incremental ? kinds.get(kindName!) : []);
     for (const name of removed) set.delete(name);
-    for (const { resource, upstreamVersion: told } of resources) set.set(resource.name, told);
+    for (const { resource, upstreamVersion } of resources) set.set(resource.name, upstreamVersion);
     kinds.set(kindName!, set);
     return { ok: true };
   }
 }
 
-/** One stream of a server that is pulled from. */
+/** The server side of a fake ADS stream. */
 export class ServedStream extends FakeStream {
   override readonly path: string;
   #read = 0;
@@ -103,7 +102,7 @@ export class ServedStream extends FakeStream {
     return this.path.endsWith("DeltaAggregatedResources") ? "delta" : "sotw";
   }
 
-  /** Requests written since the last call. */
+  /** Returns the requests written since the last call. */
   requests(): (DiscoveryRequest & DeltaDiscoveryRequest)[] {
     const codec = this.variant === "delta" ? deltaDiscoveryRequestCodec : discoveryRequestCodec;
     const fresh = this.written.slice(this.#read);
@@ -111,12 +110,12 @@ export class ServedStream extends FakeStream {
     return fresh.map((bytes) => codec.decode(bytes) as DiscoveryRequest & DeltaDiscoveryRequest);
   }
 
-  /** Answers, the way of this variant. `names` with a version each: `shop/a@1`. */
+  /** Sends a response in the stream's variant. Each name includes a version, as in `shop/a@1`. */
   respond(nonce: string, names: readonly string[] = [], more: Partial<Response> = {}): void {
     const { type = SERVICE_ENTRY, removed = [], controlPlane = "" } = more;
     const resources = names.map((text) => {
       const [name, version] = text.split("@") as [string, string];
-      // Without a namespace a name is refused.
+      // Validation rejects a name without a namespace.
       const value = mcpResourceCodec.encode(mcpResource(name, undefined, { version }));
       return { name, version, resource: { typeUrl: MCP_RESOURCE_TYPE_URL, value } };
     });
@@ -136,7 +135,7 @@ export class ServedStream extends FakeStream {
     );
   }
 
-  /** The server ends the stream with a status. */
+  /** Ends the stream with an error status. */
   fail(failure: string): void {
     this.failure = failure;
     this.leave();
@@ -149,7 +148,7 @@ interface Response {
   readonly controlPlane: string;
 }
 
-/** Pulls whose servers, addresses and streams are the test's. */
+/** Pull links whose DNS results and streams are controlled by the test. */
 export class PullBench implements AsyncDisposable {
   readonly clock = new FakeClock();
   readonly registry = new MemoryRegistry();
@@ -158,7 +157,7 @@ export class PullBench implements AsyncDisposable {
   readonly log: string[] = [];
   readonly sender = new Sender({ now: () => this.clock.now() });
   addresses: string[] | Error = ["192.0.2.1"];
-  /** What becomes of an attempt, in place of a stream. */
+  /** Overrides the outcome of a dial. If it returns undefined, a fake stream is opened. */
   dial: ((host: string | undefined) => Promise<PushStream> | undefined) | undefined;
   readonly pulls: TaskSet<PullTarget, PullLink>;
 
@@ -202,14 +201,14 @@ export class PullBench implements AsyncDisposable {
     return stream;
   }
 
-  /** Starts to pull; the first stream is open. */
+  /** Starts pulling and returns the newest stream. */
   async start(...targets: PullTarget[]): Promise<ServedStream> {
     this.pulls.configure(targets.length === 0 ? [TARGET] : targets);
     await this.rest();
     return this.stream;
   }
 
-  /** Lets everything happen that needs no time. */
+  /** Runs pending work without advancing the clock. */
   async rest(): Promise<void> {
     const writes = () => this.streams.reduce((sum, { written }) => sum + written.length, 0);
     let before: number;
@@ -219,7 +218,7 @@ export class PullBench implements AsyncDisposable {
     } while (writes() !== before);
   }
 
-  /** Moves time on, and lets everything happen that follows from it. */
+  /** Advances the clock and runs the resulting work. */
   async pass(ms: number): Promise<void> {
     await this.clock.pass(ms);
     await this.rest();
@@ -231,7 +230,7 @@ export class PullBench implements AsyncDisposable {
   }
 }
 
-/** A bench whose server does not know the delta variant. */
+/** Returns a bench whose server does not support delta xDS. */
 export async function sotwBench(): Promise<PullBench> {
   const bench = new PullBench();
   (await bench.start()).fail("UNIMPLEMENTED: unknown method DeltaAggregatedResources");

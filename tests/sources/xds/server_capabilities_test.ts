@@ -19,7 +19,7 @@ function ended(
   return { kind: "ended", ...status, reason: "no", answered: true, unanswered: [], ...more };
 }
 
-/** Knowledge of a server that does not serve the delta variant. */
+/** Returns the capabilities of a server that does not support delta xDS. */
 function sotw(): ServerCapabilities {
   const knowledge = new ServerCapabilities();
   assert(knowledge.learn(ended("UNIMPLEMENTED", { answered: false, unanswered: [NEWEST] }), 0));
@@ -31,7 +31,7 @@ function entryType(knowledge: ServerCapabilities, now = 0): string | undefined {
   return knowledge.types(now).map((one) => one.typeUrl).find((u) => u.endsWith("/ServiceEntry"));
 }
 
-Deno.test("pull knowledge: a delta stream that answered is no reason to leave delta", () => {
+Deno.test("server capabilities: keeps delta once the server has responded on it", () => {
   const knowledge = new ServerCapabilities();
   for (const code of ["UNIMPLEMENTED", "UNKNOWN", "RESOURCE_EXHAUSTED", "OK"] as const) {
     knowledge.learn(ended(code), 0);
@@ -39,7 +39,7 @@ Deno.test("pull knowledge: a delta stream that answered is no reason to leave de
   assertEquals(knowledge.variant, "delta");
 });
 
-Deno.test("pull knowledge: codes that say nothing of the variant or the type teach nothing", () => {
+Deno.test("server capabilities: ignores status codes unrelated to the variant or type", () => {
   for (const code of ["PERMISSION_DENIED", "UNAUTHENTICATED", "CANCELLED", "INTERNAL"] as const) {
     const knowledge = new ServerCapabilities();
     const end = ended(code, { answered: false, unanswered: [NEWEST], reason: `no ${NEWEST}` });
@@ -48,7 +48,7 @@ Deno.test("pull knowledge: codes that say nothing of the variant or the type tea
   }
 });
 
-Deno.test("pull knowledge: a refused type is asked for again an hour later", () => {
+Deno.test("server capabilities: retries a rejected type after an hour", () => {
   const knowledge = sotw();
   const end = ended("INVALID_ARGUMENT", { reason: `${NEWEST}?`, unanswered: [NEWEST] });
   assert(knowledge.learn(end, 1000));
@@ -56,7 +56,7 @@ Deno.test("pull knowledge: a refused type is asked for again an hour later", () 
   assertEquals(entryType(knowledge, HOUR + 1000), NEWEST);
 });
 
-Deno.test("pull knowledge: only types that were not answered are refused, and a name in full counts", () => {
+Deno.test("server capabilities: an error must name an unanswered type exactly to exclude it", () => {
   const knowledge = sotw();
   const reason = `${NEWEST}List and ${OLDER} are not served`;
   const unanswered = [NEWEST, "networking.istio.io/v1/Gateway"];
@@ -64,13 +64,13 @@ Deno.test("pull knowledge: only types that were not answered are refused, and a 
   assertEquals([entryType(knowledge), knowledge.oneByOne], [NEWEST, true]);
 });
 
-Deno.test("pull knowledge: the only type unanswered is the one refused", () => {
+Deno.test("server capabilities: attributes an error to the only unanswered type", () => {
   const knowledge = sotw();
   assert(knowledge.learn(ended("NOT_FOUND", { unanswered: [NEWEST] }), 0));
   assertEquals([entryType(knowledge), knowledge.oneByOne], [OLDER, false]);
 });
 
-Deno.test("pull knowledge: a server without ADS, or one that refuses whatever is asked, is not asked type by type for ever", () => {
+Deno.test("server capabilities: stops probing a server that rejects every type", () => {
   for (const code of ["UNIMPLEMENTED", "UNKNOWN", "INVALID_ARGUMENT", "NOT_FOUND"] as const) {
     const knowledge = sotw();
     let streams = 1;
@@ -84,11 +84,11 @@ Deno.test("pull knowledge: a server without ADS, or one that refuses whatever is
   }
 });
 
-Deno.test("pull knowledge: a server that has little is asked until that is found", () => {
+Deno.test("server capabilities: probes until it finds a served type", () => {
   const knowledge = sotw();
   const hasClient = "networking.istio.io/v1/VirtualService";
   for (let streams = 0;; streams++) {
-    assert(streams < 15, "it is found");
+    assert(streams < 15, "the served type is found");
     const asked = knowledge.types(0).map(({ typeUrl }) => typeUrl);
     const unanswered = knowledge.oneByOne ? asked.slice(0, 1) : asked;
     if (unanswered[0] === hasClient) break;
@@ -96,7 +96,7 @@ Deno.test("pull knowledge: a server that has little is asked until that is found
   }
 });
 
-Deno.test("pull knowledge: all is forgotten when the server was away", () => {
+Deno.test("server capabilities: resets after the server was unavailable", () => {
   const broken: StreamEnd[] = [ended(undefined), ended("UNAVAILABLE")];
   for (const end of [...broken, { kind: "silent", reason: "nothing" }] as const) {
     const knowledge = sotw();
@@ -110,7 +110,7 @@ Deno.test("pull knowledge: all is forgotten when the server was away", () => {
   }
 });
 
-Deno.test("pull knowledge: a server can teach only so much, whatever it does", () => {
+Deno.test("server capabilities: bounds the number of immediate retries", () => {
   const ends = (unanswered: string[]): StreamEnd[] => [
     ended("INVALID_ARGUMENT", { unanswered }),
     ended("INVALID_ARGUMENT", { unanswered, answered: false, reason: unanswered.join() }),
@@ -130,7 +130,7 @@ Deno.test("pull knowledge: a server can teach only so much, whatever it does", (
   }
 });
 
-Deno.test("pull knowledge: other versions are tried from newest to oldest, what was found first", () => {
+Deno.test("server capabilities: tries the known version first, then newest to oldest", () => {
   const knowledge = new ServerCapabilities();
   assertEquals([
     knowledge.fallbackFor(NEWEST),

@@ -1,4 +1,4 @@
-/** Pulling over real connections: from our own server, and from one that does what it likes. */
+/** Tests the xDS source over real connections, against Pinnace's server and scripted servers. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import net from "node:net";
@@ -17,13 +17,16 @@ import { Relay } from "../../net/dial/relay.ts";
 import { at, Downstream, namesOf, Upstream } from "../../server/tiers.ts";
 import { until } from "../../net/sockets.ts";
 
-/** Answers of a Pinnace that has service entries alone: of an empty kind every version is asked for. */
+/**
+ * Number of responses from a Pinnace that has only ServiceEntries. Every version of an empty kind
+ * is requested.
+ */
 const ANSWERS = KINDS.reduce(
   (sum, { kind, versions }) => sum + (kind === "ServiceEntry" ? 1 : versions.length),
   0,
 );
 
-Deno.test("pull, served: from a Pinnace comes all there is, then what changed, and every push is ACKed", async () => {
+Deno.test("pull over TCP: receives the full state, then changes, and ACKs every push", async () => {
   await using upstream = await Upstream.start("upstream");
   await using downstream = new Downstream();
   const target = at(upstream.port);
@@ -40,7 +43,7 @@ Deno.test("pull, served: from a Pinnace comes all there is, then what changed, a
   assertEquals(upstream.events.filter(({ kind }) => kind === "nack" || kind === "stale"), []);
 });
 
-Deno.test("pull, served: after a reconnect only what changed meanwhile is sent", async () => {
+Deno.test("pull over TCP: receives only changes after a reconnect", async () => {
   await using upstream = await Upstream.start("upstream");
   await using downstream = new Downstream();
   const target = at(upstream.port);
@@ -49,24 +52,24 @@ Deno.test("pull, served: after a reconnect only what changed meanwhile is sent",
   downstream.pulls.configure([target]);
   await until(() => upstream.acks === ANSWERS, "every kind is ACKed");
   downstream.pulls.configure([]);
-  await until(() => upstream.streams === 0, "the stream is over");
+  await until(() => upstream.streams === 0, "the stream has ended");
   upstream.publish(entries.slice(2));
   downstream.pulls.configure([target]);
-  await until(() => namesOf(downstream, target).length === 98, "the difference came");
+  await until(() => namesOf(downstream, target).length === 98, "the delta is applied");
   assertEquals(upstream.pushes, [100, 0]);
 });
 
-Deno.test("pull, served: from oneself nothing is taken", async () => {
+Deno.test("pull over TCP: refuses to pull from its own instance", async () => {
   await using upstream = await Upstream.start("one");
   await using downstream = new Downstream("one");
   upstream.publish(converted(3));
   downstream.pulls.configure([at(upstream.port)]);
-  await until(() => downstream.log.length > 0, "it is noticed");
+  await until(() => downstream.log.length > 0, "the loop is detected");
   assertMatch(downstream.log[0]!, /^down: the server is this Pinnace, or another/);
   assertEquals(namesOf(downstream, at(upstream.port)), []);
 });
 
-Deno.test("pull, served: of two that pull from each other, the one whose name comes later gives way", async () => {
+Deno.test("pull over TCP: in a mutual pull, the instance whose name sorts last disconnects", async () => {
   await using a = await Upstream.start("a");
   await using b = await Upstream.start("b");
   const hasClient = (nodeId: string, address: string) =>
@@ -76,34 +79,34 @@ Deno.test("pull, served: of two that pull from each other, the one whose name co
   a.publish(converted(3, "a"));
   b.publish(converted(3, "b"));
   ofA.pulls.configure([at(b.port)]);
-  await until(() => namesOf(ofA, at(b.port)).length === 3, "a has what b gives");
+  await until(() => namesOf(ofA, at(b.port)).length === 3, "a has b's resources");
   ofB.pulls.configure([at(a.port)]);
-  await until(() => ofB.log.some((line) => line.startsWith("down")), "it is noticed");
+  await until(() => ofB.log.some((line) => line.startsWith("down")), "the loop is detected");
   assertMatch(ofB.log.at(-1)!, /^down: the server \(a\) also pulls from this Pinnace \(b\), /);
   assertEquals(namesOf(ofB, at(a.port)), []);
 });
 
-Deno.test("pull, served: where the path goes black the source is away, and dialled anew; what it gave stays", async () => {
+Deno.test("pull over TCP: keeps resources and reconnects after a network black hole", async () => {
   await using upstream = await Upstream.start("upstream");
   await using relay = await Relay.start(upstream.port);
   await using downstream = new Downstream("downstream", { ping: { every: 200, within: 2000 } });
   const target = at(relay.port);
   upstream.publish(converted(3));
   downstream.pulls.configure([target]);
-  await until(() => namesOf(downstream, target).length === 3, "all came");
-  await until(() => relay.pings >= 2, "signs of life are asked for");
+  await until(() => namesOf(downstream, target).length === 3, "all resources arrive");
+  await until(() => relay.pings >= 2, "keepalives are sent");
   assertEquals([downstream.log, downstream.registry.connected], [["up delta"], 1]);
   relay.black = true;
-  await until(() => downstream.log.length > 1, "it is noticed");
+  await until(() => downstream.log.length > 1, "the dead link is detected");
   assertMatch(downstream.log[1]!, /^down: the server did not answer a keepalive within 2 s/);
   assertEquals(downstream.registry.connected, 0);
   assertEquals(namesOf(downstream, target).length, 3);
   relay.black = false;
   upstream.publish(converted(4));
-  await until(() => namesOf(downstream, target).length === 4, "it is pulled from again", 15_000);
+  await until(() => namesOf(downstream, target).length === 4, "the pull resumes", 15_000);
 });
 
-Deno.test("pull, served: tiers that pull from each other come to rest, and send nothing that did not change", async () => {
+Deno.test("pull over TCP: mutually pulling tiers converge without redundant pushes", async () => {
   await using a = await Upstream.start("a");
   await using b = await Upstream.start("b");
   await using ofA = new Downstream("a");
@@ -143,24 +146,24 @@ Deno.test("pull, served: tiers that pull from each other come to rest, and send 
   publish();
   ofA.pulls.configure([at(b.port)]);
   ofB.pulls.configure([at(a.port)]);
-  await until(() => namesOf(ofA, at(b.port)).length === 4, "what a has came back from b");
+  await until(() => namesOf(ofA, at(b.port)).length === 4, "a's resources return from b");
   own.b = converted(6).slice(4);
   publish();
-  await until(() => namesOf(ofB, at(a.port)).length === 6, "what b has came back from a");
-  await until(() => a.acks + b.acks >= 2 * ANSWERS + 2, "all is ACKed");
+  await until(() => namesOf(ofB, at(a.port)).length === 6, "b's resources return from a");
+  await until(() => a.acks + b.acks >= 2 * ANSWERS + 2, "every push is ACKed");
   const before = { pushes: a.pushes.length + b.pushes.length, acks: a.acks + b.acks };
   for (const count of [7, 8]) {
     publish(); // nothing new
     own.b = converted(count).slice(4);
     publish();
-    await until(() => namesOf(ofB, at(a.port)).length === count, "the change went round");
+    await until(() => namesOf(ofB, at(a.port)).length === count, "the change returns to b");
   }
-  await until(() => a.acks + b.acks >= before.acks + 4, "all is ACKed");
-  // Each change goes to the other once and comes back once.
+  await until(() => a.acks + b.acks >= before.acks + 4, "every push is ACKed");
+  // Each change is pushed once in each direction.
   assertEquals(a.pushes.length + b.pushes.length, before.pushes + 4);
 });
 
-/** A server of one variant of ADS. */
+/** Starts a server that implements only one ADS variant. */
 async function serveAds(
   variant: "sotw" | "delta",
   opened: (stream: PushStream) => void,
@@ -170,7 +173,7 @@ async function serveAds(
   return serving;
 }
 
-Deno.test("pull, served: a server without the delta variant is asked for all there is at once", async () => {
+Deno.test("pull over TCP: falls back to state-of-the-world if delta is unimplemented", async () => {
   const asked: string[] = [];
   await using serving = await serveAds("sotw", (stream) => {
     stream.onRequest(() => {
@@ -181,12 +184,12 @@ Deno.test("pull, served: a server without the delta variant is asked for all the
   });
   await using downstream = new Downstream();
   downstream.pulls.configure([at(serving.port)]);
-  await until(() => downstream.log.at(-1) === "up sotw", "it answers");
+  await until(() => downstream.log.at(-1) === "up sotw", "the server responds");
   assertMatch(downstream.log[0]!, /^learned: UNIMPLEMENTED/);
-  await until(() => asked.length > KINDS.length, "its response is ACKed");
+  await until(() => asked.length > KINDS.length, "the response is ACKed");
 });
 
-Deno.test("pull, served: a server that names the type that it refuses is asked for another version", async () => {
+Deno.test("pull over TCP: requests an older version of a type that the server rejects", async () => {
   const streams: PushStream[] = [];
   await using serving = await serveAds("delta", (stream) => {
     streams.push(stream);
@@ -197,19 +200,22 @@ Deno.test("pull, served: a server that names the type that it refuses is asked f
   });
   await using downstream = new Downstream();
   downstream.pulls.configure([at(serving.port)]);
-  await until(() => streams.length === 2, "it is dialled again");
+  await until(() => streams.length === 2, "the source reconnects");
   const types = () => downstream.pulls.status()[0]!.types;
-  await until(() => types()[0]?.type === "networking.istio.io/v1beta1/ServiceEntry", "older asked");
+  await until(
+    () => types()[0]?.type === "networking.istio.io/v1beta1/ServiceEntry",
+    "the older version is requested",
+  );
 });
 
 for (
   const [what, bytes] of [
     ["GOAWAY", [...goaway(0, 0)]],
     ["no HTTP/2", [...new TextEncoder().encode("HTTP/1.1 400 Bad Request\r\n\r\n")]],
-    ["a frame that makes no sense", [...frame(FrameType.pushPromise, 0, 1, new Uint8Array(4))]],
+    ["an invalid frame", [...frame(FrameType.pushPromise, 0, 1, new Uint8Array(4))]],
   ] as const
 ) {
-  Deno.test(`pull, served: a server that answers with ${what} is dialled again, and said why`, async () => {
+  Deno.test(`pull over TCP: reports the failure and redials if the server answers with ${what}`, async () => {
     const sockets: net.Socket[] = [];
     const server = net.createServer((socket) => {
       sockets.push(socket);
@@ -222,7 +228,7 @@ for (
     const downstream = new Downstream();
     try {
       downstream.pulls.configure([at(port)]);
-      await until(() => downstream.log.length >= 2, "it is dialled again", 10_000);
+      await until(() => downstream.log.length >= 2, "the source redials", 10_000);
       assert(downstream.log.every((line) => line.startsWith("down: ")), downstream.log.join());
     } finally {
       await downstream[Symbol.asyncDispose]();

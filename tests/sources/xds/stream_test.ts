@@ -10,7 +10,7 @@ import { PullBench, SERVICE_ENTRY, sotwBench } from "./pulling.ts";
 const DELTA = ADS_PATHS.delta;
 const SOTW = ADS_PATHS.sotw;
 
-Deno.test("pull stream: every kind is asked for in its newest version, by a node as istiod's, delta first", async () => {
+Deno.test("pull stream: requests the newest version of every kind over delta, with istiod's node format", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   assertEquals(stream.path, DELTA);
@@ -25,7 +25,7 @@ Deno.test("pull stream: every kind is asked for in its newest version, by a node
   assertEquals(requests.filter((request) => request.node !== undefined).length, 1);
 });
 
-Deno.test("pull stream: what comes is kept, then ACKed", async () => {
+Deno.test("pull stream: stores and ACKs responses", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   stream.requests();
@@ -47,7 +47,7 @@ Deno.test("pull stream: what comes is kept, then ACKed", async () => {
   assertEquals(status!.types.find(({ type }) => type === SERVICE_ENTRY)?.acks, 2);
 });
 
-Deno.test("pull stream: nothing is ACKed before it is kept", async () => {
+Deno.test("pull stream: does not ACK a response before it is stored", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   stream.requests();
@@ -70,7 +70,7 @@ Deno.test("pull stream: nothing is ACKed before it is kept", async () => {
   assertEquals(bench.stream.requests().map((request) => request.responseNonce), ["n1"]);
 });
 
-Deno.test("pull stream: what breaks a rule is refused as a whole, with the reason, and what was held stays", async () => {
+Deno.test("pull stream: NACKs an invalid response entirely and keeps the previous resources", async () => {
   await using bench = await sotwBench();
   const { stream } = bench;
   stream.respond("n1", ["shop/a@1"]);
@@ -88,7 +88,7 @@ Deno.test("pull stream: what breaks a rule is refused as a whole, with the reaso
   assertEquals(bench.registry.names(), ["shop/c"]);
 });
 
-Deno.test("pull stream: reconnecting says what is held, so that only differences come", async () => {
+Deno.test("pull stream: sends initial_resource_versions on reconnect", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   stream.respond("n1", ["shop/a@1", "shop/b@2"]);
@@ -104,13 +104,13 @@ Deno.test("pull stream: reconnecting says what is held, so that only differences
   assertEquals(bench.registry.names(), ["shop/b", "shop/c"]);
 });
 
-Deno.test("pull stream: a server that pays no heed to what is held is asked for all there is", async () => {
+Deno.test("pull stream: falls back to state-of-the-world if initial versions are ignored", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("n1", ["shop/a@1", "shop/b@1"]);
   await bench.rest();
   bench.stream.fail("UNAVAILABLE: gone");
   await bench.pass(1000);
-  bench.stream.respond("m1", ["shop/b@1"]); // shop/a is gone, and nobody says so
+  bench.stream.respond("m1", ["shop/b@1"]); // The server does not report that shop/a was removed.
   await bench.rest();
   assertEquals(bench.registry.names(), ["shop/a", "shop/b"]);
   await bench.pass(100);
@@ -120,7 +120,7 @@ Deno.test("pull stream: a server that pays no heed to what is held is asked for 
   assertEquals(bench.registry.names(), ["shop/b"]);
 });
 
-Deno.test("pull stream: after a refused difference the next one is not built upon; what is held is said anew", async () => {
+Deno.test("pull stream: reconnects instead of applying a delta after a rejected one", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   stream.respond("n1", ["shop/a@1"]);
@@ -139,7 +139,7 @@ Deno.test("pull stream: after a refused difference the next one is not built upo
   assertEquals(bench.registry.names(), ["shop/a", "shop/b", "shop/c"]);
 });
 
-Deno.test("pull stream: from oneself nothing is taken", async () => {
+Deno.test("pull stream: refuses to pull from its own instance", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   stream.respond("n1", ["shop/a@1"], { controlPlane: "edge-1" });
@@ -148,14 +148,14 @@ Deno.test("pull stream: from oneself nothing is taken", async () => {
   assertStringIncludes(bench.pulls.status()[0]!.lastError!, "the server is this Pinnace");
 });
 
-Deno.test("pull stream: of two that pull from each other, the one whose name comes later gives way", async () => {
+Deno.test("pull stream: in a mutual pull, the instance whose name sorts last disconnects", async () => {
   const clients = new Set(["a", "z"].map((name) => pullNodeId(name)));
   await using bench = new PullBench({ hasClient: (id) => clients.has(id), instance: "m" });
   const stream = await bench.start();
   stream.respond("n1", ["shop/z@1"], { controlPlane: "z" });
   await bench.rest();
   assertEquals(bench.registry.names(), ["shop/z"]);
-  stream.respond("n2", ["shop/b@1"], { controlPlane: "b" }); // which does not pull
+  stream.respond("n2", ["shop/b@1"], { controlPlane: "b" }); // b does not pull from this instance.
   await bench.rest();
   assertEquals(bench.registry.names(), ["shop/b", "shop/z"]);
   stream.respond("n3", ["shop/a@1"], { controlPlane: "a" });
@@ -164,10 +164,10 @@ Deno.test("pull stream: of two that pull from each other, the one whose name com
   assertStringIncludes(bench.pulls.status()[0]!.lastError!, "pull in one direction only");
 });
 
-Deno.test("pull stream: only a client of ADS at the server's own address makes it one that pulls from us", async () => {
+Deno.test("pull stream: detects a mutual pull only from an ADS client at the server's address", async () => {
   const id = pullNodeId("a");
   const sessions: { protocol: ProtocolName; peer: { id: string }; address: string }[] = [
-    { protocol: "ads-delta", peer: { id }, address: "192.0.2.66:4000" }, // a stranger
+    { protocol: "ads-delta", peer: { id }, address: "192.0.2.66:4000" }, // a different address
     { protocol: "mcp-source", peer: { id }, address: "192.0.2.1:4000" },
     { protocol: "ads", peer: { id: pullNodeId("z") }, address: "192.0.2.1:4001" },
   ];
@@ -175,7 +175,7 @@ Deno.test("pull stream: only a client of ADS at the server's own address makes i
     hasClient: (nodeId, address) => hasAdsClient(sessions, nodeId, address),
     instance: "m",
   });
-  const stream = await bench.start(); // of 192.0.2.1
+  const stream = await bench.start(); // The server is 192.0.2.1.
   stream.respond("n1", ["shop/a@1"], { controlPlane: "a" });
   await bench.rest();
   assertEquals([bench.registry.names(), stream.signal.aborted], [["shop/a"], false]);
@@ -185,7 +185,7 @@ Deno.test("pull stream: only a client of ADS at the server's own address makes i
   assertEquals([bench.registry.names(), stream.signal.aborted], [["shop/a"], true]);
 });
 
-Deno.test("pull stream: what was not asked for is neither taken nor answered", async () => {
+Deno.test("pull stream: ignores a response of an unrequested type", async () => {
   await using bench = new PullBench();
   const stream = await bench.start();
   stream.requests();
@@ -209,7 +209,7 @@ Deno.test("pull stream: a flood of types that were not requested ends the stream
   assertStringIncludes(stream.ended!.message, "not requested");
 });
 
-Deno.test("pull stream: a response that cannot be answered, or read, ends the stream with a reason", async () => {
+Deno.test("pull stream: ends with a reason on a malformed response or a missing nonce", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("", ["shop/a@1"]);
   await bench.rest();
@@ -221,7 +221,7 @@ Deno.test("pull stream: a response that cannot be answered, or read, ends the st
   assertEquals(bench.registry.names(), []);
 });
 
-Deno.test("pull stream: of full responses that wait, only the newest of a type is judged and ACKed", async () => {
+Deno.test("pull stream: validates and ACKs only the newest queued full response of a type", async () => {
   await using bench = await sotwBench();
   const { stream } = bench;
   stream.requests();
@@ -232,7 +232,7 @@ Deno.test("pull stream: of full responses that wait, only the newest of a type i
   assertEquals(bench.registry.log.includes("took n2"), false);
 });
 
-Deno.test("pull stream: what could not be kept is NACKed and asked for again", async () => {
+Deno.test("pull stream: NACKs a response that cannot be stored and reconnects", async () => {
   await using bench = await sotwBench();
   const { stream } = bench;
   stream.requests();
@@ -249,7 +249,7 @@ Deno.test("pull stream: what could not be kept is NACKed and asked for again", a
   assertEquals(bench.registry.names(), ["shop/a"]);
 });
 
-Deno.test("pull stream: a judge that fails ends the stream, with a reason, and is asked again", async () => {
+Deno.test("pull stream: reports a validator failure and reconnects", async () => {
   let works = false;
   await using bench = new PullBench({
     validate: (bytes, options) =>
@@ -270,7 +270,7 @@ Deno.test("pull stream: a judge that fails ends the stream, with a reason, and i
   assertEquals(bench.registry.names(), ["shop/a"]);
 });
 
-Deno.test("pull stream: a stream that ends while its response is judged keeps nothing and answers nothing", async () => {
+Deno.test("pull stream: discards a response if the stream ends during validation", async () => {
   const judged = Promise.withResolvers<ValidationResult>();
   let given: ValidationResult | undefined;
   await using bench = new PullBench({

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { KINDS } from "../../../lib/model/kind.ts";
 import { PullBench, SERVICE_ENTRY, sotwBench, TARGET } from "./pulling.ts";
 
-Deno.test("pull versions: a type that a server names when it hangs up is asked for in its next older version", async () => {
+Deno.test("pull versions: requests the next older version of a type named in an error", async () => {
   await using bench = await sotwBench();
   bench.stream.fail(`INVALID_ARGUMENT: unsupported type ${SERVICE_ENTRY}`);
   await bench.pass(100);
@@ -14,7 +14,7 @@ Deno.test("pull versions: a type that a server names when it hangs up is asked f
   assertEquals(bench.registry.names(), ["shop/a"]);
 });
 
-Deno.test("pull versions: a kind of which no version is served is left out; the others go on", async () => {
+Deno.test("pull versions: skips a kind with no served version and requests the others", async () => {
   await using bench = await sotwBench();
   for (const version of ["v1", "v1alpha1"]) {
     bench.stream.fail(`INVALID_ARGUMENT: what is telemetry.istio.io/${version}/Telemetry?`);
@@ -25,7 +25,7 @@ Deno.test("pull versions: a kind of which no version is served is left out; the 
   assertEquals(asked.length, KINDS.length - 1);
 });
 
-Deno.test("pull versions: a type that the server does not name is found by asking for one after the other", async () => {
+Deno.test("pull versions: probes types one at a time if the error names none", async () => {
   await using bench = await sotwBench();
   const bad = "networking.istio.io/v1/VirtualService";
   let streams = 0;
@@ -50,7 +50,10 @@ Deno.test("pull versions: a type that the server does not name is found by askin
 const OLD = "networking.istio.io/v1alpha3/ServiceEntry";
 const OLDER = "networking.istio.io/v1beta1/ServiceEntry";
 
-/** Answers every request of service entries that is due: those of the oldest version with `names`, others with nothing. */
+/**
+ * Answers pending ServiceEntry requests: the oldest version with `names`, other versions with no
+ * resources. Returns the requested type URLs.
+ */
 async function serveOnlyOld(bench: PullBench, names: readonly string[]): Promise<string[]> {
   const asked: string[] = [];
   for (let round = 0; round < 4; round++) {
@@ -64,22 +67,22 @@ async function serveOnlyOld(bench: PullBench, names: readonly string[]): Promise
   return asked;
 }
 
-Deno.test("pull versions: where the newest version of a kind is empty, older ones are asked for, and what is there is taken", async () => {
+Deno.test("pull versions: falls back to older versions if the newest is empty", async () => {
   await using bench = await sotwBench();
   assertEquals(await serveOnlyOld(bench, ["shop/a@1"]), [SERVICE_ENTRY, OLDER, OLD]);
   assertEquals(bench.registry.names(), ["shop/a"]);
-  // which version it is, is remembered while the server is not away
+  // The served version is remembered until the server becomes unavailable.
   bench.stream.leave();
   await bench.pass(1000);
   assertEquals(await serveOnlyOld(bench, ["shop/b@1"]), [OLD]);
   assertEquals(bench.registry.names(), ["shop/b"]);
 });
 
-Deno.test("pull versions: an empty version takes nothing away that another version has", async () => {
+Deno.test("pull versions: an empty version does not remove another version's resources", async () => {
   await using bench = await sotwBench();
   await serveOnlyOld(bench, ["shop/a@1"]);
   bench.stream.fail("UNAVAILABLE: gone");
-  await bench.pass(1000); // all is forgotten, so the newest is asked for again
+  await bench.pass(1000); // The reconnect starts again from the newest version.
   bench.stream.fail("UNIMPLEMENTED: no delta");
   await bench.pass(100);
   bench.stream.respond("n1", []);
@@ -95,7 +98,7 @@ Deno.test("pull versions: an empty version takes nothing away that another versi
   assertEquals(bench.registry.names(), ["shop/b"]);
 });
 
-Deno.test("pull versions: a kind is empty when all its versions are, or when the older ones are not answered in 30 s", async () => {
+Deno.test("pull versions: empties a kind if all versions are empty or older ones time out", async () => {
   await using bench = await sotwBench();
   await serveOnlyOld(bench, ["shop/a@1"]);
   for (const answers of ["all", "one"]) {
@@ -115,7 +118,7 @@ Deno.test("pull versions: a kind is empty when all its versions are, or when the
   }
 });
 
-Deno.test("pull versions: of several versions with content only the first is taken", async () => {
+Deno.test("pull versions: uses only the first version that has resources", async () => {
   await using bench = await sotwBench();
   await serveOnlyOld(bench, []);
   bench.stream.respond("m1", ["shop/a@1"], { type: OLDER });
@@ -128,7 +131,7 @@ Deno.test("pull versions: of several versions with content only the first is tak
   assertEquals(answered.filter((nonce) => /m\d/.test(nonce)), ["m1", "m2", "m3"]);
 });
 
-Deno.test("pull versions: a refused set is not taken for an empty one", async () => {
+Deno.test("pull versions: does not treat a rejected response as empty", async () => {
   await using bench = await sotwBench();
   await serveOnlyOld(bench, ["shop/a@1"]);
   bench.stream.fail("UNAVAILABLE: gone");
@@ -140,7 +143,7 @@ Deno.test("pull versions: a refused set is not taken for an empty one", async ()
   assertEquals(bench.registry.names(), ["shop/a"]);
 });
 
-Deno.test("pull versions: a difference that removes all is doubted like an empty set, one that holds nothing is not", async () => {
+Deno.test("pull versions: checks older versions if a delta removes everything, not if it is empty", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("n1", ["shop/a@1"]);
   await bench.rest();
@@ -156,7 +159,7 @@ Deno.test("pull versions: a difference that removes all is doubted like an empty
   }
 });
 
-Deno.test("pull versions: a removal that was doubted is not lost when more comes of the same version", async () => {
+Deno.test("pull versions: applies a deferred removal when the same version sends more", async () => {
   await using bench = new PullBench();
   (await bench.start()).respond("n1", ["shop/a@1"]);
   await bench.rest();
@@ -168,7 +171,7 @@ Deno.test("pull versions: a removal that was doubted is not lost when more comes
   assertEquals(bench.registry.names(), ["shop/b"]);
 });
 
-Deno.test("pull versions: a server that hangs up at an older version is not asked for older ones again", async () => {
+Deno.test("pull versions: stops trying older versions after the server rejects one", async () => {
   await using bench = await sotwBench();
   const respondTo = async () => {
     for (const { typeUrl, responseNonce } of bench.stream.requests()) {
@@ -184,7 +187,7 @@ Deno.test("pull versions: a server that hangs up at an older version is not aske
   assertEquals(bench.pulls.status()[0]!.types.length, KINDS.length);
 });
 
-Deno.test("pull versions: a server that refuses every type is left alone for a while", async () => {
+Deno.test("pull versions: waits five minutes if the server rejects every type", async () => {
   await using bench = await sotwBench();
   for (let i = 0; i < 60; i++) {
     const asked = bench.stream.requests().map(({ typeUrl }) => typeUrl);
