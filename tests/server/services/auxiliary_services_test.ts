@@ -220,7 +220,7 @@ Deno.test("health: rejects malformed, missing, repeated and oversized requests",
   const two = side.caller.call("/grpc.health.v1.Health/Watch");
   two.send(new Uint8Array(0)).send(new Uint8Array(0));
   assertEquals((await two.ended()).code, 12);
-  const large = await assertRejects(() => side.check("x".repeat(20_000)), Error, "at most 10000");
+  const large = await assertRejects(() => side.check("x".repeat(20_000)), Error, "limit of 10000");
   assertEquals((large as Error & { code: number }).code, 8);
 });
 
