@@ -28,7 +28,7 @@ Deno.test("limited resolver: what is not listed is an error, where unknown colle
   assertEquals(resolution.kind, "unsupported");
   assertMatch(
     (resolution as { message: string }).message,
-    /destinationrules" is not served to this sink; served are .*serviceentries$/,
+    /destinationrules" is not served to this sink; allowed collections: .*serviceentries$/,
   );
   assertEquals(limited.resolve("").kind, "unsupported");
 });

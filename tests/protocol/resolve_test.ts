@@ -65,7 +65,7 @@ Deno.test("resolver: an unknown collection is empty or an error, as configured; 
   const refused = collectionResolver({ unknownCollection: "error" }).resolve(unknown);
   assertStringIncludes(message(refused), '"istio/config/v1alpha2/adapters" is not served');
   const none = collectionResolver({ unknownCollection: "empty" }).resolve("");
-  assertStringIncludes(message(none), "must say its collection");
+  assertStringIncludes(message(none), "collection is required");
 });
 
 Deno.test("resolver: Dubbo's routes on a stream differ from those on the streams before", () => {

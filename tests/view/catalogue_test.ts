@@ -364,8 +364,8 @@ Deno.test("catalogue: routes of connections are for the ports that they name, TL
     { kind: "tls", port: 443, to: target("sealed") },
   ]);
   assertEquals(traffic.unserved, [
-    "the match of tcp route 2 by sourceSubnet: connections to its port, or to any if it has none, " +
-    "fail where no route before it takes them (VirtualService s/connections)",
+    "the sourceSubnet match of tcp route 2: connections to its port (any port if unset) " +
+    "fail unless an earlier route matches them (VirtualService s/connections)",
   ]);
 });
 

@@ -123,7 +123,7 @@ Deno.test("mcp sink: whatever a source sends, it is answered or ends the stream,
 Deno.test("mcp sink: settling what is not unsettled is a mistake of the caller", () => {
   const machine = new McpSinkMachine({ ...plain, collections: ["A"] });
   machine.next();
-  assertThrows(() => machine.settle("A", "1"), TypeError, 'no push of "A" with nonce "1"');
+  assertThrows(() => machine.settle("A", "1"), TypeError, 'no pending push with nonce "1" for "A"');
   assertThrows(() => machine.settle("B", "1"), TypeError);
   machine.receive(head("A", "1"), 0);
   machine.settle("A", "1");

@@ -189,10 +189,10 @@ function urlOf(name: string): string {
 Deno.test("ads client: a verdict on what never came is a mistake of the caller", () => {
   const machine = new AdsClientMachine({ variant: "sotw", node: NODE, types: [{ typeUrl: "t" }] });
   machine.next();
-  assertThrows(() => machine.settle("t", "a"), TypeError, "no response");
+  assertThrows(() => machine.settle("t", "a"), TypeError, "no pending response");
   machine.receive({ type: "t", nonce: "a", version: "1" });
   machine.settle("t", "a");
-  assertThrows(() => machine.settle("t", "a"), TypeError, "no response");
+  assertThrows(() => machine.settle("t", "a"), TypeError, "no pending response");
 });
 
 Deno.test("ads client: what a server says is bounded", () => {
@@ -216,6 +216,6 @@ Deno.test("ads client: what a server says is bounded", () => {
 
 Deno.test("ads client: a type that is not asked for by name cannot be renamed", () => {
   const machine = new AdsClientMachine({ variant: "sotw", node: NODE, types: [{ typeUrl: "t" }] });
-  assertThrows(() => machine.setNames("t", ["a"]), TypeError, '"t" is not asked for by name');
-  assertThrows(() => machine.setNames("u", ["a"]), TypeError, '"u" is not asked for by name');
+  assertThrows(() => machine.setNames("t", ["a"]), TypeError, '"t" is not subscribed to by name');
+  assertThrows(() => machine.setNames("u", ["a"]), TypeError, '"u" is not subscribed to by name');
 });

@@ -34,11 +34,11 @@ Deno.test("one type resolver: any other is refused, with where to ask for it", (
   };
   assertStringIncludes(
     refusal(xdsType("Listener").typeUrl),
-    "ask envoy.service.listener.v3.ListenerDiscoveryService for it, or AggregatedDiscoveryService",
+    "use envoy.service.listener.v3.ListenerDiscoveryService or AggregatedDiscoveryService",
   );
   assertStringIncludes(
     refusal("networking.istio.io/v1/ServiceEntry"),
-    "AggregatedDiscoveryService serves other types than those of CDS, EDS, LDS, RDS",
+    "use AggregatedDiscoveryService for types other than CDS, EDS, LDS, RDS",
   );
   assert(refusal("x".repeat(10_000)).length < 600);
   assertEquals(inner.types, []);

@@ -369,7 +369,7 @@ transcripts:
       - client: { subscribe: ["*"] }
       - server: { nonce: n1, changed: [] }
       - client: { subscribe: [a, b], unsubscribe: [a, b] }
-      - client: { subscribe: [c, d], ends: { code: RESOURCE_EXHAUSTED, message: at most 3 } }
+      - client: { subscribe: [c, d], ends: { code: RESOURCE_EXHAUSTED, message: limit of 3 } }
 
   - title: one snapshot that changes everything goes in the order CDS, EDS, LDS, RDS
     cases: [P17]
@@ -427,14 +427,14 @@ transcripts:
       - client: { subscribe: [a, b] }
       - client: { subscribe: [c] }
       - server: nothing
-      - client: { subscribe: [d], ends: { code: RESOURCE_EXHAUSTED, message: at most 3 } }
+      - client: { subscribe: [d], ends: { code: RESOURCE_EXHAUSTED, message: limit of 3 } }
       - client: { unsubscribe: [a] }
       - client: { subscribe: [d] }
       - server: nothing
       - client: { unsubscribe: [b, c, d] }
       - client:
           subscribe: [a-name-of-more-than-forty-characters-in-all]
-          ends: { code: RESOURCE_EXHAUSTED, message: at most 40 }
+          ends: { code: RESOURCE_EXHAUSTED, message: the limit is 40 }
 
   - title: a refusal that names a resource is of that alone
     cases: [P15]

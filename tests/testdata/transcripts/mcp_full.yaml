@@ -37,7 +37,7 @@ transcripts:
   - title: a request must name its collection, where the sink dialled us
     steps:
       - state: { ServiceEntry: [] }
-      - client: { type: "", ends: { code: INVALID_ARGUMENT, message: must say its collection } }
+      - client: { type: "", ends: { code: INVALID_ARGUMENT, message: collection is required } }
 
   - title: one push waits for its ACK; changes merge
     steps:

@@ -41,12 +41,12 @@ transcripts:
           type: type.googleapis.com/istio.rbac.v1alpha1.ServiceRole
           ends:
             code: INVALID_ARGUMENT
-            message: served are type.googleapis.com/istio.networking.v1alpha3.ServiceEntry
+            message: "supported types: type.googleapis.com/istio.networking.v1alpha3.ServiceEntry"
 
   - title: a request must name its type
     steps:
       - state: { ServiceEntry: [] }
-      - client: { type: "", ends: { code: INVALID_ARGUMENT, message: must say its type_url } }
+      - client: { type: "", ends: { code: INVALID_ARGUMENT, message: type_url is required } }
 
   - title: a refusal is one by its error, whatever version it names; what was refused is held back
     cases: [P3, P4, P15]

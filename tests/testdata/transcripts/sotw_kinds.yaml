@@ -19,7 +19,7 @@ transcripts:
       - server: { nonce: n2, type: CDS, full: [c@1] }
       - client:
           type: type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret
-          ends: { code: INVALID_ARGUMENT, message: counts as envoy }
+          ends: { code: INVALID_ARGUMENT, message: treated as envoy }
 
   - title: a gRPC client gets nothing that it does not name, whatever the type
     cases: [P8]

@@ -202,13 +202,13 @@ transcripts:
       - client:
           ack: n1
           names: [a, b, c, d]
-          ends: { code: RESOURCE_EXHAUSTED, message: at most 3 }
+          ends: { code: RESOURCE_EXHAUSTED, message: limit of 3 }
       - client:
           names: [a-name-of-more-than-forty-characters-in-all]
-          ends: { code: RESOURCE_EXHAUSTED, message: at most 40 }
+          ends: { code: RESOURCE_EXHAUSTED, message: the limit is 40 }
       - client:
           type: networking.istio.io/v1/a-kind-whose-name-is-longer-than-any-that-a-person-would-take
-          ends: { code: RESOURCE_EXHAUSTED, message: longer than the 80 characters }
+          ends: { code: RESOURCE_EXHAUSTED, message: exceeds the limit of 80 characters }
 
   - title: too many types end the stream
     limits: { types: 2 }

@@ -103,7 +103,7 @@ Deno.test("envoy recipe: TCP that waits for the sake of HTTP or TLS on its port 
   const said = (...protocols: string[]) =>
     viewOf(...protocols.map((protocol, i) => served(`a/s${i}`, port(protocol)))).findings
       .filter(({ rule }) => rule === "view/shared-port")
-      .map(({ key, message }) => [key, message.match(/of (a\/.*) too/)?.[1]]);
+      .map(({ key, message }) => [key, message.match(/of (a\/.*), so /)?.[1]]);
   assertEquals(said("MYSQL", "HTTP"), [["a/s0", "a/s1"]]);
   assertEquals(said("TLS", "MONGO"), [["a/s1", "a/s0"]]);
   const many = said("HTTP", "HTTP", "TCP", "GRPC", "HTTP2", "HTTP");

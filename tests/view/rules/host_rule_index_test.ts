@@ -93,8 +93,8 @@ Deno.test("rulings: the host itself goes before wildcards, then what is for fewe
   const traffic = trafficIn({ virtual });
   assertEquals(traffic.http[0]?.to[0]?.host, "own.a");
   assertEquals(traffic.overruled, [
-    "VirtualService lab/a is not, since shop/orders goes before it",
-    "VirtualService shop/zz is not, since shop/orders goes before it",
+    "VirtualService lab/a is overridden by shop/orders",
+    "VirtualService shop/zz is overridden by shop/orders",
   ]);
   const [finding, ...more] = unservedFindings({ key: "shop/orders", service: orders, traffic });
   assertEquals([finding?.rule, more], ["view/other-rules", []]);
@@ -182,7 +182,7 @@ Deno.test("rulings: subsets of the service's namespace go before others of the s
     ["v3", { version: "3" }],
   ]);
   assertEquals(overruled, [
-    "subset v1 of DestinationRule lab/x is not, since shop/orders goes before it",
+    "subset v1 of DestinationRule lab/x is overridden by shop/orders",
   ]);
 });
 

@@ -69,9 +69,9 @@ Deno.test("strays: where no service has HTTP on port 80 it is said that they are
   const { findings } = createViewBuilder(envoyTranslator).build(catalogue, NO_ADDRESSES);
   const said = findings.filter(({ key }) => key === "VirtualService shop/api");
   assertEquals(said.map(({ rule, message }) => `${rule}: ${message}`), [
-    "view/unserved-traffic: clients that are served by xDS do not get requests for " +
-    "api.example.com, more.example.com, web.example.com, which no service has: such hosts are " +
-    "served on port 80, and no service has HTTP there (VirtualService shop/api)",
+    "view/unserved-traffic: xDS clients do not get requests for " +
+    "api.example.com, more.example.com, web.example.com, which no service declares: such hosts are " +
+    "served on port 80, but no service uses HTTP on that port (VirtualService shop/api)",
   ]);
 });
 

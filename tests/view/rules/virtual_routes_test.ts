@@ -50,7 +50,7 @@ Deno.test("virtual routes: a match is what Istio means by it, and a delegate tha
     { matches: [{ headers: {}, without: { x: present }, queryParams: { q: present } }], to: [] },
     { matches: [], to: TO },
   ]);
-  assertEquals(unserved, ["the delegate of http route 2: what the route matches gets an error"]);
+  assertEquals(unserved, ["the delegate of http route 2: matching requests fail"]);
 });
 
 Deno.test("virtual routes: a match by where a client is takes those that say that they are there, no others", () => {

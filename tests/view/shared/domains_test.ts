@@ -63,7 +63,7 @@ Deno.test("domains: a full host wins over an alias, an alias over a derived name
     ["a/orders", "view/domain-taken"],
     ["b/two", "view/domain-taken"],
   ]);
-  assertStringIncludes(findings[0]!.message, "on port 80 requests go for orders to b/two");
+  assertStringIncludes(findings[0]!.message, "on port 80, requests for orders go to b/two");
 });
 
 Deno.test("domains: a short name goes to the default namespace, else to the first key", () => {

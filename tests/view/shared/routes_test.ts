@@ -104,7 +104,7 @@ Deno.test("routes: what leads to a subset or port that is not there is told and 
   assertEquals(made[0]!.shares, [{ cluster: "outbound|80|v1|b.example", weight: 1 }]);
   assertEquals(missing, ["its subset v3", "its port 81"]);
   const [finding] = missingTargets("a/b", [...missing, ...missing]);
-  assertStringIncludes(finding!.message, "its subset v3, its port 81, which are not there");
+  assertStringIncludes(finding!.message, "its subset v3, its port 81, which do not exist");
   assertEquals(missingTargets("a/b", []), []);
 });
 

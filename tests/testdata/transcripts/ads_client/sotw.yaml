@@ -114,7 +114,7 @@ transcripts:
     steps:
       - request: { type: ServiceEntry, node: true }
       - response: { type: ServiceEntry, version: "1", nonce: a }
-      - response: { type: ServiceEntry, version: "2", nonce: a, means: of one not answered yet }
+      - response: { type: ServiceEntry, version: "2", nonce: a, means: of a pending response }
 
   - title: an empty version is a version like others
     types: [ServiceEntry]

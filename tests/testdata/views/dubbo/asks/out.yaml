@@ -88,8 +88,8 @@ findings:
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      Dubbo applications do not get the retries, headers of destinations of http route 2
-      (VirtualService default/orders-routes)
+      Dubbo applications do not get the retries, destination headers of http route 2 (VirtualService
+      default/orders-routes)
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
@@ -99,7 +99,7 @@ findings:
     rule: view/unserved-traffic
     message: >-
       Dubbo applications do not get the redirect of http route 4 (VirtualService
-      default/orders-routes): what it matches gets an error
+      default/orders-routes): matching requests fail
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
@@ -110,10 +110,10 @@ findings:
   - key: default/orders
     rule: view/dubbo-match
     message: >-
-      routes that are for some calls only (7) are left out, for the application would have to tell
-      its calls apart by path, method or header: all calls go where the route for every call leads
+      conditional routes (7) are omitted because Dubbo cannot match calls on path, method or header:
+      all calls use the catch-all route
   - key: default/orders
     rule: view/dubbo-weight
     message: >-
-      weights of endpoints are not followed: each endpoint gets as many calls as any other, unless
-      the provider itself says its weight
+      endpoint weights are ignored: all endpoints get an equal share of calls, unless a provider
+      reports its own weight

@@ -118,4 +118,4 @@ lookUps:
 findings:
   - key: default/passed-on
     rule: view/dubbo-wildcard-host
-    message: a host with a wildcard cannot be looked up; give endpoints
+    message: a wildcard host cannot be resolved; add endpoints

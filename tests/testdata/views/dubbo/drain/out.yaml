@@ -113,4 +113,4 @@ lookUps: []
 findings:
   - key: default/nearly-all
     rule: view/drain-ignored
-    message: 'so many endpoints drain that none, or fewer than minHealthy, would be left: all are used'
+    message: 'drain is ignored: it would leave no endpoints, or fewer than minHealthy'

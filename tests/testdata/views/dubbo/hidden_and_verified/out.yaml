@@ -63,5 +63,5 @@ findings:
   - key: default/verified
     rule: view/dubbo-subject-alt-names
     message: >-
-      applications are not told of subjectAltNames: whether they speak TLS and whom they trust is
-      said by their own configuration
+      subjectAltNames does not apply to Dubbo applications: their own configuration controls TLS and
+      which servers they trust

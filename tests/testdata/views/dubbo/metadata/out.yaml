@@ -211,12 +211,12 @@ findings:
   - key: default/one-machine
     rule: view/dubbo-metadata
     message: >-
-      more than one provider at one address (192.0.2.1:50051 and 192.0.2.1:50052): applications ask
-      each for its metadata at one and the same port of that address, so only the provider that has
-      the port is called; give each provider an address of its own
+      several providers share an address (192.0.2.1:50051 and 192.0.2.1:50052): Dubbo fetches their
+      metadata from a single port on that address, so only the provider that owns the port is
+      called; give each provider its own address
   - key: default/other-numbers
     rule: view/dubbo-metadata
     message: >-
-      the metadata service is not at the same port everywhere (192.0.2.1: 20885, 192.0.2.2: 20886,
-      192.0.2.3: none): applications have one number for all, their `metadataServicePort`, and leave
-      out whoever does not answer there; give every provider the same
+      providers use different metadata ports (192.0.2.1: 20885, 192.0.2.2: 20886, 192.0.2.3: none):
+      Dubbo uses one `metadataServicePort` for all and drops providers that do not respond on it;
+      give every provider the same port

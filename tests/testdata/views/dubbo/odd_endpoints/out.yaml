@@ -90,11 +90,11 @@ findings:
   - key: default/orders
     rule: view/dubbo-loopback
     message: >-
-      for an address that begins with 127. an application dials its own machine's first other
-      address (127.0.0.2:50051); give the endpoint an address that is no loopback
+      Dubbo replaces an address that starts with 127. with its own machine's first other address
+      (127.0.0.2:50051); give the endpoint a non-loopback address
   - key: default/orders
     rule: view/repeated-endpoint
-    message: 'given more than once: 192.0.2.1:50051; of each the first counts'
+    message: 'duplicate endpoints: 192.0.2.1:50051; the first of each is used'
   - key: default/socket
     rule: view/dubbo-unix-endpoint
-    message: 'applications take IP addresses only: endpoints with unix:// are left out'
+    message: 'Dubbo accepts only IP addresses: unix:// endpoints are omitted'

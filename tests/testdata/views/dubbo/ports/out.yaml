@@ -192,10 +192,10 @@ findings:
   - key: default/not-for-dubbo
     rule: view/dubbo-port
     message: >-
-      it has no port that an application could call: TLS and UDP are left out; give its port the
-      protocol GRPC (for tri) or TCP (for dubbo)
+      no port is usable by Dubbo: TLS and UDP ports are omitted; set the port's protocol to GRPC
+      (for tri) or TCP (for dubbo)
   - key: default/two-rpc
     rule: view/dubbo-ports
     message: >-
-      port 50051 alone is called, not 50052: an application takes each port for an instance of its
-      own; let the port of its protocol come first
+      only port 50051 is called, not 50052: Dubbo would treat each port as a separate instance; list
+      the port for its protocol first

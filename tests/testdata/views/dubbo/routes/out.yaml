@@ -142,26 +142,25 @@ findings:
   - key: default/billing
     rule: view/dubbo-match
     message: >-
-      routes that are for some calls only (1) are left out, for the application would have to tell
-      its calls apart by path, method or header: as there is no route for every call, all go to all
-      endpoints
+      conditional routes (1) are omitted because Dubbo cannot match calls on path, method or header:
+      there is no catch-all route, so calls go to all endpoints
   - key: default/ledger
     rule: view/missing-target
     message: >-
-      traffic should go to its subset gone, which is not there; the other targets share it, and
-      where there are none it is refused
+      traffic is routed to its subset gone, which does not exist; it goes to the remaining
+      destinations, or fails if there are none
   - key: default/orders
     rule: view/dubbo-match
     message: >-
-      routes that are for some calls only (1) are left out, for the application would have to tell
-      its calls apart by path, method or header: all calls go where the route for every call leads
+      conditional routes (1) are omitted because Dubbo cannot match calls on path, method or header:
+      all calls use the catch-all route
   - key: default/orders
     rule: view/dubbo-timeout
-    message: the timeout of the route is not followed; set `timeout` at the application's references
+    message: the route timeout is ignored; set `timeout` on the application's references
   - key: default/orders
     rule: view/dubbo-split
     message: >-
       traffic is not split (10 to outbound|50051||orders.default.svc.cluster.local, 90 to
       outbound|50051||orders-next.default.svc.cluster.local): all calls go to
-      outbound|50051||orders-next.default.svc.cluster.local, which has the largest share; let the
-      application call through an Envoy beside it
+      outbound|50051||orders-next.default.svc.cluster.local, which has the largest share; call
+      through an Envoy sidecar to split traffic

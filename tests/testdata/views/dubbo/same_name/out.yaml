@@ -122,7 +122,6 @@ findings:
   - key: another/orders
     rule: view/domain-taken
     message: >-
-      a reference with one of these as its `providedBy` reaches another service: orders
-      (default/orders), orders.another (default/billing); an application's name must be that of one
-      service among those that a client gets, so let `namespaces` of a rule of `peers` tell the
-      clients apart
+      a reference whose `providedBy` is one of these names reaches another service: orders
+      (default/orders), orders.another (default/billing); application names must be unique among the
+      services that a client receives, so separate the clients with `namespaces` in a `peers` rule

@@ -152,6 +152,6 @@ findings:
   - key: default/hello-provider
     rule: view/dubbo-split
     message: >-
-      traffic is not split 80 to 20 between subset v1 and subset v2: each endpoint of these gets as
-      many calls as any other; let the number of endpoints be the share, or let the application call
-      through an Envoy beside it
+      traffic is not split 80:20 between subset v1 and subset v2: their endpoints all get an equal
+      share of calls; control the split with the number of endpoints, or call through an Envoy
+      sidecar

@@ -121,10 +121,10 @@ findings:
   - key: default/near-first
     rule: view/dubbo-failover
     message: >-
-      failover is not followed: endpoints of all localities get calls at all times; make a service
-      of each locality where that must not be
+      failover is ignored: endpoints in all localities always receive calls; to keep them apart,
+      define one service per locality
   - key: default/weighed
     rule: view/dubbo-weight
     message: >-
-      weights of endpoints are not followed: each endpoint gets as many calls as any other, unless
-      the provider itself says its weight
+      endpoint weights are ignored: all endpoints get an equal share of calls, unless a provider
+      reports its own weight

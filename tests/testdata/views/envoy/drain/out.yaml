@@ -233,11 +233,7 @@ RDS:
 findings:
   - key: default/all
     rule: view/drain-ignored
-    message: >-
-      of the endpoints of port 82 so many drain that all are used: none, or fewer than minHealthy,
-      would be left
+    message: 'drain is ignored on port 82: it would leave no endpoints, or fewer than minHealthy'
   - key: default/too-many
     rule: view/drain-ignored
-    message: >-
-      of the endpoints of port 81 so many drain that all are used: none, or fewer than minHealthy,
-      would be left
+    message: 'drain is ignored on port 81: it would leave no endpoints, or fewer than minHealthy'

@@ -220,5 +220,5 @@ findings:
   - key: default/odd
     rule: view/server-name
     message: >-
-      TLS connections for *any.example.org on port 443 are not served: a wildcard stands for whole
+      TLS connections for *any.example.org on port 443 are not served: a wildcard must replace whole
       labels, as in *.example.com

@@ -296,7 +296,7 @@ RDS:
 findings:
   - key: default/orders
     rule: view/repeated-endpoint
-    message: '192.0.2.3:8080 is listed more than once: what is said first counts'
+    message: 192.0.2.3:8080 is listed more than once; the first entry is used
   - key: default/orders
     rule: view/repeated-endpoint
-    message: '192.0.2.3:81 is listed more than once: what is said first counts'
+    message: 192.0.2.3:81 is listed more than once; the first entry is used

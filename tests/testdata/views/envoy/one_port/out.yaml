@@ -153,5 +153,5 @@ findings:
   - key: default/plain
     rule: view/shared-port
     message: >-
-      TCP connections to port 9000, which has HTTP or TLS of default/secure, default/web too, wait 1
-      s for the client's first bytes where the server is to speak first; give it a port of its own
+      TCP port 9000 is shared with HTTP or TLS of default/secure, default/web, so server-first
+      protocols wait 1 s for protocol detection; give this service its own port

@@ -1097,4 +1097,4 @@ findings:
     rule: view/port-taken
     message: >-
       TCP connections to port 5432 without an address go to default/hashed; give one of the two
-      services another port, or addresses of its own
+      services a different port or its own addresses

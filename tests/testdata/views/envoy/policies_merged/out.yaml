@@ -377,12 +377,10 @@ RDS:
 findings:
   - key: default/orders
     rule: view/unserved-traffic
-    message: >-
-      clients that are served by xDS do not get what is for workloads with the labels of
-      workloadSelector (DestinationRule default/f-some)
+    message: xDS clients do not get a rule restricted by workloadSelector (DestinationRule default/f-some)
   - key: default/orders
     rule: view/other-rules
     message: >-
-      of several rules for its hosts, not all are followed: the trafficPolicy of DestinationRule
-      default/c-late is not, since default/b-first goes before it; the trafficPolicy of
-      DestinationRule default/d-wide is not, since default/b-first goes before it
+      several rules apply to its hosts, and some are ignored: the trafficPolicy of DestinationRule
+      default/c-late is overridden by default/b-first; the trafficPolicy of DestinationRule
+      default/d-wide is overridden by default/b-first

@@ -260,33 +260,33 @@ findings:
   - key: default/anywhere
     rule: view/unserved-traffic
     message: >-
-      Envoys do not get loadBalancer, for with resolution NONE there is one endpoint to each
-      connection (DestinationRule default/anywhere)
+      Envoys do not get loadBalancer, because resolution NONE gives each connection a single
+      endpoint (DestinationRule default/anywhere)
   - key: default/bare
     rule: view/unserved-traffic
     message: >-
-      Envoys do not get tls MUTUAL without clientCertificate and privateKey: they show no
+      Envoys do not get tls mode MUTUAL without clientCertificate and privateKey: they present no
       certificate (DestinationRule default/bare)
   - key: default/meshed
     rule: view/unserved-traffic
     message: >-
-      Envoys do not get tls ISTIO_MUTUAL, whose certificates are the mesh's own: they speak
-      plaintext (DestinationRule default/meshed)
+      Envoys do not get tls mode ISTIO_MUTUAL, which needs mesh certificates: they use plaintext
+      (DestinationRule default/meshed)
   - key: default/meshed
     rule: view/unserved-traffic
-    message: 'Envoys do not get the tunnel: connections are made straight (DestinationRule default/meshed)'
+    message: 'Envoys do not get the tunnel setting: they connect directly (DestinationRule default/meshed)'
   - key: default/near
     rule: view/unserved-traffic
     message: >-
-      Envoys do not get localityLbSetting, which goes by where a client is: all of them are served
-      alike; let `failover` say an order that is the same for all (DestinationRule default/near)
+      Envoys do not get localityLbSetting, which depends on the client's locality: all clients get
+      the same endpoints; use `failover` to set one order for all (DestinationRule default/near)
   - key: default/near
     rule: view/unserved-traffic
-    message: Envoys do not get warmup beside RANDOM (DestinationRule default/near)
+    message: Envoys do not get warmup combined with RANDOM (DestinationRule default/near)
   - key: default/near
     rule: view/unserved-traffic
     message: >-
-      Envoys do not get consecutiveErrors, which Istio reads no more: say consecutive5xxErrors or
+      Envoys do not get consecutiveErrors, which Istio also ignores: use consecutive5xxErrors or
       consecutiveGatewayErrors (DestinationRule default/near)
   - key: default/near
     rule: view/unserved-traffic
@@ -297,6 +297,6 @@ findings:
   - key: default/secret
     rule: view/unserved-traffic
     message: >-
-      Envoys do not get the credentials of tls, which are secrets of a cluster: they trust the
-      authorities in caCertificates or envoy.trustedCa, and show no certificate but that in files
-      (DestinationRule default/secret)
+      Envoys do not get tls credentials stored in Kubernetes secrets: they trust the CAs in
+      caCertificates or envoy.trustedCa, and present only certificates from files (DestinationRule
+      default/secret)

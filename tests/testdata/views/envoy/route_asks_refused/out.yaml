@@ -131,16 +131,14 @@ findings:
   - key: default/orders
     rule: view/match
     message: >-
-      Envoy refuses the expression "(?=a)" in a route's match: what fits the rest of the match gets
-      an error
+      Envoy rejects the regex "(?=a)" in a route match: requests that satisfy the rest of the match
+      fail
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the delay of its fault, which is none of a fixed time (http route 1)
+    message: Envoys do not get the fault delay, which needs a positive fixedDelay (http route 1)
   - key: default/orders
     rule: view/unserved-traffic
-    message: >-
-      Envoys do not get the abort of its fault, which has no status that a proxy could answer (http
-      route 1)
+    message: Envoys do not get the fault abort, which needs a valid HTTP or gRPC status (http route 1)
   - key: default/orders
     rule: view/unserved-traffic
     message: Envoys do not get the header "a b" with the value "1" (http route 2)
@@ -161,30 +159,26 @@ findings:
     message: Envoys do not get the removal of the header "c d" (http route 2)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the origin "(?=a)" of its corsPolicy (http route 3)
+    message: Envoys do not get the corsPolicy origin "(?=a)" (http route 3)
   - key: default/orders
     rule: view/unserved-traffic
-    message: Envoys do not get the origin "" of its corsPolicy (http route 3)
+    message: Envoys do not get the corsPolicy origin "" (http route 3)
   - key: default/orders
     rule: view/unserved-traffic
-    message: >-
-      Envoys do not get the uriRegexRewrite of "/a(.*)": what it matches gets an error (http route
-      4)
+    message: 'Envoys do not get the uriRegexRewrite of "/a(.*)": matching requests fail (http route 4)'
   - key: default/orders
     rule: view/unserved-traffic
-    message: >-
-      Envoys do not get a redirect with the code 304 to port 0: what it matches gets an error (http
-      route 5)
+    message: 'Envoys do not get a redirect with code 304 to port 0: matching requests fail (http route 5)'
   - key: default/orders
     rule: view/unserved-traffic
-    message: >-
-      Envoys do not get a directResponse with the status 100: what it matches gets an error (http
-      route 6)
+    message: 'Envoys do not get a directResponse with status 100: matching requests fail (http route 6)'
   - key: default/orders
     rule: view/missing-target
-    message: copies of requests should go to host nobody.example.com, which is not there; they are not made
+    message: >-
+      requests are mirrored to host nobody.example.com, which does not exist; those mirrors are
+      skipped
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      clients that are served by xDS do not get the delegate of http route 7: what the route matches
-      gets an error (VirtualService default/orders)
+      xDS clients do not get the delegate of http route 7: matching requests fail (VirtualService
+      default/orders)

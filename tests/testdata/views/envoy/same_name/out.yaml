@@ -189,10 +189,16 @@ RDS:
 findings:
   - key: b/stock
     rule: view/domain-taken
-    message: on port 80 requests go for stock, stock:80 to a/stock; call this service by its full host
+    message: >-
+      on port 80, requests for stock, stock:80 go to a/stock; call this service by its full host
+      name
   - key: default/orders
     rule: view/domain-taken
-    message: on port 80 requests go for orders, orders:80 to b/stock; call this service by its full host
+    message: >-
+      on port 80, requests for orders, orders:80 go to b/stock; call this service by its full host
+      name
   - key: shop/orders
     rule: view/domain-taken
-    message: on port 80 requests go for orders, orders:80 to b/stock; call this service by its full host
+    message: >-
+      on port 80, requests for orders, orders:80 go to b/stock; call this service by its full host
+      name

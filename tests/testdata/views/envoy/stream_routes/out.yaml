@@ -240,5 +240,5 @@ findings:
   - key: default/db
     rule: view/missing-target
     message: >-
-      traffic should go to its subset none, which is not there; the other targets share it, and
-      where there are none it is refused
+      traffic is routed to its subset none, which does not exist; it goes to the remaining
+      destinations, or fails if there are none

@@ -293,20 +293,20 @@ findings:
   - key: default/net-inner
     rule: view/port-taken
     message: >-
-      TCP connections to 10.0.0.0/8 on port 443 go to default/net; give one of the two services
-      another port, or addresses of its own
+      TCP connections to 10.0.0.0/8 on port 443 go to default/net; give one of the two services a
+      different port or its own addresses
   - key: default/net
     rule: view/shared-port
     message: >-
-      TCP connections to port 443, which has HTTP or TLS of default/shop, default/web too, wait 1 s
-      for the client's first bytes where the server is to speak first; give it a port of its own
+      TCP port 443 is shared with HTTP or TLS of default/shop, default/web, so server-first
+      protocols wait 1 s for protocol detection; give this service its own port
   - key: default/net-inner
     rule: view/shared-port
     message: >-
-      TCP connections to port 443, which has HTTP or TLS of default/shop, default/web too, wait 1 s
-      for the client's first bytes where the server is to speak first; give it a port of its own
+      TCP port 443 is shared with HTTP or TLS of default/shop, default/web, so server-first
+      protocols wait 1 s for protocol detection; give this service its own port
   - key: default/rest
     rule: view/shared-port
     message: >-
-      TCP connections to port 443, which has HTTP or TLS of default/shop, default/web too, wait 1 s
-      for the client's first bytes where the server is to speak first; give it a port of its own
+      TCP port 443 is shared with HTTP or TLS of default/shop, default/web, so server-first
+      protocols wait 1 s for protocol detection; give this service its own port

@@ -109,4 +109,4 @@ findings:
     rule: view/port-taken
     message: >-
       TCP connections to port 5432 without an address go to default/db; give one of the two services
-      another port, or addresses of its own
+      a different port or its own addresses

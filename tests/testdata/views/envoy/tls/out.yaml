@@ -136,5 +136,5 @@ findings:
   - key: default/one
     rule: view/domain-taken
     message: >-
-      on port 443 (TLS) requests go for two.example.com to default/two; call this service by its
-      full host
+      on port 443 (TLS), requests for two.example.com go to default/two; call this service by its
+      full host name

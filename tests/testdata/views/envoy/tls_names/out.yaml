@@ -176,4 +176,4 @@ findings:
     rule: view/server-name
     message: >-
       TLS connections for c.far.example.com on port 443 are not served: no tls route of
-      VirtualService default/far is for that name; add one with it in sniHosts
+      VirtualService default/far matches that name; add a route that lists it in sniHosts

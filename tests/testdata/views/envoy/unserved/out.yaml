@@ -80,7 +80,7 @@ RDS:
 findings:
   - key: default/own
     rule: view/udp
-    message: 'its UDP port 53 is not served: clients of xDS are served TCP'
+    message: 'UDP port 53 is not served: xDS clients get only TCP ports'
   - key: default/own
     rule: view/port-offset
-    message: 'its port 60000 is not served: with envoy.portOffset 10000 the listener would be on port 70000'
+    message: 'port 60000 is not served: with envoy.portOffset 10000 the listener would be on port 70000'

@@ -380,15 +380,15 @@ findings:
   - key: default/orders
     rule: view/match
     message: >-
-      Envoy refuses the expression "(?=x)" in a route's match: what fits the rest of the match gets
-      an error
+      Envoy rejects the regex "(?=x)" in a route match: requests that satisfy the rest of the match
+      fail
   - key: default/orders
     rule: view/match
     message: >-
-      Envoy refuses the header name "" in a route's match: what fits the rest of the match gets an
-      error
+      Envoy rejects the header name "" in a route match: requests that satisfy the rest of the match
+      fail
   - key: default/orders
     rule: view/missing-target
     message: >-
-      traffic should go to its subset none, which is not there; the other targets share it, and
-      where there are none it is refused
+      traffic is routed to its subset none, which does not exist; it goes to the remaining
+      destinations, or fails if there are none

@@ -164,10 +164,10 @@ findings:
   - key: shop/orders
     rule: view/domain-taken
     message: >-
-      on target xds:///stock.example.com requests go for stock.example.com to shop/stock; call this
-      service by its full host
+      on target xds:///stock.example.com, requests for stock.example.com go to shop/stock; call this
+      service by its full host name
   - key: shop/orders
     rule: view/domain-taken
     message: >-
-      on target xds:///stock.example.com:443 requests go for stock.example.com:443 to shop/stock;
-      call this service by its full host
+      on target xds:///stock.example.com:443, requests for stock.example.com:443 go to shop/stock;
+      call this service by its full host name

@@ -239,33 +239,33 @@ findings:
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      gRPC programs do not get the headers of destinations of http route 2 (VirtualService
+      gRPC clients do not get the destination headers of http route 2 (VirtualService
       default/orders-routes)
   - key: default/orders
     rule: view/unserved-traffic
-    message: gRPC programs do not get the mirrors of http route 3 (VirtualService default/orders-routes)
+    message: gRPC clients do not get the mirrors of http route 3 (VirtualService default/orders-routes)
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      gRPC programs do not get the redirect of http route 4 (VirtualService default/orders-routes):
-      what it matches gets an error
+      gRPC clients do not get the redirect of http route 4 (VirtualService default/orders-routes):
+      matching requests fail
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      gRPC programs do not get retryOn gateway-error, 503 of the retries (http route 2,
+      gRPC clients do not get the retry setting retryOn gateway-error, 503 (http route 2,
       VirtualService default/orders-routes)
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      gRPC programs do not get perTryTimeout of the retries (http route 2, VirtualService
+      gRPC clients do not get the retry setting perTryTimeout (http route 2, VirtualService
       default/orders-routes)
   - key: default/orders
     rule: view/unserved-traffic
     message: >-
-      gRPC programs do not get the trafficPolicy of DestinationRule default/a-orders
+      gRPC clients do not get the trafficPolicy of DestinationRule default/a-orders
       (connectionPool.http.maxRetries, outlierDetection, tls)
   - key: default/orders
     rule: view/grpc-match
     message: >-
-      gRPC programs cannot tell calls apart by scheme; by header user-agent, which is not the
-      program's own; what is matched by it is left out of their routes
+      gRPC clients cannot match calls on scheme; on header user-agent, which is set by the
+      transport; these matches are omitted from their routes

@@ -216,11 +216,11 @@ findings:
   - key: shop/bills
     rule: view/grpc-wildcard-host
     message: >-
-      gRPC programs cannot call *.bills.example.com: they ask for the very name that they dial; name
-      each host, or give aliases
+      gRPC clients cannot call *.bills.example.com: they request the exact name that they dial; list
+      each host or add aliases
   - key: shop/orders
     rule: view/missing-target
     message: >-
-      traffic should go to host nowhere.example.com, host hidden.example.com, subset v9 of
-      bills.example.com, port 81 of bills.example.com, host unknown.example.com, which are not
-      there; the other targets share it, and where there are none it is refused
+      traffic is routed to host nowhere.example.com, host hidden.example.com, subset v9 of
+      bills.example.com, port 81 of bills.example.com, host unknown.example.com, which do not exist;
+      it goes to the remaining destinations, or fails if there are none

@@ -113,7 +113,7 @@ endpoints:
 findings:
   - key: default/datagrams
     rule: view/udp
-    message: 'UDP is not served to clients of xDS: port 53 is left out'
+    message: 'UDP is not served to xDS clients: port 53 is omitted'
   - key: default/mixed
     rule: view/udp
-    message: 'UDP is not served to clients of xDS: port 53 is left out'
+    message: 'UDP is not served to xDS clients: port 53 is omitted'

@@ -65,5 +65,5 @@ findings:
   - key: default/verified
     rule: view/grpc-subject-alt-names
     message: >-
-      gRPC programs are not told of subjectAltNames: whether they speak TLS and whom they trust is
-      said by the credentials of their channels
+      subjectAltNames does not apply to gRPC clients: their channel credentials control TLS and
+      which servers they trust

@@ -226,7 +226,7 @@ endpoints:
 findings:
   - key: default/socket
     rule: view/grpc-unix-endpoint
-    message: 'gRPC programs take IP addresses only: endpoints with unix:// are left out'
+    message: 'gRPC clients accept only IP addresses: unix:// endpoints are omitted'
   - key: default/twice
     rule: view/repeated-endpoint
-    message: 'given more than once: [2001:db8::1]:443, 192.0.2.1:443; of each the first counts'
+    message: 'duplicate endpoints: [2001:db8::1]:443, 192.0.2.1:443; the first of each is used'

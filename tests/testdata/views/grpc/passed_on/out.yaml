@@ -106,10 +106,10 @@ findings:
   - key: default/all
     rule: view/grpc-wildcard-host
     message: >-
-      gRPC programs cannot call *.example.net: they ask for the very name that they dial; name each
-      host, or give aliases
+      gRPC clients cannot call *.example.net: they request the exact name that they dial; list each
+      host or add aliases
   - key: default/many
     rule: view/grpc-wildcard-host
     message: >-
-      gRPC programs cannot call *.example.org: they ask for the very name that they dial; name each
-      host, or give aliases
+      gRPC clients cannot call *.example.org: they request the exact name that they dial; list each
+      host or add aliases

@@ -196,15 +196,15 @@ findings:
   - key: shop/orders
     rule: view/missing-target
     message: >-
-      traffic should go to its subset v3, which is not there; the other targets share it, and where
-      there are none it is refused
+      traffic is routed to its subset v3, which does not exist; it goes to the remaining
+      destinations, or fails if there are none
   - key: shop/orders
     rule: view/grpc-match
     message: >-
-      gRPC programs cannot tell calls apart by path like "/shop(?=Orders)", which is not RE2, or too
-      large; by header token-bin, which is binary; by header :authority, which is not metadata; by
-      header user-agent, which is not the program's own; by header content-type, which is not the
-      program's own; by header te, which is not the program's own; by header grpc-timeout, which is
-      not the program's own; by header host, which is not the program's own; by header connection,
-      which is not the program's own; by header x-a like "a**", which is not RE2, or too large; what
-      is matched by it is left out of their routes
+      gRPC clients cannot match calls on path regex "/shop(?=Orders)", which is invalid RE2 or too
+      large; on header token-bin, which is binary; on header :authority, which is not metadata; on
+      header user-agent, which is set by the transport; on header content-type, which is set by the
+      transport; on header te, which is set by the transport; on header grpc-timeout, which is set
+      by the transport; on header host, which is set by the transport; on header connection, which
+      is set by the transport; on header x-a regex "a**", which is invalid RE2 or too large; these
+      matches are omitted from their routes
