@@ -1,5 +1,5 @@
-# Conversations of a source with our sink; tests/protocol/sink_transcript.ts says how they are read.
-- title: every collection is asked for first, each once, before anything is answered
+# Exchanges between a source and the MCP sink. tests/protocol/sink_transcript.ts defines the format.
+- title: requests every collection once before sending any ACK or NACK
   collections: [A, B, A]
   steps:
     - source: { push: C, nonce: "1", means: unasked }
@@ -8,7 +8,7 @@
     - sink: { nack: "1", of: C, code: 12, message: unsupported collection C }
     - sink: nothing
 
-- title: a push that comes before it was asked for is taken, as Istio's sink does it
+- title: accepts a push that precedes its request, like Istio's sink
   steps:
     - source: { push: A, nonce: "1", version: v1, means: push }
     - accepted: { of: A, nonce: "1" }
@@ -16,7 +16,7 @@
     - sink: { ack: "1", of: A, incremental: true }
     - status: { A: { version: v1 } }
 
-- title: an accepted push is acknowledged only once that is settled, and asks for differences
+- title: ACKs a push only once it is settled and requests incremental pushes
   steps:
     - sink: { asks: A, incremental: true }
     - source: { push: A, nonce: "1", version: v1, means: push }
@@ -27,7 +27,7 @@
     - sink: nothing
     - status: { A: { unanswered: 0, acks: 1, nacks: 0, version: v1 } }
 
-- title: a refused push is answered with the reason, and what comes next is asked for in full
+- title: NACKs a push with the reason and requests a full push next
   steps:
     - sink: { asks: A, incremental: true }
     - source: { push: A, nonce: "1", version: v1, means: push }
@@ -39,7 +39,7 @@
     - sink: { ack: "2", of: A, incremental: true }
     - status: { A: { acks: 1, nacks: 1, version: v2 } }
 
-- title: a sink that wants no differences never asks for one, nor says what it holds
+- title: sends neither the incremental flag nor versions if not incremental
   incremental: false
   held: { A: { shop/a: "7" } }
   steps:
@@ -48,7 +48,7 @@
     - accepted: { of: A, nonce: "1" }
     - sink: { ack: "1", of: A, incremental: false }
 
-- title: what is held is said once, with the first request
+- title: sends initial versions only in the first request
   held: { A: { shop/a: "7", shop/b: "9" } }
   steps:
     - sink: { asks: A, incremental: true, versions: { shop/a: "7", shop/b: "9" } }
@@ -56,7 +56,7 @@
     - accepted: { of: A, nonce: "1" }
     - sink: { ack: "1", of: A, incremental: true }
 
-- title: a source that does not heed what is held is asked for all there is, then for differences
+- title: requests a full push, then incremental ones, if the source ignores initial versions
   resumes: false
   held: { A: { shop/a: "7" } }
   collections: [A, B]
@@ -67,7 +67,7 @@
     - accepted: { of: A, nonce: "1" }
     - sink: { ack: "1", of: A, incremental: true }
 
-- title: the trigger is declined as Istio's sink does it, whenever it comes
+- title: declines the trigger at any time, like Istio's sink
   steps:
     - source: { push: $triggerCollection, nonce: "", means: trigger }
     - sink: { asks: A, incremental: true }
@@ -78,13 +78,13 @@
     - accepted: { of: A, nonce: "1" }
     - sink: { ack: "1", of: A, incremental: true }
 
-- title: the trigger of Istio before April 2019 has no name
+- title: recognizes the unnamed trigger of Istio before April 2019
   steps:
     - sink: { asks: A, incremental: true }
     - source: { push: "", nonce: "", means: trigger }
     - sink: { nack: "", of: "", code: 12, message: "unsupported collection " }
 
-- title: pushes of one collection are answered in their order, those of another do not wait
+- title: answers pushes in order per collection without blocking other collections
   collections: [A, B]
   steps:
     - sink: { asks: A, incremental: true }
@@ -101,7 +101,7 @@
     - sink: { ack: "2", of: A, incremental: true }
     - status: { A: { version: v2, acks: 1, nacks: 1, unanswered: 0 } }
 
-- title: nonces that a source uses twice are answered as often
+- title: answers a reused nonce each time
   steps:
     - sink: { asks: A, incremental: true }
     - source: { push: A, nonce: "", version: v1, means: push }
@@ -112,7 +112,7 @@
     - sink: { ack: "", of: A, incremental: true }
     - status: { A: { version: v2 } }
 
-- title: a source that pushes on without waiting for answers is stopped
+- title: ends the stream if the source keeps pushing without waiting for ACKs
   steps:
     - sink: { asks: A, incremental: true }
     - source: { push: A, nonce: "1", means: push }
@@ -121,7 +121,7 @@
     - source: { push: A, nonce: "4", means: push }
     - source: { push: A, nonce: "5", ends: { code: RESOURCE_EXHAUSTED, message: '"A": too many pushes' } }
 
-- title: a cautious sink asks for the next collection only when the one before is answered
+- title: requests each collection after the previous one is answered in cautious mode
   cautious: true
   collections: [A, B]
   steps:
@@ -138,7 +138,7 @@
     - accepted: { of: A, nonce: "1" }
     - sink: { ack: "1", of: A, incremental: true }
 
-- title: a cautious sink whose source is silent goes on when it is told to
+- title: moves on from a silent source on stopWaiting in cautious mode
   cautious: true
   collections: [A, B, C]
   steps:
@@ -152,7 +152,7 @@
     - source: { push: B, nonce: "2", means: push }
     - sink: { asks: C, incremental: true }
 
-- title: what a source is known not to serve is not asked for, and declined if it comes
+- title: does not request a skipped collection and declines its pushes
   collections: [A, B]
   skip: [A]
   steps:
@@ -161,7 +161,7 @@
     - sink: { nack: "1", of: A, code: 12, message: unsupported collection A }
     - status: { B: { requested: true } }
 
-- title: a cautious sink takes what it has not asked for yet, and asks for it in its turn
+- title: accepts an early push in cautious mode and still requests its collection in turn
   cautious: true
   collections: [A, B]
   steps:
@@ -173,7 +173,7 @@
     - source: { push: A, nonce: "2", means: push }
     - sink: { asks: B, incremental: true }
 
-- title: a difference where all there is was asked for is not applied, until all of it has come
+- title: applies no incremental push until the requested full push arrives
   resumes: false
   held: { A: { shop/a: "7" } }
   steps:
@@ -185,7 +185,7 @@
     - source: { push: A, nonce: "3", means: push }
     - source: { push: A, nonce: "4", incremental: true, means: push }
 
-- title: all there is, refused, is still to come
+- title: still awaits a full push after NACKing one
   resumes: false
   held: { A: { shop/a: "7" } }
   steps:
@@ -195,13 +195,13 @@
     - sink: { nack: "1", of: A, code: 3, message: "shop/a: port 0", incremental: false }
     - source: { push: A, nonce: "2", incremental: true, means: difference }
 
-- title: a difference from nothing is what was asked for where nothing is held
+- title: accepts an incremental push as full if the sink has no resources
   resumes: false
   steps:
     - sink: { asks: A, incremental: true }
     - source: { push: A, nonce: "1", incremental: true, means: push }
 
-- title: what was skipped is asked for again, once, and awaited
+- title: requests a skipped collection once on askAgain and awaits it
   collections: [A, B]
   skip: [A]
   steps:

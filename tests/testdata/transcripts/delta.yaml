@@ -1,6 +1,6 @@
 protocol: delta
 transcripts:
-  - title: a delta holds what changed and what is gone
+  - title: sends changed and removed resources
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { means: [opened] }
@@ -10,7 +10,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2, shop/c@1] }
       - server: { nonce: n2, changed: [shop/a@2, shop/c@1], removed: [shop/b] }
 
-  - title: changes merge while an ACK is awaited, and go from what the client holds to the newest state
+  - title: merges changes while awaiting an ACK and diffs from the client's state
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -21,7 +21,7 @@ transcripts:
       - client: { ack: n1 }
       - server: { nonce: n2, changed: [shop/b@2], removed: [shop/a] }
 
-  - title: a client that comes back with versions is told what is gone and sent what differs
+  - title: sends removals and changes to a client that reconnects with versions
     cases: [D1]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/c@2, shop/d@1] }
@@ -30,7 +30,7 @@ transcripts:
       - client: { ack: n1 }
       - server: nothing
 
-  - title: versions are compared with the newest state, though they came before any
+  - title: compares initial versions received before the first snapshot with the newest state
     cases: [D1]
     steps:
       - client: { versions: { shop/a: "1", shop/b: "1" } }
@@ -38,7 +38,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@1] }
       - server: { nonce: n1, changed: [], removed: [shop/b] }
 
-  - title: a client that comes back to its names is told which of them are gone
+  - title: reports removed names to a client that reconnects with named subscriptions
     cases: [D1]
     type: EDS
     kind: envoy
@@ -47,14 +47,14 @@ transcripts:
       - client: { subscribe: [a, b], versions: { a: "0", b: "1", other: "1" } }
       - server: { nonce: n1, changed: [a@1], removed: [b] }
 
-  - title: names that are subscribed to are sent even if the client says it has them
+  - title: sends subscribed names even if the client reports having them
     cases: [D2]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { subscribe: [shop/a], versions: { shop/a: "1" } }
       - server: { nonce: n1, changed: [shop/a@1] }
 
-  - title: a name that does not exist is watched, not removed, and sent when it appears
+  - title: watches a missing name without removing it and sends it when it appears
     cases: [D3]
     type: EDS
     kind: envoy
@@ -68,7 +68,7 @@ transcripts:
       - state: { EDS: [a@1, x@1] }
       - server: { nonce: n2, changed: [x@1] }
 
-  - title: one changed name does not list the others as removed
+  - title: does not list other names as removed when one changes
     cases: [D4]
     type: EDS
     kind: envoy
@@ -80,7 +80,7 @@ transcripts:
       - state: { EDS: [a@1, b@2] }
       - server: { nonce: n2, changed: [b@2] }
 
-  - title: a first request for everything is answered though there is nothing
+  - title: answers an initial wildcard request when there are no resources
     cases: [D6]
     steps:
       - state: { ServiceEntry: [] }
@@ -89,7 +89,7 @@ transcripts:
       - client: { ack: n1 }
       - server: nothing
 
-  - title: a client that holds everything already is answered too
+  - title: answers a client that is already up to date
     cases: [D6]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -99,7 +99,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2] }
       - server: { nonce: n2, changed: [shop/a@2] }
 
-  - title: a request without nonce changes the subscription and answers nothing
+  - title: treats a request without a nonce as a subscription change, not an ACK
     cases: [D7]
     type: EDS
     kind: envoy
@@ -113,7 +113,7 @@ transcripts:
       - client: { ack: n1, means: [ack n1] }
       - server: { nonce: n2, changed: [b@1] }
 
-  - title: a stale nonce still changes the subscription
+  - title: applies subscription changes that carry a stale nonce
     cases: [D7]
     type: EDS
     kind: envoy
@@ -129,7 +129,7 @@ transcripts:
       - state: { EDS: [a@2, b@2] }
       - server: { nonce: n3, changed: [b@2] }
 
-  - title: a name that was given up and is subscribed to again is sent again
+  - title: resends a name that is unsubscribed and subscribed again
     cases: [D10]
     type: EDS
     kind: envoy
@@ -143,7 +143,7 @@ transcripts:
       - client: { subscribe: [a] }
       - server: { nonce: n2, changed: [a@1] }
 
-  - title: a name that is subscribed to twice is sent twice
+  - title: sends a name twice if it is subscribed twice
     cases: [D10]
     type: EDS
     kind: envoy
@@ -156,7 +156,7 @@ transcripts:
       - client: { ack: n2 }
       - server: nothing
 
-  - title: what was given up while a push of it waits is sent again when it is wanted again
+  - title: resends a name that is unsubscribed and resubscribed during a pending push
     cases: [D10]
     type: EDS
     kind: envoy
@@ -169,7 +169,7 @@ transcripts:
       - client: { ack: n1 }
       - server: { nonce: n2, changed: [a@1] }
 
-  - title: what was given up while a push of it waits, and is gone when it is wanted again, is said to be gone
+  - title: reports removal of a deleted name that is resubscribed during a pending push
     cases: [D10]
     type: EDS
     kind: envoy
@@ -183,7 +183,7 @@ transcripts:
       - client: { ack: n1 }
       - server: { nonce: n2, changed: [], removed: [a] }
 
-  - title: the star adds everything to names, and leaves the names when it goes
+  - title: keeps named subscriptions when the wildcard is added and removed
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1, shop/c@1] }
       - client: { subscribe: [shop/a] }
@@ -197,7 +197,7 @@ transcripts:
       - client: { ack: n3, subscribe: ["*"] }
       - server: { nonce: n4, changed: [shop/b@2, shop/c@2] }
 
-  - title: a first request without names stays a wish for everything when names join
+  - title: keeps the legacy wildcard when names are added
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -208,7 +208,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@1, shop/b@2] }
       - server: { nonce: n3, changed: [shop/b@2] }
 
-  - title: a name given up under the star is sent again, or said to be gone
+  - title: resends or removes a name that is unsubscribed under the wildcard
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { subscribe: ["*", shop/a, shop/x] }
@@ -218,7 +218,7 @@ transcripts:
       - client: { ack: n2 }
       - server: nothing
 
-  - title: a name given up under the star is forgotten when the star goes too
+  - title: forgets a name unsubscribed under the wildcard once the wildcard is dropped
     steps:
       - state: { ServiceEntry: [shop/y@1] }
       - client: { subscribe: ["*", shop/x] }
@@ -229,7 +229,7 @@ transcripts:
       - client: { subscribe: [shop/y] }
       - server: { nonce: n2, changed: [shop/y@1] }
 
-  - title: a star that brings nothing new is answered
+  - title: answers a wildcard subscription that adds no resources
     cases: [D6]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -238,7 +238,7 @@ transcripts:
       - client: { ack: n1, subscribe: ["*"] }
       - server: { nonce: n2, changed: [] }
 
-  - title: EDS without names, or with a star, asks for nothing
+  - title: treats EDS with no names or with a wildcard as an empty subscription
     cases: [P8]
     type: EDS
     kind: envoy
@@ -251,7 +251,7 @@ transcripts:
       - client: { subscribe: [a] }
       - server: { nonce: n1, changed: [a@1] }
 
-  - title: what was refused is not sent again until it changes, and other resources go on
+  - title: parks a NACKed resource until it changes and keeps sending others
     cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -272,7 +272,7 @@ transcripts:
       - client: { ack: n4 }
       - status: { ServiceEntry: { parked: 0 } }
 
-  - title: a first push that was refused parks all of it; what is new goes on
+  - title: parks all of a NACKed first push and still sends new resources
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -286,7 +286,7 @@ transcripts:
       - state: { ServiceEntry: [shop/b@1, shop/c@1] }
       - server: { nonce: n3, changed: [shop/b@1], removed: [shop/a] }
 
-  - title: a client may have taken part of what it refused, so a retry leaves none of it out
+  - title: retries all of a NACKed push, since the client may have applied part of it
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -298,7 +298,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@3, shop/b@1] }
       - server: { nonce: n3, changed: [shop/a@3, shop/b@1], removed: [shop/new] }
 
-  - title: going back to content that was refused gives back the accepted form of all that was tried since
+  - title: restores accepted versions when the state reverts to NACKed content
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -315,7 +315,7 @@ transcripts:
       - client: { ack: n4 }
       - server: nothing
 
-  - title: a resource held back by a client's own word is not sent without its content
+  - title: never sends a parked resource known only by its initial version without content
     steps:
       - state: { ServiceEntry: [shop/a@2, shop/b@1] }
       - client: { versions: { shop/a: "1", shop/b: "1" } }
@@ -329,7 +329,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@3, shop/b@2] }
       - server: { nonce: n3, changed: [shop/a@3] }
 
-  - title: content that was refused is never sent again on the stream
+  - title: never resends NACKed content on the same stream
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -347,7 +347,7 @@ transcripts:
       - client: { versions: { shop/a: "3" } }
       - server: { nonce: m1, changed: [shop/a@2] }
 
-  - title: a changed cluster has its endpoints sent again, and only those
+  - title: resends the endpoints of a changed cluster only
     cases: [P18]
     kind: envoy
     steps:
@@ -362,7 +362,7 @@ transcripts:
       - server: { nonce: n3, type: CDS, changed: [c@2] }
       - server: { nonce: n4, type: EDS, changed: [c@1] }
 
-  - title: names taken up and given up while a push waits count too
+  - title: counts names subscribed and unsubscribed during a pending push toward the limit
     limits: { names: 3 }
     steps:
       - state: { ServiceEntry: [] }
@@ -371,7 +371,7 @@ transcripts:
       - client: { subscribe: [a, b], unsubscribe: [a, b] }
       - client: { subscribe: [c, d], ends: { code: RESOURCE_EXHAUSTED, message: limit of 3 } }
 
-  - title: one snapshot that changes everything goes in the order CDS, EDS, LDS, RDS
+  - title: sends a snapshot's changes in the order CDS, EDS, LDS, RDS
     cases: [P17]
     kind: envoy
     steps:
@@ -385,7 +385,7 @@ transcripts:
       - server: { nonce: n3, type: LDS, changed: [l@1] }
       - server: { nonce: n4, type: RDS, changed: [r@1] }
 
-  - title: Istio's kinds that nobody serves are answered empty, other types refused by name
+  - title: answers unserved Istio kinds with no resources and rejects other types
     cases: [M2]
     steps:
       - state: { ServiceEntry: [] }
@@ -395,7 +395,7 @@ transcripts:
           type: x.example.com/v1/Y
           ends: { code: INVALID_ARGUMENT, message: x.example.com/v1/Y }
 
-  - title: the first request must say its node id, later ones need not
+  - title: requires a node id in the first request only
     cases: [P26]
     steps:
       - state: { ServiceEntry: [] }
@@ -404,7 +404,7 @@ transcripts:
       - server: { nonce: n1, changed: [] }
       - client: { node: null, ack: n1, means: [ack n1] }
 
-  - title: nothing is answered before the first snapshot
+  - title: sends nothing before the first snapshot
     cases: [P24]
     steps:
       - client: {}
@@ -413,14 +413,14 @@ transcripts:
       - state: { ServiceEntry: [] }
       - server: { nonce: n1, changed: [] }
 
-  - title: dynamic parameters are not served
+  - title: rejects dynamic parameters
     steps:
       - state: { ServiceEntry: [] }
       - client:
           locators: [shop/a]
           ends: { code: UNIMPLEMENTED, message: resource_names_subscribe }
 
-  - title: too many names end the stream, however they come
+  - title: ends the stream when names exceed a limit
     limits: { names: 3, characters: 40 }
     steps:
       - state: { ServiceEntry: [] }
@@ -436,7 +436,7 @@ transcripts:
           subscribe: [a-name-of-more-than-forty-characters-in-all]
           ends: { code: RESOURCE_EXHAUSTED, message: the limit is 40 }
 
-  - title: a refusal that names a resource is of that alone
+  - title: parks only the resource that a NACK names
     cases: [P15]
     type: LDS
     kind: envoy
@@ -453,7 +453,7 @@ transcripts:
       - state: { LDS: [bad@1, fine@1] }
       - server: { nonce: n4, changed: [fine@1] }
 
-  - title: what a client said that it holds is forgotten where it gives that up before it is answered
+  - title: forgets the initial version of a name unsubscribed before the first response
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { subscribe: ["*"], versions: { shop/a: "1" } }

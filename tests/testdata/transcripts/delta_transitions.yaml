@@ -1,6 +1,6 @@
 protocol: delta
 transcripts:
-  - title: a cluster takes another's place; first it and its endpoints, then routes, then the old one goes
+  - title: replaces a cluster in the order new cluster, endpoints, routes, removal
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [a@1], LDS: [l@1], RDS: [r@a] }
@@ -29,7 +29,7 @@ transcripts:
       - server: { nonce: n9, type: EDS, removed: [a] }
       - transition: none
 
-  - title: a cluster that is refused holds routes up until the transition has taken too long, no longer
+  - title: delays routes for a NACKed cluster until the transition times out
     cases: [P15]
     kind: envoy
     steps:
@@ -47,7 +47,7 @@ transcripts:
       - expire: true
       - server: { nonce: n4, type: RDS, changed: [r@b] }
 
-  - title: the endpoints of a cluster that got some are asked for before routes lead to it
+  - title: waits for an EDS request before routing to a cluster that switches to EDS
     kind: envoy
     steps:
       - state: { CDS: [a@1, b@dns], EDS: [a@1], RDS: [r@a] }
@@ -69,7 +69,7 @@ transcripts:
       - client: { type: EDS, ack: n5 }
       - server: { nonce: n6, type: RDS, changed: [r@b] }
 
-  - title: a client that comes back goes on from what it holds; what it missed comes in the order of types
+  - title: resumes from a reconnecting client's state and sends missed changes in type order
     cases: [D1, P17]
     kind: envoy
     steps:
@@ -96,7 +96,7 @@ transcripts:
       - server: { nonce: n6, type: CDS, removed: [a] }
       - server: nothing
 
-  - title: a client that comes back to the clusters that it held has nothing to wait for
+  - title: does not wait if a client reconnects with up-to-date clusters
     cases: [D1]
     kind: envoy
     steps:
@@ -109,7 +109,7 @@ transcripts:
       - server: { nonce: n2, type: EDS, changed: [a@1] }
       - server: { nonce: n3, type: LDS, changed: [l@2] }
 
-  - title: a client that comes back and asks for no routes gets rid of what it held when a transition has taken too long
+  - title: removes old resources on timeout if a reconnecting client requests no routes
     kind: envoy
     steps:
       - state: { CDS: [b@1], RDS: [r@b] }
@@ -121,7 +121,7 @@ transcripts:
       - expire: true
       - server: { nonce: n2, type: CDS, removed: [a] }
 
-  - title: the ground is extended and shrunk in differences, whatever comes in between
+  - title: adds and removes retained resources by deltas across intermediate snapshots
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }

@@ -1,6 +1,6 @@
 protocol: dial-out
 transcripts:
-  - title: the refusal of the trigger is ignored, before and after real requests, in both of its forms
+  - title: ignores both forms of the trigger NACK, before and after real requests
     cases: [M14]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -16,7 +16,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2] }
       - server: { nonce: n2, full: [shop/a@2] }
 
-  - title: the trigger is never a subscription
+  - title: never treats the trigger as a subscription
     cases: [M14]
     limits: { types: 1 }
     unknownCollection: error
@@ -28,7 +28,7 @@ transcripts:
       - server: { nonce: n1, full: [shop/a@1] }
       - client: { type: Gateway, ends: { code: RESOURCE_EXHAUSTED, message: more than 1 types } }
 
-  - title: an incremental sink that we dial is served like one that dials us
+  - title: serves a dialled incremental sink like an inbound one
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1] }

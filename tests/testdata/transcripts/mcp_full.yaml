@@ -1,6 +1,6 @@
 protocol: mcp
 transcripts:
-  - title: a sink asks, gets everything, ACKs, and gets everything again when something changes
+  - title: sends the full state on request and after each change
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { node: "", means: [opened] }
@@ -10,7 +10,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2] }
       - server: { nonce: n2, full: [shop/a@2], newVersion: true }
 
-  - title: every collection is answered, known or not, empty or not
+  - title: answers every collection, including unknown and empty ones
     cases: [M2, M15]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -21,7 +21,7 @@ transcripts:
       - server: { nonce: n2, type: k8s/core/v1/nodes, full: [] }
       - server: { nonce: n3, full: [shop/a@1] }
 
-  - title: unknown collections may be refused instead, by name
+  - title: rejects unknown collections by name if configured
     cases: [M15]
     unknownCollection: error
     steps:
@@ -34,12 +34,12 @@ transcripts:
             code: INVALID_ARGUMENT
             message: '"istio/config/v1alpha2/adapters" is not served'
 
-  - title: a request must name its collection, where the sink dialled us
+  - title: requires a collection in requests from an inbound sink
     steps:
       - state: { ServiceEntry: [] }
       - client: { type: "", ends: { code: INVALID_ARGUMENT, message: collection is required } }
 
-  - title: one push waits for its ACK; changes merge
+  - title: keeps one push in flight and merges changes
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -50,7 +50,7 @@ transcripts:
       - client: { ack: n1 }
       - server: { nonce: n2, full: [shop/a@3] }
 
-  - title: a stale nonce is ignored
+  - title: ignores a stale nonce
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -65,7 +65,7 @@ transcripts:
       - status: { ServiceEntry: { pending: true, acks: 1, nacks: 0 } }
       - client: { ack: n2, means: [ack n2] }
 
-  - title: an empty nonce opens the collection again
+  - title: reopens the collection on an empty nonce
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -76,14 +76,14 @@ transcripts:
       - client: { ack: n2, means: [ack n2] }
       - server: nothing
 
-  - title: the first request of a stream is answered even with the nonce of another stream
+  - title: answers a first request that carries another stream's nonce
     cases: [M1, P12]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { nonce: "42", means: [opened] }
       - server: { nonce: n1, full: [shop/a@1] }
 
-  - title: a refusal counts as one whatever its code
+  - title: treats any error code as a NACK
     cases: [P4]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -96,7 +96,7 @@ transcripts:
       - server: nothing
       - status: { ServiceEntry: { nacks: 1, parked: 1 } }
 
-  - title: what was refused is held back while other resources go on, and tried when it changes
+  - title: parks a NACKed resource until it changes and keeps sending others
     cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -113,7 +113,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@3, shop/b@2] }
       - server: { nonce: n4, full: [shop/a@3, shop/b@2] }
 
-  - title: going back to what the sink accepted last needs no push
+  - title: sends nothing when the state reverts to the last accepted one
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -126,7 +126,7 @@ transcripts:
       - server: nothing
       - status: { ServiceEntry: { parked: 0 } }
 
-  - title: a sink that refuses again and again gets one push for each change
+  - title: sends one push per change to a sink that keeps NACKing
     cases: [M16]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -141,7 +141,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2] }
       - server: { nonce: n2, full: [shop/a@2] }
 
-  - title: a sink that holds exactly the newest state is spared a full push
+  - title: skips the full push if the sink is up to date
     cases: [M20]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -151,7 +151,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2, shop/b@1] }
       - server: { nonce: n1, full: [shop/a@2, shop/b@1] }
 
-  - title: a sink that holds anything else gets the full push
+  - title: sends the full push if the sink's versions differ
     cases: [M20]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -160,7 +160,7 @@ transcripts:
       - client: { versions: { shop/a: "1", shop/b: "1", shop/c: "1" } }
       - server: { nonce: n2, full: [shop/a@1, shop/b@1] }
 
-  - title: versions of a request that was followed by another without any do not count
+  - title: discards initial versions if a later request has none
     steps:
       - client: { versions: { shop/a: "1" }, means: [opened] }
       - client: { nonce: "", means: [opened] }
@@ -168,7 +168,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@1] }
       - server: { nonce: n1, full: [shop/a@1] }
 
-  - title: a Pilot's many collections in any order, each with a nonce of its own
+  - title: answers Pilot's collections in any order, each with its own nonce
     cases: [M2, P11]
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/g@1] }
@@ -183,7 +183,7 @@ transcripts:
       - client: { type: istio/rbac/v1alpha1/policy, ack: n2, means: [ack n2] }
       - server: nothing
 
-  - title: nothing is answered before the first snapshot
+  - title: sends nothing before the first snapshot
     cases: [P24]
     steps:
       - client: {}
@@ -191,7 +191,7 @@ transcripts:
       - state: { ServiceEntry: [] }
       - server: { nonce: n1, full: [] }
 
-  - title: too many collections end the stream
+  - title: ends the stream on too many collections
     limits: { types: 2, typeLength: 60 }
     steps:
       - state: { ServiceEntry: [] }

@@ -1,6 +1,6 @@
 protocol: mcp
 transcripts:
-  - title: the first push is full, later ones hold what changed and what is gone
+  - title: sends a full push first, then changes and removals
     cases: [M20]
     incremental: true
     steps:
@@ -18,7 +18,7 @@ transcripts:
       - state: { ServiceEntry: [shop/d@1] }
       - server: { nonce: n4, changed: [shop/d@1] }
 
-  - title: increments start from what the sink ACKed last
+  - title: diffs from the last ACKed state
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -31,7 +31,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@3, shop/b@1] }
       - server: { nonce: n3, changed: [shop/a@3, shop/b@1] }
 
-  - title: a sink that comes back with versions gets just the difference
+  - title: sends only the difference to a sink that reconnects with versions
     cases: [M20, D1]
     incremental: true
     steps:
@@ -41,7 +41,7 @@ transcripts:
       - client: { ack: n1 }
       - server: nothing
 
-  - title: a sink that comes back with everything is answered with nothing new
+  - title: sends an empty push to a sink that reconnects up to date
     cases: [M2, M20]
     incremental: true
     steps:
@@ -51,7 +51,7 @@ transcripts:
       - client: { ack: n1 }
       - server: nothing
 
-  - title: versions count whenever they come
+  - title: honours initial versions whenever they arrive
     cases: [M20]
     incremental: true
     steps:
@@ -64,7 +64,7 @@ transcripts:
       - client: { versions: { shop/a: "0", shop/b: "1", shop/x: "1" } }
       - server: { nonce: n3, changed: [shop/a@1], removed: [shop/x] }
 
-  - title: the latest request says whether pushes are incremental
+  - title: takes the incremental flag from the latest request
     cases: [M20]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -80,7 +80,7 @@ transcripts:
       - client: { ack: n3, incremental: true }
       - server: nothing
 
-  - title: opening again without versions gives a full push
+  - title: sends a full push when a collection is reopened without versions
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -90,7 +90,7 @@ transcripts:
       - client: { means: [opened] }
       - server: { nonce: n2, full: [shop/a@1] }
 
-  - title: what was refused is held back while other resources go on
+  - title: parks a NACKed resource and keeps sending others
     cases: [P15]
     incremental: true
     steps:
@@ -107,7 +107,7 @@ transcripts:
       - state: { ServiceEntry: [shop/b@2] }
       - server: { nonce: n4, changed: [], removed: [shop/a] }
 
-  - title: a sink takes a push whole or not at all, so a retry holds only what differs from the last ACK
+  - title: retries only the difference from the last ACK, since sinks apply pushes atomically
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -120,7 +120,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@3, shop/b@1] }
       - server: { nonce: n3, changed: [shop/a@3] }
 
-  - title: a sink that goes over to full pushes is tried whole where the accepted form is known to it alone
+  - title: retries the whole state on a switch to full pushes if only the sink has the accepted version
     steps:
       - state: { ServiceEntry: [shop/a@2, shop/b@1] }
       - client: { incremental: true, versions: { shop/a: "1", shop/b: "1" } }

@@ -1,6 +1,6 @@
 protocol: mesh-config
 transcripts:
-  - title: a sink of Istio 1.0 asks by message type, gets everything, ACKs, and gets everything again when something changes
+  - title: sends the full state by message type to an Istio 1.0 sink, and again on change
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { type: type.googleapis.com/istio.networking.v1alpha3.ServiceEntry, means: [opened] }
@@ -10,14 +10,14 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2] }
       - server: { nonce: n2, full: [shop/a@2], newVersion: true }
 
-  - title: a sink of Istio 1.1 asks by collection
+  - title: serves an Istio 1.1 sink by collection
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { type: istio/networking/v1alpha3/serviceentries, means: [opened] }
       - server: { nonce: n1, type: istio/networking/v1alpha3/serviceentries, full: [shop/a@1] }
       - client: { type: istio/networking/v1alpha3/serviceentries, ack: n1, means: [ack n1] }
 
-  - title: every type is answered, known or not, empty or not, in the order asked
+  - title: answers every type in request order, including unknown and empty ones
     cases: [M2, M15]
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/g@1] }
@@ -30,7 +30,7 @@ transcripts:
       - server: { nonce: n3, type: type.googleapis.com/istio.rbac.v1alpha1.ServiceRole, full: [] }
       - server: { nonce: n4, full: [shop/a@1] }
 
-  - title: unknown types may be refused instead, with those that are served
+  - title: rejects unknown types if configured and lists the supported ones
     cases: [M15]
     unknownCollection: error
     steps:
@@ -43,12 +43,12 @@ transcripts:
             code: INVALID_ARGUMENT
             message: "supported types: type.googleapis.com/istio.networking.v1alpha3.ServiceEntry"
 
-  - title: a request must name its type
+  - title: requires a type URL
     steps:
       - state: { ServiceEntry: [] }
       - client: { type: "", ends: { code: INVALID_ARGUMENT, message: type_url is required } }
 
-  - title: a refusal is one by its error, whatever version it names; what was refused is held back
+  - title: detects a NACK by its error, not its version, and parks the resource
     cases: [P3, P4, P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -65,7 +65,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@3, shop/b@2] }
       - server: { nonce: n4, full: [shop/a@3, shop/b@2] }
 
-  - title: one push waits for its ACK; changes merge; a stale nonce is ignored
+  - title: keeps one push in flight, merges changes and ignores a stale nonce
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -78,7 +78,7 @@ transcripts:
       - client: { ack: n1, means: [stale n1] }
       - server: nothing
 
-  - title: a sink that comes back says the version it had, and is answered all the same
+  - title: answers a sink that reconnects with the current version
     cases: [M1, P16]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -89,7 +89,7 @@ transcripts:
       - client: { nonce: n1, version: what n1 said, means: [opened] }
       - server: { nonce: m1, full: [shop/a@1], sameVersionAs: n1 }
 
-  - title: nothing is answered before the first snapshot
+  - title: sends nothing before the first snapshot
     cases: [P24]
     steps:
       - client: {}

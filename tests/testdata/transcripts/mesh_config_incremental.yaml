@@ -1,6 +1,6 @@
 protocol: mesh-config-incremental
 transcripts:
-  - title: a sink that holds nothing gets everything, then what changes and what is gone
+  - title: sends everything to an empty sink, then changes and removals
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { means: [opened] }
@@ -10,7 +10,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2, shop/c@1] }
       - server: { nonce: n2, changed: [shop/a@2, shop/c@1], removed: [shop/b], newVersion: true }
 
-  - title: a sink that says what it holds gets the difference alone, an empty one too
+  - title: sends only the difference, even if empty, to a sink that reports versions
     cases: [M20, D1]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@2] }
@@ -21,7 +21,7 @@ transcripts:
       - client: { versions: { shop/a: "1", shop/b: "2" } }
       - server: { nonce: m1, changed: [] }
 
-  - title: types are told apart by the end of the nonce, since no field names them
+  - title: identifies the type by the nonce suffix, since no field names it
     cases: [P11]
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/a@1] }
@@ -35,7 +35,7 @@ transcripts:
       - server: { nonce: n3, removed: [shop/a] }
       - server: { nonce: n4, type: Gateway, removed: [shop/a] }
 
-  - title: an empty nonce opens the type again
+  - title: reopens the type on an empty nonce
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -45,7 +45,7 @@ transcripts:
       - client: { ack: n1, means: [stale n1] }
       - client: { ack: n2, means: [ack n2] }
 
-  - title: what was refused is held back while other resources go on
+  - title: parks a NACKed resource and keeps sending others
     cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -62,7 +62,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@3, shop/b@1] }
       - server: { nonce: n4, changed: [shop/a@3] }
 
-  - title: every type is answered, known or not
+  - title: answers known and unknown types
     cases: [M2]
     steps:
       - state: { ServiceEntry: [] }

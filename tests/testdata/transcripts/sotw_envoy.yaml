@@ -1,6 +1,6 @@
 protocol: sotw
 transcripts:
-  - title: one snapshot that changes everything goes in the order CDS, EDS, LDS, RDS
+  - title: sends a snapshot's changes in the order CDS, EDS, LDS, RDS
     cases: [P17]
     kind: envoy
     steps:
@@ -23,7 +23,7 @@ transcripts:
       - server: { nonce: n7, type: LDS, full: [l@2] }
       - server: { nonce: n8, type: RDS, full: [r@2] }
 
-  - title: a changed cluster has its endpoints sent again, else it stays warming
+  - title: resends the endpoints of a changed cluster so that it finishes warming
     cases: [P18]
     kind: envoy
     steps:
@@ -42,7 +42,7 @@ transcripts:
       - client: { type: EDS, ack: n4 }
       - server: nothing
 
-  - title: endpoints that wait for an ACK when their cluster changes are sent again after it
+  - title: resends endpoints after their pending ACK if the cluster changed meanwhile
     cases: [P18]
     kind: envoy
     steps:
@@ -57,7 +57,7 @@ transcripts:
       - client: { type: EDS, ack: n2 }
       - server: { nonce: n4, type: EDS, full: [c@1] }
 
-  - title: endpoints of clusters that did not change are left alone
+  - title: does not resend the endpoints of unchanged clusters
     cases: [P18]
     kind: envoy
     steps:
@@ -72,7 +72,7 @@ transcripts:
       - state: { CDS: [c@1, d@2] }
       - server: { nonce: n3, type: CDS, full: [c@1, d@2] }
 
-  - title: endpoints asked for a second time are not held back
+  - title: answers a second EDS request without delay
     cases: [P20]
     kind: envoy
     steps:
@@ -85,7 +85,7 @@ transcripts:
       - client: { type: EDS, nonce: n1, names: [static, ads] }
       - server: { nonce: n3, type: EDS, full: [ads@1, static@1] }
 
-  - title: the ACK of one type may come after the next type's request
+  - title: accepts an ACK that arrives after the next type's request
     kind: envoy
     steps:
       - state: { CDS: [c@1], EDS: [c@1] }

@@ -1,6 +1,6 @@
 protocol: sotw
 transcripts:
-  - title: an istiod's burst of requests, each with a nonce of its own, is answered whole, empty or not
+  - title: answers all of istiod's initial requests, each with its own nonce, even if empty
     cases: [M1, M2, M5]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -16,7 +16,7 @@ transcripts:
       - client: { type: core/v1alpha1/MeshConfig, ack: n1, means: [ack n1] }
       - server: nothing
 
-  - title: every served version of a kind is answered under the type URL that was asked
+  - title: answers every version of a kind under the requested type URL
     type: networking.istio.io/v1alpha3/ServiceEntry
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -27,7 +27,7 @@ transcripts:
       - client: { type: networking.istio.io/v1/ServiceEntry }
       - server: { nonce: n3, type: networking.istio.io/v1/ServiceEntry, full: [shop/a@1] }
 
-  - title: a removed service is left out of the next state, never split off
+  - title: omits a removed service from the next full state
     cases: [M5]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -37,7 +37,7 @@ transcripts:
       - state: { ServiceEntry: [shop/b@1] }
       - server: { nonce: n2, full: [shop/b@1] }
 
-  - title: after our restart istiod gets everything under the versions it had, so it applies nothing
+  - title: keeps versions across a restart so that istiod applies nothing
     cases: [M1]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -50,7 +50,7 @@ transcripts:
       - client: { ack: m1 }
       - server: nothing
 
-  - title: types that nobody serves are refused by name, so that no Envoy drops what it has
+  - title: rejects unserved types by name so that an Envoy keeps its configuration
     steps:
       - state: { ServiceEntry: [] }
       - client:
@@ -63,7 +63,7 @@ transcripts:
           type: x.example.com/v1/Y
           ends: { code: INVALID_ARGUMENT, message: networking.istio.io/v1/ServiceEntry }
 
-  - title: among Istio's kinds whichever waited longest goes first
+  - title: sends the Istio kind that has waited longest first
     steps:
       - state: { ServiceEntry: [], Gateway: [] }
       - client: { type: Gateway }

@@ -1,6 +1,6 @@
 protocol: sotw
 transcripts:
-  - title: an istiod that asks for an xDS type is told why it is not served and what to do
+  - title: rejects istiod's request for an Envoy type with the cause and remedy
     kind: istio
     steps:
       - state: { CDS: [c@1], ServiceEntry: [shop/a@1] }
@@ -9,7 +9,7 @@ transcripts:
       - client: {}
       - server: { nonce: n1, full: [shop/a@1] }
 
-  - title: an Envoy is served Istio's types too, and told what there is when it asks for another
+  - title: serves Istio types to an Envoy and lists supported types on an unknown one
     kind: envoy
     steps:
       - state: { CDS: [c@1], ServiceEntry: [shop/a@1] }
@@ -21,7 +21,7 @@ transcripts:
           type: type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret
           ends: { code: INVALID_ARGUMENT, message: treated as envoy }
 
-  - title: a gRPC client gets nothing that it does not name, whatever the type
+  - title: sends a gRPC client only the resources that it names, for every type
     cases: [P8]
     kind: grpc
     steps:
@@ -39,7 +39,7 @@ transcripts:
       - state: { CDS: [c@2, d@2] }
       - server: nothing
 
-  - title: a gRPC client that names what is not there is answered, so that it need not wait for its timer
+  - title: answers a gRPC client's request for a missing resource before its timer fires
     cases: [P22]
     kind: grpc
     steps:
@@ -47,7 +47,7 @@ transcripts:
       - client: { type: LDS, names: ["shop:80"] }
       - server: { nonce: n1, type: LDS, full: [] }
 
-  - title: as long as there is no view for a client, it is not answered; an empty answer would take away what it has
+  - title: sends nothing until the view exists, since an empty response would delete resources
     cases: [P24]
     kind: envoy
     steps:
@@ -61,7 +61,7 @@ transcripts:
       - server: { nonce: n2, type: CDS, full: [] }
       - server: { nonce: n3, type: EDS, full: [c@1] }
 
-  - title: Dubbo is answered every name that it asks for, whether it exists or not
+  - title: answers every name that Dubbo requests, even if it does not exist
     kind: dubbo
     steps:
       - state: { LDS: [l@1], RDS: [r@1], EDS: [c@1] }
@@ -83,7 +83,7 @@ transcripts:
       - state: { EDS: [d@1] }
       - server: { nonce: n6, type: EDS, full: [c@empty, d@1] }
 
-  - title: a listener that a Dubbo application names is not made up, and what is left out elsewhere stays out
+  - title: does not synthesize listeners for Dubbo or restore omitted resources
     kind: dubbo
     steps:
       - state: { LDS: [l@1], CDS: [] }
@@ -92,7 +92,7 @@ transcripts:
       - client: { type: CDS, names: [c] }
       - server: { nonce: n2, type: CDS, full: [] }
 
-  - title: Dubbo that asks for its routes anew on a live stream is answered others each time, else it hangs
+  - title: varies routes each time Dubbo re-requests them on a stream, or it hangs
     kind: dubbo
     steps:
       - state: { RDS: [r@1] }
@@ -112,7 +112,7 @@ transcripts:
       - client: { type: RDS, names: [r] }
       - server: { nonce: m1, type: RDS, full: [r@2] }
 
-  - title: its listeners and endpoints are the same however often Dubbo asks
+  - title: sends Dubbo the same listeners and endpoints on every request
     kind: dubbo
     steps:
       - state: { LDS: [l@1], EDS: [c@1] }
@@ -125,7 +125,7 @@ transcripts:
       - client: { type: EDS }
       - server: { nonce: n4, type: EDS, full: [c@1, d@empty], sameVersionAs: n3 }
 
-  - title: others are not answered what does not exist, and get the same routes however often they ask
+  - title: neither synthesizes resources nor varies routes for other clients
     kind: envoy
     steps:
       - state: { RDS: [r@1], EDS: [] }

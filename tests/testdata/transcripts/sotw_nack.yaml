@@ -1,6 +1,6 @@
 protocol: sotw
 transcripts:
-  - title: what was refused is not sent again until it changes
+  - title: does not resend a NACKed resource until it changes
     cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -18,7 +18,7 @@ transcripts:
       - server: nothing
       - status: { ServiceEntry: { parked: 0 } }
 
-  - title: other resources go on while what was refused is held back at its last accepted form
+  - title: keeps a NACKed resource at its accepted version and updates others
     cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -40,7 +40,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2, shop/new@2, shop/c@1] }
       - server: { nonce: n5, full: [shop/a@2, shop/c@1, shop/new@2] }
 
-  - title: when a refused resource goes, the newest state is tried whole
+  - title: retries the whole state when a NACKed resource is removed
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -52,7 +52,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2] }
       - server: { nonce: n3, full: [shop/a@2] }
 
-  - title: a removal that was refused is held back too
+  - title: parks a NACKed removal
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -67,7 +67,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2, shop/b@2] }
       - server: { nonce: n4, full: [shop/a@2, shop/b@2] }
 
-  - title: content that was refused is never sent again on the stream, however it comes back
+  - title: never resends NACKed content on the same stream
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -85,7 +85,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2, shop/b@1] }
       - server: { nonce: n4, full: [shop/a@3, shop/b@1] }
 
-  - title: a first answer that was refused is tried again when anything changes, and never as it was
+  - title: retries a NACKed first response only after a change
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -101,7 +101,7 @@ transcripts:
       - state: { ServiceEntry: [shop/b@1] }
       - server: { nonce: n3, full: [shop/b@1] }
 
-  - title: opening anew after a NACK does not bring the refused content back, the last accepted form comes
+  - title: sends the last accepted state when a type is reopened after a NACK
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -116,7 +116,7 @@ transcripts:
       - client: { nonce: "" }
       - server: nothing
 
-  - title: a client that refuses everything gets one push for each change and no more
+  - title: sends one push per change to a client that NACKs everything
     cases: [M16]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -131,7 +131,7 @@ transcripts:
       - client: { nack: n2 }
       - server: nothing
 
-  - title: a reconnect tries once
+  - title: retries once after a reconnect
     cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -145,7 +145,7 @@ transcripts:
       - client: { nack: m1 }
       - server: nothing
 
-  - title: names may change with a NACK; what is newly asked for comes
+  - title: sends names that are added in a NACK
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { names: [shop/a] }
@@ -156,7 +156,7 @@ transcripts:
       - client: { nack: n2, names: [shop/a, shop/b] }
       - server: { nonce: n3, full: [shop/a@1, shop/b@1] }
 
-  - title: names given up with a NACK do not bring back what was refused
+  - title: does not resend NACKed content when names are dropped in a NACK
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { names: [shop/a, shop/b] }
@@ -168,7 +168,7 @@ transcripts:
       - server: nothing
       - status: { ServiceEntry: { parked: 1 } }
 
-  - title: a client may have taken part of what it refused, so going back is said too
+  - title: pushes a revert, since the client may have applied part of a NACKed push
     type: CDS
     kind: envoy
     steps:
@@ -182,7 +182,7 @@ transcripts:
       - state: { CDS: [a@1, b@1] }
       - server: { nonce: n3, full: [a@1, b@1], sameVersionAs: n1 }
 
-  - title: one type's NACK does not hold up another
+  - title: does not let one type's NACK block another type
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/g@1] }
       - client: {}
@@ -194,7 +194,7 @@ transcripts:
       - state: { Gateway: [shop/g@2] }
       - server: { nonce: n3, type: Gateway, full: [shop/g@2] }
 
-  - title: a refusal that names resources is of those alone; the others come at once, and come back when they had gone
+  - title: parks only the resources that a NACK names and sends the rest at once
     cases: [P15]
     type: LDS
     kind: envoy
@@ -224,7 +224,7 @@ transcripts:
       - state: { LDS: [bad@2, fine@1, old@2] }
       - server: { nonce: n7, full: [bad@2, fine@1, old@2] }
 
-  - title: of a first answer what is named may have an earlier form, which nothing may take away; the rest is taken
+  - title: never removes a resource named in a NACK of the first response
     cases: [P15]
     type: LDS
     kind: envoy
@@ -248,7 +248,7 @@ transcripts:
       - client: { ack: n4 }
       - server: nothing
 
-  - title: what is named is held at its accepted form, and what came with it is sent again, for it may not have been taken
+  - title: keeps named resources at their accepted version and resends the rest of the push
     type: CDS
     kind: envoy
     steps:
@@ -265,7 +265,7 @@ transcripts:
       - state: { CDS: [a@2, b@3, c@1] }
       - server: { nonce: n4, full: [a@1, b@3] }
 
-  - title: a name within a longer one is not named
+  - title: does not match a name inside a longer name
     type: CDS
     kind: envoy
     steps:

@@ -1,6 +1,6 @@
 protocol: sotw
 transcripts:
-  - title: names [A,B], then [B], then [A,B] with versions unchanged give A again
+  - title: resends A when names go from [A,B] to [B] to [A,B] with unchanged versions
     cases: [P5]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -11,7 +11,7 @@ transcripts:
       - client: { nonce: n1, names: [shop/a, shop/b], means: [] }
       - server: { nonce: n2, full: [shop/a@1, shop/b@1], sameVersionAs: n1 }
 
-  - title: the same holds for a type whose responses need not be complete
+  - title: resends a resubscribed name for types that allow partial responses
     cases: [P5]
     type: EDS
     kind: envoy
@@ -24,7 +24,7 @@ transcripts:
       - client: { nonce: n1, names: [a, b] }
       - server: { nonce: n2, full: [a@1, b@1] }
 
-  - title: names that grow are answered at once, though no version changed
+  - title: answers added names at once even if no version changed
     cases: [P6]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -33,7 +33,7 @@ transcripts:
       - client: { ack: n1, names: [shop/a, shop/b] }
       - server: { nonce: n2, full: [shop/a@1, shop/b@1] }
 
-  - title: names that grow are answered though the new one does not exist, so that the client stops waiting
+  - title: answers an added name that does not exist so that the client stops waiting
     cases: [P22]
     type: LDS
     kind: envoy
@@ -47,7 +47,7 @@ transcripts:
       - state: { LDS: [a@1, x@1] }
       - server: { nonce: n3, full: [a@1, x@1] }
 
-  - title: LDS and CDS are answered even if nothing is there
+  - title: answers LDS and CDS when there are no resources
     cases: [P22]
     type: LDS
     kind: envoy
@@ -58,7 +58,7 @@ transcripts:
       - client: { type: CDS }
       - server: { nonce: n2, type: CDS, full: [] }
 
-  - title: named subscriptions are served just their names
+  - title: sends only the named resources to a named subscription
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1, shop/c@1] }
       - client: { names: [shop/b] }
@@ -73,7 +73,7 @@ transcripts:
       - server: { nonce: n3, full: [] }
       - status: { ServiceEntry: { names: 1 } }
 
-  - title: no names in the first request mean everything, none after names mean nothing
+  - title: treats empty names as a wildcard at first and as nothing after explicit names
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { names: [] }
@@ -87,7 +87,7 @@ transcripts:
       - client: { nonce: n2, names: [shop/b] }
       - server: { nonce: n3, full: [shop/b@2] }
 
-  - title: the star asks for everything, also after names, also beside names
+  - title: treats "*" as a wildcard after and alongside names
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { names: [shop/a] }
@@ -101,7 +101,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2, shop/b@2] }
       - server: { nonce: n3, full: [shop/b@2] }
 
-  - title: no names after the star mean nothing, too
+  - title: treats empty names after "*" as nothing
     type: CDS
     kind: envoy
     steps:
@@ -112,7 +112,7 @@ transcripts:
       - state: { CDS: [a@2] }
       - server: nothing
 
-  - title: EDS and RDS without names ask for nothing, star or not
+  - title: never treats EDS and RDS requests as wildcards
     cases: [P8]
     type: EDS
     kind: envoy
@@ -130,7 +130,7 @@ transcripts:
       - state: { EDS: [a@2, b@2] }
       - server: nothing
 
-  - title: EDS holds what exists; the rest comes when it is there
+  - title: sends existing EDS resources and the rest when they appear
     type: EDS
     kind: envoy
     steps:
@@ -142,7 +142,7 @@ transcripts:
       - state: { EDS: [a@1, b@1] }
       - server: { nonce: n2, full: [a@1, b@1] }
 
-  - title: that endpoints are gone is not sent, for no answer says so; they come again with the next change, or when they are back
+  - title: sends no push for removed endpoints until the next change or their return
     type: EDS
     kind: envoy
     steps:
@@ -160,7 +160,7 @@ transcripts:
       - state: { EDS: [b@2] }
       - server: { nonce: n3, full: [b@2] }
 
-  - title: an unsubscription with a stale nonce waits for the next answer
+  - title: defers an unsubscription with a stale nonce to the next ACK
     type: CDS
     kind: envoy
     steps:
@@ -176,7 +176,7 @@ transcripts:
       - state: { CDS: [a@3] }
       - server: nothing
 
-  - title: a subscription that was given up and is taken up again with the last nonce is answered
+  - title: answers a resubscription that carries the last nonce
     type: CDS
     kind: envoy
     steps:
@@ -188,12 +188,12 @@ transcripts:
       - client: { version: "", nonce: n1, names: [a] }
       - server: { nonce: n2, full: [a@1] }
 
-  - title: dynamic parameters are not served
+  - title: rejects dynamic parameters
     steps:
       - state: { ServiceEntry: [] }
       - client: { locators: [shop/a], ends: { code: UNIMPLEMENTED, message: resource_names } }
 
-  - title: too many names, or too long ones, end the stream
+  - title: ends the stream on too many or too long names
     limits: { names: 3, characters: 40, typeLength: 80 }
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -210,7 +210,7 @@ transcripts:
           type: networking.istio.io/v1/a-kind-whose-name-is-longer-than-any-that-a-person-would-take
           ends: { code: RESOURCE_EXHAUSTED, message: exceeds the limit of 80 characters }
 
-  - title: too many types end the stream
+  - title: ends the stream on too many types
     limits: { types: 2 }
     steps:
       - state: { ServiceEntry: [] }

@@ -1,6 +1,6 @@
 protocol: sotw
 transcripts:
-  - title: nothing is answered before the first snapshot, then everything that was asked
+  - title: defers all responses until the first snapshot
     cases: [P24]
     steps:
       - client: {}
@@ -11,7 +11,7 @@ transcripts:
       - server: { nonce: n1, full: [shop/a@1] }
       - server: { nonce: n2, type: Gateway, full: [] }
 
-  - title: the first request of a type is answered whatever version and nonce it claims
+  - title: answers a type's first request regardless of version and nonce
     cases: [P12, P16, M1]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -22,7 +22,7 @@ transcripts:
       - client: { type: Gateway, nonce: 2020-01-01 00:00:00, means: [opened] }
       - server: { nonce: n2, type: Gateway, full: [] }
 
-  - title: after a reconnect the same state is sent again, under the same version, though the client claims it
+  - title: resends the same state and version after a reconnect
     cases: [P12, P16, M1]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -33,14 +33,14 @@ transcripts:
       - client: { nonce: n1, version: n1, means: [opened] }
       - server: { nonce: m1, full: [shop/a@1], sameVersionAs: n1 }
 
-  - title: a second request that comes before the first answer opens the same subscription
+  - title: merges a second request before the first response into one subscription
     steps:
       - client: { nonce: old, names: [shop/a], means: [opened] }
       - client: { nonce: old, names: [shop/a, shop/b], means: [] }
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - server: { nonce: n1, full: [shop/a@1, shop/b@1] }
 
-  - title: one response waits for its ACK; changes merge and the newest state goes
+  - title: keeps one response in flight and merges changes
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -52,7 +52,7 @@ transcripts:
       - client: { ack: n1, means: [ack n1] }
       - server: { nonce: n2, full: [shop/a@3, shop/b@1], newVersion: true }
 
-  - title: a change that is taken back while a response waits is never sent
+  - title: never sends a change that is reverted during a pending response
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -62,7 +62,7 @@ transcripts:
       - client: { ack: n1 }
       - server: nothing
 
-  - title: a slow transport gets the newest state, not those in between
+  - title: skips intermediate states on a slow transport
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -70,7 +70,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@3] }
       - server: { nonce: n1, full: [shop/a@3] }
 
-  - title: a NACK is told by error_detail, not by the version
+  - title: detects a NACK by error_detail, not by version
     cases: [P3, P4]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -82,7 +82,7 @@ transcripts:
       - client: { nack: n2, code: 0, message: "", means: ["nack n2:  (0) [shop/a]"] }
       - status: { ServiceEntry: { acks: 1, nacks: 1, pending: false } }
 
-  - title: nonces belong to one type of one stream
+  - title: scopes nonces to one type on one stream
     cases: [P11]
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/g@1] }
@@ -96,7 +96,7 @@ transcripts:
       - client: { type: Gateway, ack: n2, means: [ack n2] }
       - server: nothing
 
-  - title: a stale nonce is ignored; the names it brought come again with the next answer
+  - title: ignores a request with a stale nonce and takes its names from the next ACK
     cases: [P10, P14]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -110,7 +110,7 @@ transcripts:
       - client: { ack: n2, names: [shop/a, shop/b], means: [ack n2] }
       - server: { nonce: n3, full: [shop/a@2, shop/b@1] }
 
-  - title: pushes at the pace of the client never shut out its change of names
+  - title: does not starve a change of names under continuous pushes
     cases: [P10]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -124,7 +124,7 @@ transcripts:
       - client: { ack: n2, names: [shop/a, shop/b] }
       - server: { nonce: n3, full: [shop/a@3, shop/b@1] }
 
-  - title: a nonce that was never ours leaves the newest watch alive
+  - title: keeps the current watch on an unknown nonce
     cases: [P14]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -135,7 +135,7 @@ transcripts:
       - state: { ServiceEntry: [shop/a@2] }
       - server: { nonce: n2, full: [shop/a@2] }
 
-  - title: an empty nonce on a live stream is a fresh subscription, always answered, even over a push that waits
+  - title: treats an empty nonce as a new subscription, even during a pending push
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -148,7 +148,7 @@ transcripts:
       - client: { means: [opened] }
       - server: { nonce: n3, full: [shop/a@1] }
 
-  - title: an answer given twice counts once
+  - title: counts a duplicate ACK once
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -159,7 +159,7 @@ transcripts:
       - server: nothing
       - status: { ServiceEntry: { acks: 1, nacks: 0 } }
 
-  - title: equal content in another snapshot is no change
+  - title: sends nothing for a new snapshot with equal content
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -168,7 +168,7 @@ transcripts:
       - state: { Gateway: [shop/g@1] }
       - server: nothing
 
-  - title: the first request must say its node id, later ones need not
+  - title: requires a node id in the first request only
     cases: [P26]
     steps:
       - state: { ServiceEntry: [] }

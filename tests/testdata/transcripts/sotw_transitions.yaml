@@ -1,6 +1,6 @@
 protocol: sotw
 transcripts:
-  - title: a cluster takes another's place; first it and its endpoints, then routes, then the old one goes
+  - title: replaces a cluster in the order new cluster, endpoints, routes, removal
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [a@1], LDS: [l@1], RDS: [r@a] }
@@ -38,7 +38,7 @@ transcripts:
       - client: { type: EDS, nonce: n6, names: [b] }
       - server: nothing
 
-  - title: a plain change of endpoints goes out at once, also during a transition
+  - title: sends an endpoint-only change at once, even during a transition
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [a@1], RDS: [r@a] }
@@ -61,7 +61,7 @@ transcripts:
       - server: { nonce: n6, type: EDS, full: [a@3] }
       - transition: clusters
 
-  - title: new clusters without endpoints of their own need no more than to be accepted
+  - title: waits only for the ACK of new clusters that do not use EDS
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }
@@ -78,7 +78,7 @@ transcripts:
       - client: { type: RDS, ack: n4 }
       - server: { nonce: n5, type: CDS, full: [dns@1] }
 
-  - title: a cluster that is refused holds routes up until the transition has taken too long, no longer
+  - title: delays routes for a NACKed cluster until the transition times out
     cases: [P15]
     kind: envoy
     steps:
@@ -99,7 +99,7 @@ transcripts:
       - server: { nonce: n4, type: CDS, full: [] }
       - server: { nonce: n5, type: RDS, full: [r@b] }
 
-  - title: a newer snapshot extends a transition; clusters of all three stay until routes are at the newest
+  - title: extends a transition on a newer snapshot and keeps all clusters until routes catch up
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }
@@ -125,7 +125,7 @@ transcripts:
       - server: { nonce: n7, type: CDS, full: [c@1] }
       - transition: none
 
-  - title: a transition that is taken back ends where it began
+  - title: returns to the initial state when a transition is reverted
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }
@@ -142,7 +142,7 @@ transcripts:
       - server: { nonce: n4, type: CDS, full: [a@1] }
       - transition: none
 
-  - title: where routes do not change, clusters come and go at once
+  - title: adds and removes clusters at once if routes do not change
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }
@@ -160,7 +160,7 @@ transcripts:
       - transition: none
       - server: { nonce: n4, type: CDS, full: [a@1] }
 
-  - title: a cluster that routes no longer name stays until the client has those routes
+  - title: keeps an unreferenced cluster until the client has the new routes
     kind: envoy
     steps:
       - state: { CDS: [a@1, b@1], RDS: [r@a] }
@@ -178,7 +178,7 @@ transcripts:
       - client: { type: RDS, ack: n3 }
       - server: { nonce: n4, type: CDS, full: [b@1] }
 
-  - title: a stream on which no routes are asked for has no transitions
+  - title: skips transitions on a stream without a route subscription
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [a@1], LDS: [l@1], RDS: [r@a] }
@@ -197,7 +197,7 @@ transcripts:
       - server: { nonce: n4, type: CDS, full: [c@1] }
       - server: nothing
 
-  - title: a client that comes back may hold routes, so it has transitions before it is sent any
+  - title: applies transitions to a reconnecting client before it is sent routes
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [], LDS: [l@1], RDS: [r@a] }
@@ -214,7 +214,7 @@ transcripts:
       - client: { type: RDS, ack: n3 }
       - server: { nonce: n4, type: RDS, full: [r@b] }
 
-  - title: the old goes only when a new listener has its routes
+  - title: removes old resources only after a new listener has its routes
     kind: envoy
     steps:
       - state: { CDS: [a@1], LDS: [l@1], RDS: [r@a] }
@@ -240,7 +240,7 @@ transcripts:
       - server: { nonce: n7, type: CDS, full: [b@1] }
       - transition: none
 
-  - title: a gRPC client keeps a cluster that is gone as long as it names it
+  - title: keeps a removed cluster while a gRPC client subscribes to it
     kind: grpc
     steps:
       - state: { CDS: [a@1], EDS: [a@1], LDS: [l@1], RDS: [r@a] }
@@ -271,7 +271,7 @@ transcripts:
       - transition: none
       - server: nothing
 
-  - title: a gRPC client has no part in what happens to clusters that it does not name
+  - title: ignores clusters that a gRPC client does not subscribe to
     kind: grpc
     steps:
       - state: { CDS: [a@1, x@1], EDS: [a@1, x@1], LDS: [l@1], RDS: [r@a] }
@@ -285,7 +285,7 @@ transcripts:
       - transition: none
       - server: { nonce: n3, type: LDS, full: [l@2] }
 
-  - title: Dubbo keeps endpoints that are gone until it has the routes that do without
+  - title: keeps removed endpoints until Dubbo has routes without them
     kind: dubbo
     steps:
       - state: { EDS: [a@1], RDS: [r@a] }
@@ -305,7 +305,7 @@ transcripts:
       - client: { type: EDS, ack: n4 }
       - server: { nonce: n5, type: EDS, full: [a@empty, b@1] }
 
-  - title: routes wait for a cluster that came before them and is still on its way
+  - title: delays routes for an earlier cluster that is still in flight
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [a@1], RDS: [r@a] }
@@ -330,7 +330,7 @@ transcripts:
       - client: { type: EDS, ack: n5 }
       - server: { nonce: n6, type: RDS, full: [r@b] }
 
-  - title: a cluster that goes and comes back is waited for anew, and so are its endpoints
+  - title: waits again for a re-added cluster and its endpoints
     kind: envoy
     steps:
       - state: { CDS: [a@1, b@1], EDS: [a@1, b@1], RDS: [r@a] }
@@ -358,7 +358,7 @@ transcripts:
       - client: { type: EDS, ack: n7 }
       - server: { nonce: n8, type: RDS, full: [r@b] }
 
-  - title: what was refused before does not hold later changes of routes up
+  - title: does not delay later route changes for an earlier NACK
     cases: [P15]
     kind: envoy
     steps:
@@ -380,7 +380,7 @@ transcripts:
       - client: { type: RDS, ack: n5 }
       - transition: none
 
-  - title: a cluster that goes over to endpoints of its own on its way is in place when it has those
+  - title: waits for the endpoints of an in-flight cluster that switches to EDS
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [], RDS: [r@a] }
@@ -402,7 +402,7 @@ transcripts:
       - client: { type: EDS, ack: n5 }
       - server: { nonce: n6, type: RDS, full: [r@b] }
 
-  - title: a gRPC client that has new routes already keeps what it still names beside them
+  - title: keeps the clusters that a gRPC client with new routes still subscribes to
     kind: grpc
     steps:
       - state: { CDS: [a@1, b@1], EDS: [a@1, b@1], LDS: [l@1], RDS: [r@a] }
@@ -424,7 +424,7 @@ transcripts:
       - transition: none
       - server: nothing
 
-  - title: a listener that was refused before does not keep the old from going
+  - title: does not delay removal for an earlier listener NACK
     cases: [P15]
     kind: envoy
     steps:
@@ -453,7 +453,7 @@ transcripts:
       - server: { nonce: n8, type: CDS, full: [b@1] }
       - transition: none
 
-  - title: a listener that is refused in the middle keeps the old for as long as a transition may take
+  - title: keeps old resources until the timeout if a listener is NACKed mid-transition
     cases: [P15]
     kind: envoy
     steps:
@@ -474,7 +474,7 @@ transcripts:
       - expire: true
       - server: { nonce: n5, type: CDS, full: [b@1] }
 
-  - title: routes that a new listener is about to ask for wait too
+  - title: delays routes that a new listener is about to request
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [a@1], LDS: [l@1], RDS: [r@a] }
@@ -493,7 +493,7 @@ transcripts:
       - server: { nonce: n4, type: CDS, full: [a@1, b@1] }
       - server: { nonce: n5, type: RDS, full: [r@a] }
 
-  - title: a cluster that changes to have no endpoints of its own draws no empty answer
+  - title: sends no empty EDS response for a cluster that stops using EDS
     kind: envoy
     steps:
       - state: { CDS: [a@1], EDS: [a@1] }

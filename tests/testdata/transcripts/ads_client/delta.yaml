@@ -1,13 +1,13 @@
 variant: delta
 transcripts:
-  - title: a wildcard is a first request without names; the node goes along once
+  - title: subscribes to a wildcard with no names and sends the node once
     types: [ServiceEntry, Gateway]
     steps:
       - request: { type: ServiceEntry, node: true }
       - request: { type: Gateway }
       - request: nothing
 
-  - title: what is held is said in the first request of its type, and only there
+  - title: sends initial versions only in a type's first request
     types: [ServiceEntry, Gateway]
     held: { ServiceEntry: { shop/a: "1", shop/b: "2" } }
     steps:
@@ -17,7 +17,7 @@ transcripts:
       - accept: a
       - request: { type: ServiceEntry, nonce: a }
 
-  - title: names are subscribed to once
+  - title: subscribes to names once
     types: [{ type: EDS, names: [a, b] }]
     steps:
       - request: { type: EDS, names: [a, b], node: true }
@@ -25,7 +25,7 @@ transcripts:
       - accept: a
       - request: { type: EDS, nonce: a }
 
-  - title: ACK and NACK go by nonce alone
+  - title: sends ACKs and NACKs by nonce, without a version
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -38,14 +38,14 @@ transcripts:
       - request: { type: ServiceEntry, nonce: b }
       - status: { ServiceEntry: { acks: 1, nacks: 1, version: y } }
 
-  - title: a type never asked for is not answered
+  - title: does not answer an unrequested type
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
       - response: { type: Sidecar, version: x, nonce: a, means: unasked }
       - request: nothing
 
-  - title: of other names only the difference is said, whatever waits, and without a nonce
+  - title: sends a change of names as a difference, at once and without a nonce
     types: [{ type: EDS, names: [a, b] }]
     steps:
       - request: { type: EDS, names: [a, b], node: true }
@@ -59,7 +59,7 @@ transcripts:
       - request: { type: EDS, unsubscribe: [b, c] }
       - request: nothing
 
-  - title: other names before the first request are its names
+  - title: applies a change of names made before the first request to that request
     types: [{ type: EDS, names: [a] }]
     steps:
       - rename: { EDS: [b] }

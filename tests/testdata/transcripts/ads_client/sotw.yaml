@@ -1,13 +1,13 @@
 variant: sotw
 transcripts:
-  - title: the first request of a type has neither version nor nonce; the node goes along once
+  - title: omits version and nonce from a type's first request and sends the node once
     types: [ServiceEntry, Gateway]
     steps:
       - request: { type: ServiceEntry, node: true }
       - request: { type: Gateway }
       - request: nothing
 
-  - title: an ACK has the version of the response and its nonce, with the node as istiod does
+  - title: ACKs with the response's version and nonce, and the node as istiod does
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -17,7 +17,7 @@ transcripts:
       - request: { type: ServiceEntry, version: "7", nonce: a, node: true }
       - request: nothing
 
-  - title: a NACK has the version accepted before, the nonce refused and why
+  - title: NACKs with the last accepted version, the rejected nonce and the reason
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -32,7 +32,7 @@ transcripts:
       - accept: c
       - request: { type: ServiceEntry, version: "9", nonce: c, node: true }
 
-  - title: a NACK before anything was accepted has an empty version
+  - title: NACKs with an empty version if nothing was accepted
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -40,7 +40,7 @@ transcripts:
       - refuse: { nonce: a, message: "no" }
       - request: { type: ServiceEntry, nonce: a, node: true, error: { code: 3, message: "no" } }
 
-  - title: names are said in every request of their type
+  - title: repeats names in every request of their type
     types: [{ type: EDS, names: [a, b] }]
     steps:
       - request: { type: EDS, names: [a, b], node: true }
@@ -49,7 +49,7 @@ transcripts:
       - request: { type: EDS, version: "1", nonce: n, names: [a, b], node: true }
       - status: { EDS: { names: 2, version: "1" } }
 
-  - title: nonces and versions are each type's own
+  - title: tracks nonces and versions per type
     types: [ServiceEntry, Gateway]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -61,7 +61,7 @@ transcripts:
       - request: { type: ServiceEntry, version: s1, nonce: same, node: true }
       - request: { type: Gateway, nonce: same, node: true, error: { code: 3, message: "no" } }
 
-  - title: every response is answered, in the order of the verdicts, though the server did not wait
+  - title: answers pipelined responses in the order in which they are settled
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -73,7 +73,7 @@ transcripts:
       - request: { type: ServiceEntry, version: "1", nonce: a, node: true }
       - request: { type: ServiceEntry, version: "1", nonce: b, node: true, error: { code: 3, message: "no" } }
 
-  - title: an ACK that waits to be written keeps the version it was made with
+  - title: keeps the version of a queued ACK
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -84,7 +84,7 @@ transcripts:
       - request: { type: ServiceEntry, version: "1", nonce: a, node: true }
       - request: { type: ServiceEntry, version: "2", nonce: b, node: true }
 
-  - title: answers go before types that were not asked for yet
+  - title: sends ACKs before initial requests for other types
     types: [ServiceEntry, Gateway]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -93,7 +93,7 @@ transcripts:
       - request: { type: ServiceEntry, version: "1", nonce: a, node: true }
       - request: { type: Gateway }
 
-  - title: a type never asked for is not answered, nor one whose request was not made yet
+  - title: does not answer a type that is unsubscribed or not yet requested
     types: [ServiceEntry, Gateway]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -102,21 +102,21 @@ transcripts:
       - request: { type: Gateway }
       - request: nothing
 
-  - title: a response without a nonce cannot be answered, since that would be a new request
+  - title: rejects a response without a nonce, since its ACK would be a new request
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
       - response: { type: ServiceEntry, version: "1", nonce: "", means: has no nonce }
       - request: nothing
 
-  - title: a nonce that waits for its answer must not come again
+  - title: rejects a response that reuses a pending nonce
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
       - response: { type: ServiceEntry, version: "1", nonce: a }
       - response: { type: ServiceEntry, version: "2", nonce: a, means: of a pending response }
 
-  - title: an empty version is a version like others
+  - title: accepts an empty version
     types: [ServiceEntry]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -125,7 +125,7 @@ transcripts:
       - request: { type: ServiceEntry, nonce: a, node: true }
       - status: { ServiceEntry: { version: "", acks: 1 } }
 
-  - title: one by one, a type is asked for when the one before was answered
+  - title: requests each type after the previous one is answered in one-by-one mode
     types: [ServiceEntry, Gateway, Sidecar]
     oneByOne: true
     steps:
@@ -140,7 +140,7 @@ transcripts:
       - request: { type: Sidecar }
       - status: { ServiceEntry: { answered: true }, Gateway: { asked: true, answered: false } }
 
-  - title: a further type is asked for after the others, and only once
+  - title: requests an added type once, after the others
     types: [ServiceEntry, Gateway]
     steps:
       - request: { type: ServiceEntry, node: true }
@@ -152,7 +152,7 @@ transcripts:
       - request: nothing
       - response: { type: Sidecar, version: "1", nonce: a }
 
-  - title: other names go with the version accepted last and the nonce answered last
+  - title: sends changed names with the last accepted version and last answered nonce
     types: [{ type: EDS, names: [a] }]
     steps:
       - request: { type: EDS, names: [a], node: true }
@@ -169,7 +169,7 @@ transcripts:
       - request: { type: EDS, version: "1", nonce: n }
       - request: nothing
 
-  - title: an answer that is due brings other names along, and nothing else does while a response waits
+  - title: sends changed names with the next ACK while a response is pending
     types: [{ type: EDS, names: [a] }]
     steps:
       - request: { type: EDS, names: [a], node: true }
@@ -180,7 +180,7 @@ transcripts:
       - request: { type: EDS, version: "1", nonce: m, names: [b], node: true }
       - request: nothing
 
-  - title: other names before any response are the first request again; before that request they are its names
+  - title: repeats the first request if names change after it and before any response
     types: [{ type: EDS, names: [a] }]
     steps:
       - rename: { EDS: [b] }
@@ -188,14 +188,14 @@ transcripts:
       - rename: { EDS: [b, c] }
       - request: { type: EDS, names: [b, c] }
 
-  - title: the same names again are no request
+  - title: sends no request if names are unchanged
     types: [{ type: EDS, names: [a, b] }]
     steps:
       - request: { type: EDS, names: [a, b], node: true }
       - rename: { EDS: [a, b] }
       - request: nothing
 
-  - title: a type asked for by name is asked for once there is a name, since no name would mean all
+  - title: delays a named type until it has a name, since no names would be a wildcard
     types: [{ type: EDS, names: [] }, Gateway]
     steps:
       - request: { type: Gateway, node: true }

@@ -1,4 +1,4 @@
-# Of rules nothing but where calls go is followed.
+# Only the destinations of traffic rules apply.
 services:
   - name: orders
     hosts: [orders.example.com]

@@ -1,4 +1,4 @@
-# Names are looked up for them, since they take IP addresses only.
+# DNS names are resolved for Dubbo, which accepts only IP addresses.
 services:
   - name: by-name
     ports: [50051/GRPC]

@@ -1,4 +1,4 @@
-# What drains is gone, unless too much of it does.
+# Draining endpoints are omitted unless too few would remain.
 services:
   - name: orders
     ports: [50051/GRPC]

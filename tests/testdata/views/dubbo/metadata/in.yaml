@@ -1,4 +1,4 @@
-# Providers that cannot be asked for their metadata as consumers do it.
+# Providers whose metadata Dubbo consumers cannot fetch.
 services:
   - name: one-machine
     ports: [{ name: tri, number: 50051, protocol: GRPC }]

@@ -1,4 +1,4 @@
-# Found by name, with nothing behind it.
+# A service without endpoints is still found by name.
 services:
   - name: orders
     ports: [50051/GRPC]

@@ -1,2 +1,2 @@
-# Without any service the listener and its routes are there all the same: an application starts.
+# The listener and its routes exist without any service, so that an application can start.
 services: []

@@ -1,4 +1,4 @@
-# Left out: a Unix domain socket; of one address given twice the second. Said: loopback.
+# Unix domain sockets and duplicate addresses are omitted. A loopback address produces a finding.
 services:
   - name: orders
     ports: [50051/GRPC]

@@ -1,4 +1,4 @@
-# One port is provided: that of RPC before HTTP before TCP, and not that of metadata.
+# One port is served, preferring RPC, then HTTP, then TCP. The metadata port is never chosen.
 services:
   - name: web-too
     ports: [8080/HTTP, 50051/GRPC]

@@ -1,4 +1,4 @@
-# What a provider of tri is written as; its application is called as the service is, or as an alias.
+# A typical tri provider. Its application name is the service name or an alias.
 services:
   - name: hello-provider
     ports: [50051/GRPC]

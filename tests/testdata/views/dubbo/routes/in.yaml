@@ -1,4 +1,4 @@
-# Of routes the first for every call counts; the whole of the calls goes to the largest share.
+# The first catch-all route applies, and all calls go to its largest share.
 services:
   - { name: orders, ports: [50051/GRPC], endpoints: [192.0.2.1] }
   - { name: orders-next, ports: [50051/GRPC], endpoints: [192.0.2.2] }

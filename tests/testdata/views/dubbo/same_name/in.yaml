@@ -1,4 +1,4 @@
-# An application's name is that of one service: in the namespace of `defaults` first.
+# An application name maps to one service, preferring the namespace in `defaults`.
 services:
   - { name: orders, ports: [50051/GRPC], endpoints: [192.0.2.1] }
   - { name: orders, namespace: another, ports: [50051/GRPC], endpoints: [192.0.2.2] }

@@ -1,4 +1,4 @@
-# A split goes to the endpoints of its subsets, to each alike; others get nothing.
+# A split sends calls equally to the endpoints of its subsets. Other endpoints get none.
 services:
   - name: hello-provider
     ports: ["80:50052/GRPC"]

@@ -1,4 +1,4 @@
-# Neither is followed; both are said.
+# Weights and failover are ignored, and each produces a finding.
 services:
   - name: weighed
     ports: [50051/GRPC]

@@ -1,4 +1,4 @@
-# A host with capital letters: its split holds, and it is one domain.
+# A host with capital letters keeps its split and yields one domain.
 services:
   - name: orders
     namespace: shop

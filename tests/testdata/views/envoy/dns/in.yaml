@@ -1,4 +1,4 @@
-# Names are looked up by Envoy. Hosts without endpoints lead each to themselves.
+# Envoy resolves DNS names. Without endpoints, each host resolves to itself.
 services:
   - name: api
     hosts: [api.example.com, www.example.com]

@@ -1,4 +1,5 @@
-# What drains gets nothing new, with its weight kept, unless fewer than minHealthy were left.
+# Draining endpoints keep their weight and get no new traffic, unless fewer than minHealthy would
+# remain.
 services:
   - name: half
     ports: [80/HTTP]

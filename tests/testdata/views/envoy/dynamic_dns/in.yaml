@@ -1,4 +1,4 @@
-# Whatever host of a wildcard is asked for is looked up.
+# Envoy resolves whichever host under a wildcard is requested.
 services:
   - name: any
     hosts: ["*.any.example.com"]

@@ -1,4 +1,4 @@
-# Ports of endpoints, sockets, addresses that are given twice, and none at all.
+# Endpoint ports, Unix domain sockets, duplicate addresses and an empty endpoint list.
 services:
   - name: orders
     ports: ["80:8080/HTTP", { name: admin, number: 81, protocol: HTTP }]

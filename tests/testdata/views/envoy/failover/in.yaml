@@ -1,4 +1,4 @@
-# The preferred localities first, then what is in none of them.
+# Preferred localities come first, then all remaining endpoints.
 services:
   - name: orders
     ports: [80/HTTP]

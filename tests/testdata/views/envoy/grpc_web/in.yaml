@@ -1,4 +1,4 @@
-# gRPC-Web is turned into gRPC.
+# gRPC-Web is translated to gRPC.
 services:
   - name: orders
     ports: [80/GRPC-WEB]

@@ -1,4 +1,4 @@
-# HTTP of a port is told apart by the host that is asked for; HTTP/2 and gRPC are spoken as such.
+# HTTP on a port is routed by host. HTTP/2 and gRPC ports use HTTP/2 upstream.
 services:
   - name: orders
     ports: [80/HTTP, 50051/GRPC]

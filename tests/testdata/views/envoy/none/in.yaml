@@ -1,4 +1,4 @@
-# Without resolution a connection goes where it was meant to go.
+# With resolution NONE, a connection goes to its original destination.
 services:
   - name: net
     hosts: [net.example.com]

@@ -1,2 +1,2 @@
-# No services: nothing to serve.
+# No services produce no resources.
 services: []

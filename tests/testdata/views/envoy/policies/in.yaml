@@ -1,4 +1,4 @@
-# What DestinationRules say of connections.
+# Traffic policies of DestinationRules.
 services:
   - name: limits
     ports: [80/HTTP, 81/GRPC, 5432/TCP]

@@ -1,4 +1,5 @@
-# Several DestinationRules for a host; subsets go before the host's, ports before both.
+# Several DestinationRules for one host. Subset settings override the host's, and port settings
+# override both.
 services:
   - name: orders
     hosts: [orders.example.com]

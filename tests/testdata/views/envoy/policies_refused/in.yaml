@@ -1,4 +1,4 @@
-# What of DestinationRules Envoys do not get.
+# DestinationRule settings that are not served to Envoy.
 services:
   - { name: meshed, ports: [80/HTTP], endpoints: [192.0.2.1] }
   - { name: secret, ports: [80/HTTP], endpoints: [192.0.2.2] }

@@ -1,4 +1,4 @@
-# What routes of a VirtualService ask to be done with requests.
+# Route features of a VirtualService.
 services:
   - name: orders
     ports: [80/HTTP]

@@ -1,4 +1,4 @@
-# What of it Envoy would refuse, and with it every route of the port.
+# Route features that would make Envoy reject every route of the port.
 services:
   - name: orders
     ports: [80/HTTP]

@@ -1,4 +1,4 @@
-# Short names that several services have go to the default namespace, else to the first.
+# A short name shared by several services goes to the default namespace, or else to the first key.
 services:
   - { name: orders, namespace: shop, ports: [80/HTTP], endpoints: [192.0.2.1] }
   - { name: orders, ports: [80/HTTP], endpoints: [192.0.2.2] }

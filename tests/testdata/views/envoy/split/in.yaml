@@ -1,4 +1,4 @@
-# Weights and subsets: of HTTP by routes, of TCP by connection.
+# Weights and subsets split HTTP by route and TCP by connection.
 services:
   - name: orders
     ports: [80/HTTP, 5432/TCP, 443/TLS]

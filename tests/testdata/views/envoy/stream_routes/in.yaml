@@ -1,4 +1,4 @@
-# Routes of TCP and TLS: the first that is for the port counts.
+# The first TCP or TLS route that matches the port applies.
 services:
   - name: db
     ports: [5432/TCP, 5433/TCP, 443/TLS]

@@ -1,4 +1,4 @@
-# Endpoints that prove who they are: Envoy speaks TLS with them, but where clients do so themselves.
+# With subjectAltNames, Envoy originates TLS unless clients already use TLS on that port.
 envoy: { trustedCa: /etc/mesh/ca.pem }
 services:
   - name: orders

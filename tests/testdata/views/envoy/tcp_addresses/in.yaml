@@ -1,4 +1,4 @@
-# TCP goes by address, HTTP and TLS at such addresses by name; the longest prefix counts.
+# TCP is matched by address, and HTTP and TLS on those addresses by name. The longest prefix wins.
 services:
   - name: net
     ports: [443/TCP]

@@ -1,4 +1,4 @@
-# TCP without addresses has its port for itself: the first by key.
+# A TCP port without addresses belongs to one service, the first by key.
 services:
   - name: db
     ports: [5432/TCP, 27017/MONGO]

@@ -1,4 +1,4 @@
-# TLS is passed through by the name that is asked for. Hosts go before aliases.
+# TLS is passed through by SNI. Hosts take precedence over aliases.
 services:
   - name: one
     hosts: [one.example.com, "*.one.example.com"]

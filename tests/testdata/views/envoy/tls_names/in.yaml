@@ -1,4 +1,4 @@
-# TLS of several hosts, each by a route of its own.
+# Several TLS hosts, each with its own route.
 services:
   - name: far
     hosts: [a.far.example.com, b.far.example.com, c.far.example.com, other.example.com]

@@ -1,4 +1,4 @@
-# What Envoys do not get: what is exported to nobody, UDP, ports beyond the last.
+# Not served to Envoy: services exported to no namespace, UDP, and ports above 65535.
 envoy: { portOffset: 10000, bind: "::1" }
 services:
   - { name: hidden, ports: [80/HTTP], endpoints: [192.0.2.1], exportTo: ["~"] }

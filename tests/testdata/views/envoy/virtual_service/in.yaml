@@ -1,4 +1,4 @@
-# Routes of a VirtualService: the first that matches counts; what leads nowhere is refused.
+# The first matching VirtualService route applies. Requests without a destination fail.
 services:
   - name: orders
     ports: [80/HTTP, 81/HTTP]

@@ -1,4 +1,4 @@
-# Aliases are called as hosts are. A full host goes before another service's alias.
+# Aliases are dialled like hosts. A full host takes precedence over another service's alias.
 services:
   - name: orders
     namespace: shop

@@ -1,4 +1,5 @@
-# Faults, retries, a hash by header and a limit are served; what not every library does is said.
+# Faults, retries, header hashing and a request limit are served. Features that some libraries lack
+# produce findings.
 services:
   - name: orders
     hosts: [orders.example.com]

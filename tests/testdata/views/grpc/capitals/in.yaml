@@ -1,4 +1,4 @@
-# A host with capital letters: its split holds, and it can be dialled as it is written and in lower case.
+# A host with capital letters keeps its split and can be dialled as written or in lower case.
 services:
   - name: orders
     namespace: shop

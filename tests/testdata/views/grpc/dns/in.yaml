@@ -1,4 +1,5 @@
-# One name is looked up by each client; of several names we look up the addresses.
+# Clients resolve a single DNS name themselves. Pinnace resolves the addresses if there are several
+# names.
 services:
   - name: itself
     hosts: [itself.example.com, other.example.com]

@@ -1,4 +1,4 @@
-# What drains gets no new calls, and draws none to its locality.
+# Draining endpoints get no new calls and add no weight to their locality.
 services:
   - name: orders
     hosts: [orders.example.com]

@@ -1,5 +1,5 @@
-# Traffic to other services. What leads to a host, port or subset that is not there goes to the other
-# targets, or to a cluster without endpoints: of one that is not there clients would wait.
+# Routes to other services. Traffic for a missing host, port or subset goes to the remaining targets
+# or to an empty cluster, because clients would wait for a missing cluster.
 services:
   - name: orders
     namespace: shop

@@ -1,4 +1,4 @@
-# The first locality that is in service takes all; priorities have no gaps.
+# The first available locality gets all calls. Priorities have no gaps.
 services:
   - name: orders
     hosts: [orders.example.com]

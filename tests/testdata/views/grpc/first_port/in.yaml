@@ -1,4 +1,4 @@
-# No port is made for gRPC: the first is meant where none is said. UDP is no port at all.
+# Without a gRPC port, the first port is the default. UDP ports are ignored.
 services:
   - name: mixed
     hosts: [mixed.example.com]

@@ -1,4 +1,4 @@
-# A locality that is called as one of another weight would be: clients refuse two of one name.
+# A locality name collides with one generated for a weight. Clients reject duplicate localities.
 services:
   - name: orders
     namespace: shop

@@ -1,4 +1,4 @@
-# Without endpoints there is an empty set of them, or clients would keep those they had.
+# A service without endpoints gets an empty assignment, or clients would keep their old endpoints.
 services:
   - name: empty
     hosts: [empty.example.com]

@@ -1,4 +1,4 @@
-# What these clients do not take is left out and said; an address in two forms is one.
+# Unsupported endpoints are omitted with a finding. Two spellings of an address count once.
 services:
   - name: socket
     hosts: [socket.example.com]

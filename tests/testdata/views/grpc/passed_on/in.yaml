@@ -1,4 +1,4 @@
-# What a proxy passes on to where the caller meant to go is looked up by its name; a wildcard cannot be.
+# A passthrough service is resolved by its host name. A wildcard host cannot be resolved.
 services:
   - name: outside
     hosts: [api.example.com]

@@ -1,4 +1,4 @@
-# Every port can be called; without one, the first that is made for gRPC is meant.
+# Every port can be dialled. The default is the first gRPC-capable port.
 services:
   - name: orders
     namespace: shop

@@ -1,4 +1,4 @@
-# Routes by path and metadata. Every call is a POST, so a match by method is decided here.
+# Routes by path and metadata. Every call is a POST, so Pinnace evaluates method matches itself.
 services:
   - name: orders
     namespace: shop

@@ -1,4 +1,4 @@
-# What clients cannot tell calls apart by is left out with what it matches, and said.
+# Matches that gRPC clients cannot evaluate are omitted with a finding.
 services:
   - name: orders
     namespace: shop

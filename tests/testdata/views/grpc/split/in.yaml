@@ -1,4 +1,4 @@
-# Shares of the traffic by version: weighted clusters, and a cluster for each subset.
+# A split by version produces weighted clusters and one cluster per subset.
 services:
   - name: orders
     hosts: [orders.example.com]

@@ -1,4 +1,4 @@
-# A port whose protocol is not said is TCP; a split is for it as well.
+# A port without a protocol is TCP, and a split applies to it too.
 services:
   - name: orders
     hosts: [orders.example.com]

@@ -1,4 +1,4 @@
-# Within a locality clients take every endpoint in turn, so each weight gets a locality of its own.
+# Clients use round robin within a locality, so each weight gets its own locality.
 services:
   - name: orders
     hosts: [orders.example.com]
