@@ -1,6 +1,4 @@
-/**
- * Snapshots and resolvers for tests of the state machines.
- */
+/** Snapshots and resolvers for state machine tests. */
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import type { ClientKind, Settings } from "../../lib/model/settings.ts";
@@ -10,7 +8,7 @@ import { type DubboWorkarounds, xdsResolvers } from "../../lib/protocol/xds/reso
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { emptySnapshot, type Snapshot } from "../../lib/snapshot/snapshot.ts";
 
-/** Names and their versions. */
+/** Resource versions by name. */
 export type Contents = Readonly<Record<string, string>>;
 
 const SETTINGS: Settings = {
@@ -35,12 +33,11 @@ const SETTINGS: Settings = {
 
 const encoder = new TextEncoder();
 
-/** A resource whose content is its name and version. */
+/** Returns a resource whose content is `name@version`. */
 export function resourceOf(name: string, version: string): Resource {
   return { name, version, bytes: encoder.encode(`${name}@${version}`) };
 }
 
-/** A collection of these contents. */
 export function collectionOf(contents: Contents): Collection {
   return Collection.of(
     MCP_RESOURCE_TYPE_URL,
@@ -49,8 +46,8 @@ export function collectionOf(contents: Contents): Collection {
 }
 
 /**
- * A snapshot with these contents by kind; it shares with `before` what is equal. Where an xDS type is
- * named (`CDS`, …) it is a client view, which has all of them.
+ * Returns a snapshot with the given contents by kind, sharing unchanged data with `before`. If an
+ * xDS type such as `CDS` is named, the result is a client view and has all xDS types.
  */
 export function snapshotOf(
   contents: Readonly<Record<string, Contents>>,
@@ -70,21 +67,24 @@ export function snapshotOf(
   return { ...before, collections };
 }
 
-/** xDS types by their usual abbreviations: `CDS`, `EDS`, `LDS`, `RDS`. */
+/** xDS type URLs by short name: `CDS`, `EDS`, `LDS`, `RDS`. */
 export const ENVOY_TYPES: ReadonlyMap<string, string> = new Map(
   XDS_TYPES.map(({ shortName, typeUrl }) => [shortName, typeUrl]),
 );
 
-/** Answers for Dubbo that show what they are by their version: `empty`, or `1#2` for the second variant of version 1. */
+/**
+ * Dubbo workarounds whose results are recognizable by version: `empty`, or `1#2` for the second
+ * variant of version 1.
+ */
 export const DUBBO_ANSWERS: DubboWorkarounds = {
   empty: (_type, name) => resourceOf(name, "empty"),
   variant: ({ name, version }, opening) => resourceOf(name, `${version}#${opening}`),
 };
 
-/** What type URLs stand for to clients of this kind. */
+/** Returns the type URL resolver for a kind of client. */
 export function xdsResolverOf(kind: ClientKind): Resolver {
   return xdsResolvers(DUBBO_ANSWERS)(() => kind);
 }
 
-/** Kind names in the order of the table. */
+/** Kind names in the order of `KINDS`. */
 export const KIND_NAMES: readonly string[] = KINDS.map(({ kind }) => kind);

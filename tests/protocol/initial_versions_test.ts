@@ -5,11 +5,11 @@ import { collectionOf } from "./fixtures.ts";
 const EVERYTHING = { has: () => true };
 const target = collectionOf({ a: "1", b: "1" });
 
-Deno.test("held: a peer that holds the target is believed to hold that very object", () => {
+Deno.test("initial versions: returns the target itself if all versions match", () => {
   assertStrictEquals(collectionFromVersions({ a: "1", b: "1" }, target, EVERYTHING), target);
 });
 
-Deno.test("held: what differs, what is missing and what is gone show in the diff", () => {
+Deno.test("initial versions: the diff shows changed, missing and removed resources", () => {
   const held = collectionFromVersions({ a: "0", gone: "1" }, target, EVERYTHING);
   const { changed, removed } = target.diff(held);
   assertEquals(changed.map(({ name, version }) => `${name}@${version}`), ["a@1", "b@1"]);
@@ -18,14 +18,14 @@ Deno.test("held: what differs, what is missing and what is gone show in the diff
   assertEquals(hasPlaceholder(target), false);
 });
 
-Deno.test("held: names that are not asked for do not count", () => {
+Deno.test("initial versions: ignores unsubscribed names", () => {
   const held = collectionFromVersions({ a: "1", b: "1", other: "1" }, target, {
     has: (n) => n !== "other",
   });
   assertStrictEquals(held, target);
 });
 
-Deno.test("held: names of object members are names like any other", () => {
+Deno.test("initial versions: handles names of Object.prototype members", () => {
   const odd = collectionOf({ constructor: "1" });
   assertEquals(collectionFromVersions({}, odd, EVERYTHING).size, 0);
   const versions = Object.assign(Object.create(null), { constructor: "1" });

@@ -5,7 +5,7 @@ import { collectionResolver } from "../../lib/protocol/resolve.ts";
 const ENTRIES = "istio/networking/v1alpha3/serviceentries";
 const RULES = "istio/networking/v1alpha3/destinationrules";
 
-Deno.test("limited resolver: what is listed is what it was; nothing listed limits nothing", () => {
+Deno.test("limited resolver: passes listed collections through; an empty list allows all", () => {
   const inner = collectionResolver({ unknownCollection: "error" });
   const limited = limitedResolver(inner, [ENTRIES]);
   const [one, other] = [limited.resolve(ENTRIES), inner.resolve(ENTRIES)];
@@ -14,7 +14,7 @@ Deno.test("limited resolver: what is listed is what it was; nothing listed limit
   assertStrictEquals(limitedResolver(inner, []), inner);
 });
 
-Deno.test("limited resolver: what is not listed is empty, where unknown collections are", () => {
+Deno.test("limited resolver: serves an unlisted collection as empty in empty mode", () => {
   const inner = collectionResolver({ unknownCollection: "empty" });
   const limited = limitedResolver(inner, [ENTRIES]);
   const [withheld, unknown] = [limited.resolve(RULES), inner.resolve("no/such/thing")];
@@ -22,7 +22,7 @@ Deno.test("limited resolver: what is not listed is empty, where unknown collecti
   assertStrictEquals((withheld as { type: unknown }).type, (unknown as { type: unknown }).type);
 });
 
-Deno.test("limited resolver: what is not listed is an error, where unknown collections are, with what is listed", () => {
+Deno.test("limited resolver: rejects an unlisted collection in error mode and lists the allowed", () => {
   const limited = limitedResolver(collectionResolver({ unknownCollection: "error" }), [ENTRIES]);
   const resolution = limited.resolve(RULES);
   assertEquals(resolution.kind, "unsupported");

@@ -1,6 +1,6 @@
 /**
- * Random schedules of every protocol, with model clients and with peers that keep to nothing. fast-check
- * prints seed and path of a failure; `deno task fuzz transcripts` runs many more.
+ * Runs random schedules of every protocol with model clients and misbehaving peers. fast-check
+ * prints the seed and path of a failure. `deno task fuzz transcripts` runs many more.
  */
 import fc from "fast-check";
 import { ALL_SCHEDULES } from "./models/all_schedules.ts";

@@ -1,5 +1,5 @@
 /**
- * What is offered after refusals, against the plain definition of it written over maps.
+ * Checks the proposals made after NACKs against a reference implementation that uses plain maps.
  */
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
@@ -19,13 +19,15 @@ const contents: fc.Arbitrary<Contents> = fc.dictionary(
   { noNullPrototype: true },
 );
 
-/** A peer that refuses whatever holds one of these pairs. */
+/** The `name@version` pairs that make the peer NACK a push. */
 const poison = fc.uniqueArray(
   fc.tuple(fc.constantFrom(...NAMES), fc.constantFrom("1", "2", "3")).map((pair) => pair.join("@")),
   { maxLength: 4 },
 );
 
-/** The definition, without any sharing: maps, and names parked with the version refused. */
+/**
+ * Reference implementation without structural sharing. Names are parked with their NACKed version.
+ */
 class Definition {
   accepted: Contents | undefined;
   parked = new Map<string, string | undefined>();
@@ -88,8 +90,8 @@ function refuse(parking: Parking, proposal: Proposal): void {
 }
 
 for (const start of [undefined, {}]) {
-  const from = start === undefined ? "where nothing is known" : "from nothing";
-  Deno.test(`parking: what is offered is what the definition says, ${from}`, () => {
+  const from = start === undefined ? "unknown initial state" : "empty initial state";
+  Deno.test(`parking: proposals match the reference implementation, ${from}`, () => {
     fc.assert(
       fc.property(fc.array(contents, { maxLength: 30, size: "max" }), poison, (targets, bad) => {
         const parking = new Parking();
@@ -97,14 +99,14 @@ for (const start of [undefined, {}]) {
         if (start !== undefined) parking.setAccepted(NOTHING);
         const refused = new Set<string>();
         for (const target of targets) {
-          // Each target is offered until nothing new comes: a refusal may give a second offer.
+          // Propose each target until nothing changes, since a NACK may lead to another proposal.
           for (let turn = 0;; turn++) {
-            assert(turn < 5, "offers go round in circles");
+            assert(turn < 5, "proposals do not converge");
             const proposal = parking.propose(collectionOf(target), true);
             const offered = definition.offer(target);
             assertEquals(plain(proposal?.collection), offered);
             if (proposal === undefined || offered === undefined) break;
-            assert(!refused.has(key(offered)), "offers what was refused");
+            assert(!refused.has(key(offered)), "proposed NACKed content");
             const news = parking.accepted?.version !== proposal.collection.version;
             if (!news) break;
             if (Object.entries(offered).some((pair) => bad.includes(pair.join("@")))) {
@@ -123,7 +125,7 @@ for (const start of [undefined, {}]) {
   });
 }
 
-Deno.test("parking: of a peer that refuses without end only the latest refusals are remembered", () => {
+Deno.test("parking: remembers only the most recent NACKs", () => {
   const parking = new Parking();
   for (let i = 0; i < 300; i++) {
     refuse(parking, parking.propose(collectionOf({ a: `${i}` }), true)!);
@@ -133,7 +135,7 @@ Deno.test("parking: of a peer that refuses without end only the latest refusals 
   assertEquals(plain(parking.propose(collectionOf({ a: "43" }), true)?.collection), { a: "43" });
 });
 
-Deno.test("parking: of a refusal too large to remember everything is held back when it comes again", () => {
+Deno.test("parking: parks all changes when a NACKed push too large to remember recurs", () => {
   const parking = new Parking();
   const many = (version: string) =>
     Object.fromEntries(Array.from({ length: 101 }, (_, i) => [`n${i}`, version]));
@@ -144,7 +146,7 @@ Deno.test("parking: of a refusal too large to remember everything is held back w
   assertEquals(plain(again?.collection), { ...many("2"), x: "2" });
 });
 
-Deno.test("parking: what is held back shares its leaves with the target", () => {
+Deno.test("parking: a proposal shares unchanged leaves with the target", () => {
   const contents = Object.fromEntries(Array.from({ length: 5000 }, (_, i) => [`s/n${i}`, "1"]));
   const parking = new Parking();
   const first = collectionOf(contents);
@@ -159,7 +161,7 @@ Deno.test("parking: what is held back shares its leaves with the target", () => 
   assertEquals(own.length, 1);
 });
 
-Deno.test("parking: a form that only the peer knows is not held back in a full push", () => {
+Deno.test("parking: a full push does not park a resource at a placeholder version", () => {
   const parking = new Parking();
   const target = collectionOf({ a: "2", b: "1" });
   parking.setAccepted(target.patch([placeholderResource("a", "1")], []));
@@ -171,7 +173,7 @@ Deno.test("parking: a form that only the peer knows is not held back in a full p
   assertEquals(parking.propose(target, true), undefined);
 });
 
-Deno.test("parking: what is named is left out at once, ten times in a row at most", () => {
+Deno.test("parking: omits resources named in a NACK at once, at most ten times in a row", () => {
   const parking = new Parking();
   parking.setAccepted(NOTHING);
   const names = Array.from({ length: 15 }, (_, i) => `n${i}`);
@@ -186,7 +188,7 @@ Deno.test("parking: what is named is left out at once, ten times in a row at mos
   assertEquals(parking.propose(target, true)?.collection.size, 0);
 });
 
-Deno.test("named: words of a message that are names of what changed", () => {
+Deno.test("resourcesNamedIn: finds the names of changed resources in a message", () => {
   const from = collectionOf({ same: "1", "o|80||a": "1" });
   const to = collectionOf({ same: "1", "o|80||a": "2", "o|80||a.b": "1", "x.": "1" });
   const names = (message: string) =>

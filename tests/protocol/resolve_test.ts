@@ -23,7 +23,7 @@ function message(resolution: Resolution): string {
   return resolution.message;
 }
 
-Deno.test("resolver: every kind is served under the type URL of each of its versions", () => {
+Deno.test("resolver: serves every kind under the type URL of each of its versions", () => {
   const resolver = typeUrlResolver();
   for (const { kind, group, versions } of KINDS) {
     for (const version of versions) {
@@ -33,33 +33,33 @@ Deno.test("resolver: every kind is served under the type URL of each of its vers
   }
 });
 
-Deno.test("resolver: every kind is served under its MCP collection", () => {
+Deno.test("resolver: serves every kind under its MCP collection", () => {
   const resolver = collectionResolver({ unknownCollection: "error" });
   for (const { kind, collection } of KINDS) {
     assertEquals(served(resolver.resolve(collection)), [`shop/${kind.toLowerCase()}`]);
   }
 });
 
-Deno.test("resolver: other types of Istio's, and MeshConfig, are empty", () => {
+Deno.test("resolver: serves MeshConfig and unknown Istio types as empty", () => {
   const resolver = typeUrlResolver();
   for (const type of ["core/v1alpha1/MeshConfig", "new.istio.io/v1/Thing"]) {
     assertEquals(served(resolver.resolve(type)), []);
   }
 });
 
-Deno.test("resolver: a type that is not served is named, and so is what is served", () => {
+Deno.test("resolver: names an unsupported type and lists the supported ones", () => {
   const text = message(typeUrlResolver().resolve("type.googleapis.com/x.Y"));
   assertStringIncludes(text, '"type.googleapis.com/x.Y" is not served');
   assertStringIncludes(text, "networking.istio.io/v1alpha3/ServiceEntry");
   assertStringIncludes(message(typeUrlResolver().resolve("")), "type_url");
 });
 
-Deno.test("resolver: a very long name is cut in the message", () => {
+Deno.test("resolver: truncates a very long name in the message", () => {
   const text = message(typeUrlResolver().resolve("x".repeat(100_000)));
   assert(text.length < 5000);
 });
 
-Deno.test("resolver: an unknown collection is empty or an error, as configured; none is always an error", () => {
+Deno.test("resolver: handles an unknown collection as configured and rejects an empty name", () => {
   const unknown = "istio/config/v1alpha2/adapters";
   assertEquals(served(collectionResolver({ unknownCollection: "empty" }).resolve(unknown)), []);
   const refused = collectionResolver({ unknownCollection: "error" }).resolve(unknown);
@@ -68,7 +68,7 @@ Deno.test("resolver: an unknown collection is empty or an error, as configured; 
   assertStringIncludes(message(none), "collection is required");
 });
 
-Deno.test("resolver: Dubbo's routes on a stream differ from those on the streams before", () => {
+Deno.test("resolver: varies Dubbo's routes between streams", () => {
   const resolvers = xdsResolvers(DUBBO_ANSWERS);
   const { typeUrl } = xdsType("RouteConfiguration");
   const earlier = [1, 2, 3].map(() => {

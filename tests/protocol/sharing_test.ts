@@ -1,6 +1,4 @@
-/**
- * What streams share: nothing per peer that can be per snapshot.
- */
+/** Checks that streams share everything that can be computed once per snapshot. */
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { xdsType } from "../../lib/model/xds_type.ts";
 import { DeltaMachine } from "../../lib/protocol/xds/delta.ts";
@@ -28,7 +26,7 @@ const second = snapshotOf(
   first,
 );
 
-/** Brings streams to the first snapshot, then gives each one's push of the second. */
+/** Syncs streams to the first snapshot, then to the second. Returns both pushes of each stream. */
 function pushes<Request>(
   machineOf: () => StreamMachine<Request>,
   peerOf: () => ModelPeer<Request>,
@@ -60,7 +58,7 @@ function collectionOf({ content }: Push) {
   return content.collection;
 }
 
-Deno.test("delta: all streams that go from one state to another share one diff, the first push too", () => {
+Deno.test("delta: streams with the same state change share one diff, including the first push", () => {
   const resolver = typeUrlResolver();
   const { opening, change } = pushes(
     () => new DeltaMachine({ prefix: "", resolver }),
@@ -77,7 +75,7 @@ Deno.test("delta: all streams that go from one state to another share one diff, 
   );
 });
 
-Deno.test("mcp incremental: all streams that go from one state to another share one diff", () => {
+Deno.test("mcp incremental: streams with the same state change share one diff", () => {
   const { opening, change } = pushes(
     () => {
       const resolver = collectionResolver({ unknownCollection: "empty" });
@@ -91,7 +89,7 @@ Deno.test("mcp incremental: all streams that go from one state to another share 
   for (const push of change) assertStrictEquals(diffOf(push), diffOf(change[0]!));
 });
 
-Deno.test("sotw: all streams send the snapshot's own collection", () => {
+Deno.test("sotw: all streams send the snapshot's collection without copying it", () => {
   const resolver = typeUrlResolver();
   const { opening, change } = pushes(
     () => new SotwMachine({ prefix: "", resolver }),
@@ -105,7 +103,7 @@ Deno.test("sotw: all streams send the snapshot's own collection", () => {
   }
 });
 
-Deno.test("delta: a client that comes back with the versions it had costs a diff of what differs", () => {
+Deno.test("delta: a reconnect with versions copies only the leaves that differ", () => {
   const machine = new DeltaMachine({ prefix: "", resolver: typeUrlResolver() });
   const peer = new DeltaPeer({ type: URL, complete: true }, ALL);
   for (const { name, version } of first.collections.get("ServiceEntry")!) {
@@ -118,10 +116,10 @@ Deno.test("delta: a client that comes back with the versions it had costs a diff
   assertEquals(changed.map((r) => r.name), ["shop/new", "shop/s7"]);
   const own = new Set(to.pieces("delta"));
   const unshared = from.pieces("delta").filter((piece) => !own.has(piece));
-  assert(unshared.length <= 2, `${unshared.length} leaves of its own`);
+  assert(unshared.length <= 2, `${unshared.length} unshared leaves`);
 });
 
-Deno.test("a new target costs one look at each subscription, and nothing more where nothing changed", () => {
+Deno.test("retarget: checks each subscription once if nothing changed", () => {
   let looks = 0;
   const served = typeUrlResolver();
   const resolver: Resolver = {
@@ -152,7 +150,7 @@ Deno.test("a new target costs one look at each subscription, and nothing more wh
   assertEquals(looks, 2);
 });
 
-Deno.test("equal content in other objects, as after a restart, is no change", () => {
+Deno.test("retarget: sends nothing for equal content in new objects, as after a restart", () => {
   const resolver = typeUrlResolver();
   const machine = new DeltaMachine({ prefix: "", resolver });
   const peer = new DeltaPeer({ type: URL, complete: true }, ALL);
@@ -163,7 +161,7 @@ Deno.test("equal content in other objects, as after a restart, is no change", ()
   assertEquals(machine.next(), undefined);
 });
 
-Deno.test("transitions: all streams that go from one set of clusters to another share the union, and its diffs", () => {
+Deno.test("transitions: streams with the same cluster change share the union and its diffs", () => {
   const before = snapshotOf({ CDS: services(1000, "1"), RDS: { r: "1" } });
   const after = snapshotOf({
     CDS: { ...services(999, "1"), "shop/new": "1" },
@@ -195,7 +193,7 @@ Deno.test("transitions: all streams that go from one set of clusters to another 
 });
 
 for (const [variant, Made] of [["sotw", SotwMachine], ["delta", DeltaMachine]] as const) {
-  Deno.test(`${variant}: streams that name all there is share it, and what changes of it`, () => {
+  Deno.test(`${variant}: streams that name every resource share the collection and its diffs`, () => {
     const before = snapshotOf({ EDS: services(1000, "1") });
     const after = snapshotOf({ EDS: { ...services(1000, "1"), "shop/s7": "2" } }, before);
     const resolver = xdsResolverOf("envoy");
@@ -222,7 +220,7 @@ for (const [variant, Made] of [["sotw", SotwMachine], ["delta", DeltaMachine]] a
   });
 }
 
-Deno.test("transitions: where nothing is lost, the union is the newer itself", () => {
+Deno.test("transitions: the union is the newer collection if nothing was removed", () => {
   const older = snapshotOf({ CDS: { a: "1" } });
   const newer = snapshotOf({ CDS: { a: "2", b: "1" } }, older);
   const [from, to] = [older, newer].map((one) => one.collections.get("Cluster")!);

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { ShortSet } from "../../lib/protocol/short_set.ts";
 
-Deno.test("short set: has what a Set has, in its order", () => {
+Deno.test("short set: matches the contents and order of a Set", () => {
   const step = fc.tuple(fc.constantFrom("add", "delete"), fc.constantFrom([1], [2], [3], [4]));
   fc.assert(fc.property(fc.array(step, { maxLength: 30, size: "max" }), (steps) => {
     const [short, set] = [new ShortSet<object>(), new Set<object>()];

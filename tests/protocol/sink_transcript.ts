@@ -1,19 +1,20 @@
 /**
- * Runs a transcript: a conversation between a source and our sink, written down as YAML in
- * tests/testdata/sink_transcripts. Its form:
+ * Runs a transcript: an exchange between a source and the MCP sink, written as YAML in
+ * tests/testdata/sink_transcripts. The steps are:
  *
- * - `sink: { asks: A }`, `{ ack: n, of: A }` or `{ nack: n, of: A, code, message }` is the next request;
- *   what is not named must be empty. `sink: nothing` says that there is none.
- * - `source: { push: A, nonce, version, means }` is a message of the source; `ends` how the stream must end.
- * - `accepted: { of: A, nonce }` and `refused: { …, code, message }` say what became of a push.
- * - `goOn: true`, `askAgain: A`, `unanswered: A`, and `status: { A: { acks: 1 } }`, which compares parts.
+ * - `sink: { asks: A }`, `{ ack: n, of: A }` or `{ nack: n, of: A, code, message }` expects the
+ *   next request. Omitted fields must be empty. `sink: nothing` expects no request.
+ * - `source: { push: A, nonce, version, means }` delivers a push. `ends` expects a stream error.
+ * - `accepted: { of: A, nonce }` and `refused: { …, code, message }` settle a push.
+ * - `goOn: true`, `askAgain: A` and `unanswered: A` call `stopWaiting`, `askAgain` and
+ * `unanswered`.
+ * - `status: { A: { acks: 1 } }` compares the given status fields.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { load } from "js-yaml";
 import { McpSinkMachine } from "../../lib/protocol/mcp/sink.ts";
 import { type RequestResources, requestResourcesCodec } from "../../lib/wire/messages.ts";
 
-/** One conversation. */
 export interface SinkTranscript {
   readonly title: string;
   /** Default: A. */
@@ -67,12 +68,12 @@ const STEP_KEYS = "sink source accepted refused goOn askAgain unanswered status"
 const SINK_KEYS = "asks ack nack of code message incremental versions".split(" ");
 const SOURCE_KEYS = "push nonce version incremental means ends".split(" ");
 
-/** Reads a file of transcripts. */
+/** Parses a YAML file of transcripts. */
 export function readSinkTranscripts(text: string): readonly SinkTranscript[] {
   return load(text) as readonly SinkTranscript[];
 }
 
-/** Holds a machine to a transcript. */
+/** Runs a transcript against a new sink machine. Throws at the first step that fails. */
 export function runSinkTranscript(transcript: SinkTranscript): void {
   const { held = {}, incremental = true, collections = ["A"] } = transcript;
   const machine = new McpSinkMachine({
@@ -125,14 +126,14 @@ function receive(machine: McpSinkMachine, source: SourceSays): void {
   const { push: type, nonce, version = "", incremental = false, means, ends } = source;
   const received = machine.receive({ type, nonce, version, incremental }, 1000);
   if (ends !== undefined) {
-    assert(received.kind === "error", `the stream was to end, but: ${received.kind}`);
+    assert(received.kind === "error", `expected a stream error, got ${received.kind}`);
     assertEquals(received.code, ends.code);
     return assertStringIncludes(received.message, ends.message);
   }
   assertEquals(received.kind, means);
 }
 
-/** The request that is meant, whole. */
+/** Builds the complete request that a step expects. */
 function says(sink: SinkSays): RequestResources {
   onlyKeys(sink, SINK_KEYS);
   const { code = 0, message = "" } = sink;
@@ -146,7 +147,7 @@ function says(sink: SinkSays): RequestResources {
   });
 }
 
-/** A request as it comes from the wire. */
+/** Round-trips a request through its wire encoding. */
 function recode(request: RequestResources): RequestResources {
   return requestResourcesCodec.decode(requestResourcesCodec.encode(request));
 }

@@ -26,7 +26,7 @@ function client(kind: ClientKind) {
   const first = machine.next()!;
   say(first.nonce);
   let version = 1;
-  /** Changes one resource; gives how many are sent. */
+  /** Changes one resource and returns the number of resources sent. */
   const change = (refuse = false) => {
     machine.retarget(snapshotOf({ EDS: { ...ALL, [NAMES[0]!]: `${++version}` } }));
     const push = machine.next()!;
@@ -36,12 +36,12 @@ function client(kind: ClientKind) {
   return { machine, first: first.content, say, change };
 }
 
-Deno.test("sparse: of many endpoints Envoys and gRPC programs get what changed, Dubbo all", () => {
+Deno.test("sparse: sends only changed endpoints to Envoy and gRPC, and all to Dubbo", () => {
   const kinds = ["envoy", "grpc", "dubbo"] as const;
   assertEquals(kinds.map((kind) => client(kind).change()), [1, 1, SPARSE_MIN_SIZE]);
 });
 
-Deno.test("sparse: after a stale request, a NACK or a changed cluster, all are sent once", () => {
+Deno.test("sparse: sends all endpoints once after a stale request, NACK or cluster change", () => {
   const { machine, say, change } = client("envoy");
   for (
     const doubt of [() => say("old"), () => change(true), () => machine.renew(EDS, [NAMES[1]!])]
@@ -51,7 +51,7 @@ Deno.test("sparse: after a stale request, a NACK or a changed cluster, all are s
   }
 });
 
-Deno.test("sparse: clients that name the same share what is laid out for them", () => {
+Deno.test("sparse: clients with the same names share one collection", () => {
   const [a, b] = [client("grpc").first, client("grpc").first];
   assertStrictEquals(a.kind === "full" && a.collection, b.kind === "full" ? b.collection : null);
 });

@@ -15,7 +15,7 @@ function eventsOf(received: Received) {
   return received.events;
 }
 
-Deno.test("status: tells what was sent, ACKed and refused", () => {
+Deno.test("status: reports sent and ACKed versions and NACKs", () => {
   const machine = new SotwMachine({ prefix: "s-", resolver: typeUrlResolver() });
   const peer = new SotwPeer({ type: URL, complete: true }, ALL);
   machine.receive(peer.connect(false)!);
@@ -40,7 +40,7 @@ Deno.test("status: tells what was sent, ACKed and refused", () => {
   }]);
 });
 
-Deno.test("status: subscriptions are listed in the order of their types, with the number of their names", () => {
+Deno.test("status: lists subscriptions sorted by type, with their name counts", () => {
   const machine = new SotwMachine({ prefix: "", resolver: typeUrlResolver() });
   for (const kind of ["Sidecar", "Gateway", "ServiceEntry"]) {
     const type = `networking.istio.io/v1/${kind}`;
@@ -53,7 +53,7 @@ Deno.test("status: subscriptions are listed in the order of their types, with th
   );
 });
 
-Deno.test("status: a sink that is spared a push counts as holding the version", () => {
+Deno.test("status: reports the version as ACKed if an up-to-date sink needs no push", () => {
   const collection = "istio/networking/v1alpha3/serviceentries";
   const resolver = collectionResolver({ unknownCollection: "empty" });
   const machine = new McpSourceMachine({ prefix: "", resolver });
@@ -82,7 +82,7 @@ Deno.test("nack: lists at most 20 names and keeps at most 2000 characters of the
   assertEquals(machine.status()[0]?.lastNack?.length, 2000);
 });
 
-Deno.test("ack: the event gives the collection that the peer now holds", () => {
+Deno.test("ack: the event carries the collection that the peer accepted", () => {
   const machine = new DeltaMachine({ prefix: "", resolver: typeUrlResolver() });
   const snapshot = snapshotOf({ ServiceEntry: { a: "1" } });
   machine.retarget(snapshot);

@@ -15,7 +15,7 @@ function plain(collection: Collection): Contents {
   return Object.fromEntries([...collection].map(({ name, version }) => [name, version]));
 }
 
-Deno.test("interest: whatever happened before, a selection holds the wanted names of the newest collection", () => {
+Deno.test("subscribed resources: selects the subscribed names after any sequence of changes", () => {
   const contents = fc.dictionary(fc.constantFrom(...NAMES), fc.constantFrom("1", "2"), {
     noNullPrototype: true,
   });
@@ -54,7 +54,7 @@ Deno.test("interest: whatever happened before, a selection holds the wanted name
   }));
 });
 
-Deno.test("interest: a selection that does not change stays the same object", () => {
+Deno.test("subscribed resources: returns the same object for an unchanged selection", () => {
   const asked = interest();
   asked.add("a");
   const all = collectionOf({ a: "1", b: "1" });
@@ -62,14 +62,14 @@ Deno.test("interest: a selection that does not change stays the same object", ()
   assertStrictEquals(asked.select(all.patch(collectionOf({ b: "2" }), [])), selected);
 });
 
-Deno.test("interest: the wildcard selects the collection itself", () => {
+Deno.test("subscribed resources: the wildcard selects the collection itself", () => {
   const asked = interest();
   asked.addLegacyWildcard();
   const all = collectionOf({ a: "1" });
   assertStrictEquals(asked.select(all), all);
 });
 
-Deno.test("interest: where the wildcard is not allowed neither star nor silence asks for anything", () => {
+Deno.test("subscribed resources: selects nothing for a wildcard if wildcards are not allowed", () => {
   const asked = interest(false);
   asked.addLegacyWildcard();
   assert(asked.empty);
@@ -79,7 +79,7 @@ Deno.test("interest: where the wildcard is not allowed neither star nor silence 
   assertEquals(plain(asked.select(collectionOf({ a: "1" }))), {});
 });
 
-Deno.test("interest: growth and shrinking are told apart", () => {
+Deno.test("subscribed resources: reports growing and shrinking separately", () => {
   const asked = interest();
   assertEquals(asked.replace(["a", "b"]), { grown: true, shrunk: false });
   assertEquals(asked.replace(["b", "a"]), { grown: false, shrunk: false });
@@ -90,7 +90,7 @@ Deno.test("interest: growth and shrinking are told apart", () => {
   assertEquals(asked.replace([]), { grown: false, shrunk: true });
 });
 
-Deno.test("interest: who names everything is given the newest collection itself, as with the wildcard", () => {
+Deno.test("subscribed resources: naming every resource selects the collection itself", () => {
   const asked = interest(false);
   const first = collectionOf({ a: "1", b: "1" });
   asked.replace(["a", "b", "x"]);

@@ -1,19 +1,20 @@
 /**
- * Runs a transcript: a conversation between a client and one of the state machines, written down as
- * YAML in tests/testdata/transcripts. Its form:
+ * Runs a transcript: an exchange between a client and a state machine, written as YAML in
+ * tests/testdata/transcripts. The steps are:
  *
- * - `state: { ServiceEntry: [a@1, b@1] }` publishes a snapshot; kinds that are not named stay.
- * - `client: …` sends a request. `ack: n1` and `nack: n1` answer a push; `names` (SotW) are then those
- *   of the request before, as with every real client. `means` lists the events it must give,
- *   `ends` how the stream must end.
- * - `server: …` is the next push; `server: nothing` says that there is none. After the last of a run
- *   of pushes there must be no further one. Where a step is followed by no `server`, the
- *   transport did not write in between.
- * - With `mesh-config-incremental`, nonces end with a slash and the type; it is left out here.
- * - `expire: true` says that the transition under way takes too long.
- * - `stream: new` is a reconnect; nonces begin with m, then with o.
- * - `transition: routes` compares the phase of the transition under way, or `none`.
- * - `status: { ServiceEntry: { parked: 1 } }` compares parts of the status.
+ * - `state: { ServiceEntry: [a@1, b@1] }` publishes a snapshot. Omitted kinds are unchanged.
+ * - `client: …` sends a request. `ack: n1` and `nack: n1` answer a push. `names` (SotW) defaults
+ *   to those of the previous request, as with real clients. `means` lists the expected events, and
+ *   `ends` expects a stream error.
+ * - `server: …` expects the next push, and `server: nothing` expects none. No further push may
+ *   follow consecutive `server` steps. Without a `server` step, the transport does not write.
+ * - `expire: true` times out the current transition.
+ * - `stream: new` reconnects. Nonces then start with m, then with o.
+ * - `transition: routes` expects the phase of the current transition, or `none`.
+ * - `status: { ServiceEntry: { parked: 1 } }` compares the given status fields.
+ *
+ * With `mesh-config-incremental`, nonces end with a slash and the type. Transcripts omit this
+ * suffix.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { load } from "js-yaml";
@@ -40,7 +41,7 @@ import {
 } from "../../lib/wire/messages.ts";
 import { type Contents, ENVOY_TYPES, snapshotOf, xdsResolverOf } from "./fixtures.ts";
 
-/** The machine a transcript talks to. */
+/** The protocol of the state machine under test. */
 export type Protocol =
   | "sotw"
   | "delta"
@@ -49,21 +50,18 @@ export type Protocol =
   | "mesh-config"
   | "mesh-config-incremental";
 
-/** A file of transcripts. */
 export interface TranscriptFile {
   readonly protocol: Protocol;
   readonly transcripts: readonly Transcript[];
 }
 
-/** One conversation. */
 export interface Transcript {
   readonly title: string;
-  /** Ids of shared cases that it shows. */
   readonly cases?: readonly string[];
-  /** Type of every step that names none; default: ServiceEntry. */
+  /** The type for steps that name none. Default: ServiceEntry. */
   readonly type?: string;
   readonly incremental?: boolean;
-  /** What kind of client speaks. Types are then `CDS`, `EDS`, `LDS` and `RDS`. Default: istio. */
+  /** The kind of client. Other kinds than the default, istio, use `CDS`, `EDS`, `LDS` and `RDS`. */
   readonly kind?: ClientKind;
   readonly unknownCollection?: "empty" | "error";
   readonly limits?: Partial<StreamLimits>;
@@ -116,12 +114,12 @@ const CLIENT_KEYS = [
 ];
 const SERVER_KEYS = "type nonce full changed removed sameVersionAs newVersion".split(" ");
 
-/** Reads a file of transcripts. */
+/** Parses a YAML file of transcripts. */
 export function readTranscripts(text: string): TranscriptFile {
   return load(text) as TranscriptFile;
 }
 
-/** Holds a machine to a transcript. */
+/** Runs a transcript against a new machine. Throws at the first step that fails. */
 export function runTranscript(protocol: Protocol, transcript: Transcript): void {
   const run = new Run(protocol, transcript);
   transcript.steps.forEach((step, index) => {
@@ -213,7 +211,7 @@ class Run {
     onlyKeys(says, CLIENT_KEYS);
     const received = this.#machine.receive(this.#request(says));
     if (says.ends !== undefined) {
-      assert(!received.ok, "the stream was to end");
+      assert(!received.ok, "expected a stream error");
       assertEquals(received.code, says.ends.code);
       assertStringIncludes(received.message, says.ends.message);
       return;
@@ -298,7 +296,7 @@ class Run {
     this.#versions.set(says.nonce, push.version);
   }
 
-  /** A nonce as it is on the wire. */
+  /** Returns the wire form of a nonce. */
   #nonce(nonce: string, type: string): string {
     const typed = this.#protocol === "mesh-config-incremental" && nonce !== "";
     return typed ? `${nonce}/${type}` : nonce;
@@ -317,7 +315,7 @@ class Run {
     }
   }
 
-  /** A short name of a kind, as this protocol calls it; anything else is meant literally. */
+  /** Maps a short kind name to this protocol's type name. Returns other names unchanged. */
   #type(name: string = this.#transcript.type ?? "ServiceEntry"): string {
     if (ENVOY_TYPES.has(name)) return ENVOY_TYPES.get(name)!;
     const kind = kindByName(name);
@@ -328,7 +326,7 @@ class Run {
   }
 }
 
-/** A request as it comes from the wire. */
+/** Round-trips a request through its wire encoding. */
 function recode<T>(
   codec: { encode(message: never): Uint8Array; decode(bytes: Uint8Array): T },
   message: unknown,
@@ -351,7 +349,7 @@ function show(event: Event): string {
   }
 }
 
-/** A nonce without the type that it may end with. */
+/** Strips the type suffix from a nonce. */
 function bare(nonce: string): string {
   return nonce.replace(/\/.*$/, "");
 }

@@ -32,7 +32,7 @@ Deno.test("transcripts: every case that concerns the state machines is shown", (
   assertEquals([...shown].filter((id) => !CASES.includes(id)), []);
 });
 
-Deno.test("transcripts: no two have the same title in one file", () => {
+Deno.test("transcripts: titles are unique within a file", () => {
   for (const [name, { transcripts }] of files) {
     const titles = new Set(transcripts.map(({ title }) => title));
     assert(titles.size === transcripts.length, name);

@@ -1,4 +1,7 @@
-/** That the schedules of `transition_schedules.ts`, which `model_test.ts` runs, find what would be wrong. */
+/**
+ * Checks that the schedules in `transition_schedules.ts`, which `model_test.ts` runs, detect
+ * injected faults.
+ */
 import { assert } from "@std/assert";
 import fc from "fast-check";
 import { XDS_TYPES, xdsTypeByUrl } from "../../lib/model/xds_type.ts";
@@ -10,7 +13,10 @@ import {
   transitionsHold,
 } from "./models/transition_schedules.ts";
 
-/** Of a client that names what it wants, routes need not wait, nor need it be sent endpoints again. */
+/**
+ * Faults that cannot affect a client that subscribes by name: it needs neither delayed routes nor
+ * resent endpoints.
+ */
 const HARMLESS: Readonly<Partial<Record<ClientName, readonly string[]>>> = {
   "gRPC": [
     "without transitions of endpoints",
@@ -23,14 +29,14 @@ const HARMLESS: Readonly<Partial<Record<ClientName, readonly string[]>>> = {
 for (const name of Object.keys(CLIENTS) as ClientName[]) {
   for (const [fault, change] of Object.entries(FAULTS)) {
     if (HARMLESS[name]?.includes(fault)) continue;
-    Deno.test(`transitions, ${name}: an engine ${fault} is found out`, () => {
+    Deno.test(`transitions, ${name}: schedules detect an engine ${fault}`, () => {
       const { failed } = fc.check(transitionsHold(name, "none", change), { numRuns: 1000 });
-      assert(failed, "no schedule showed the fault");
+      assert(failed, "no schedule detected the fault");
     });
   }
 }
 
-Deno.test("transitions: every type has a part in them", () => {
+Deno.test("transitions: every xDS type takes part", () => {
   for (const { typeUrl, name } of XDS_TYPES) {
     const found = xdsResolverOf("envoy").resolve(typeUrl);
     assert(found.kind === "served" && found.type.xds === name);

@@ -18,7 +18,7 @@ for (const transcript of readSinkTranscripts(Deno.readTextFileSync(FILE))) {
 const plain = { nodeId: "r", incremental: true, initial: () => ({}) };
 const head = (type: string, nonce: string) => ({ type, nonce, version: "", incremental: false });
 
-Deno.test("mcp sink: a source that sends and reads no answers has not many heaped up for it", () => {
+Deno.test("mcp sink: limits queued answers for a source that never reads", () => {
   const machine = new McpSinkMachine({
     nodeId: "receiver-1",
     collections: ["A"],
@@ -36,7 +36,7 @@ Deno.test("mcp sink: a source that sends and reads no answers has not many heape
   assertEquals([push("5"), push("6")], ["push", "error"]);
 });
 
-Deno.test("mcp sink: what is held is left out where it does not fit into 4 MiB, and all is asked for", () => {
+Deno.test("mcp sink: requests a full push if initial versions exceed 4 MiB", () => {
   const held = (count: number) =>
     Object.fromEntries(
       Array.from({ length: count }, (_, i) => [`shop/service-${i}`, "v".repeat(64)]),
@@ -54,7 +54,7 @@ Deno.test("mcp sink: what is held is left out where it does not fit into 4 MiB, 
   }
 });
 
-Deno.test("mcp sink: what is held is asked when the request is written, not before", () => {
+Deno.test("mcp sink: reads initial versions only when it writes the request", () => {
   let asked = 0;
   const initial = () => ({ "shop/a": String(++asked) });
   const machine = new McpSinkMachine({ ...plain, collections: ["A", "B"], initial });
@@ -63,7 +63,7 @@ Deno.test("mcp sink: what is held is asked when the request is written, not befo
   assertEquals(asked, 1);
 });
 
-Deno.test("mcp sink: declined messages whose answers are not read are bounded; read ones are not counted", () => {
+Deno.test("mcp sink: limits unread NACKs for declined messages", () => {
   const machine = new McpSinkMachine({ ...plain, collections: [] });
   for (let i = 0; i < 100; i++) {
     assertEquals(machine.receive(head("$triggerCollection", ""), 0).kind, "trigger");
@@ -75,7 +75,7 @@ Deno.test("mcp sink: declined messages whose answers are not read are bounded; r
   assertEquals(last.code, "RESOURCE_EXHAUSTED");
 });
 
-Deno.test("mcp sink: names and nonces of any length are not kept", () => {
+Deno.test("mcp sink: rejects overlong collection names and nonces", () => {
   const machine = new McpSinkMachine({ ...plain, collections: ["A"] });
   machine.next();
   for (const wrong of [head("x".repeat(1001), ""), head("A", "n".repeat(1001))]) {
@@ -86,7 +86,7 @@ Deno.test("mcp sink: names and nonces of any length are not kept", () => {
   assertEquals(machine.next(), undefined);
 });
 
-Deno.test("mcp sink: whatever a source sends, it is answered or ends the stream, within bounds", () => {
+Deno.test("mcp sink: answers any message or ends the stream, with a bounded queue", () => {
   const type = fc.oneof(fc.constantFrom("A", "B", "", "$triggerCollection"), fc.string());
   const message = fc.record({
     type,
@@ -103,7 +103,7 @@ Deno.test("mcp sink: whatever a source sends, it is answered or ends the stream,
         if (received.kind === "error") break;
         answers++;
       }
-      assert(answers <= 4 + 4 + 16, "what waits is bounded");
+      assert(answers <= 4 + 4 + 16, "the queue is bounded");
       for (const { collection, unanswered } of machine.status()) {
         const nonces = messages.filter((m) => m.type === collection).slice(0, unanswered);
         for (const { nonce } of nonces) machine.settle(collection, nonce);
@@ -115,12 +115,12 @@ Deno.test("mcp sink: whatever a source sends, it is answered or ends the stream,
         machine.stopWaiting();
         written++;
       }
-      assertEquals(written, 2 + answers); // both are asked for
+      assertEquals(written, 2 + answers); // One initial request per collection.
     }),
   );
 });
 
-Deno.test("mcp sink: settling what is not unsettled is a mistake of the caller", () => {
+Deno.test("mcp sink: settle throws for a push that is not pending", () => {
   const machine = new McpSinkMachine({ ...plain, collections: ["A"] });
   machine.next();
   assertThrows(() => machine.settle("A", "1"), TypeError, 'no pending push with nonce "1" for "A"');
@@ -130,7 +130,7 @@ Deno.test("mcp sink: settling what is not unsettled is a mistake of the caller",
   assertThrows(() => machine.settle("A", "1"), TypeError);
 });
 
-Deno.test("mcp sink: the time of the last push is the caller's", () => {
+Deno.test("mcp sink: records the caller's timestamp for the last push", () => {
   const machine = new McpSinkMachine({ ...plain, collections: ["A"] });
   machine.next();
   assertEquals(machine.status()[0]!.lastPushAt, undefined);
@@ -138,7 +138,7 @@ Deno.test("mcp sink: the time of the last push is the caller's", () => {
   assertEquals(machine.status()[0]!.lastPushAt, 1234);
 });
 
-Deno.test("mcp sink: whatever the order of settling, each push is answered once, in order of its collection", () => {
+Deno.test("mcp sink: answers each push once, in collection order, for any settling order", () => {
   const pushes = fc.array(
     fc.record({ of: fc.constantFrom("A", "B", "C"), ok: fc.boolean(), settleFirst: fc.nat(3) }),
     { maxLength: 40 },
@@ -163,7 +163,7 @@ Deno.test("mcp sink: whatever the order of settling, each push is answered once,
     };
     steps.forEach(({ of, ok, settleFirst }, index) => {
       for (let i = 0; i < settleFirst && unsettled.length > 0; i++) settleOne();
-      // A source that has so many answers to come waits for them.
+      // A source with four unanswered pushes waits for the answers.
       if (expected[of]!.length - answered[of]!.length === 4) {
         while (unsettled.length > 0) settleOne();
         read();
@@ -186,7 +186,7 @@ const contents = fc.dictionary(
   fc.constantFrom("1", "2", "3"),
 ) as fc.Arbitrary<Contents>;
 
-Deno.test("mcp sink: with our source it ends up with the same set, over changes, refusals and reconnects", () => {
+Deno.test("mcp sink: converges with Pinnace's source across changes, NACKs and reconnects", () => {
   const step = fc.oneof(
     fc.record({ kind: fc.constant("change" as const), contents }),
     fc.record({ kind: fc.constant("reconnect" as const), resumes: fc.boolean() }),
@@ -200,12 +200,12 @@ Deno.test("mcp sink: with our source it ends up with the same set, over changes,
       else if (one.kind === "reconnect") world.reconnect(one.resumes);
       else world.refuse(one.contents);
     }
-    world.reconnect(true); // a source tries again then what was refused
+    world.reconnect(true); // The source retries NACKed content on a new stream.
     assertEquals(world.held, world.published);
   }));
 });
 
-/** Our source and our sink, joined without a transport. */
+/** Pinnace's source and sink, joined without a transport. */
 class World {
   held: Record<string, string> = {};
   published: Contents = {};
@@ -257,7 +257,7 @@ class World {
       if (push !== undefined) this.#take(push, accept);
       if (request === undefined && push === undefined) return;
     }
-    throw new Error("the two never come to rest");
+    throw new Error("the exchange does not settle");
   }
 
   #take(push: Push, accept: boolean): void {

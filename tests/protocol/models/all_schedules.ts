@@ -1,5 +1,5 @@
 /**
- * All random schedules that there are of the protocols.
+ * Collects the random schedules of all protocols.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Schedules } from "./schedules.ts";
 import { SINK_SCHEDULES } from "./sink_schedules.ts";
 import { TRANSITION_SCHEDULES } from "./transition_schedules.ts";
 
-/** The schedules of every machine, each with every sort of peer. */
+/** The schedules for every combination of machine and peer. */
 export const ALL_SCHEDULES: readonly Schedules[] = [
   ...MODEL_SCHEDULES,
   ...TRANSITION_SCHEDULES,

@@ -1,5 +1,5 @@
 /**
- * A source that keeps to no protocol, and our sink.
+ * Drives the MCP sink with a source that ignores the protocol.
  *
  * @module
  */
@@ -13,7 +13,7 @@ const ASKED: readonly string[] = [
 ];
 const REFUSAL = { code: 3, message: "refused by the model", details: [] };
 
-/** What such a source does, and what becomes of its pushes. */
+/** One step: the source pushes or reads, or the sink settles a push. */
 export type Said =
   | {
     readonly do: "push";
@@ -24,7 +24,6 @@ export type Said =
   | { readonly do: "settle"; readonly which: number; readonly refuses: boolean }
   | { readonly do: "read" };
 
-/** Anything that may happen. */
 export const said: fc.Arbitrary<Said> = fc.oneof(
   {
     arbitrary: fc.record({
@@ -53,15 +52,15 @@ export const said: fc.Arbitrary<Said> = fc.oneof(
   { arbitrary: fc.constant<Said>({ do: "read" }), weight: 3 },
 );
 
-/** A push as the model of the sink has it. */
+/** The model's record of a push. */
 interface Expected {
   readonly collection: string;
   readonly nonce: string;
-  /** undefined: not settled yet. */
+  /** Undefined until the push is settled. */
   refused: boolean | undefined;
 }
 
-/** A sink whose source says anything. */
+/** Runs a sink against arbitrary source steps and checks its requests. */
 export class AnySource {
   readonly #sink = new McpSinkMachine({
     nodeId: "sink",
@@ -71,7 +70,7 @@ export class AnySource {
   });
   readonly #asked: string[] = [];
   readonly #waiting: Expected[] = [];
-  /** Answers to what was not asked for, in their order. */
+  /** Expected NACKs for unrequested collections, in order. */
   readonly #declined: string[] = [];
   #over = false;
 
@@ -86,8 +85,8 @@ export class AnySource {
     if (this.#over) return;
     while (this.#waiting.some(({ refused }) => refused === undefined)) this.#settle(0, false);
     while (this.#read());
-    assertEquals([this.#waiting, this.#declined], [[], []], "every push has its answer");
-    assertEquals(this.#asked, ASKED, "each collection is asked for once");
+    assertEquals([this.#waiting, this.#declined], [[], []], "every push is answered");
+    assertEquals(this.#asked, ASKED, "each collection is requested once");
   }
 
   #push({ of: type, nonce, incremental }: Extract<Said, { do: "push" }>): void {
@@ -108,7 +107,7 @@ export class AnySource {
     if (unsettled.length === 0) return;
     const { collection, nonce } = unsettled[which % unsettled.length]!;
     this.#sink.settle(collection, nonce, refused ? REFUSAL : undefined);
-    // Where a nonce comes twice, the older push is meant.
+    // If a nonce is reused, the older push is settled.
     unsettled.find((one) => one.collection === collection && one.nonce === nonce)!.refused =
       refused;
   }
@@ -123,7 +122,7 @@ export class AnySource {
     } else if (ASKED.includes(collection)) {
       const index = this.#waiting.findIndex((one) => one.collection === collection);
       const [expected] = this.#waiting.splice(index, 1);
-      assertEquals(nonce, expected?.nonce, "answers come in the order of the pushes");
+      assertEquals(nonce, expected?.nonce, "answers follow the order of the pushes");
       assertEquals(errorDetail !== undefined, expected?.refused);
     } else {
       assertEquals(`${collection} ${nonce}`, this.#declined.shift());

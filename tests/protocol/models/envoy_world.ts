@@ -1,6 +1,6 @@
 /**
- * A world for tests of transitions: a state machine, a client and a network between them that delivers
- * late and in order, or breaks. After every step a request that reaches the client must find its way.
+ * Simulation for transition tests: a state machine and a client, joined by an ordered network that
+ * delays messages or disconnects. After every step, the client must be able to route all traffic.
  */
 import { assert, assertEquals } from "@std/assert";
 import { xdsTypeByUrl, type XdsTypeName } from "../../../lib/model/xds_type.ts";
@@ -9,7 +9,7 @@ import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { type Contents, snapshotOf } from "../fixtures.ts";
 import type { EnvoyRequest } from "./model_envoy.ts";
 
-/** Contents of all xds types by their abbreviations; routes name clusters and listeners routes that are there. */
+/** Contents of all xDS types by short name. Every referenced cluster and route exists. */
 export interface Config {
   readonly CDS: Contents;
   readonly EDS: Contents;
@@ -17,7 +17,7 @@ export interface Config {
   readonly RDS: Contents;
 }
 
-/** Something that happens. */
+/** One simulation step. */
 export type Happening =
   | { readonly do: "publish"; readonly config: Config }
   | { readonly do: "write" }
@@ -27,7 +27,6 @@ export type Happening =
   | { readonly do: "expire" }
   | { readonly do: "rest" };
 
-/** A client, as the world deals with it. */
 export interface ModelClient {
   connect(): EnvoyRequest[];
   take(push: Push, accept: boolean): EnvoyRequest[];
@@ -37,10 +36,9 @@ export interface ModelClient {
   checkRest(config: Config): void;
 }
 
-/** Steps after which a world must have come to rest. */
+/** The number of steps within which the simulation must settle. */
 const PATIENCE = 1000;
 
-/** The world. */
 export class EnvoyWorld {
   readonly #make: (prefix: string) => StreamMachine<EnvoyRequest>;
   readonly #client: ModelClient;
@@ -52,17 +50,20 @@ export class EnvoyWorld {
   #streams = 0;
   #toServer: EnvoyRequest[] = [];
   #toClient: Push[] = [];
-  /** What a client that came back asks for first, as far as the server has not heard it. */
+  /** The client's initial requests on this stream that the server has not yet received. */
   #greeting = new Set<EnvoyRequest>();
-  /** Whether the client may be without a way: until the next rest. */
+  /** Whether routing failures are tolerated until the next `rest`. */
   #excused = false;
-  /** Clusters that it refused on this stream, or the endpoints of which; and those before the newest publication. */
+  /**
+   * Clusters whose CDS or EDS resource was NACKed on this stream. `#refusedBefore` is the same set
+   * as of the latest publication.
+   */
   #refused = new Set<string>();
   #refusedBefore = new Set<string>();
-  /** Whether it refused anything on this stream. */
+  /** Whether the client sent any NACK on this stream. */
   #refuses = false;
 
-  /** `says`: whether the client, when it comes back, says what it holds. */
+  /** `says` is whether the client reports its resource versions when it reconnects. */
   constructor(
     client: ModelClient,
     make: (prefix: string) => StreamMachine<EnvoyRequest>,
@@ -101,11 +102,14 @@ export class EnvoyWorld {
     this.#check();
   }
 
-  /** Lets everything arrive; then the client holds just what is published and all its requests find their way. */
+  /**
+   * Delivers all messages, then checks that the client has exactly the published config and can
+   * route all traffic.
+   */
   rest(): void {
     this.#settle();
     if (this.#refuses) {
-      // What was refused is held back on its stream; on another it is tried again.
+      // NACKed content stays parked on its stream, so retry on a new one.
       this.#machine = this.#connect();
       this.#settle();
     }
@@ -115,7 +119,7 @@ export class EnvoyWorld {
   }
 
   #check(): void {
-    // Routes do not wait for what was refused before they came.
+    // Routes do not wait for clusters that were NACKed before the routes were published.
     const failure = this.#client.failure(this.#refusedBefore);
     if (failure !== undefined) assert(this.#excused, failure);
   }
@@ -123,14 +127,14 @@ export class EnvoyWorld {
   #publish(config: Config): void {
     this.#config = config;
     this.#refusedBefore = new Set(this.#refused);
-    // That a client that comes back has routes is known only once it has asked for them.
+    // The server learns that a reconnecting client has routes only when it requests them.
     if (this.#greeting.size > 0 && !this.#said) this.#excused = true;
     this.#snapshot = snapshotOf({ ...config }, this.#snapshot);
     this.#machine.retarget(this.#snapshot);
   }
 
   #connect(): StreamMachine<EnvoyRequest> {
-    // Who holds nothing has nothing to say.
+    // A client without clusters has no versions to report.
     this.#said = this.#says && this.#client.versions("Cluster").size > 0;
     if (!this.#said && !this.#client.isAt(this.#config)) this.#excused = true;
     const machine = this.#make(`s${++this.#streams}-`);
@@ -193,10 +197,10 @@ export class EnvoyWorld {
       if (this.#machine.transition === undefined) return;
       assert(
         this.#refuses,
-        `stays at ${this.#machine.transition.phase}, though nothing was refused`,
+        `stuck in phase ${this.#machine.transition.phase} without a NACK`,
       );
       this.#expire();
     }
-    throw new Error(`not at rest after ${PATIENCE} steps`);
+    throw new Error(`not settled after ${PATIENCE} steps`);
   }
 }

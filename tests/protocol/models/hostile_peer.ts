@@ -1,6 +1,6 @@
 /**
- * A peer that keeps to no protocol: any type, any names, nonces that were never given, refusals of what was
- * not sent.
+ * A peer that ignores the protocol. It sends arbitrary types and names, unknown nonces, and NACKs
+ * for pushes that were never sent.
  *
  * @module
  */
@@ -11,11 +11,13 @@ import type { Push, Received, StreamMachine } from "../../../lib/protocol/stream
 import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { snapshotOf } from "../fixtures.ts";
 
-/** What a peer says, whatever its protocol. */
+/** A protocol-independent description of a request. */
 export interface Words {
-  /** Index of the type, or a type that is none. */
+  /** The index of a served type, or an invalid type name. */
   readonly type: number | string;
-  /** Which nonce: the newest of the type, one before, of another type, none, or one that never was. */
+  /**
+   * The nonce to send: the type's newest, an older one, another type's, none, or an unknown one.
+   */
   readonly nonce: "newest" | "old" | "another's" | "none" | "never";
   readonly names: readonly string[];
   readonly dropped: readonly string[];
@@ -24,7 +26,7 @@ export interface Words {
   readonly incremental: boolean;
 }
 
-/** What happens on the stream. */
+/** One step on the stream. */
 export type Happening =
   | { readonly do: "say"; readonly words: Words }
   | { readonly do: "write" }
@@ -37,15 +39,15 @@ export type Happening =
   | { readonly do: "renew"; readonly type: number; readonly names: readonly string[] }
   | { readonly do: "expire"; readonly back: number };
 
-/** A protocol under attack. */
+/** A protocol under test. */
 export interface Target<Request> {
   readonly title: string;
-  /** Types served, and the kind in a snapshot of each. */
+  /** The served types, each with its kind in the snapshot. */
   readonly types: readonly (readonly [type: string, kind: string])[];
   readonly machine: (options: { prefix: string; limits: StreamLimits }) => StreamMachine<Request>;
-  /** Whether a type can be asked for anew on a stream. */
+  /** Whether a type can be reopened on a live stream. */
   readonly reopens: boolean;
-  /** Whether every request holds all names, those that answer too. */
+  /** Whether every request, including ACKs and NACKs, repeats all names. */
   readonly namesAgain: boolean;
   readonly request: (words: Words, type: string, nonce: string) => Request;
 }
@@ -76,7 +78,6 @@ const words: fc.Arbitrary<Words> = fc.record({
   incremental: fc.boolean(),
 });
 
-/** Anything that may happen. */
 export const happening: fc.Arbitrary<Happening> = fc.oneof(
   { arbitrary: fc.record({ do: fc.constant("say" as const), words }), weight: 6 },
   { arbitrary: fc.constant<Happening>({ do: "write" }), weight: 6 },
@@ -148,34 +149,34 @@ export class Stream<Request> {
     this.#machine.retarget(this.#snapshot);
   }
 
-  /** With a peer that says nothing, everything is written that there is to write, and no more. */
+  /** Checks that pushes stop and state stays within the limits once the peer is silent. */
   checkQuiet(): void {
     const { length } = this.#machine.status();
-    assert(length <= LIMITS.types, `${length} types are remembered`);
+    assert(length <= LIMITS.types, `${length} types are tracked`);
     for (let pushes = 0; this.#write() !== undefined; pushes++) {
-      assert(pushes <= length, "more pushes than types without an answer");
+      assert(pushes <= length, "more unanswered pushes than types");
     }
     for (const { names = 0 } of this.#machine.status()) {
-      assert(names <= LIMITS.names, `${names} names are remembered`);
+      assert(names <= LIMITS.names, `${names} names are tracked`);
     }
   }
 
-  /** The peer asks for every type anew, rightly, and accepts what comes: then it comes to rest, and is up to date. */
+  /** Checks that a peer that resubscribes correctly and ACKs everything ends up to date. */
   checkServed(): void {
-    // What was refused is not sent again, so let there be something else.
+    // NACKed content is not resent, so publish new content.
     for (const [, kind] of this.#target.types) {
       for (const name of NAMES) this.publish(kind, name, `new-${name}`);
     }
     const known = new Set(this.#target.types.map(([type]) => type));
     const isOdd = this.#machine.status().some(({ type }) => !known.has(type));
-    // Types that are none take the place of others on a stream.
+    // Invalid types count toward the stream's type limit.
     if (isOdd || !this.#target.reopens) this.#machine = this.#connect();
     const all = { ...PROPER, names: NAMES };
     const types = this.#target.types.slice(0, LIMITS.types);
     const held = new Map<string, Map<string, string>>();
     for (const [type] of types) this.#receive(this.#target.request(all, type, ""));
     for (let pushes = 0;; pushes++) {
-      assert(pushes < 200, "it does not come to rest");
+      assert(pushes < 200, "pushes do not stop");
       const push = this.#write();
       if (push === undefined) break;
       held.set(push.type, after(push, held.get(push.type) ?? new Map()));
@@ -185,7 +186,11 @@ export class Stream<Request> {
     }
     for (const [type, kind] of types) {
       const expected = Object.entries(this.#contents[kind]!).sort();
-      assertEquals([...held.get(type) ?? []].sort(), expected, `what a good peer holds of ${type}`);
+      assertEquals(
+        [...held.get(type) ?? []].sort(),
+        expected,
+        `${type} resources of a well-behaved peer`,
+      );
     }
   }
 
@@ -213,9 +218,11 @@ export class Stream<Request> {
       assertEquals(
         received.events.map(({ kind }) => kind),
         ["stale"],
-        "what answers nothing is stale",
+        "a request with an unmatched nonce is stale",
       );
-      if (this.#target.namesAgain) assertEquals(this.#namesOf(type), before, "and not heard");
+      if (this.#target.namesAgain) {
+        assertEquals(this.#namesOf(type), before, "a stale request changes no names");
+      }
     }
   }
 
@@ -225,7 +232,9 @@ export class Stream<Request> {
 
   #receive(request: Request): Received {
     const received = this.#machine.receive(request);
-    if (!received.ok) assert(received.message.length < 1000, "what is said to the peer is short");
+    if (!received.ok) {
+      assert(received.message.length < 1000, "error messages to the peer are short");
+    }
     return received;
   }
 
@@ -233,15 +242,15 @@ export class Stream<Request> {
     const waiting = this.#machine.status().filter(({ pending }) => pending).map(({ type }) => type);
     const push = this.#machine.next();
     if (push === undefined) return undefined;
-    assert(!waiting.includes(push.type), "a second push without an answer to the first");
-    assert(!this.#nonces.has(push.nonce), `the nonce ${push.nonce} comes twice`);
+    assert(!waiting.includes(push.type), "second push before the first was answered");
+    assert(!this.#nonces.has(push.nonce), `nonce ${push.nonce} was reused`);
     this.#nonces.add(push.nonce);
     this.#pushed.set(push.type, [...this.#pushed.get(push.type) ?? [], push]);
     return push;
   }
 }
 
-/** What is said of a type by a peer that keeps to the protocol. */
+/** Defaults for a well-formed request. */
 const PROPER: Words = {
   type: 0,
   nonce: "newest",

@@ -1,7 +1,7 @@
 /**
- * The machines with a peer that keeps to no protocol. Whatever it does, a machine throws nothing, has at most
- * one push without an answer for each type, gives no nonce twice, remembers no more than its limits allow,
- * comes to rest when the peer falls silent, and serves it rightly as soon as it keeps to the protocol.
+ * Runs each machine against a peer that ignores the protocol. A machine must never throw, have more
+ * than one unanswered push per type, reuse a nonce or exceed its limits. It must stop pushing when
+ * the peer is silent, and serve the peer correctly once it follows the protocol.
  *
  * @module
  */
@@ -41,7 +41,7 @@ function against<Request>(target: Target<Request>): Schedules {
       stream.checkServed();
     },
   );
-  return { title: `${target.title}: a peer that keeps to no protocol`, property };
+  return { title: `${target.title}: tolerates a peer that ignores the protocol`, property };
 }
 
 const ENVOY = ["CDS", "EDS", "LDS", "RDS"].map((kind) => [ENVOY_TYPES.get(kind)!, kind] as const);
@@ -56,7 +56,6 @@ const collections = collectionResolver({ unknownCollection: "empty" });
 const error = ({ refuses }: Words) => refuses ? REFUSAL : {};
 const envoy = xdsResolverOf("envoy");
 
-/** The schedules of every protocol. */
 export const HOSTILE_SCHEDULES: readonly Schedules[] = [
   against({
     title: "sotw",

@@ -1,7 +1,9 @@
 /**
- * A model Envoy: what it holds, what it warms, and what it asks for (protocols.md section 4). It knows
- * nothing of how the state machines work. Contents are told by versions: of a cluster `eds#1` or
- * `dns#1`, of a listener the name of its routes, `r#1`, of routes their clusters, `a+b#1`.
+ * A model of Envoy's resource state, warming and requests, independent of the state machines. See
+ * https://www.envoyproxy.io/docs/envoy/latest/api-docs/xds_protocol.
+ *
+ * Versions encode content: `eds#1` or `dns#1` for a cluster, the route configuration name (`r#1`)
+ * for a listener, and the target clusters (`a+b#1`) for a route configuration.
  */
 import { assert, assertEquals } from "@std/assert";
 import { XDS_TYPES, xdsTypeByUrl, type XdsTypeName } from "../../../lib/model/xds_type.ts";
@@ -10,36 +12,38 @@ import type { DeltaDiscoveryRequest, DiscoveryRequest } from "../../../lib/wire/
 import type { Config } from "./envoy_world.ts";
 import { applied } from "./model_peers.ts";
 
-/** A request, in the variant that the Envoy speaks. */
+/** A SotW or delta request. */
 export type EnvoyRequest = DiscoveryRequest | DeltaDiscoveryRequest;
 
 const NODE = { id: "model", userAgentName: "envoy" } as never;
 const REFUSAL = { errorDetail: { code: 13, message: "refused by the model", details: [] } };
 
-/** What a version says of its resource's content. */
+/** Returns the content that a version encodes. */
 export function contentOf(version: string): string {
   return version.slice(0, version.indexOf("#"));
 }
 
-/** One type as the Envoy sees it. */
+/** Envoy's state for one type. */
 interface Held {
   readonly url: string;
   readonly complete: boolean;
-  /** Newest accepted versions by name. */
+  /** The latest accepted versions by name. */
   versions: Map<string, string>;
-  /** Names asked for on this stream; undefined: nothing was asked yet. */
+  /** The names requested on this stream; undefined before the first request. */
   asked: readonly string[] | undefined;
   nonce: string;
 }
 
-/** The model. */
 export class ModelEnvoy {
   readonly #variant: "sotw" | "delta";
   readonly #types: Readonly<Record<XdsTypeName, Held>>;
-  /** Clusters that requests can go to, with the version of each: those that wait for endpoints are not among them. */
+  /**
+   * Versions of the clusters that can receive traffic, by name. Excludes new clusters that are
+   * warming.
+   */
   readonly active = new Map<string, string>();
   readonly warming = new Set<string>();
-  /** Listeners that take connections, by name: the routes of each. */
+  /** Route configuration names of the listeners that accept connections, by listener name. */
   readonly serving = new Map<string, string>();
   #listening = false;
 
@@ -54,12 +58,12 @@ export class ModelEnvoy {
     }])) as never;
   }
 
-  /** Newest accepted versions of a type. */
+  /** Returns the latest accepted versions of a type. */
   versions(type: XdsTypeName): ReadonlyMap<string, string> {
     return this.#types[type].versions;
   }
 
-  /** A new stream: what it asks for first. */
+  /** Starts a new stream and returns its initial requests. */
   connect(): EnvoyRequest[] {
     for (const held of Object.values(this.#types)) {
       held.asked = undefined;
@@ -69,14 +73,14 @@ export class ModelEnvoy {
     return [...types.map((type) => this.#ask(this.#types[type], [])), ...this.#names()];
   }
 
-  /** Takes a push, or refuses it as a whole; gives what it sends then. */
+  /** Accepts or rejects a whole push and returns the resulting requests. */
   take(push: Push, accept: boolean): EnvoyRequest[] {
     const type = xdsTypeByUrl(push.type)!.name;
     const held = this.#types[type];
     held.nonce = push.nonce;
     if (accept) {
       const before = held.versions;
-      // Of endpoints and routes it keeps what is said to be gone, as long as it has use for it.
+      // Envoy keeps removed endpoints and routes while they are still referenced.
       const kept = held.complete ? [] : [...before];
       held.versions = new Map([...kept, ...applied(push, before, held.complete)]);
       this.#apply(type, before, push);
@@ -89,16 +93,18 @@ export class ModelEnvoy {
     return answers;
   }
 
-  /** Why a request that comes in now would fail, if one would; other than for want of a cluster that is `excused`. */
+  /**
+   * Returns why an incoming request would fail, if it would. Ignores missing clusters in `excused`.
+   */
   failure(excused: ReadonlySet<string>): string | undefined {
     for (const [listener, routes] of this.serving) {
       const version = this.versions("RouteConfiguration").get(routes);
       if (version === undefined) {
-        return `${listener} takes connections without its routes ${routes}`;
+        return `${listener} accepts connections without its routes ${routes}`;
       }
       for (const cluster of contentOf(version).split("+")) {
         if (!this.active.has(cluster) && !excused.has(cluster)) {
-          const why = this.warming.has(cluster) ? "has no endpoints yet" : "is not there";
+          const why = this.warming.has(cluster) ? "has no endpoints yet" : "does not exist";
           return `${listener} routes to ${cluster}, which ${why}`;
         }
       }
@@ -106,7 +112,7 @@ export class ModelEnvoy {
     return undefined;
   }
 
-  /** Whether it has just this. */
+  /** Returns whether the client has exactly this config. */
   isAt(config: Config): boolean {
     return this.warming.size === 0 && XDS_TYPES.every(({ name, shortName }) => {
       const [held, wanted] = [this.versions(name), Object.entries(config[shortName])];
@@ -114,13 +120,13 @@ export class ModelEnvoy {
     });
   }
 
-  /** Fails unless it has just this and all of it is in use. */
+  /** Asserts that the client has exactly this config and that all of it is active. */
   checkRest(config: Config): void {
     for (const { name, shortName } of XDS_TYPES) {
       const wanted = Object.entries(config[shortName]).sort();
       assertEquals([...this.versions(name)].sort(), wanted, shortName);
     }
-    assertEquals([...this.warming], [], "clusters that wait for endpoints");
+    assertEquals([...this.warming], [], "warming clusters");
     const listeners = Object.entries(config.LDS).map(([name, v]) => [name, contentOf(v)]);
     assertEquals([...this.serving].sort(), listeners.sort());
   }
@@ -139,7 +145,7 @@ export class ModelEnvoy {
     this.#serve();
   }
 
-  /** A cluster of which anything changed waits for its endpoints; the one before serves meanwhile. */
+  /** Starts warming changed EDS clusters. The previous version serves until endpoints arrive. */
   #warm(before: ReadonlyMap<string, string>): void {
     const { versions } = this.#types.Cluster;
     for (const name of [...this.active.keys(), ...this.warming]) {
@@ -164,7 +170,7 @@ export class ModelEnvoy {
     }
   }
 
-  /** A listener takes over once it has its routes. */
+  /** Activates listeners whose routes have arrived. */
   #serve(): void {
     for (const [name, version] of this.versions("Listener")) {
       const routes = contentOf(version);
@@ -172,7 +178,7 @@ export class ModelEnvoy {
     }
   }
 
-  /** Requests for endpoints and routes whose names are others than those asked for. */
+  /** Returns EDS and RDS requests if the needed names have changed. */
   #names(): EnvoyRequest[] {
     const clusters = [...this.versions("Cluster")];
     const endpoints = clusters.filter(([, version]) => contentOf(version) === "eds");
@@ -193,7 +199,7 @@ export class ModelEnvoy {
     return [this.#ask(held, names)];
   }
 
-  /** Asks for names, or for others than before. */
+  /** Subscribes to `names`, replacing any earlier subscription. */
   #ask(held: Held, names: readonly string[]): EnvoyRequest {
     const before = held.asked ?? [];
     const first = held.asked === undefined;

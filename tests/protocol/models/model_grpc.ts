@@ -1,7 +1,7 @@
 /**
- * A model of a proxyless gRPC client (protocols.md section 5): it names what it wants, from its listener
- * to the endpoints, and goes over to new routes once it has all that they lead to. Contents are told by
- * versions as of the model Envoy.
+ * A model of a proxyless gRPC client. It subscribes by name, from its listener down to endpoints,
+ * and switches to new routes once it has every resource that they reference. Versions encode
+ * content as in the Envoy model.
  */
 import { assert, assertEquals } from "@std/assert";
 import { XDS_TYPES, xdsType, xdsTypeByUrl, type XdsTypeName } from "../../../lib/model/xds_type.ts";
@@ -14,38 +14,38 @@ import { applied } from "./model_peers.ts";
 const NODE = { id: "model", userAgentName: "gRPC Go" } as never;
 const REFUSAL = { errorDetail: { code: 3, message: "refused by the model", details: [] } };
 
-/** From the listener on, each type is named by the one before. */
+/** The types after the listener. Each is referenced by the previous one. */
 const ORDER: readonly XdsTypeName[] = [
   "RouteConfiguration",
   "Cluster",
   "ClusterLoadAssignment",
 ];
 
-/** The model. Its listener is `l`. */
+/** A client that subscribes to the listener `l`. */
 export class ModelGrpc {
   readonly #versions = new Map<XdsTypeName, Map<string, string>>();
   readonly #asked = new Map<XdsTypeName, readonly string[]>();
   readonly #nonces = new Map<XdsTypeName, string>();
-  /** Clusters that calls go to. */
+  /** The clusters that currently receive calls. */
   #current: readonly string[] = [];
 
   constructor() {
     for (const { name } of XDS_TYPES) this.#versions.set(name, new Map());
   }
 
-  /** Newest accepted versions of a type. */
+  /** Returns the latest accepted versions of a type. */
   versions(type: XdsTypeName): ReadonlyMap<string, string> {
     return this.#versions.get(type)!;
   }
 
-  /** A new stream: what it asks for first. */
+  /** Starts a new stream and returns its initial requests. */
   connect(): DiscoveryRequest[] {
     this.#asked.clear();
     this.#nonces.clear();
     return [this.#ask("Listener", ["l"]), ...this.#names()];
   }
 
-  /** Takes a push, or refuses it as a whole; gives what it sends then. */
+  /** Accepts or rejects a whole push and returns the resulting requests. */
   take(push: Push, accept: boolean): DiscoveryRequest[] {
     const { name, wildcard } = xdsTypeByUrl(push.type)!;
     this.#nonces.set(name, push.nonce);
@@ -58,13 +58,13 @@ export class ModelGrpc {
     return [this.#request(name, accept), ...this.#names()];
   }
 
-  /** Why a call that is made now would fail, if one would; other than for want of a cluster that is `excused`. */
+  /** Returns why a call would fail, if it would. Ignores missing clusters in `excused`. */
   failure(excused: ReadonlySet<string>): string | undefined {
     const gone = this.#current.find((name) => !this.#isReady(name) && !excused.has(name));
-    return gone === undefined ? undefined : `calls go to ${gone}, which is gone`;
+    return gone === undefined ? undefined : `calls go to removed cluster ${gone}`;
   }
 
-  /** Whether it has just what it asks for of this. */
+  /** Returns whether every subscribed resource matches this config. */
   isAt(config: Config): boolean {
     return this.#routes().length > 0 &&
       XDS_TYPES.every(({ name, shortName }) =>
@@ -74,15 +74,15 @@ export class ModelGrpc {
       );
   }
 
-  /** Fails unless calls go where they should. */
+  /** Asserts that calls go to the clusters that this config routes to. */
   checkRest(config: Config): void {
-    assert(this.isAt(config), "it holds other content than it asked for");
+    assert(this.isAt(config), "subscribed resources differ from the config");
     const routes = config.RDS[contentOf(config.LDS["l"]!)]!;
     assertEquals([...this.#current].sort(), contentOf(routes).split("+").sort());
     assertEquals([...this.#asked.get("Cluster")!].sort(), [...this.#current].sort());
   }
 
-  /** Goes over to the newest routes as soon as they lead somewhere. */
+  /** Switches to the latest routes once all their clusters are ready. */
   #switch(): void {
     const routes = this.#routes();
     if (routes.length > 0 && routes.every((name) => this.#isReady(name))) this.#current = routes;
@@ -94,7 +94,7 @@ export class ModelGrpc {
     return contentOf(version) === "dns" || this.versions("ClusterLoadAssignment").has(cluster);
   }
 
-  /** Clusters of the newest routes. */
+  /** Returns the clusters of the latest routes. */
   #routes(): readonly string[] {
     const listener = this.versions("Listener").get("l");
     if (listener === undefined) return [];
@@ -117,7 +117,7 @@ export class ModelGrpc {
     }
   }
 
-  /** Requests for names other than those asked for. */
+  /** Returns requests for the types whose needed names have changed. */
   #names(): DiscoveryRequest[] {
     return ORDER.flatMap((type) => {
       const names = this.#wanted(type);

@@ -1,6 +1,6 @@
 /**
- * Model clients: what a correct client of each protocol holds, and what it sends. They know the
- * protocols' rules for clients and nothing of how the state machines work.
+ * Models of a correct client for each protocol. They implement the client side of the protocol
+ * independently of the state machines.
  */
 import type { Push } from "../../../lib/protocol/stream.ts";
 import type {
@@ -9,37 +9,36 @@ import type {
   RequestResources,
 } from "../../../lib/wire/messages.ts";
 
-/** What a client asks for of one type. */
+/** A client's subscription to one type. */
 export interface Wanted {
   readonly all: boolean;
   readonly names: readonly string[];
 }
 
-/** Rules of a type, as the client knows them. */
 export interface TypeRules {
   readonly type: string;
-  /** Whether a name that a full push leaves out is gone. */
+  /** Whether omitting a name from a full push removes it. */
   readonly complete: boolean;
 }
 
-/** One type on the client's side. Requests are made against its newest knowledge. */
+/** The client's state for one type. Requests reflect its latest state. */
 export interface ModelPeer<Request> {
   readonly type: string;
   readonly held: ReadonlyMap<string, string>;
-  /** Counts changes of what it asks for. */
+  /** The number of subscription changes so far. */
   readonly epoch: number;
   readonly wanted: Wanted;
-  /** A new stream: the first request, if there is anything to ask for. */
+  /** Starts a new stream and returns the first request, unless the subscription is empty. */
   connect(versions: boolean): Request | undefined;
-  /** Applies a push, or refuses it; gives the answer. */
+  /** Applies or rejects a push and returns the ACK or NACK. */
   take(push: Push, accept: boolean): Request;
-  /** Asks for something else; nothing if the protocol has no names. */
+  /** Changes the subscription. Returns undefined if the protocol cannot express the change. */
   rename(wanted: Wanted): Request | undefined;
-  /** Starts the type anew on the live stream; nothing if the protocol has no such request. */
+  /** Reopens the type on the live stream. Returns undefined if the protocol has no such request. */
   reopen(versions: boolean): Request | undefined;
-  /** A request with the nonce of an earlier push, or nothing. */
+  /** Returns a request with the nonce of an earlier push, if there is one. */
   stale(): Request | undefined;
-  /** Goes over to incremental pushes, or back to full ones. */
+  /** Toggles between incremental and full pushes. */
   flip(): void;
   wants(name: string): boolean;
 }
@@ -47,7 +46,7 @@ export interface ModelPeer<Request> {
 const NODE = { id: "model" };
 const REFUSAL = { errorDetail: { code: 3, message: "refused by the model", details: [] } };
 
-/** What a push would make of `held`. */
+/** Returns the result of applying a push to `held`. */
 export function applied(push: Push, held: ReadonlyMap<string, string>, complete: boolean) {
   const { content } = push;
   const full = content.kind === "full";
@@ -66,7 +65,7 @@ abstract class Peer<Request> implements ModelPeer<Request> {
   wanted: Wanted;
   epoch = 0;
   nonces: string[] = [];
-  /** Whether it takes the sound part of what it refuses, as Envoy does. */
+  /** Whether the client applies the valid part of a push that it NACKs, as Envoy does. */
   readonly partial: boolean;
   readonly poison: (name: string, version: string) => boolean;
 
@@ -113,7 +112,7 @@ abstract class Peer<Request> implements ModelPeer<Request> {
   }
 }
 
-/** How a model client refuses. */
+/** Controls how a model client rejects pushes. */
 export interface PeerOptions {
   readonly partial?: boolean;
   readonly poison?: (name: string, version: string) => boolean;
@@ -124,7 +123,7 @@ export class SotwPeer extends Peer<DiscoveryRequest> {
   #explicit = false;
 
   connect(versions: boolean): DiscoveryRequest | undefined {
-    // On a new stream an old nonce is as good as none.
+    // On a new stream, an old nonce is equivalent to none.
     const nonce = versions ? this.nonces.at(-1) ?? "" : "";
     this.nonces = [];
     this.#explicit = false;
@@ -137,7 +136,7 @@ export class SotwPeer extends Peer<DiscoveryRequest> {
   }
 
   rename(wanted: Wanted): DiscoveryRequest | undefined {
-    // As long as no names were given, an empty list asks for everything: "nothing" cannot be said.
+    // Until names have been sent, an empty list is a wildcard and cannot mean "nothing".
     if (!this.#explicit && !wanted.all && wanted.names.length === 0) return undefined;
     this.wanted = wanted;
     this.epoch++;

@@ -1,6 +1,6 @@
 /**
- * Random schedules of changes, answers, refusals, stale nonces, changed names and reconnects, with a
- * model client of each protocol.
+ * Random schedules of changes, ACKs, NACKs, stale nonces, subscription changes and reconnects, run
+ * against a model client of each protocol.
  *
  * @module
  */
@@ -65,7 +65,10 @@ const rename = (all: boolean): fc.Arbitrary<Action> =>
     }),
   });
 
-/** Random schedules; each ends at rest, then with a state of new versions that must arrive whole. */
+/**
+ * Builds random schedules. After each one settles, a state with all-new versions must arrive in
+ * full.
+ */
 function holds<Request>(
   title: string,
   world: () => WorldOptions<Request>,
@@ -161,7 +164,7 @@ function mcp(incremental: boolean): WorldOptions<RequestResources> {
   };
 }
 
-/** A machine of AggregatedMeshConfigService, spoken to in the newer form. */
+/** Adapts an AggregatedMeshConfigService machine to `RequestResources`. */
 function meshConfigMachine(prefix: string, incremental: boolean): StreamMachine<RequestResources> {
   const resolver = messageTypeResolver(collectionResolver({ unknownCollection: "empty" }));
   const options = { prefix, resolver };
@@ -176,7 +179,7 @@ function meshConfigMachine(prefix: string, incremental: boolean): StreamMachine<
         ? delta.receive({ ...request, typeUrl })
         : full.receive({ ...request, typeUrl, versionInfo: "" }),
     retarget: (snapshot) => machine.retarget(snapshot),
-    // On the wire of the incremental form, everything there is adds to what the client says it holds.
+    // In the incremental protocol, a full push adds to the versions that the client reported.
     next: () => incremental ? additive(machine.next()) : machine.next(),
     status: () => machine.status(),
     replySummary: () => machine.replySummary(),
@@ -191,7 +194,7 @@ function additive(push: Push | undefined): Push | undefined {
 
 const NOTHING = collectionOf({});
 
-/** A client that says by an empty map that it holds nothing, as those of delta xDS do. */
+/** A client for which empty initial versions mean that it has no resources, as in delta xDS. */
 class ForgetfulPeer extends McpPeer {
   override connect(versions: boolean): RequestResources {
     if (!versions) this.held.clear();
@@ -219,7 +222,7 @@ function meshConfig(incremental: boolean): WorldOptions<RequestResources> {
   };
 }
 
-/** A client that refuses by content: version 2 of the first names. */
+/** Returns whether a client rejects a resource: version 2 of `a`, `b` or `c`. */
 function poison(name: string, version: string): boolean {
   return version === "2" && name <= "c";
 }
@@ -229,66 +232,65 @@ function sound({ content }: Push): boolean {
   return !resources.some(({ name, version }) => poison(name, version));
 }
 
-/** The schedules of every protocol. */
 export const MODEL_SCHEDULES: readonly Schedules[] = [
   holds(
-    "sotw: over random schedules a client ends with the newest state it did not refuse",
+    "sotw: a client converges on the newest state that it did not NACK",
     () => sotw(ALL),
     [stale, reopen(false), reconnect(true)],
   ),
-  holds("sotw: the same with names that change", () => sotw({ all: false, names: ["a", "b"] }), [
+  holds("sotw: converges with changing names", () => sotw({ all: false, names: ["a", "b"] }), [
     stale,
     rename(true),
     reconnect(true),
   ]),
-  holds("sotw: the same for types that have names only", endpoints, [
+  holds("sotw: converges for types without a wildcard", endpoints, [
     stale,
     rename(false),
     reopen(false),
     reconnect(true),
   ]),
   holds(
-    "sotw: the same with a client that takes the sound part of what it refuses",
+    "sotw: converges with a client that partially applies NACKed pushes",
     () => sotw(ALL, true),
     [stale, rename(true), reconnect(true)],
   ),
   holds(
-    "delta: over random schedules a client ends with the newest state it did not refuse",
+    "delta: a client converges on the newest state that it did not NACK",
     () => delta(ALL),
     [stale, reconnect(true)],
   ),
-  holds("delta: the same with names that change", () => delta({ all: false, names: ["a", "b"] }), [
+  holds("delta: converges with changing names", () => delta({ all: false, names: ["a", "b"] }), [
     stale,
     rename(true),
     reconnect(true),
   ]),
   holds(
-    "delta: the same with a client that takes the sound part of what it refuses",
+    "delta: converges with a client that partially applies NACKed pushes",
     () => delta(ALL, true),
     [stale, rename(true), reconnect(true)],
   ),
   holds(
-    "mcp full: over random schedules a sink ends with the newest state it did not refuse",
+    "mcp full: a sink converges on the newest state that it did not NACK",
     () => mcp(false),
     [stale, reopen(true), reconnect(true)],
   ),
   holds(
-    "mcp incremental: over random schedules a sink ends with the newest state it did not refuse",
+    "mcp incremental: a sink converges on the newest state that it did not NACK",
     () => mcp(true),
     [stale, reopen(true), reconnect(true)],
   ),
   holds(
-    "mcp: the same with a sink that goes to and fro between full and incremental",
+    "mcp: converges with a sink that alternates between full and incremental",
     () => mcp(false),
     [stale, flip, reopen(true), reconnect(true)],
   ),
   holds(
-    "mesh config: over random schedules a sink ends with the newest state it did not refuse",
+    "mesh config: a sink converges on the newest state that it did not NACK",
     () => meshConfig(false),
     [stale, reopen(false), reconnect(false)],
   ),
   holds(
-    "mesh config incremental: over random schedules a sink ends with the newest state it did not refuse",
+    "mesh config incremental: a sink converges on the newest state that it did not NACK",
     () => meshConfig(true),
     [stale, reopen(true), reconnect(true)],
   ),

@@ -1,6 +1,6 @@
 /**
- * A world for model tests: a state machine, a model client and a network between them that delivers
- * late. Every step checks what must always hold; {@link World.settle} lets everything arrive.
+ * Simulation for model tests: a state machine and a model client, joined by a network that delays
+ * messages. Every step checks the invariants. {@link World.settle} delivers all messages.
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Push, StreamMachine } from "../../../lib/protocol/stream.ts";
@@ -8,7 +8,7 @@ import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { collectionOf, snapshotOf } from "../fixtures.ts";
 import { applied, type ModelPeer, type Wanted } from "./model_peers.ts";
 
-/** Something that happens in the world. `kind` and `peer` are indices, taken modulo. */
+/** One simulation step. `kind` and `peer` are indices, modulo the number of types. */
 export type Action =
   | {
     readonly do: "change";
@@ -25,7 +25,6 @@ export type Action =
   | { readonly do: "flip"; readonly peer: number }
   | { readonly do: "reconnect"; readonly versions: boolean };
 
-/** One type as the world runs it. */
 export interface WorldType<Request> {
   /** Key in the snapshot's collections. */
   readonly kind: string;
@@ -33,27 +32,26 @@ export interface WorldType<Request> {
   readonly peer: ModelPeer<Request>;
 }
 
-/** What a world is made of. */
 export interface WorldOptions<Request> {
   readonly types: readonly WorldType<Request>[];
   readonly machine: (prefix: string) => StreamMachine<Request>;
   readonly typeOf: (request: Request) => string;
   readonly nonceOf: (request: Request) => string;
-  /** Whether the model client accepts a push, given what the schedule says. */
+  /** Overrides the schedule's decision on whether the client accepts a push. */
   readonly accepts?: (push: Push, said: boolean) => boolean;
-  /** Whether an empty nonce starts a type anew; else it answers nothing. */
+  /** Whether an empty nonce reopens a type. If not, it leaves a pending push unanswered. */
   readonly reopens: boolean;
-  /** Whether a client that refuses keeps exactly what it had. */
+  /** Whether a NACK leaves the client's state unchanged. */
   readonly strict: boolean;
 }
 
-/** What a client refused: the version, and the state it would have held. */
+/** A NACKed version and the state that accepting it would have produced. */
 interface Refusal {
   readonly version: string;
   readonly state: ReadonlyMap<string, string>;
 }
 
-/** Steps after which a world must have come to rest. */
+/** The number of steps within which the simulation must settle. */
 const PATIENCE = 2000;
 
 export class World<Request> {
@@ -64,16 +62,19 @@ export class World<Request> {
   #streams = 0;
   #toServer: { request: Request; type: WorldType<Request>; epoch: number }[] = [];
   #toClient: { push: Push; type: WorldType<Request>; epoch: number }[] = [];
-  /** By type: the nonce that the server waits for, what was refused on this stream, the newest epoch it heard. */
+  /**
+   * The nonce that the server awaits, by type. `#refused` (NACKs on this stream) and `#heard` (the
+   * latest epoch received) are also keyed by type.
+   */
   readonly #waiting = new Map<string, string>();
   #refused = new Map<string, Refusal[]>();
-  /** By nonce: refusals that the server has not heard of. */
+  /** NACKs recorded when the client sends them, by nonce. */
   readonly #refusals = new Map<string, Refusal>();
   readonly #heard = new Map<string, number>();
   #opened = new Set<string>();
-  /** By type: the request until whose arrival the client does not look at pushes. */
+  /** By type, the request that must reach the server before the client reads pushes again. */
   readonly #ignoring = new Map<string, Request>();
-  /** Of every stream there was. */
+  /** The nonces of all streams so far. */
   readonly #nonces = new Set<string>();
   pushes = 0;
 
@@ -124,7 +125,7 @@ export class World<Request> {
     this.#machine.retarget(this.#snapshot);
   }
 
-  /** Lets everything arrive and be accepted, as far as the model client accepts it. */
+  /** Delivers all messages. The client ACKs every push unless `accepts` rejects it. */
   settle(): void {
     for (let steps = 0; steps < PATIENCE; steps++) {
       const before = this.pushes;
@@ -135,10 +136,10 @@ export class World<Request> {
       this.#toTheServer();
       if (!wrote && !moved) return;
     }
-    throw new Error(`not at rest after ${PATIENCE} steps`);
+    throw new Error(`not settled after ${PATIENCE} steps`);
   }
 
-  /** Each client must hold the newest state, but for what it refused. */
+  /** Checks that each client has the newest state, except for resources that it NACKed. */
   checkHeld(): void {
     for (const type of this.#options.types) {
       const { peer, complete } = type;
@@ -147,7 +148,7 @@ export class World<Request> {
       const refused = this.#refused.get(peer.type) ?? [];
       for (const name of new Set([...Object.keys(target), ...peer.held.keys()])) {
         if (!peer.wants(name) || peer.held.get(name) === target[name]) continue;
-        // A type that is not complete cannot say that something is gone.
+        // Types with partial responses cannot express removal.
         if (!complete && target[name] === undefined) continue;
         assert(
           refused.some(({ state }) => state.get(name) === target[name]),
@@ -157,7 +158,7 @@ export class World<Request> {
     }
   }
 
-  /** Each client must hold exactly the newest state. */
+  /** Checks that each client has exactly the newest state. */
   checkExact(): void {
     for (const { kind, peer } of this.#options.types) {
       if (!this.#opened.has(peer.type)) continue;
@@ -185,13 +186,13 @@ export class World<Request> {
     this.#send(type, type.peer.rename(wanted));
   }
 
-  /** A client that starts anew on a live stream no longer looks at what was on its way. */
+  /** Reopens a type on the live stream. The client discards pushes that are in flight. */
   #reopen(type: WorldType<Request>, versions: boolean): void {
     const request = type.peer.reopen(versions);
     if (request === undefined) return;
     this.#toClient = this.#toClient.filter((item) => item.type !== type);
     this.#send(type, request);
-    // What the server writes before it hears of it is not looked at either.
+    // The client also discards pushes written before the server receives the request.
     this.#ignoring.set(type.peer.type, request);
   }
 
@@ -208,7 +209,7 @@ export class World<Request> {
     assert(received.ok, received.ok ? "" : received.message);
     const type = this.#options.typeOf(item.request);
     const nonce = this.#options.nonceOf(item.request);
-    // The answer, or an opening anew: the server waits no longer.
+    // An ACK, a NACK or a reopening ends the server's wait.
     if (nonce === this.#waiting.get(type) || (nonce === "" && this.#options.reopens)) {
       this.#waiting.delete(type);
     }
@@ -221,7 +222,7 @@ export class World<Request> {
         this.#refused.set(type, [...this.#refused.get(type) ?? [], refusal]);
       }
     }
-    // Where a request may open a type anew, one with an old nonce is not heard at all.
+    // In protocols that can reopen a type, a request with a stale nonce is ignored entirely.
     const isStale = received.events.some(({ kind }) => kind === "stale");
     if (!(isStale && this.#options.reopens)) this.#heard.set(type, item.epoch);
   }
@@ -234,11 +235,11 @@ export class World<Request> {
       !this.#waiting.has(push.type),
       `${push.type}: a second push without an ACK of the first`,
     );
-    assert(!this.#nonces.has(push.nonce), `the nonce ${push.nonce} comes twice`);
+    assert(!this.#nonces.has(push.nonce), `nonce ${push.nonce} was reused`);
     this.#nonces.add(push.nonce);
     this.#waiting.set(push.type, push.nonce);
     const refused = this.#refused.get(push.type) ?? [];
-    assert(!refused.some(({ version }) => version === push.version), "sends what was refused");
+    assert(!refused.some(({ version }) => version === push.version), "resent a NACKed version");
     this.#checkPayload(push);
     const type = this.#options.types.find(({ peer }) => peer.type === push.type)!;
     if (this.#ignoring.has(push.type)) return;
@@ -263,13 +264,20 @@ export class World<Request> {
       this.#refusals.set(push.nonce, { version: push.version, state });
     } else if (this.#options.strict && complete && item.epoch === peer.epoch) {
       const held = collectionOf(Object.fromEntries(peer.held));
-      assertEquals(held.version, push.version, "the client holds another state than the push says");
+      assertEquals(
+        held.version,
+        push.version,
+        "the client's state does not match the push version",
+      );
     }
     this.#send(item.type, answer);
   }
 }
 
-/** Whether a difference holds anything that the client has in that very form: it has no reason to refuse that. */
+/**
+ * Returns whether a delta resends a version that the client already has. The client has no reason
+ * to NACK such a push.
+ */
 function sendsAgain({ content }: Push, held: ReadonlyMap<string, string>): boolean {
   return content.kind === "delta" &&
     content.diff.changed.some(({ name, version }) => held.get(name) === version);

@@ -1,13 +1,13 @@
 /**
- * What schedules of a protocol are.
+ * Defines the type shared by all protocol schedules.
  *
  * @module
  */
 import type fc from "fast-check";
 
-/** What must hold of a protocol, and the schedules that show it. */
+/** A named property of a protocol, checked over random schedules. */
 export interface Schedules {
   readonly title: string;
-  /** Of one schedule; fails where it does not hold. */
+  /** Runs one schedule and fails if the property is violated. */
   readonly property: fc.IRawProperty<unknown>;
 }

@@ -1,7 +1,7 @@
 /**
- * Our sink and random sources. With one that keeps to no protocol, each push gets one answer, in the order of
- * its collection. With our own source and a network between them that delivers late and breaks, the sink ends
- * with the newest state that it did not refuse.
+ * Random schedules for the MCP sink. With a source that ignores the protocol, each push is answered
+ * once, in order per collection. With Pinnace's source and a network that delays and disconnects,
+ * the sink converges on the newest state that it did not NACK.
  *
  * @module
  */
@@ -51,14 +51,13 @@ const moved: fc.Arbitrary<Moved> = fc.oneof(
   { arbitrary: fc.constant<Moved>({ do: "reconnect" }), weight: 1 },
 );
 
-/** How a sink asks. */
 interface Asking {
   readonly incremental: boolean;
   readonly resumes: boolean;
   readonly cautious: boolean;
 }
 
-/** Our source, our sink, and a network between them. */
+/** Pinnace's source and sink, joined by a simulated network. */
 class BothEnds {
   readonly #asking: Asking;
   readonly #contents: Record<string, Record<string, string>> = { ServiceEntry: {}, Gateway: {} };
@@ -112,10 +111,13 @@ class BothEnds {
     this.#source.retarget(this.#snapshot);
   }
 
-  /** Lets everything arrive; where nothing was refused on this stream, the sink then holds what there is. */
+  /**
+   * Delivers all messages. Without a NACK on this stream, the sink must then have the published
+   * state.
+   */
   settle(): void {
     for (let steps = 0;; steps++) {
-      assert(steps < 500, "it does not come to rest");
+      assert(steps < 500, "the exchange does not settle");
       const wrote = this.#write();
       const read = this.#toTheSource();
       if (!this.#toTheSink(false) && !wrote && !read) break;
@@ -126,7 +128,7 @@ class BothEnds {
       assertEquals(
         held,
         Object.entries(this.#contents[kind]!).sort(),
-        `what the sink holds of ${kind}`,
+        `the sink's ${kind} resources`,
       );
     }
   }
@@ -146,7 +148,7 @@ class BothEnds {
     assert(received.ok);
     assert(
       received.events.every(({ kind }) => kind !== "stale"),
-      "every answer is to the push before",
+      "no answer is stale",
     );
     return true;
   }
@@ -157,7 +159,7 @@ class BothEnds {
     const { type, nonce, version, content } = push;
     const incremental = content.kind === "delta";
     const received = this.#sink.receive({ type, nonce, version, incremental }, 1);
-    assertEquals(received.kind, "push", "our source does as our sink asks");
+    assertEquals(received.kind, "push", "the source's push matches the sink's request");
     if (refuses) this.#refusals++;
     else this.#apply(push);
     this.#sink.settle(type, nonce, refuses ? REFUSAL : undefined);
@@ -182,22 +184,24 @@ function bothEnds(title: string, asking: Asking): Schedules {
     ends.step({ do: "reconnect" });
     ends.settle();
   });
-  return { title: `mcp sink and source: ${title}, the sink ends with the newest state`, property };
+  return { title: `mcp sink and source: converge ${title}`, property };
 }
 
-/** The schedules of the sink. */
 export const SINK_SCHEDULES: readonly Schedules[] = [
   {
-    title:
-      "mcp sink: whatever a source sends, each push gets one answer, in the order of its collection",
+    title: "mcp sink: answers each push from an arbitrary source once, in order per collection",
     property: fc.property(fc.array(said, { maxLength: 60, size: "max" }), (all) => {
       const source = new AnySource();
       for (const one of all) source.step(one);
       source.end();
     }),
   },
-  bothEnds("in full", { incremental: false, resumes: true, cautious: false }),
-  bothEnds("by differences", { incremental: true, resumes: true, cautious: false }),
-  bothEnds("one collection at a time", { incremental: true, resumes: true, cautious: true }),
-  bothEnds("without what was held", { incremental: true, resumes: false, cautious: false }),
+  bothEnds("with full pushes", { incremental: false, resumes: true, cautious: false }),
+  bothEnds("with incremental pushes", { incremental: true, resumes: true, cautious: false }),
+  bothEnds("with one collection requested at a time", {
+    incremental: true,
+    resumes: true,
+    cautious: true,
+  }),
+  bothEnds("without initial versions", { incremental: true, resumes: false, cautious: false }),
 ];

@@ -1,6 +1,6 @@
 /**
- * Transitions over random schedules of publications, delays, refusals and lost streams: whatever
- * happens, a route that a client holds leads to a cluster that has its endpoints.
+ * Checks transitions over random schedules of publications, delays, NACKs and lost streams. Every
+ * route that a client has must lead to a cluster that has its endpoints.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const clusters = fc.uniqueArray(
   { selector: ([name]) => name, maxLength: 3 },
 );
 
-/** Sound configurations: what is named is there. */
+/** Valid configurations: every referenced resource exists. */
 const config: fc.Arbitrary<Config> = clusters.chain((found) => {
   const names = found.map(([name]) => name);
   const CDS = Object.fromEntries(found.map(([name, kind, v]) => [name, `${kind}#${v}`]));
@@ -52,7 +52,7 @@ const config: fc.Arbitrary<Config> = clusters.chain((found) => {
   });
 });
 
-/** Configurations as a gRPC client has them: its listener is always there, and a cluster is of one kind for ever. */
+/** Configurations for a gRPC client: its listener always exists and clusters never change type. */
 const callable: fc.Arbitrary<Config> = config
   .filter(({ LDS }) => LDS["l"] !== undefined)
   .map(({ CDS, LDS, RDS }) => {
@@ -68,10 +68,10 @@ const plain = (what: "write" | "to server" | "reconnect" | "expire" | "rest") =>
   fc.constant<Happening>({ do: what });
 const toClient = (accept: boolean) => fc.constant<Happening>({ do: "to client", accept });
 
-/** Of what goes wrong. */
+/** The failures that a schedule may contain. */
 type Trouble = "none" | "lost streams" | "all";
 
-/** What happens often, and how often a client refuses and time runs out. */
+/** Generates schedules, weighting normal steps above NACKs, timeouts and reconnects. */
 function schedules(config: fc.Arbitrary<Config>, trouble: Trouble): fc.Arbitrary<Happening[]> {
   const publish = config.map((one): Happening => ({ do: "publish", config: one }));
   const happening = fc.oneof(
@@ -91,17 +91,19 @@ function schedules(config: fc.Arbitrary<Config>, trouble: Trouble): fc.Arbitrary
     .map(([first, rest]) => [...first, ...rest, { do: "rest" }]);
 }
 
-/** Clients, and the machine of each. */
+/** The model clients, each with its state machine. */
 export const CLIENTS = {
   "Envoy, sotw": { kind: "envoy", machine: SotwMachine, client: () => new ModelEnvoy("sotw") },
   "Envoy, delta": { kind: "envoy", machine: DeltaMachine, client: () => new ModelEnvoy("delta") },
   "gRPC": { kind: "grpc", machine: SotwMachine, client: () => new ModelGrpc() },
 } as const;
 
-/** A client. */
 export type ClientName = keyof typeof CLIENTS;
 
-/** That a client's routes lead somewhere, with as much trouble; `change` puts a fault into the engine. */
+/**
+ * Returns the property that a client's routes stay usable under `trouble`. `change` injects a fault
+ * into the engine.
+ */
 export function transitionsHold(name: ClientName, trouble: Trouble, change?: Change) {
   const { kind, machine: Made, client } = CLIENTS[name];
   const resolver = change === undefined ? xdsResolverOf(kind) : faulty(kind, change);
@@ -113,10 +115,10 @@ export function transitionsHold(name: ClientName, trouble: Trouble, change?: Cha
   });
 }
 
-/** A fault of the engine. */
+/** A fault to inject into the engine. */
 type Change = (type: ServedType) => Partial<ServedType>;
 
-/** A resolver with a fault. */
+/** Returns a resolver with the fault injected. */
 function faulty(kind: ClientKind, change: Change): Resolver {
   const sound = xdsResolverOf(kind);
   return {
@@ -131,7 +133,7 @@ function faulty(kind: ClientKind, change: Change): Resolver {
 const without = (type: XdsTypeName): Change => ({ xds }) =>
   xds === type ? { xds: undefined as never } : {};
 
-/** Faults that the schedules find. */
+/** Faults that the schedules must detect. */
 export const FAULTS: Readonly<Record<string, Change>> = {
   "without transitions": () => ({ xds: undefined as never }),
   "without transitions of clusters": without("Cluster"),
@@ -141,22 +143,19 @@ export const FAULTS: Readonly<Record<string, Change>> = {
   "without renewed endpoints": () => ({ renews: undefined as never }),
 };
 
-/** The schedules of every client. */
 export const TRANSITION_SCHEDULES: readonly Schedules[] = [
   ...(Object.keys(CLIENTS) as ClientName[]).flatMap((name) => [
     {
-      title:
-        `transitions, ${name}: over random schedules a client that answers never has a route that leads nowhere`,
+      title: `transitions, ${name}: routes stay usable for a client that ACKs`,
       property: transitionsHold(name, "none"),
     },
     {
-      title:
-        `transitions, ${name}: the same with refusals, lost streams and time that runs out, as far as these allow`,
+      title: `transitions, ${name}: routes break only as NACKs, lost streams and timeouts allow`,
       property: transitionsHold(name, "all"),
     },
   ]),
   {
-    title: "transitions, Envoy, delta: nor has one that loses its streams and says what it held",
+    title: "transitions, Envoy, delta: routes stay usable across reconnects with initial versions",
     property: transitionsHold("Envoy, delta", "lost streams"),
   },
 ];

@@ -1,12 +1,13 @@
 /**
- * Holds the client of ADS to transcripts in tests/testdata/transcripts/ads_client:
+ * Runs the ADS client against the transcripts in tests/testdata/transcripts/ads_client:
  *
- * - `request: …` is the next request, as it goes over the wire; fields not given are empty.
- * - `response: …` is the head of a response; `means` is `unasked`, or part of why it is unfit.
- * - `accept: a` and `refuse: { nonce: a, message: … }` are verdicts.
- * - `ask: Sidecar` asks for a further type.
- * - `rename: { EDS: [a, b] }` asks for these names of a type from now on.
- * - `goOn: true` stops waiting for an answer; `status` compares parts of the status.
+ * - `request: …` expects the next request in its wire form. Omitted fields must be empty.
+ * - `response: …` delivers a response header. `means` is `unasked` or part of the error message.
+ * - `accept: a` and `refuse: { nonce: a, message: … }` settle a response.
+ * - `ask: Sidecar` subscribes to another type.
+ * - `rename: { EDS: [a, b] }` replaces the subscribed names of a type.
+ * - `goOn: true` stops waiting for a response.
+ * - `status` compares the given status fields.
  */
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { load } from "js-yaml";
@@ -54,7 +55,7 @@ interface Step {
   readonly status?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 }
 
-/** A request, both variants alike; what is empty is left out. */
+/** A request of either variant, with empty fields omitted. */
 interface Asked {
   readonly type: string;
   readonly node: true;
@@ -85,7 +86,7 @@ function run(variant: AdsVariant, transcript: Transcript): void {
     initial: (type) => held.get(type) ?? {},
     ...(transcript.oneByOne === undefined ? {} : { oneByOne: transcript.oneByOne }),
   });
-  const waiting = new Map<string, string>(); // nonce → type, of the latest
+  const waiting = new Map<string, string>(); // The type of the latest response, by nonce.
   transcript.steps.forEach((step, index) => {
     try {
       take(machine, step, waiting);
@@ -97,11 +98,11 @@ function run(variant: AdsVariant, transcript: Transcript): void {
 
 function take(machine: AdsClientMachine, step: Step, waiting: Map<string, string>): void {
   const [key, ...more] = Object.keys(step);
-  assertEquals(more, [], "a step is one thing");
+  assertEquals(more, [], "a step must have exactly one key");
   if (step.request !== undefined) {
     const next = machine.next();
     if (step.request === "nothing") return assertEquals(next, undefined);
-    assert(next !== undefined, "no request is due");
+    assert(next !== undefined, "expected a request");
     assertEquals<unknown>(onTheWire(next), { ...step.request, type: urlOf(step.request.type!) });
   } else if (step.response !== undefined) {
     const { means = "response", ...head } = step.response;
@@ -132,7 +133,7 @@ function compare(machine: AdsClientMachine, expected: NonNullable<Step["status"]
   }
 }
 
-/** A request as its server reads it. */
+/** Returns a request as the server would decode it. */
 function onTheWire(request: AdsRequest): Partial<Asked> {
   if (request.variant === "sotw") {
     const read = discoveryRequestCodec.decode(discoveryRequestCodec.encode(request.message));
@@ -186,7 +187,7 @@ function urlOf(name: string): string {
   return ENVOY_TYPES.get(name) ?? name;
 }
 
-Deno.test("ads client: a verdict on what never came is a mistake of the caller", () => {
+Deno.test("ads client: settle throws for a response that is not pending", () => {
   const machine = new AdsClientMachine({ variant: "sotw", node: NODE, types: [{ typeUrl: "t" }] });
   machine.next();
   assertThrows(() => machine.settle("t", "a"), TypeError, "no pending response");
@@ -195,7 +196,7 @@ Deno.test("ads client: a verdict on what never came is a mistake of the caller",
   assertThrows(() => machine.settle("t", "a"), TypeError, "no pending response");
 });
 
-Deno.test("ads client: what a server says is bounded", () => {
+Deno.test("ads client: limits nonce and version length and pending responses", () => {
   const machine = new AdsClientMachine({ variant: "delta", node: NODE, types: [{ typeUrl: "t" }] });
   machine.next();
   const long = "x".repeat(4097);
@@ -206,7 +207,7 @@ Deno.test("ads client: what a server says is bounded", () => {
   }
   assertEquals(machine.receive({ type: "t", nonce: "one more", version: "" }).kind, "unfit");
   machine.settle("t", "n99");
-  // A server that does not read what it is answered has no more heaped up for it.
+  // Unsent ACKs count toward the limit, so a server that never reads cannot grow the queue.
   assertEquals(machine.receive({ type: "t", nonce: "one more", version: "" }).kind, "unfit");
   assertEquals(machine.next()?.message.responseNonce, "n99");
   assertEquals(machine.receive({ type: "t", nonce: "one more", version: "" }).kind, "response");
@@ -214,7 +215,7 @@ Deno.test("ads client: what a server says is bounded", () => {
   assertEquals(machine.status()[0]!.lastNack?.length, 2000);
 });
 
-Deno.test("ads client: a type that is not asked for by name cannot be renamed", () => {
+Deno.test("ads client: setNames throws for a type that is not subscribed by name", () => {
   const machine = new AdsClientMachine({ variant: "sotw", node: NODE, types: [{ typeUrl: "t" }] });
   assertThrows(() => machine.setNames("t", ["a"]), TypeError, '"t" is not subscribed to by name');
   assertThrows(() => machine.setNames("u", ["a"]), TypeError, '"u" is not subscribed to by name');

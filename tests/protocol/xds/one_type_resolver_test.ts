@@ -5,7 +5,7 @@ import type { Resolution, Resolver } from "../../../lib/protocol/resolve.ts";
 
 const SAID: Resolution = { kind: "unsupported", message: "as the other says" };
 
-/** Keeps what it is asked. */
+/** Records the types that it is asked to resolve. */
 class Asked implements Resolver {
   readonly types: string[] = [];
 
@@ -15,7 +15,7 @@ class Asked implements Resolver {
   }
 }
 
-Deno.test("one type resolver: its type is as the other resolver says", () => {
+Deno.test("one type resolver: delegates its own type to the inner resolver", () => {
   for (const type of XDS_TYPES) {
     const inner = new Asked();
     assertEquals(oneTypeResolver(inner, type).resolve(type.typeUrl), SAID);
@@ -23,7 +23,7 @@ Deno.test("one type resolver: its type is as the other resolver says", () => {
   }
 });
 
-Deno.test("one type resolver: any other is refused, with where to ask for it", () => {
+Deno.test("one type resolver: rejects other types and names the service to use", () => {
   const inner = new Asked();
   const resolver = oneTypeResolver(inner, xdsType("Cluster"));
   const refusal = (type: string) => {
