@@ -57,7 +57,6 @@ export interface TranscriptFile {
 
 export interface Transcript {
   readonly title: string;
-  readonly cases?: readonly string[];
   /** The type for steps that name none. Default: ServiceEntry. */
   readonly type?: string;
   readonly incremental?: boolean;

@@ -22,7 +22,6 @@ transcripts:
       - server: { nonce: n2, changed: [shop/b@2], removed: [shop/a] }
 
   - title: sends removals and changes to a client that reconnects with versions
-    cases: [D1]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/c@2, shop/d@1] }
       - client: { versions: { shop/a: "1", shop/b: "1", shop/c: "1" } }
@@ -31,7 +30,6 @@ transcripts:
       - server: nothing
 
   - title: compares initial versions received before the first snapshot with the newest state
-    cases: [D1]
     steps:
       - client: { versions: { shop/a: "1", shop/b: "1" } }
       - server: nothing
@@ -39,7 +37,6 @@ transcripts:
       - server: { nonce: n1, changed: [], removed: [shop/b] }
 
   - title: reports removed names to a client that reconnects with named subscriptions
-    cases: [D1]
     type: EDS
     kind: envoy
     steps:
@@ -48,14 +45,12 @@ transcripts:
       - server: { nonce: n1, changed: [a@1], removed: [b] }
 
   - title: sends subscribed names even if the client reports having them
-    cases: [D2]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { subscribe: [shop/a], versions: { shop/a: "1" } }
       - server: { nonce: n1, changed: [shop/a@1] }
 
   - title: watches a missing name without removing it and sends it when it appears
-    cases: [D3]
     type: EDS
     kind: envoy
     steps:
@@ -69,7 +64,6 @@ transcripts:
       - server: { nonce: n2, changed: [x@1] }
 
   - title: does not list other names as removed when one changes
-    cases: [D4]
     type: EDS
     kind: envoy
     steps:
@@ -81,7 +75,6 @@ transcripts:
       - server: { nonce: n2, changed: [b@2] }
 
   - title: answers an initial wildcard request when there are no resources
-    cases: [D6]
     steps:
       - state: { ServiceEntry: [] }
       - client: {}
@@ -90,7 +83,6 @@ transcripts:
       - server: nothing
 
   - title: answers a client that is already up to date
-    cases: [D6]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { versions: { shop/a: "1" } }
@@ -100,7 +92,6 @@ transcripts:
       - server: { nonce: n2, changed: [shop/a@2] }
 
   - title: treats a request without a nonce as a subscription change, not an ACK
-    cases: [D7]
     type: EDS
     kind: envoy
     steps:
@@ -114,7 +105,6 @@ transcripts:
       - server: { nonce: n2, changed: [b@1] }
 
   - title: applies subscription changes that carry a stale nonce
-    cases: [D7]
     type: EDS
     kind: envoy
     steps:
@@ -130,7 +120,6 @@ transcripts:
       - server: { nonce: n3, changed: [b@2] }
 
   - title: resends a name that is unsubscribed and subscribed again
-    cases: [D10]
     type: EDS
     kind: envoy
     steps:
@@ -144,7 +133,6 @@ transcripts:
       - server: { nonce: n2, changed: [a@1] }
 
   - title: sends a name twice if it is subscribed twice
-    cases: [D10]
     type: EDS
     kind: envoy
     steps:
@@ -157,7 +145,6 @@ transcripts:
       - server: nothing
 
   - title: resends a name that is unsubscribed and resubscribed during a pending push
-    cases: [D10]
     type: EDS
     kind: envoy
     steps:
@@ -170,7 +157,6 @@ transcripts:
       - server: { nonce: n2, changed: [a@1] }
 
   - title: reports removal of a deleted name that is resubscribed during a pending push
-    cases: [D10]
     type: EDS
     kind: envoy
     steps:
@@ -230,7 +216,6 @@ transcripts:
       - server: { nonce: n2, changed: [shop/y@1] }
 
   - title: answers a wildcard subscription that adds no resources
-    cases: [D6]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { subscribe: [shop/a] }
@@ -239,7 +224,6 @@ transcripts:
       - server: { nonce: n2, changed: [] }
 
   - title: treats EDS with no names or with a wildcard as an empty subscription
-    cases: [P8]
     type: EDS
     kind: envoy
     steps:
@@ -252,7 +236,6 @@ transcripts:
       - server: { nonce: n1, changed: [a@1] }
 
   - title: parks a NACKed resource until it changes and keeps sending others
-    cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -348,7 +331,6 @@ transcripts:
       - server: { nonce: m1, changed: [shop/a@2] }
 
   - title: resends the endpoints of a changed cluster only
-    cases: [P18]
     kind: envoy
     steps:
       - state: { CDS: [c@1, d@1], EDS: [c@1, d@1] }
@@ -372,7 +354,6 @@ transcripts:
       - client: { subscribe: [c, d], ends: { code: RESOURCE_EXHAUSTED, message: limit of 3 } }
 
   - title: sends a snapshot's changes in the order CDS, EDS, LDS, RDS
-    cases: [P17]
     kind: envoy
     steps:
       - state: { CDS: [c@1], EDS: [c@1], LDS: [l@1], RDS: [r@1] }
@@ -386,7 +367,6 @@ transcripts:
       - server: { nonce: n4, type: RDS, changed: [r@1] }
 
   - title: answers unserved Istio kinds with no resources and rejects other types
-    cases: [M2]
     steps:
       - state: { ServiceEntry: [] }
       - client: { type: core/v1alpha1/MeshConfig }
@@ -396,7 +376,6 @@ transcripts:
           ends: { code: INVALID_ARGUMENT, message: x.example.com/v1/Y }
 
   - title: requires a node id in the first request only
-    cases: [P26]
     steps:
       - state: { ServiceEntry: [] }
       - client: { node: null, ends: { code: INVALID_ARGUMENT, message: node.id } }
@@ -405,7 +384,6 @@ transcripts:
       - client: { node: null, ack: n1, means: [ack n1] }
 
   - title: sends nothing before the first snapshot
-    cases: [P24]
     steps:
       - client: {}
       - client: { subscribe: [shop/a] }
@@ -437,7 +415,6 @@ transcripts:
           ends: { code: RESOURCE_EXHAUSTED, message: the limit is 40 }
 
   - title: parks only the resource that a NACK names
-    cases: [P15]
     type: LDS
     kind: envoy
     steps:

@@ -30,7 +30,6 @@ transcripts:
       - transition: none
 
   - title: delays routes for a NACKed cluster until the transition times out
-    cases: [P15]
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }
@@ -70,7 +69,6 @@ transcripts:
       - server: { nonce: n6, type: RDS, changed: [r@b] }
 
   - title: resumes from a reconnecting client's state and sends missed changes in type order
-    cases: [D1, P17]
     kind: envoy
     steps:
       - state: { CDS: [b@1], EDS: [b@1], LDS: [l@1], RDS: [r@b] }
@@ -97,7 +95,6 @@ transcripts:
       - server: nothing
 
   - title: does not wait if a client reconnects with up-to-date clusters
-    cases: [D1]
     kind: envoy
     steps:
       - state: { CDS: [a@2], EDS: [a@1], LDS: [l@2], RDS: [r@2] }

@@ -1,7 +1,6 @@
 protocol: dial-out
 transcripts:
   - title: ignores both forms of the trigger NACK, before and after real requests
-    cases: [M14]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { type: $triggerCollection, nack: "", code: 12, message: unsupported, means: [] }
@@ -17,7 +16,6 @@ transcripts:
       - server: { nonce: n2, full: [shop/a@2] }
 
   - title: never treats the trigger as a subscription
-    cases: [M14]
     limits: { types: 1 }
     unknownCollection: error
     steps:

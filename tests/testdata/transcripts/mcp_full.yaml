@@ -11,7 +11,6 @@ transcripts:
       - server: { nonce: n2, full: [shop/a@2], newVersion: true }
 
   - title: answers every collection, including unknown and empty ones
-    cases: [M2, M15]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { type: istio/config/v1alpha2/adapters }
@@ -22,7 +21,6 @@ transcripts:
       - server: { nonce: n3, full: [shop/a@1] }
 
   - title: rejects unknown collections by name if configured
-    cases: [M15]
     unknownCollection: error
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -77,14 +75,12 @@ transcripts:
       - server: nothing
 
   - title: answers a first request that carries another stream's nonce
-    cases: [M1, P12]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { nonce: "42", means: [opened] }
       - server: { nonce: n1, full: [shop/a@1] }
 
   - title: treats any error code as a NACK
-    cases: [P4]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -97,7 +93,6 @@ transcripts:
       - status: { ServiceEntry: { nacks: 1, parked: 1 } }
 
   - title: parks a NACKed resource until it changes and keeps sending others
-    cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -127,7 +122,6 @@ transcripts:
       - status: { ServiceEntry: { parked: 0 } }
 
   - title: sends one push per change to a sink that keeps NACKing
-    cases: [M16]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -142,7 +136,6 @@ transcripts:
       - server: { nonce: n2, full: [shop/a@2] }
 
   - title: skips the full push if the sink is up to date
-    cases: [M20]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { versions: { shop/a: "1", shop/b: "1" } }
@@ -152,7 +145,6 @@ transcripts:
       - server: { nonce: n1, full: [shop/a@2, shop/b@1] }
 
   - title: sends the full push if the sink's versions differ
-    cases: [M20]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { versions: { shop/a: "1" } }
@@ -169,7 +161,6 @@ transcripts:
       - server: { nonce: n1, full: [shop/a@1] }
 
   - title: answers Pilot's collections in any order, each with its own nonce
-    cases: [M2, P11]
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/g@1] }
       - client: { type: Gateway, node: "" }
@@ -184,7 +175,6 @@ transcripts:
       - server: nothing
 
   - title: sends nothing before the first snapshot
-    cases: [P24]
     steps:
       - client: {}
       - server: nothing

@@ -1,7 +1,6 @@
 protocol: mcp
 transcripts:
   - title: sends a full push first, then changes and removals
-    cases: [M20]
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -32,7 +31,6 @@ transcripts:
       - server: { nonce: n3, changed: [shop/a@3, shop/b@1] }
 
   - title: sends only the difference to a sink that reconnects with versions
-    cases: [M20, D1]
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@2, shop/c@1] }
@@ -42,7 +40,6 @@ transcripts:
       - server: nothing
 
   - title: sends an empty push to a sink that reconnects up to date
-    cases: [M2, M20]
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -52,7 +49,6 @@ transcripts:
       - server: nothing
 
   - title: honours initial versions whenever they arrive
-    cases: [M20]
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
@@ -65,7 +61,6 @@ transcripts:
       - server: { nonce: n3, changed: [shop/a@1], removed: [shop/x] }
 
   - title: takes the incremental flag from the latest request
-    cases: [M20]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { incremental: true }
@@ -91,7 +86,6 @@ transcripts:
       - server: { nonce: n2, full: [shop/a@1] }
 
   - title: parks a NACKed resource and keeps sending others
-    cases: [P15]
     incremental: true
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }

@@ -18,7 +18,6 @@ transcripts:
       - client: { type: istio/networking/v1alpha3/serviceentries, ack: n1, means: [ack n1] }
 
   - title: answers every type in request order, including unknown and empty ones
-    cases: [M2, M15]
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/g@1] }
       - client: { type: type.googleapis.com/istio.mixer.v1.config.client.QuotaSpec }
@@ -31,7 +30,6 @@ transcripts:
       - server: { nonce: n4, full: [shop/a@1] }
 
   - title: rejects unknown types if configured and lists the supported ones
-    cases: [M15]
     unknownCollection: error
     steps:
       - state: { ServiceEntry: [shop/a@1] }
@@ -49,7 +47,6 @@ transcripts:
       - client: { type: "", ends: { code: INVALID_ARGUMENT, message: type_url is required } }
 
   - title: detects a NACK by its error, not its version, and parks the resource
-    cases: [P3, P4, P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -79,7 +76,6 @@ transcripts:
       - server: nothing
 
   - title: answers a sink that reconnects with the current version
-    cases: [M1, P16]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -90,7 +86,6 @@ transcripts:
       - server: { nonce: m1, full: [shop/a@1], sameVersionAs: n1 }
 
   - title: sends nothing before the first snapshot
-    cases: [P24]
     steps:
       - client: {}
       - server: nothing

@@ -11,7 +11,6 @@ transcripts:
       - server: { nonce: n2, changed: [shop/a@2, shop/c@1], removed: [shop/b], newVersion: true }
 
   - title: sends only the difference, even if empty, to a sink that reports versions
-    cases: [M20, D1]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@2] }
       - client: { versions: { shop/a: "1", shop/b: "1", shop/gone: "1" }, means: [opened] }
@@ -22,7 +21,6 @@ transcripts:
       - server: { nonce: m1, changed: [] }
 
   - title: identifies the type by the nonce suffix, since no field names it
-    cases: [P11]
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/a@1] }
       - client: { type: Gateway }
@@ -46,7 +44,6 @@ transcripts:
       - client: { ack: n2, means: [ack n2] }
 
   - title: parks a NACKed resource and keeps sending others
-    cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -63,7 +60,6 @@ transcripts:
       - server: { nonce: n4, changed: [shop/a@3] }
 
   - title: answers known and unknown types
-    cases: [M2]
     steps:
       - state: { ServiceEntry: [] }
       - client: { type: type.googleapis.com/istio.rbac.v1alpha1.ServiceRole }

@@ -1,7 +1,6 @@
 protocol: sotw
 transcripts:
   - title: sends a snapshot's changes in the order CDS, EDS, LDS, RDS
-    cases: [P17]
     kind: envoy
     steps:
       - state: { CDS: [c@1], EDS: [c@1], LDS: [l@1], RDS: [r@1] }
@@ -24,7 +23,6 @@ transcripts:
       - server: { nonce: n8, type: RDS, full: [r@2] }
 
   - title: resends the endpoints of a changed cluster so that it finishes warming
-    cases: [P18]
     kind: envoy
     steps:
       - state: { CDS: [c@1, d@1], EDS: [c@1, d@1] }
@@ -43,7 +41,6 @@ transcripts:
       - server: nothing
 
   - title: resends endpoints after their pending ACK if the cluster changed meanwhile
-    cases: [P18]
     kind: envoy
     steps:
       - state: { CDS: [c@1], EDS: [c@1] }
@@ -58,7 +55,6 @@ transcripts:
       - server: { nonce: n4, type: EDS, full: [c@1] }
 
   - title: does not resend the endpoints of unchanged clusters
-    cases: [P18]
     kind: envoy
     steps:
       - state: { CDS: [c@1, d@1], EDS: [c@1] }
@@ -73,7 +69,6 @@ transcripts:
       - server: { nonce: n3, type: CDS, full: [c@1, d@2] }
 
   - title: answers a second EDS request without delay
-    cases: [P20]
     kind: envoy
     steps:
       - state: { CDS: [ads@1], EDS: [ads@1, static@1] }

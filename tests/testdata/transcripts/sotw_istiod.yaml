@@ -1,7 +1,6 @@
 protocol: sotw
 transcripts:
   - title: answers all of istiod's initial requests, each with its own nonce, even if empty
-    cases: [M1, M2, M5]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { type: core/v1alpha1/MeshConfig, nonce: "2026-01-01T00:00:00Z" }
@@ -28,7 +27,6 @@ transcripts:
       - server: { nonce: n3, type: networking.istio.io/v1/ServiceEntry, full: [shop/a@1] }
 
   - title: omits a removed service from the next full state
-    cases: [M5]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -38,7 +36,6 @@ transcripts:
       - server: { nonce: n2, full: [shop/b@1] }
 
   - title: keeps versions across a restart so that istiod applies nothing
-    cases: [M1]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { nonce: t1 }

@@ -22,7 +22,6 @@ transcripts:
           ends: { code: INVALID_ARGUMENT, message: treated as envoy }
 
   - title: sends a gRPC client only the resources that it names, for every type
-    cases: [P8]
     kind: grpc
     steps:
       - state: { CDS: [c@1, d@1], LDS: [l@1] }
@@ -40,7 +39,6 @@ transcripts:
       - server: nothing
 
   - title: answers a gRPC client's request for a missing resource before its timer fires
-    cases: [P22]
     kind: grpc
     steps:
       - state: { CDS: [], LDS: [] }
@@ -48,7 +46,6 @@ transcripts:
       - server: { nonce: n1, type: LDS, full: [] }
 
   - title: sends nothing until the view exists, since an empty response would delete resources
-    cases: [P24]
     kind: envoy
     steps:
       - state: { ServiceEntry: [shop/a@1] }

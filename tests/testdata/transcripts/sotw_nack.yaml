@@ -1,7 +1,6 @@
 protocol: sotw
 transcripts:
   - title: does not resend a NACKed resource until it changes
-    cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -19,7 +18,6 @@ transcripts:
       - status: { ServiceEntry: { parked: 0 } }
 
   - title: keeps a NACKed resource at its accepted version and updates others
-    cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: {}
@@ -117,7 +115,6 @@ transcripts:
       - server: nothing
 
   - title: sends one push per change to a client that NACKs everything
-    cases: [M16]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -132,7 +129,6 @@ transcripts:
       - server: nothing
 
   - title: retries once after a reconnect
-    cases: [P15]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -195,7 +191,6 @@ transcripts:
       - server: { nonce: n3, type: Gateway, full: [shop/g@2] }
 
   - title: parks only the resources that a NACK names and sends the rest at once
-    cases: [P15]
     type: LDS
     kind: envoy
     steps:
@@ -225,7 +220,6 @@ transcripts:
       - server: { nonce: n7, full: [bad@2, fine@1, old@2] }
 
   - title: never removes a resource named in a NACK of the first response
-    cases: [P15]
     type: LDS
     kind: envoy
     steps:

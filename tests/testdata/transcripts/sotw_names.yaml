@@ -1,7 +1,6 @@
 protocol: sotw
 transcripts:
   - title: resends A when names go from [A,B] to [B] to [A,B] with unchanged versions
-    cases: [P5]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { names: [shop/a, shop/b] }
@@ -12,7 +11,6 @@ transcripts:
       - server: { nonce: n2, full: [shop/a@1, shop/b@1], sameVersionAs: n1 }
 
   - title: resends a resubscribed name for types that allow partial responses
-    cases: [P5]
     type: EDS
     kind: envoy
     steps:
@@ -25,7 +23,6 @@ transcripts:
       - server: { nonce: n2, full: [a@1, b@1] }
 
   - title: answers added names at once even if no version changed
-    cases: [P6]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { names: [shop/a] }
@@ -34,7 +31,6 @@ transcripts:
       - server: { nonce: n2, full: [shop/a@1, shop/b@1] }
 
   - title: answers an added name that does not exist so that the client stops waiting
-    cases: [P22]
     type: LDS
     kind: envoy
     steps:
@@ -48,7 +44,6 @@ transcripts:
       - server: { nonce: n3, full: [a@1, x@1] }
 
   - title: answers LDS and CDS when there are no resources
-    cases: [P22]
     type: LDS
     kind: envoy
     steps:
@@ -113,7 +108,6 @@ transcripts:
       - server: nothing
 
   - title: never treats EDS and RDS requests as wildcards
-    cases: [P8]
     type: EDS
     kind: envoy
     steps:

@@ -1,7 +1,6 @@
 protocol: sotw
 transcripts:
   - title: defers all responses until the first snapshot
-    cases: [P24]
     steps:
       - client: {}
       - server: nothing
@@ -12,7 +11,6 @@ transcripts:
       - server: { nonce: n2, type: Gateway, full: [] }
 
   - title: answers a type's first request regardless of version and nonce
-    cases: [P12, P16, M1]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: { version: "1", nonce: "1", means: [opened] }
@@ -23,7 +21,6 @@ transcripts:
       - server: { nonce: n2, type: Gateway, full: [] }
 
   - title: resends the same state and version after a reconnect
-    cases: [P12, P16, M1]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -71,7 +68,6 @@ transcripts:
       - server: { nonce: n1, full: [shop/a@3] }
 
   - title: detects a NACK by error_detail, not by version
-    cases: [P3, P4]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -83,7 +79,6 @@ transcripts:
       - status: { ServiceEntry: { acks: 1, nacks: 1, pending: false } }
 
   - title: scopes nonces to one type on one stream
-    cases: [P11]
     steps:
       - state: { ServiceEntry: [shop/a@1], Gateway: [shop/g@1] }
       - client: {}
@@ -97,7 +92,6 @@ transcripts:
       - server: nothing
 
   - title: ignores a request with a stale nonce and takes its names from the next ACK
-    cases: [P10, P14]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { names: [shop/a] }
@@ -111,7 +105,6 @@ transcripts:
       - server: { nonce: n3, full: [shop/a@2, shop/b@1] }
 
   - title: does not starve a change of names under continuous pushes
-    cases: [P10]
     steps:
       - state: { ServiceEntry: [shop/a@1, shop/b@1] }
       - client: { names: [shop/a] }
@@ -125,7 +118,6 @@ transcripts:
       - server: { nonce: n3, full: [shop/a@3, shop/b@1] }
 
   - title: keeps the current watch on an unknown nonce
-    cases: [P14]
     steps:
       - state: { ServiceEntry: [shop/a@1] }
       - client: {}
@@ -169,7 +161,6 @@ transcripts:
       - server: nothing
 
   - title: requires a node id in the first request only
-    cases: [P26]
     steps:
       - state: { ServiceEntry: [] }
       - client: { node: null, ends: { code: INVALID_ARGUMENT, message: node.id } }

@@ -79,7 +79,6 @@ transcripts:
       - server: { nonce: n5, type: CDS, full: [dns@1] }
 
   - title: delays routes for a NACKed cluster until the transition times out
-    cases: [P15]
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }
@@ -359,7 +358,6 @@ transcripts:
       - server: { nonce: n8, type: RDS, full: [r@b] }
 
   - title: does not delay later route changes for an earlier NACK
-    cases: [P15]
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }
@@ -425,7 +423,6 @@ transcripts:
       - server: nothing
 
   - title: does not delay removal for an earlier listener NACK
-    cases: [P15]
     kind: envoy
     steps:
       - state: { CDS: [a@1], LDS: [l@1], RDS: [r@a] }
@@ -454,7 +451,6 @@ transcripts:
       - transition: none
 
   - title: keeps old resources until the timeout if a listener is NACKed mid-transition
-    cases: [P15]
     kind: envoy
     steps:
       - state: { CDS: [a@1], LDS: [l@1] }
