@@ -23,11 +23,11 @@ import {
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { anEndpoint, aService } from "./services.ts";
 
-/** What a snapshot of these tests is made of. */
+/** The contents of a test snapshot. */
 interface World {
-  /** Our own: in the snapshot as a record and as a ServiceEntry. */
+  /** Local services, stored as both a service record and a ServiceEntry. */
   readonly own?: readonly Service[];
-  /** Other sources': as ServiceEntries alone, with their origin. */
+  /** Services from other sources, stored only as ServiceEntries with an origin. */
   readonly foreign?: readonly Service[];
   readonly virtual?: Readonly<Record<string, Partially<VirtualService>>>;
   readonly rules?: Readonly<Record<string, Partially<DestinationRule>>>;
@@ -53,7 +53,7 @@ function keyOf({ namespace, name }: Service): string {
   return `${namespace}/${name}`;
 }
 
-/** A snapshot of that world, which shares with `before` what is equal. */
+/** Builds a snapshot that shares unchanged data with `before`. */
 function snapshotOf(world: World, before: Snapshot = emptySnapshot(SETTINGS)): Snapshot {
   const { own = [], foreign = [], virtual = {}, rules = {}, workloads = {} } = world;
   const { namespace = "default" } = world;
@@ -104,7 +104,7 @@ function hosts({ services }: Catalogue): Record<string, readonly string[]> {
   return Object.fromEntries(Array.from(services, ([key, { service }]) => [key, service.hosts]));
 }
 
-Deno.test("catalogue: our own services are as we wrote them, others' as their ServiceEntries say", () => {
+Deno.test("catalogue: reads local services from records and remote ones from ServiceEntries", () => {
   const drained = { ...anEndpoint("192.0.2.9"), drain: true as const };
   const own = aService("shop/own", { aliases: ["mine"], endpoints: [drained] });
   const foreign = aService("far/away", { endpoints: [anEndpoint("192.0.2.7", { weight: 3 })] });
@@ -113,7 +113,7 @@ Deno.test("catalogue: our own services are as we wrote them, others' as their Se
   assertEquals(services.get("far/away")!.service, foreign);
 });
 
-Deno.test("catalogue: hosts are compared without regard to case, and stay names as they were written", () => {
+Deno.test("catalogue: compares hosts case-insensitively and keeps their spelling as aliases", () => {
   const a = aService("s/a", { hosts: ["A.S", "b.s", "a.s"], aliases: ["Mine"] });
   const c = aService("s/c", { hosts: ["c.s", "D.S"], resolution: "DNS", endpoints: [] });
   const virtual = {
@@ -129,7 +129,7 @@ Deno.test("catalogue: hosts are compared without regard to case, and stay names 
   assertEquals([looked.hosts, looked.aliases], [["c.s", "d.s"], []]);
 });
 
-Deno.test("catalogue: a name that another source took is its service, not the one that we wrote", () => {
+Deno.test("catalogue: uses the remote service if another source owns a local name", () => {
   const own = aService("shop/orders", { aliases: ["mine"] });
   const theirs = aService("shop/orders", { endpoints: [anEndpoint("192.0.2.7")] });
   const both = snapshotOf({ own: [own] });
@@ -138,7 +138,7 @@ Deno.test("catalogue: a name that another source took is its service, not the on
   assertEquals(new CatalogueBuilder().build(union).services.get("shop/orders")!.service, theirs);
 });
 
-Deno.test("catalogue: endpoints that merging added to our own entry are there as well", () => {
+Deno.test("catalogue: includes endpoints merged into a local ServiceEntry", () => {
   const own = aService("shop/orders", { aliases: ["mine"] });
   const merged = { ...own, endpoints: [...own.endpoints, anEndpoint("192.0.2.8")] };
   const { services, settings } = snapshotOf({ own: [own] });
@@ -151,7 +151,7 @@ Deno.test("catalogue: endpoints that merging added to our own entry are there as
   assertEquals(service.endpoints.map(({ address }) => address), ["192.0.2.1", "192.0.2.8"]);
 });
 
-Deno.test("catalogue: of equal hosts the first by key keeps them, and gives them up when it goes", () => {
+Deno.test("catalogue: gives a duplicate host to the first key and reassigns it on removal", () => {
   const catalogues = new CatalogueBuilder();
   const a = aService("a/x", { hosts: ["one", "two"] });
   const b = aService("b/x", { hosts: ["two", "three"] });
@@ -164,7 +164,7 @@ Deno.test("catalogue: of equal hosts the first by key keeps them, and gives them
   assertEquals(hosts(catalogues.build(third)), { "a/x": ["one", "two"], "b/x": ["three"] });
 });
 
-Deno.test("catalogue: what did not change is the same object, and so is a catalogue that says the same", () => {
+Deno.test("catalogue: reuses unchanged services and an unchanged catalogue", () => {
   const catalogues = new CatalogueBuilder();
   const [a, b] = [aService("s/a"), aService("s/b")];
   const first = snapshotOf({ own: [a, b] });
@@ -178,7 +178,7 @@ Deno.test("catalogue: what did not change is the same object, and so is a catalo
   assertStrictEquals(catalogues.build(third), after);
 });
 
-Deno.test("catalogue: other settings of views are another context", () => {
+Deno.test("catalogue: updates the context when view settings change", () => {
   const catalogues = new CatalogueBuilder();
   const first = snapshotOf({ own: [aService("s/a")] });
   const before = catalogues.build(first);
@@ -209,7 +209,7 @@ const SUBSETS: Partially<DestinationRule> = {
   subsets: [{ name: "v2", labels: { version: "v2" } }, { name: "v1", labels: { version: "v1" } }],
 };
 
-Deno.test("catalogue: traffic is what VirtualServices and DestinationRules say, short names completed", () => {
+Deno.test("catalogue: derives traffic from VirtualServices and DestinationRules, expanding short names", () => {
   const own = [aService("s/a", { hosts: ["a.s.svc.cluster.local"] }), aService("s/b")];
   const world = { own, virtual: { "s/split": SPLIT }, rules: { "s/subsets": SUBSETS } };
   const { services } = new CatalogueBuilder().build(snapshotOf(world));
@@ -236,7 +236,7 @@ Deno.test("catalogue: traffic is what VirtualServices and DestinationRules say, 
   assertStrictEquals(services.get("s/b")!.traffic, PLAIN_TRAFFIC);
 });
 
-Deno.test("catalogue: a change of the rules touches the services of their hosts alone", () => {
+Deno.test("catalogue: a rule change affects only the services of its hosts", () => {
   const catalogues = new CatalogueBuilder();
   const own = [aService("s/a", { hosts: ["a.s.svc.cluster.local"] }), aService("s/b")];
   const first = snapshotOf({ own });
@@ -249,7 +249,7 @@ Deno.test("catalogue: a change of the rules touches the services of their hosts 
   assertStrictEquals(back.services.get("s/a")!.traffic, PLAIN_TRAFFIC);
 });
 
-Deno.test("catalogue: a wildcard's rules are for whoever falls under it and has none of its own", () => {
+Deno.test("catalogue: applies wildcard rules to matching hosts without their own rules", () => {
   const own = [
     aService("s/a", { hosts: ["a.example.com"] }),
     aService("s/b", { hosts: ["b.org"] }),
@@ -270,7 +270,7 @@ Deno.test("catalogue: a wildcard's rules are for whoever falls under it and has 
   assertEquals(target(after, "s/a"), "wild.to");
 });
 
-Deno.test("catalogue: what clients cannot be given is named, and lets nothing through in its place", () => {
+Deno.test("catalogue: reports an unsupported route and gives it no destination", () => {
   const own = [aService("s/a", { hosts: ["a.s.svc.cluster.local"] })];
   const virtual = {
     "s/odd": {
@@ -295,7 +295,7 @@ Deno.test("catalogue: what clients cannot be given is named, and lets nothing th
   assert(traffic.unserved.every((text) => text.includes("s/odd")), traffic.unserved.join());
 });
 
-Deno.test("catalogue: traffic to another service knows that service, and follows it", () => {
+Deno.test("catalogue: tracks changes to the destination service of a route", () => {
   const catalogues = new CatalogueBuilder();
   const own = aService("s/a", { hosts: ["a.s"] });
   const there = (hosts: string[], ports: number[] = [80]) =>
@@ -316,7 +316,7 @@ Deno.test("catalogue: traffic to another service knows that service, and follows
     const { service: { hosts, ports }, subsets } = found;
     return { hosts, ports: ports.map(({ number }) => number), subsets: [...subsets.keys()] };
   };
-  assertEquals(aim({ own: [own] }), undefined, "nobody has the host");
+  assertEquals(aim({ own: [own] }), undefined, "no service has the host");
   const both = ["one.s", "two.s"];
   assertEquals(aim({ own: [own, there(both)] }), { hosts: both, ports: [80], subsets: [] });
   const ports = [80, 81];
@@ -335,7 +335,7 @@ Deno.test("catalogue: traffic to another service knows that service, and follows
   assertEquals(aim({ own: [own, taken] }), undefined);
 });
 
-Deno.test("catalogue: routes of connections are for the ports that they name, TLS apart from TCP", () => {
+Deno.test("catalogue: keeps the ports of TCP and TLS routes and separates the two kinds", () => {
   const host = "a.s.svc.cluster.local";
   const own = [aService("s/a", { hosts: [host] })];
   const to = (subset: string) => [{ destination: { host: "a", subset } }];
@@ -369,7 +369,7 @@ Deno.test("catalogue: routes of connections are for the ports that they name, TL
   ]);
 });
 
-Deno.test("catalogue: endpoints selected by label are those of the service's namespace, and follow it", () => {
+Deno.test("catalogue: tracks workloads selected by label in the service's namespace", () => {
   const catalogues = new CatalogueBuilder();
   const own = [aService("s/a", { endpoints: [], workloadSelector: { app: "a" } }), aService("s/b")];
   const workload = (address: string, app: string) => ({ address, labels: { app, x: "1" } });
@@ -391,7 +391,7 @@ Deno.test("catalogue: endpoints selected by label are those of the service's nam
   assertEquals(addresses(catalogues.build(snapshotOf({ own }, second))), []);
 });
 
-Deno.test("catalogue: wherever the making was stopped, the next one is what a fresh one would be", () => {
+Deno.test("catalogue: matches a fresh build after an interrupted build", () => {
   const catalogues = new CatalogueBuilder();
   let state = 20261130;
   const random = (below: number) => {

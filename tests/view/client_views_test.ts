@@ -14,9 +14,11 @@ import { resource, SETTINGS } from "../snapshot/snapshots.ts";
 const ALL: Select = { namespaces: [], labels: {} };
 const SHOP: Select = { namespaces: ["shop"], labels: {} };
 
-/** Makes views of one cluster, which says of what it was made; wants the address of `dns.example`. */
+/**
+ * Builds views with one cluster whose content records the inputs. Each view looks up `dns.example`.
+ */
 class OneCluster implements ViewBuilder {
-  /** Steps that the next view takes. */
+  /** The number of steps that the next build takes. */
   static steps = 0;
   #view: XdsView | undefined;
   #text = "";
@@ -41,7 +43,7 @@ class OneCluster implements ViewBuilder {
   }
 }
 
-/** Addresses, of which those of `pending` are being looked up for the first time. */
+/** Resolved addresses. `names` holds the hosts whose first lookup is pending. */
 class Book extends Map<string, readonly string[]> implements Addresses {
   readonly names = new Set<string>();
   pending(host: string): boolean {
@@ -69,7 +71,7 @@ function setUp() {
     slices,
   });
   const turn = () => deferred.splice(0).forEach((next) => next());
-  /** The view, which must be had at once. */
+  /** Returns a view and asserts that it is available immediately. */
   const of = (kind: ViewKind, select: Select, snapshot: Snapshot) => {
     const { view, current } = views.of(kind, select, snapshot);
     assert(view !== undefined && current);
@@ -82,14 +84,14 @@ function clusterOf(view: Snapshot): string {
   return new TextDecoder().decode(view.collections.get("Cluster")!.get("one")!.bytes);
 }
 
-/** A snapshot whose context is another than that of `emptySnapshot(SETTINGS)`. */
+/** Returns a snapshot whose context differs from that of `emptySnapshot(SETTINGS)`. */
 function inNamespace(namespace: string): Snapshot {
   const { collections, services } = emptySnapshot(SETTINGS);
   const settings = { ...SETTINGS, defaults: { ...SETTINGS.defaults, namespace } };
   return makeSnapshot({ collections, services, settings });
 }
 
-Deno.test("client views: a view is the snapshot and the xDS types, made once for all of its kind", () => {
+Deno.test("client views: adds xDS types to the snapshot, once per kind of client", () => {
   const { views, of, made } = setUp();
   const snapshot = emptySnapshot(SETTINGS);
   const view = of("envoy", ALL, snapshot);
@@ -104,7 +106,7 @@ Deno.test("client views: a view is the snapshot and the xDS types, made once for
   assertEquals(views.size, 2);
 });
 
-Deno.test("client views: another snapshot is another view, with an id of its own content", () => {
+Deno.test("client views: builds a new view with a content-based id for a new snapshot", () => {
   const { of } = setUp();
   const first = of("envoy", ALL, emptySnapshot(SETTINGS));
   const second = of("envoy", ALL, inNamespace("shop"));
@@ -114,7 +116,7 @@ Deno.test("client views: another snapshot is another view, with an id of its own
   assertEquals(setUp().of("envoy", ALL, inNamespace("shop")).id, second.id);
 });
 
-Deno.test("client views: where only another thing of the snapshot changed, the xDS collections are the same", () => {
+Deno.test("client views: reuses xDS collections after an unrelated snapshot change", () => {
   const { of, made } = setUp();
   const first = emptySnapshot(SETTINGS);
   const second = makeSnapshot({ ...first, settings: { ...SETTINGS, include: [] } });
@@ -123,7 +125,7 @@ Deno.test("client views: where only another thing of the snapshot changed, the x
   assertEquals(made.length, 1);
 });
 
-Deno.test("client views: new addresses make a new view of the same snapshot", () => {
+Deno.test("client views: rebuilds a view when resolved addresses change", () => {
   const { views, of, addresses } = setUp();
   const snapshot = emptySnapshot(SETTINGS);
   const before = of("dubbo", ALL, snapshot);
@@ -136,7 +138,7 @@ Deno.test("client views: new addresses make a new view of the same snapshot", ()
   ]);
 });
 
-Deno.test("client views: those that nobody has any more are forgotten, and their findings with them", () => {
+Deno.test("client views: drops unused views and their findings", () => {
   const { views } = setUp();
   const snapshot = emptySnapshot(SETTINGS);
   const kinds: ViewKind[] = ["envoy", "grpc"];
@@ -152,7 +154,7 @@ Deno.test("client views: those that nobody has any more are forgotten, and their
   assertEquals([views.size, [...views.lookUps()]], [0, []]);
 });
 
-Deno.test("client views: one that takes long is made little by little; until then clients have the one before", () => {
+Deno.test("client views: builds a slow view in slices and serves the previous one meanwhile", () => {
   const { views, made, ready, turn } = setUp();
   OneCluster.steps = 7;
   const [first, second] = [emptySnapshot(SETTINGS), inNamespace("shop")];
@@ -170,7 +172,7 @@ Deno.test("client views: one that takes long is made little by little; until the
   assertEquals([meanwhile.current, meanwhile.view], [false, had.view]);
 });
 
-Deno.test("client views: work on a snapshot that is outdated is given up, of every kind", () => {
+Deno.test("client views: abandons builds of every kind for an outdated snapshot", () => {
   const { views, made, turn } = setUp();
   OneCluster.steps = 5;
   const [first, second] = [emptySnapshot(SETTINGS), inNamespace("shop")];
@@ -185,12 +187,12 @@ Deno.test("client views: work on a snapshot that is outdated is given up, of eve
   OneCluster.steps = 0;
 });
 
-Deno.test("client views: one is put off until its names were looked up, and clients keep the one before", () => {
+Deno.test("client views: serves the previous view until DNS lookups finish", () => {
   const { views, of, addresses, made } = setUp();
   const [first, second] = [emptySnapshot(SETTINGS), inNamespace("shop")];
   addresses.names.add("dns.example");
   assertEquals(views.of("grpc", ALL, first), { current: false });
-  assertEquals([...views.lookUps()], ["dns.example"], "they are to be looked up");
+  assertEquals([...views.lookUps()], ["dns.example"], "the lookup is requested");
   assertEquals(views.of("grpc", ALL, first), { current: false });
   assertEquals(made, []);
   addresses.set("dns.example", ["192.0.2.1"]);
@@ -201,6 +203,6 @@ Deno.test("client views: one is put off until its names were looked up, and clie
   addresses.names.add("dns.example");
   assertEquals(views.of("grpc", ALL, second), { view: had, current: false });
   assertEquals([...views.lookUps()], ["dns.example"]);
-  addresses.names.clear(); // nothing was found
+  addresses.names.clear(); // The lookup found nothing.
   assertEquals(clusterOf(of("grpc", ALL, second)), "grpc shop 192.0.2.1");
 });

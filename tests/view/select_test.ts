@@ -15,7 +15,7 @@ import { mcpResourceCodec } from "../../lib/wire/messages.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 
 type Labels = Readonly<Record<string, string>>;
-/** What there is: labels and a text, by name. */
+/** Labels and content by resource name. */
 type World = Readonly<Record<string, { readonly labels?: Labels; readonly text?: string }>>;
 
 function entry(name: string, { labels = {}, text = "" }: World[string]): Resource {
@@ -29,7 +29,9 @@ function service(name: string, { labels = {}, text = "" }: World[string]): Resou
   return { name, version: contentHash([bytes]), bytes };
 }
 
-/** A snapshot in which ServiceEntries and services are these; it shares with `before` what is equal. */
+/**
+ * Builds a snapshot with these ServiceEntries and services, sharing unchanged data with `before`.
+ */
 function snapshotOf(world: World, before: Snapshot = emptySnapshot(SETTINGS)): Snapshot {
   const next = (collection: Collection, make: typeof entry) => {
     const gone = [...collection].map(({ name }) => name).filter((name) => !(name in world));
@@ -52,7 +54,7 @@ const WORLD: World = {
   "pay/d": { labels: { team: "y" } },
 };
 
-Deno.test("select: resources and services of the namespaces that fit a pattern", () => {
+Deno.test("select: filters resources and services by namespace pattern", () => {
   const views = new SnapshotViews();
   const snapshot = snapshotOf(WORLD);
   const of = (...patterns: string[]) => {
@@ -63,11 +65,11 @@ Deno.test("select: resources and services of the namespaces that fit a pattern",
   assertEquals(of("shop"), ["shop/a", "shop/b"]);
   assertEquals(of("shop*"), ["shop-eu/c", "shop/a", "shop/b"]);
   assertEquals(of("pay", "*-eu"), ["pay/d", "shop-eu/c"]);
-  assertEquals(of("shop/a"), [], "a namespace is meant, not a name");
+  assertEquals(of("shop/a"), [], "patterns match namespaces, not names");
   assertEquals(of("sho"), []);
 });
 
-Deno.test("select: resources that have every label, with exactly that value", () => {
+Deno.test("select: requires every label with its exact value", () => {
   const views = new SnapshotViews();
   const snapshot = snapshotOf(WORLD);
   const of = (labels: Labels, ...patterns: string[]) => {
@@ -78,18 +80,18 @@ Deno.test("select: resources that have every label, with exactly that value", ()
   assertEquals(of({ team: "x" }), ["shop-eu/c", "shop/a"]);
   assertEquals(of({ team: "x", tier: "1" }), ["shop/a"]);
   assertEquals(of({ team: "x" }, "shop"), ["shop/a"]);
-  assertEquals(of({ team: "*" }), [], "values are no patterns");
+  assertEquals(of({ team: "*" }), [], "values are not patterns");
   assertEquals(of({ toString: "x" }), []);
 });
 
-Deno.test("select: nothing that limits gives the snapshot itself", () => {
+Deno.test("select: returns the snapshot itself if nothing is filtered out", () => {
   const views = new SnapshotViews();
   const snapshot = snapshotOf(WORLD);
   assertStrictEquals(views.of(select([]), snapshot), snapshot);
-  assertStrictEquals(views.of(select(["*"]), snapshot), snapshot, "everything is inside");
+  assertStrictEquals(views.of(select(["*"]), snapshot), snapshot, "everything is selected");
 });
 
-Deno.test("select: an equal select and the same snapshot give the same view", () => {
+Deno.test("select: reuses the view for an equal selector and the same snapshot", () => {
   const views = new SnapshotViews();
   const snapshot = snapshotOf(WORLD);
   const view = views.of(select(["shop", "pay"], { team: "x", tier: "1" }), snapshot);
@@ -97,7 +99,7 @@ Deno.test("select: an equal select and the same snapshot give the same view", ()
   assertStrictEquals(again, view);
 });
 
-Deno.test("select: a view's id is of its content", () => {
+Deno.test("select: derives a view's id from its content", () => {
   const [one, other] = [new SnapshotViews(), new SnapshotViews()];
   const snapshot = snapshotOf(WORLD);
   const view = one.of(select(["shop"]), snapshot);
@@ -105,10 +107,10 @@ Deno.test("select: a view's id is of its content", () => {
   const { "pay/d": _, ...rest } = WORLD;
   assertEquals(other.of(select(["shop"]), snapshotOf(rest)).id, view.id);
   const all = makeSnapshot(snapshotOf({ "shop/a": WORLD["shop/a"]!, "shop/b": {} }));
-  assertEquals(view.id, all.id, "of a snapshot that holds just this");
+  assertEquals(view.id, all.id, "same id as a snapshot with only these resources");
 });
 
-Deno.test("select: collections wholly inside are shared, and so is the view where nothing in it changed", () => {
+Deno.test("select: reuses fully selected collections and unchanged views", () => {
   const views = new SnapshotViews();
   const first = snapshotOf(WORLD);
   const view = views.of(select(["shop"]), first);
@@ -119,10 +121,10 @@ Deno.test("select: collections wholly inside are shared, and so is the view wher
   const second = snapshotOf({ ...WORLD, "pay/d": { text: "changed" } }, first);
   assertStrictEquals(views.of(select(["shop"]), second), view);
   const third = snapshotOf({ "shop/a": WORLD["shop/a"]!, "shop/b": {} }, second);
-  assertStrictEquals(views.of(select(["shop"]), third), third, "by now everything is inside");
+  assertStrictEquals(views.of(select(["shop"]), third), third, "everything left is selected");
 });
 
-Deno.test("select: what leaves the view by its labels is gone from it, what enters is there", () => {
+Deno.test("select: adds and removes resources when their labels change", () => {
   const views = new SnapshotViews();
   const wanted = select([], { team: "x" });
   const first = snapshotOf(WORLD);
@@ -136,7 +138,7 @@ Deno.test("select: what leaves the view by its labels is gone from it, what ente
   assertEquals([changed.map((r) => r.name), removed], [["pay/d"], ["shop/a"]]);
 });
 
-/** Counts how often the bytes of resources are read. */
+/** Counts reads of resource bytes. */
 function counting(snapshot: Snapshot): { snapshot: Snapshot; reads: () => number } {
   let reads = 0;
   const watched = [...entries(snapshot)].map(({ name, version, bytes }) => ({
@@ -160,13 +162,13 @@ const LARGE: World = Object.fromEntries(
   ]),
 );
 
-Deno.test("select: one change in 10,000 costs what changed", () => {
+Deno.test("select: handles one change in 10,000 resources incrementally", () => {
   const views = new SnapshotViews();
   const wanted = select(["shop"], { team: "x" });
   const bare = { ...snapshotOf(LARGE), services: Collection.empty(SERVICES_ANY_TYPE) };
   const { snapshot: first, reads } = counting(bare);
   const view = entries(views.of(wanted, first));
-  const made = reads(); // the labels of 5,000, and the sizes of what stays
+  const made = reads(); // The labels of 5,000 resources and the sizes of the selected ones.
   assert(made >= 5000 && made < 7000, `${made} reads for the first view`);
   const changed = entry("shop/s0", { labels: { team: "x" }, text: "changed" });
   const collections = new Map(first.collections);
@@ -175,22 +177,22 @@ Deno.test("select: one change in 10,000 costs what changed", () => {
   const { changed: differ, removed } = next.diff(view);
   assertEquals([differ, removed], [[changed], ["shop/s6"]]);
   const more = reads() - made;
-  assert(more < 2500, `${more} reads for the next: sizes of the leaves that changed`);
+  assert(more < 2500, `${more} reads for the second view; only changed leaves should be read`);
   const had = new Set(view.pieces("mcp"));
   const unshared = next.pieces("mcp").filter((piece) => !had.has(piece));
-  assert(unshared.length <= 3, `${unshared.length} leaves made anew`);
+  assert(unshared.length <= 3, `${unshared.length} leaves were rebuilt`);
 });
 
-Deno.test("select: labels of a resource are read once for all selects", () => {
+Deno.test("select: reads a resource's labels once for all selectors", () => {
   const views = new SnapshotViews();
   const { snapshot, reads } = counting(snapshotOf(WORLD));
   views.of(select([], { team: "x" }), snapshot);
   const before = reads();
   views.of(select([], { team: "y" }), snapshot);
-  assertEquals(reads() - before, 1, "the size of the only resource that stays");
+  assertEquals(reads() - before, 1, "one read, for the size of the only selected resource");
 });
 
-Deno.test("select: of each select only the newest few views are kept, of forgotten selects none", () => {
+Deno.test("select: caches a few recent views per selector and drops unused selectors", () => {
   const views = new SnapshotViews();
   let snapshot = snapshotOf(WORLD);
   for (let i = 0; i < 50; i++) {
@@ -204,7 +206,7 @@ Deno.test("select: of each select only the newest few views are kept, of forgott
   assertStrictEquals(views.of(select(["pay"]), snapshot), kept);
 });
 
-Deno.test("select: over random changes a patched view is the view made afresh", () => {
+Deno.test("select: a patched view equals a fresh one after random changes", () => {
   const labels = fc.constantFrom<Labels>({}, { team: "x" }, { team: "y" }, { team: "x", t: "1" });
   const name = fc.constantFrom("shop/a", "shop/b", "shop-eu/c", "pay/d", "pay/e", "x/f");
   const world = fc.dictionary(

@@ -1,16 +1,16 @@
-/** Services for tests of views. */
+/** Service fixtures for view tests. */
 import type { Endpoint, Service } from "../../lib/model/service.ts";
 import fc from "fast-check";
 import type { Traffic, ViewContext, WeightedTarget } from "../../lib/view/served_service.ts";
 
-/** What views are made with in tests. */
+/** The default view context for tests. */
 export const CONTEXT: ViewContext = {
   namespace: "default",
   domain: "svc.cluster.local",
   envoy: { bind: "127.0.0.1", portOffset: 0, trustedCa: "/etc/ssl/certs/ca-certificates.crt" },
 };
 
-/** A service of this key (`namespace/name`) with one endpoint; its host is `name.namespace`. */
+/** Returns a service with the key `namespace/name`, the host `name.namespace` and one endpoint. */
 export function aService(key: string, extra: Partial<Service> = {}): Service {
   const [namespace, name] = key.split("/") as [string, string];
   return {
@@ -31,13 +31,13 @@ export function aService(key: string, extra: Partial<Service> = {}): Service {
   };
 }
 
-/** An endpoint with nothing but its address. */
+/** Returns an endpoint with only an address, plus any overrides. */
 export function anEndpoint(address: string, extra: Partial<Endpoint> = {}): Endpoint {
   const nothing = { ports: {}, labels: {}, network: "", locality: "", serviceAccount: "" };
   return { address, ...nothing, ...extra };
 }
 
-/** Routes of TCP and TLS ports to these targets, or to none. */
+/** Generates TCP and TLS routes with zero or more of these targets. */
 export function streams(
   targets: fc.Arbitrary<WeightedTarget>,
 ): fc.Arbitrary<Traffic["streams"]> {

@@ -21,7 +21,7 @@ function share(name: string, makers: () => ViewBuilder, world: World = { service
 
 const envoy = () => createViewBuilder(envoyTranslator);
 
-Deno.test("share: resources of a service alone are its own, those with a part of it are shared", () => {
+Deno.test("share: separates a service's own resources from those that it shares", () => {
   const { resources } = share("orders", envoy);
   const own = resources.filter(({ shared }) => !shared).map(({ type, resource }) =>
     `${type.shortName} ${resource.name}`
@@ -33,10 +33,13 @@ Deno.test("share: resources of a service alone are its own, those with a part of
   assertEquals([routes!.type.shortName, routes!.resource.name, more], ["RDS", "80", []]);
   const text = new TextDecoder();
   assert(text.decode(routes!.resource.bytes).includes("billing"));
-  assert(!text.decode(routes!.own.bytes).includes("billing"), "its own part is its own");
+  assert(
+    !text.decode(routes!.own.bytes).includes("billing"),
+    "its own part excludes other services",
+  );
 });
 
-Deno.test("share: what nobody may see has none; what is to be looked up, and what is amiss, is said", () => {
+Deno.test("share: is empty for a hidden service and lists only the service's lookups and findings", () => {
   assertEquals(share("hidden", envoy).resources, []);
   const dubbo = () => createViewBuilder(dubboTranslator);
   assertEquals(share("billing", dubbo).lookUps, ["billing.example"]);
@@ -45,7 +48,7 @@ Deno.test("share: what nobody may see has none; what is to be looked up, and wha
   assert(findings.every((key) => key === "default/orders"));
 });
 
-Deno.test("share: of a service alone it is the whole view", () => {
+Deno.test("share: equals the whole view if there is only one service", () => {
   const world = { services: SERVICES.slice(0, 1) };
   const view = envoy().build(catalogueOf(world), addressesOf(world));
   const all = [...view.collections.values()].flatMap((one) => [...one].map(({ name }) => name));

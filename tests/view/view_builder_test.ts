@@ -8,13 +8,16 @@ import { PLAIN_TRAFFIC } from "../../lib/view/rules/traffic_rules.ts";
 import { createViewBuilder, type XdsView } from "../../lib/view/view_builder.ts";
 import { aService, CONTEXT } from "./services.ts";
 
-/** A resource whose content is this text. */
+/** Returns a resource with `text` as its content. */
 function resource(name: string, text: string): Resource {
   const bytes = new TextEncoder().encode(text);
   return { name, version: contentHash([bytes]), bytes };
 }
 
-/** Makes a cluster per host, and a route configuration `all` of every name; counts what it is asked. */
+/**
+ * Produces one cluster per host and a route configuration `all` that lists every service name.
+ * Records its calls.
+ */
 class Counting implements Translator<string> {
   contributed: string[] = [];
   assembled = 0;
@@ -61,7 +64,7 @@ function names(view: XdsView, type: "Cluster" | "RouteConfiguration"): string[] 
   return Array.from(view.collections.get(type)!, ({ name }) => name);
 }
 
-Deno.test("view maker: a change costs the service that changed and the resources that it shares", () => {
+Deno.test("view builder: rebuilds only the changed service and its shared resources", () => {
   const recipe = new Counting();
   const maker = createViewBuilder(recipe);
   const [a, b, c] = ["x/a", "x/b", "x/c"].map((key) => served(key)) as [
@@ -79,7 +82,7 @@ Deno.test("view maker: a change costs the service that changed and the resources
     NO_ADDRESSES,
   );
   assertEquals(recipe.contributed, ["x/b"]);
-  assertEquals(recipe.assembled, 0, "its part of what is shared is the same as before");
+  assertEquals(recipe.assembled, 0, "its part of the shared resource is unchanged");
   assertEquals(names(second, "Cluster"), ["a.x", "c.x", "new", "o.x"]);
   const { changed, removed } = second.collections.get("Cluster")!
     .diff(first.collections.get("Cluster")!);
@@ -89,14 +92,14 @@ Deno.test("view maker: a change costs the service that changed and the resources
   assertEquals([recipe.assembled, text(third, "RouteConfiguration", "all")], [1, "a B c"]);
 });
 
-Deno.test("view maker: where nothing changed the view is the same object", () => {
+Deno.test("view builder: returns the same view if nothing changed", () => {
   const maker = createViewBuilder(new Counting());
   const a = served("x/a");
   const view = maker.build(catalogue(a), NO_ADDRESSES);
   assert(maker.build(catalogue(a), NO_ADDRESSES) === view);
 });
 
-Deno.test("view maker: of one name for several, the first by key has it, and gives it up when it goes", () => {
+Deno.test("view builder: gives a duplicate name to the first key and reassigns it on removal", () => {
   const maker = createViewBuilder(new Counting());
   const late = served("y/late", { hosts: ["shared"] });
   const early = served("x/early", { hosts: ["shared"] });
@@ -110,7 +113,7 @@ Deno.test("view maker: of one name for several, the first by key has it, and giv
   assertEquals(text(back, "Cluster", "shared"), "x/early");
 });
 
-Deno.test("view maker: a shared resource goes with its last part", () => {
+Deno.test("view builder: removes a shared resource with its last part", () => {
   const maker = createViewBuilder(new Counting());
   const a = served("x/a");
   const only = served("x/only", { labels: { route: "mine" } });
@@ -121,7 +124,7 @@ Deno.test("view maker: a shared resource goes with its last part", () => {
   assertEquals(names(maker.build(catalogue(a), NO_ADDRESSES), "RouteConfiguration"), ["all"]);
 });
 
-Deno.test("view maker: new addresses of a name make anew whoever was made of it, and nobody else", () => {
+Deno.test("view builder: rebuilds only the services whose resolved addresses changed", () => {
   const recipe = new Counting();
   const maker = createViewBuilder(recipe);
   const known = new Map<string, readonly string[]>();
@@ -137,10 +140,10 @@ Deno.test("view maker: new addresses of a name make anew whoever was made of it,
   assertEquals(text(next, "Cluster", "dns.example"), "x/d192.0.2.1,192.0.2.2");
   assertEquals(recipe.contributed, ["x/d"]);
   known.set("dns.example", ["192.0.2.1", "192.0.2.2"]);
-  assert(maker.build(all, known) === next, "the same addresses in another list");
+  assert(maker.build(all, known) === next, "equal addresses in a new array");
 });
 
-Deno.test("view maker: findings of services come in their order and go with them", () => {
+Deno.test("view builder: orders findings by service and removes them with it", () => {
   const maker = createViewBuilder(new Counting());
   const [a, b] = [
     served("x/a", { labels: { odd: "one" } }),
@@ -151,7 +154,7 @@ Deno.test("view maker: findings of services come in their order and go with them
   assertEquals(maker.build(catalogue(b), NO_ADDRESSES).findings.map(({ key }) => key), ["x/b"]);
 });
 
-Deno.test("view maker: whatever the way there, equal catalogues give equal views", () => {
+Deno.test("view builder: builds equal views from equal catalogues regardless of history", () => {
   const random = seeded(20261130);
   const maker = createViewBuilder(new Counting());
   for (let round = 0; round < 200; round++) {
@@ -170,7 +173,7 @@ Deno.test("view maker: whatever the way there, equal catalogues give equal views
   }
 });
 
-Deno.test("view maker: wherever the making was stopped, the next view is what a fresh one would be", () => {
+Deno.test("view builder: matches a fresh build after an interrupted build", () => {
   const random = seeded(7);
   const maker = createViewBuilder(new Counting());
   for (let round = 0; round < 60; round++) {
@@ -188,7 +191,7 @@ Deno.test("view maker: wherever the making was stopped, the next view is what a 
   }
 });
 
-Deno.test("view maker: a service that nothing can be made of is told, and the others are served", () => {
+Deno.test("view builder: reports a service that fails to translate and serves the rest", () => {
   const recipe = new Counting();
   const contribute = recipe.contribute.bind(recipe);
   recipe.contribute = (one, ...rest) => {
@@ -203,7 +206,7 @@ Deno.test("view maker: a service that nothing can be made of is told, and the ot
   assertEquals(view.findings.map(({ key, rule }) => [key, rule]), [["x/b", "view/failed"]]);
 });
 
-Deno.test("view maker: a part that nothing can be made of is told, and the others are served", () => {
+Deno.test("view builder: reports a part that fails to assemble and serves the rest", () => {
   const recipe = new Counting();
   const assemble = recipe.assemble.bind(recipe);
   recipe.assemble = (type, name, parts) => {
@@ -230,7 +233,7 @@ function said({ key, message }: { key: string; message: string }): string {
   return `${key} ${message}`;
 }
 
-/** A small generator of numbers from 0 to 1; the same for the same seed. */
+/** Returns a deterministic generator of numbers in [0, 1). */
 function seeded(seed: number): () => number {
   let state = seed;
   return () => {
@@ -239,7 +242,7 @@ function seeded(seed: number): () => number {
   };
 }
 
-Deno.test("view maker: what stands is there without any service, and stays", () => {
+Deno.test("view builder: always includes the translator's static resources", () => {
   class Standing extends Counting {
     standing(): Pick<Contribution<string>, "resources" | "parts"> {
       return {

@@ -1,4 +1,6 @@
-/** What views are made of, from services as people write them: for golden cases of every kind of client. */
+/**
+ * Builds view inputs from services in config syntax, for the golden cases of every kind of client.
+ */
 import { load } from "js-yaml";
 import { check } from "../../lib/config/check.ts";
 import { normaliseService } from "../../lib/config/services/normalise.ts";
@@ -27,33 +29,31 @@ import {
 } from "../../lib/wire/messages.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 
-/** What a golden case is made of. */
+/** The input of a golden case. */
 export interface World {
-  /** As in a configuration. */
+  /** Services in config file syntax. */
   readonly services: readonly unknown[];
-  /** Objects of other sources, by `namespace/name`. */
+  /** Objects from other sources, by `namespace/name`. */
   readonly virtualServices?: Readonly<Record<string, Partially<VirtualService>>>;
   readonly destinationRules?: Readonly<Record<string, Partially<DestinationRule>>>;
-  /** What DNS names resolve to. */
+  /** Resolved addresses by DNS name. */
   readonly addresses?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Reads a world as YAML. */
+/** Parses a world from YAML. */
 export function readWorld(text: string): World {
   return load(text) as World;
 }
 
-/** Every service of a world as clients are to see it. */
 export function catalogueOf(world: World): Catalogue {
   return new CatalogueBuilder().build(snapshotOf(world));
 }
 
-/** What the names of a world resolve to. */
 export function addressesOf({ addresses = {} }: World): Addresses {
   return { get: (host) => Object.hasOwn(addresses, host) ? addresses[host] : undefined };
 }
 
-/** A snapshot of a world. */
+/** Converts a world to a snapshot. Throws if a service is invalid. */
 export function snapshotOf(world: World): Snapshot {
   const { services, virtualServices = {}, destinationRules = {} } = world;
   const own = services.map(readService);
@@ -87,7 +87,7 @@ function objectsOf<T>(
 
 function readService(raw: unknown): Service {
   const checked = check(serviceSchema, raw);
-  if (!checked.ok) throw new Error(`no configuration: ${JSON.stringify(checked)}`);
+  if (!checked.ok) throw new Error(`invalid service: ${JSON.stringify(checked)}`);
   return normaliseService(checked.value, SETTINGS.defaults).service;
 }
 

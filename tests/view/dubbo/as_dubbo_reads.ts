@@ -1,6 +1,6 @@
 /**
- * A view as a Dubbo application (dubbo-xds 3.2.8) reads it: listeners for nothing but names of routes,
- * of routes the cluster alone, of endpoints address and port alone.
+ * Reads a view as a Dubbo application (dubbo-xds 3.2.8) does. It uses only the route configuration
+ * names of listeners, the clusters of routes, and the addresses and ports of endpoints.
  */
 import { assert } from "@std/assert";
 import type { XdsView } from "../../../lib/view/view_builder.ts";
@@ -11,7 +11,7 @@ import {
   routeConfigurationCodec,
 } from "../../../lib/wire/messages.ts";
 
-/** Where the calls of a reference go, by its `providedBy`: `host:port` each, sorted. */
+/** Returns the sorted `host:port` targets of a reference, keyed by its `providedBy`. */
 export function callsOf({ collections }: XdsView): Record<string, readonly string[]> {
   const endpoints = new Map(
     Array.from(collections.get("ClusterLoadAssignment")!, ({ name, bytes }) => {
@@ -22,7 +22,10 @@ export function callsOf({ collections }: XdsView): Record<string, readonly strin
   );
   const calls: Record<string, readonly string[]> = {};
   const names = routeNames(collections);
-  assert(names.size === 1, "of several, one that lacks a name makes it find nothing under it");
+  assert(
+    names.size === 1,
+    "with several route configurations, Dubbo misses a name that one of them lacks",
+  );
   for (const name of names) {
     const { virtualHosts } = routeConfigurationCodec.decode(
       collections.get("RouteConfiguration")!.get(name)!.bytes,
@@ -30,11 +33,11 @@ export function callsOf({ collections }: XdsView): Record<string, readonly strin
     for (const { domains, routes } of virtualHosts) {
       const clusters = new Set(routes.map(({ route }) => route!.cluster ?? ""));
       const found = [...clusters].flatMap((cluster) => {
-        assert(endpoints.has(cluster), `${name}: nothing is known of cluster ${cluster}`);
+        assert(endpoints.has(cluster), `${name}: no endpoints for cluster ${cluster}`);
         return endpoints.get(cluster)!;
       });
       for (const domain of domains) {
-        assert(calls[domain] === undefined, `${domain} is there twice`);
+        assert(calls[domain] === undefined, `duplicate domain ${domain}`);
         calls[domain] = found.sort();
       }
     }
@@ -42,7 +45,7 @@ export function callsOf({ collections }: XdsView): Record<string, readonly strin
   return calls;
 }
 
-/** Names of route configurations in filter chains; without any an application does not start. */
+/** Returns the route configuration names in filter chains. An application needs one to start. */
 function routeNames(collections: XdsView["collections"]): Set<string> {
   const names = Array.from(collections.get("Listener")!, ({ bytes }) => {
     const [chain] = listenerCodec.decode(bytes).filterChains;

@@ -1,7 +1,7 @@
 /**
- * Services as people write them, and what Dubbo applications get of them. A case is a folder of
- * tests/testdata/views/dubbo with `in.yaml`; `out.yaml` holds where calls go (by `providedBy`), the
- * messages by name, and what is said of them. UPDATE_GOLDEN=1 writes it anew.
+ * Golden tests for the view served to Dubbo applications. Each folder in tests/testdata/views/dubbo
+ * is a case: `in.yaml` has the services, and `out.yaml` has the call targets by `providedBy`, the
+ * messages by name, and the findings. UPDATE_GOLDEN=1 regenerates `out.yaml`.
  */
 import { assert, assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
@@ -17,8 +17,7 @@ const UPDATE = Deno.env.get("UPDATE_GOLDEN") === "1";
 
 const cases = [...Deno.readDirSync(CASES)].filter((entry) => entry.isDirectory).map((e) => e.name);
 
-Deno.test("dubbo view: there are golden cases", () =>
-  assert(cases.length >= 10, `${cases.length}`));
+Deno.test("dubbo view: golden cases exist", () => assert(cases.length >= 10, `${cases.length}`));
 
 for (const name of cases.sort()) {
   Deno.test(`dubbo view: golden case ${name}`, () => {

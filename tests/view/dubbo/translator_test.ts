@@ -10,7 +10,7 @@ import { clusterLoadAssignmentCodec, routeConfigurationCodec } from "../../../li
 import { catalogueOf } from "../world.ts";
 import { callsOf } from "./as_dubbo_reads.ts";
 
-/** A provider with an endpoint of each version. */
+/** Returns a provider with one endpoint per version. */
 function provider(extra: Record<string, unknown> = {}) {
   return {
     name: "hello-provider",
@@ -27,14 +27,14 @@ function viewOf(...services: readonly unknown[]) {
   return createViewBuilder(dubboTranslator).build(catalogueOf({ services }), NO_ADDRESSES);
 }
 
-Deno.test("dubbo view: whatever services come and go, the listener stays as it is", () => {
+Deno.test("dubbo view: keeps the listener unchanged when services change", () => {
   const none = viewOf().collections.get("Listener")!;
   const some = viewOf(provider(), { name: "web", ports: ["80/HTTP"], endpoints: ["192.0.2.3"] });
   assertEquals(Array.from(none, ({ name }) => name), [DUBBO_ROUTES]);
   assertEquals(some.collections.get("Listener")!.version, none.version);
 });
 
-Deno.test("dubbo view: a change of traffic changes endpoints of a cluster, never the cluster", () => {
+Deno.test("dubbo view: a traffic change updates endpoints and leaves routes unchanged", () => {
   const splits = [undefined, { v1: 1 }, { v1: 80, v2: 20 }, { v2: 1 }];
   const views = splits.map((split) => viewOf(provider(split === undefined ? {} : { split })));
   assertEquals(views.map((view) => callsOf(view)["hello-provider"]), [
@@ -47,7 +47,7 @@ Deno.test("dubbo view: a change of traffic changes endpoints of a cluster, never
   assertEquals(new Set(routes).size, 1);
 });
 
-Deno.test("dubbo view: routes that are larger than what an application takes are said", () => {
+Deno.test("dubbo view: reports routes that exceed Dubbo's size limit", () => {
   const parts = Array.from({ length: 40_000 }, (_, i) => {
     const host = `service-${i}.namespace.svc.cluster.local`;
     const domains = [{ text: host, rank: 0 }];
@@ -58,7 +58,7 @@ Deno.test("dubbo view: routes that are larger than what an application takes are
   assertEquals(dubboRoutes(DUBBO_ROUTES, parts.slice(0, 1000), "default").findings, []);
 });
 
-Deno.test("dubbo view: a name that does not exist gets an empty resource, equal for equal names", () => {
+Deno.test("dubbo view: returns a deterministic empty resource for a missing name", () => {
   const endpoints = emptyResource("ClusterLoadAssignment", "outbound|1||gone");
   assertEquals(endpoints.name, "outbound|1||gone");
   assertEquals(clusterLoadAssignmentCodec.decode(endpoints.bytes), {
@@ -71,7 +71,7 @@ Deno.test("dubbo view: a name that does not exist gets an empty resource, equal 
   assertThrows(() => emptyResource("Listener", "50051"), Error, "Listener");
 });
 
-Deno.test("dubbo view: routes asked for again differ from those before in names of virtual hosts alone", () => {
+Deno.test("dubbo view: re-requested routes differ only in virtual host names", () => {
   const routes = viewOf(provider()).collections.get("RouteConfiguration")!.get(DUBBO_ROUTES)!;
   const decoded = (opening: number) =>
     routeConfigurationCodec.decode(variantOf(routes, opening).bytes);
@@ -89,13 +89,13 @@ Deno.test("dubbo view: routes asked for again differ from those before in names 
   }
 });
 
-Deno.test("dubbo view: streams share what a later opening is answered", () => {
+Deno.test("dubbo view: streams share a bounded set of route variants", () => {
   const routes = viewOf(provider()).collections.get("RouteConfiguration")!.get(DUBBO_ROUTES)!;
   assert(variantOf(routes, 3) === variantOf(routes, 3));
   assertEquals(new Set(Array.from({ length: 100 }, (_, i) => variantOf(routes, i + 1))).size, 8);
 });
 
-Deno.test("dubbo view: without any service, too, routes asked for again differ from those before", () => {
+Deno.test("dubbo view: re-requested routes differ even without services", () => {
   const routes = viewOf().collections.get("RouteConfiguration")!.get(DUBBO_ROUTES)!;
   for (let opening = 2; opening < 10; opening++) {
     const [now, before] = [opening, opening - 1].map((n) =>

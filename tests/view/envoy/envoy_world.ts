@@ -1,4 +1,4 @@
-/** Views of Envoys for tests: from services as people write them to what an Envoy is told. */
+/** Builds and decodes Envoy views for tests. */
 import { load } from "js-yaml";
 import type { EnvoySettings } from "../../../lib/model/settings.ts";
 import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
@@ -10,7 +10,7 @@ import { anyJson, type JsonObject } from "../../../lib/wire/proto_json.ts";
 import { CONTEXT } from "../services.ts";
 import { catalogueOf, readWorld } from "../world.ts";
 
-/** A case: what every kind of client's has, and settings of Envoy's. */
+/** A golden case and the view built from it. */
 export interface EnvoyCase {
   readonly name: string;
   readonly view: XdsView;
@@ -18,12 +18,12 @@ export interface EnvoyCase {
 
 const CASES = new URL("../../testdata/views/envoy/", import.meta.url);
 
-/** Folder of a golden case. */
+/** Returns the folder of a golden case. */
 export function caseFolder(name: string): URL {
   return new URL(`${name}/`, CASES);
 }
 
-/** Every golden case, by name. */
+/** Returns every golden case, sorted by name. */
 export function readCases(): EnvoyCase[] {
   return [...Deno.readDirSync(CASES)].filter((entry) => entry.isDirectory).map(({ name }) => {
     const text = Deno.readTextFileSync(new URL("in.yaml", caseFolder(name)));
@@ -31,19 +31,19 @@ export function readCases(): EnvoyCase[] {
   }).sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** What Envoys get of a case, as YAML. */
+/** Builds the Envoy view of a YAML world, which may also contain `envoy` settings. */
 export function viewOfText(text: string): XdsView {
   const { envoy = {} } = load(text) as { envoy?: Partial<EnvoySettings> };
   const context = { ...CONTEXT, envoy: { ...CONTEXT.envoy, ...envoy } };
   return viewOf({ ...catalogueOf(readWorld(text)), context });
 }
 
-/** What Envoys get of a catalogue. */
+/** Builds the Envoy view of a catalogue. */
 export function viewOf(catalogue: Catalogue): XdsView {
   return createViewBuilder(envoyTranslator).build(catalogue, NO_ADDRESSES);
 }
 
-/** The resources of each type, by its short name; as JSON by name, in which what has its default is left out. */
+/** Returns resources as JSON by short type name and resource name, omitting default values. */
 export function resourcesOf({ collections }: XdsView): Record<string, Record<string, JsonObject>> {
   return Object.fromEntries(XDS_TYPES.map(({ name: type, typeUrl, shortName }) => [
     shortName,

@@ -1,7 +1,7 @@
 /**
- * Services as people write them, and what Envoys get of them. A case is a folder of
- * tests/testdata/views/envoy with `in.yaml`; `out.yaml` holds the messages by name, with what is said
- * of them. UPDATE_GOLDEN=1 writes it anew.
+ * Golden tests for the view served to Envoy. Each folder in tests/testdata/views/envoy is a case:
+ * `in.yaml` has the services, and `out.yaml` has the messages by name and the findings.
+ * UPDATE_GOLDEN=1 regenerates `out.yaml`.
  */
 import { isDeepStrictEqual } from "node:util";
 import { assert, assertEquals } from "@std/assert";
@@ -13,8 +13,7 @@ const UPDATE = Deno.env.get("UPDATE_GOLDEN") === "1";
 
 const cases = readCases();
 
-Deno.test("envoy view: there are golden cases", () =>
-  assert(cases.length >= 15, `${cases.length}`));
+Deno.test("envoy view: golden cases exist", () => assert(cases.length >= 15, `${cases.length}`));
 
 for (const { name, view } of cases) {
   Deno.test(`envoy view: golden case ${name}`, () => {
@@ -30,7 +29,7 @@ for (const { name, view } of cases) {
 
 const UNBOUNDED = 2 ** 32 - 1;
 
-/** What every cluster has of which no DestinationRule says anything else: it lets through what it is asked. */
+/** The unlimited circuit breakers of every cluster that no DestinationRule limits. */
 const USUAL_BREAKERS = {
   thresholds: [{
     maxConnections: UNBOUNDED,
@@ -42,7 +41,7 @@ const USUAL_BREAKERS = {
 
 const USUAL_REASONS = "connect-failure,refused-stream,reset-before-request";
 
-/** What is the same in every case is said in short. */
+/** JSON replacer that omits or abbreviates values common to all cases. */
 function shorten(key: string, value: unknown): unknown {
   if (key === "circuitBreakers" && isDeepStrictEqual(value, USUAL_BREAKERS)) return undefined;
   if (key === "retryPolicy" && (value as JsonObject)["retryOn"] === USUAL_REASONS) return undefined;
@@ -53,7 +52,7 @@ function shorten(key: string, value: unknown): unknown {
   return Object.keys(message).length === 0 ? name : { "@type": name, ...message };
 }
 
-Deno.test("envoy view: every cluster without a DestinationRule lets through what it is asked, every virtual host tries again", () => {
+Deno.test("envoy view: defaults to unlimited circuit breakers and a retry policy", () => {
   const plain = cases.filter(({ name }) => !name.startsWith("policies"));
   const clusters = plain.flatMap(({ view }) => Object.values(resourcesOf(view)["CDS"]!));
   for (const { circuitBreakers } of clusters) assertEquals(circuitBreakers, USUAL_BREAKERS);

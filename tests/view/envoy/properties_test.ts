@@ -1,4 +1,4 @@
-/** What holds of every view of Envoys, whatever the services are. */
+/** Properties that hold for every Envoy view, checked with generated services. */
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
@@ -9,14 +9,14 @@ import { resourcesOf, viewOf } from "./envoy_world.ts";
 import { catalogues } from "./random_catalogue.ts";
 import { runs } from "../../scale.ts";
 
-/** Every object in a JSON value that has this key. */
+/** Yields every object in a JSON value that has this key. */
 function* having(json: Json, key: string): Generator<JsonObject> {
   if (typeof json !== "object" || json === null) return;
   if (!Array.isArray(json) && Object.hasOwn(json, key)) yield json as JsonObject;
   for (const item of Object.values(json)) yield* having(item, key);
 }
 
-/** Names of the clusters that something leads to. */
+/** Returns the names of all referenced clusters. */
 function clustersIn(json: Json): string[] {
   const single = [...having(json, "cluster")].map(({ cluster }) => String(cluster));
   const weighted = [...having(json, "weightedClusters")].flatMap(({ weightedClusters }) =>
@@ -25,7 +25,7 @@ function clustersIn(json: Json): string[] {
   return [...single, ...weighted];
 }
 
-/** Each combination of what a match lists, as Envoy takes it. */
+/** Expands a filter chain match into all its combinations, as Envoy does. */
 function expanded(match: JsonObject): string[] {
   const listed = (key: string) => (match[key] as readonly Json[] | undefined) ?? [""];
   return listed("prefixRanges").flatMap((range) =>
@@ -44,7 +44,7 @@ interface Generated {
 }
 
 const PROPERTIES: Record<string, (generated: Generated) => void> = {
-  "every resource is read, and has the name under which it is served": ({ resources }) => {
+  "every resource decodes and matches its resource name": ({ resources }) => {
     for (const { shortName } of XDS_TYPES) {
       for (const [name, message] of Object.entries(resources[shortName]!)) {
         assertEquals(message["clusterName"] ?? message["name"], name);
@@ -53,7 +53,7 @@ const PROPERTIES: Record<string, (generated: Generated) => void> = {
       }
     }
   },
-  "a domain is in one virtual host of its routes only, and each has one": ({ resources }) => {
+  "domains are unique in a route configuration and every virtual host has one": ({ resources }) => {
     for (const { virtualHosts } of Object.values(resources["RDS"]!)) {
       const hosts = virtualHosts as readonly JsonObject[];
       const domains = hosts.flatMap((host) => host["domains"] as readonly string[]);
@@ -61,20 +61,20 @@ const PROPERTIES: Record<string, (generated: Generated) => void> = {
       assert(hosts.every((host) => (host["domains"] as readonly string[]).length > 0));
     }
   },
-  "nothing leads to a cluster that is not there": ({ resources }) => {
+  "every referenced cluster exists": ({ resources }) => {
     const { CDS, LDS, RDS } = resources;
     for (const name of [...clustersIn(LDS!), ...clustersIn(RDS!)]) {
-      assert(Object.hasOwn(CDS!, name), `${name} is not there`);
+      assert(Object.hasOwn(CDS!, name), `${name} does not exist`);
     }
   },
-  "every cluster that asks for its endpoints gets them, and no others are there": (
+  "endpoint resources correspond exactly to EDS clusters": (
     { resources },
   ) => {
     const { CDS, EDS } = resources;
     const asking = Object.entries(CDS!).filter(([, { type }]) => type === "EDS").map(([n]) => n);
     assertEquals(Object.keys(EDS!).sort(), asking.sort());
   },
-  "every listener that asks for routes gets them, and no port is listened on twice": (
+  "route configurations match listener references and listener ports are unique": (
     { resources },
   ) => {
     const { LDS, RDS } = resources;
@@ -86,7 +86,7 @@ const PROPERTIES: Record<string, (generated: Generated) => void> = {
     assertEquals(new Set(ports).size, ports.length);
     assert(ports.every((port) => port > 0 && port < 65536));
   },
-  "no two filter chains of a listener match alike": ({ resources }) => {
+  "filter chain matches are unique within a listener": ({ resources }) => {
     for (const { filterChains } of Object.values(resources["LDS"]!)) {
       const matches = (filterChains as readonly JsonObject[]).flatMap(({ filterChainMatch }) =>
         expanded(filterChainMatch as JsonObject)
@@ -94,7 +94,7 @@ const PROPERTIES: Record<string, (generated: Generated) => void> = {
       assertEquals(new Set(matches).size, matches.length, matches.join("\n"));
     }
   },
-  "findings are of services of the view": ({ view, catalogue: { services } }) => {
+  "findings refer to services in the view": ({ view, catalogue: { services } }) => {
     for (const { key, rule, message } of view.findings) {
       assert(services.has(key) && rule.startsWith("view/") && message !== "");
     }

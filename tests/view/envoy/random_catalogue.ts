@@ -1,4 +1,4 @@
-/** Catalogues at random, with all that services and their traffic may be: for what holds of every view of Envoys. */
+/** Generates catalogues that cover all service and traffic features, for Envoy property tests. */
 import fc from "fast-check";
 import type { Endpoint, Service, ServicePort } from "../../../lib/model/service.ts";
 import type {
@@ -15,7 +15,7 @@ import { features, policies } from "./random_policies.ts";
 const someOf = <T>(values: readonly T[], maxLength: number, minLength = 0) =>
   fc.uniqueArray(fc.constantFrom(...values), { minLength, maxLength });
 
-/** Without the properties that are undefined. */
+/** Removes undefined properties. */
 function given<T extends object>(parts: T): { [K in keyof T]: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as {
     [K in keyof T]: Exclude<T[K], undefined>;
@@ -126,7 +126,7 @@ const services: fc.Arbitrary<Partial<Service>> = fc.record({
   subjectAltNames: fc.constantFrom([], [], ["spiffe://a/b", "a.example.com"]),
 });
 
-/** A catalogue of up to five services, each host of one of them. */
+/** Catalogues of up to five services. Each host belongs to one service. */
 export const catalogues: fc.Arbitrary<Catalogue> = fc.record({
   keys: someOf(["default/x", "shop/x", "default/y", "shop/z", "a/a"], 5, 1),
   hosts: fc.shuffledSubarray(HOSTS, { minLength: HOSTS.length }),
@@ -139,7 +139,7 @@ export const catalogues: fc.Arbitrary<Catalogue> = fc.record({
     const own = hosts.filter((_, at) => at % keys.length === i);
     return [key, { key, service: aService(key, { ...extra, hosts: own }), traffic }];
   });
-  // Of each, traffic may go to all the others.
+  // Each service may route traffic to all the others.
   const elsewhere = new Map(
     served.flatMap(([, { service, traffic: { subsets } }]) =>
       service.hosts.map((host) => [host, { service, subsets }] as const)

@@ -1,4 +1,4 @@
-/** What routes ask and DestinationRules say, at random: right and wrong. */
+/** Generates valid and invalid route features and DestinationRule policies. */
 import fc from "fast-check";
 import { featuresOf, type RouteFeatures } from "../../../lib/view/rules/route_features.ts";
 import type { HostPolicies } from "../../../lib/view/rules/traffic_policies.ts";
@@ -13,7 +13,7 @@ import {
 type Route = NonNullable<Partially<VirtualService>["http"]>[number];
 type Policy = NonNullable<Partially<DestinationRule>["trafficPolicy"]>;
 
-/** Each of these keys with one of its values, or without. */
+/** Generates objects in which each key is absent or has one of its listed values. */
 function some<T extends object>(
   values: { readonly [K in keyof T]: readonly T[K][] },
 ): fc.Arbitrary<Partial<T>> {
@@ -69,7 +69,6 @@ const routes: fc.Arbitrary<Route> = some<Route>({
   mirror: [{ host: "one.example.com" }, { host: "nobody.example.com", port: { number: 1 } }],
 });
 
-/** What a route asks. */
 export const features: fc.Arbitrary<RouteFeatures | undefined> = routes.map((route) => {
   const bytes = virtualServiceCodec.encode({ http: [route] });
   const [http] = virtualServiceCodec.decode(bytes).http;
@@ -117,7 +116,7 @@ const settings: fc.Arbitrary<Policy> = some<Policy>({
   retryBudget: [{}, { percent: { value: 300 }, budgetInterval: { nanos: 1 } }],
 });
 
-/** What is said of connections to a host. */
+/** Traffic policies for a host and one subset. */
 export const policies: fc.Arbitrary<HostPolicies> = fc.tuple(settings, settings).map(
   ([whole, ofSubset]) => {
     const { trafficPolicy, subsets } = destinationRuleCodec.decode(destinationRuleCodec.encode({

@@ -30,14 +30,14 @@ function rules(...services: [string, ServedService][]): string[] {
 
 const TCP = [{ name: "db", number: 5432, protocol: "TCP" }];
 
-Deno.test("envoy recipe: of a service without resolution by name, TCP is not served", () => {
+Deno.test("envoy translator: does not serve TCP for a DYNAMIC_DNS service", () => {
   const extra = { hosts: ["*.example.com"], resolution: "DYNAMIC_DNS", ports: TCP } as const;
   const view = viewOf(served("a/any", extra));
   assertEquals(view.findings.map(({ rule }) => rule), ["view/dynamic-dns-tcp"]);
   assertEquals(Object.values(resourcesOf(view)).map((of) => Object.keys(of)), [[], [], [], []]);
 });
 
-Deno.test("envoy recipe: of a service without resolution by name, requests that name a port go there, which is told", () => {
+Deno.test("envoy translator: reports a DYNAMIC_DNS target port that requests would bypass", () => {
   const said = (number: number, targetPort: number | undefined, protocol = "HTTP") => {
     const port = {
       name: "p",
@@ -54,14 +54,14 @@ Deno.test("envoy recipe: of a service without resolution by name, requests that 
   assertEquals(said(443, 8443, "TLS"), []);
 });
 
-Deno.test("envoy recipe: a wildcard is not looked up", () => {
+Deno.test("envoy translator: does not resolve a wildcard host", () => {
   const extra = { hosts: ["*.example.com", "a.example.com"], resolution: "DNS", endpoints: [] };
   const view = viewOf(served("a/any", extra as Partial<Service>));
   assertEquals(view.findings.map(({ rule }) => rule), ["view/wildcard-dns"]);
   assertEquals(Object.keys(resourcesOf(view)["CDS"]!), ["outbound|80||a.example.com"]);
 });
 
-Deno.test("envoy recipe: DNS_ROUND_ROBIN has one endpoint, what is more is told", () => {
+Deno.test("envoy translator: keeps one DNS_ROUND_ROBIN endpoint and reports the rest", () => {
   const endpoints = ["a.example.com", "b.example.com"].map((address) => anEndpoint(address));
   const view = viewOf(served("a/turn", { resolution: "DNS_ROUND_ROBIN", endpoints }));
   assertEquals(view.findings.map(({ rule }) => rule), ["view/round-robin-endpoints"]);
@@ -70,7 +70,7 @@ Deno.test("envoy recipe: DNS_ROUND_ROBIN has one endpoint, what is more is told"
   assertEquals(JSON.stringify(groups).match(/[ab]\.example\.com/g), ["a.example.com"]);
 });
 
-Deno.test("envoy recipe: an endpoint that Envoy would refuse costs only itself", () => {
+Deno.test("envoy translator: omits only the endpoints that Envoy would reject", () => {
   const bad = ["db.example.com", "fe80::1%eth0", `unix:///${"x".repeat(200)}`];
   const endpoints = [...bad, "192.0.2.1"].map((address, i) =>
     anEndpoint(address, { locality: `l${i}` })
@@ -84,7 +84,7 @@ Deno.test("envoy recipe: an endpoint that Envoy would refuse costs only itself",
   ]);
 });
 
-Deno.test("envoy recipe: TCP all of whose targets are missing is not served, and does not take the port", () => {
+Deno.test("envoy translator: a TCP service with no valid target does not claim the port", () => {
   const to = [{ host: "db.a", subset: "none", weight: 1 }];
   const nowhere: Partial<Traffic> = { streams: [{ kind: "tcp", to }] };
   const view = viewOf(served("a/db", { ports: TCP }, nowhere), served("b/db", { ports: TCP }));
@@ -95,7 +95,7 @@ Deno.test("envoy recipe: TCP all of whose targets are missing is not served, and
   assertEquals(listener.match(/"cluster":"([^"]*)"/)?.[1], "outbound|5432||db.b");
 });
 
-Deno.test("envoy recipe: TCP that waits for the sake of HTTP or TLS on its port is told, with whose it is", () => {
+Deno.test("envoy translator: reports a TCP port shared with HTTP or TLS and names the services", () => {
   const port = (protocol: string) => ({
     ports: [{ name: "p", number: 5432, protocol }],
     addresses: ["192.0.2.9"],
@@ -112,18 +112,18 @@ Deno.test("envoy recipe: TCP that waits for the sake of HTTP or TLS on its port 
   assertEquals(said("HTTP", "TLS"), []);
 });
 
-Deno.test("envoy recipe: what rules ask for and Envoys do not get is told", () => {
+Deno.test("envoy translator: reports unserved traffic rules", () => {
   assertEquals(rules(served("a/b", {}, { unserved: ["a redirect"] })), ["view/unserved-traffic"]);
 });
 
-Deno.test("envoy recipe: what holds for several ports is said once", () => {
+Deno.test("envoy translator: reports a finding once for several ports", () => {
   const ports = [80, 81].map((number) => ({ name: `p${number}`, number, protocol: "HTTP" }));
   assertEquals(rules(served("a/b", { ports, endpoints: [anEndpoint("a.example.com")] })), [
     "view/endpoint-address",
   ]);
 });
 
-Deno.test("envoy recipe: what changes of one service leaves the resources of others as they are", () => {
+Deno.test("envoy translator: a change to one service leaves other resources unchanged", () => {
   const maker = createViewBuilder(envoyTranslator);
   const make = (...services: [string, ServedService][]) =>
     maker.build({ services: new Map(services), context: CONTEXT }, NO_ADDRESSES);
@@ -142,7 +142,7 @@ Deno.test("envoy recipe: what changes of one service leaves the resources of oth
   assertEquals(endpoints(after)!.version === endpoints(before)!.version, false);
 });
 
-Deno.test("envoy recipe: routes put together from ready ones are those put together at once", () => {
+Deno.test("envoy translator: incrementally built routes equal freshly built ones", () => {
   const services = ["a/x", "b/x", "default/x"].map((key) => served(key, {}));
   const maker = createViewBuilder(envoyTranslator);
   const routesOf = (list: typeof services) =>

@@ -1,7 +1,7 @@
 /**
- * Services as people write them, and what gRPC programs get of them. A case is a folder of
- * tests/testdata/views/grpc with `in.yaml`; `out.yaml` holds the messages by type and name, with what is
- * said of them. UPDATE_GOLDEN=1 writes it anew.
+ * Golden tests for the view served to proxyless gRPC clients. Each folder in
+ * tests/testdata/views/grpc is a case: `in.yaml` has the services, and `out.yaml` has the messages
+ * by type and name, and the findings. UPDATE_GOLDEN=1 regenerates `out.yaml`.
  */
 import { assert, assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
@@ -14,13 +14,13 @@ const UPDATE = Deno.env.get("UPDATE_GOLDEN") === "1";
 
 const cases = [...Deno.readDirSync(CASES)].filter((entry) => entry.isDirectory).map((e) => e.name);
 
-Deno.test("grpc view: there are golden cases", () => assert(cases.length >= 10, `${cases.length}`));
+Deno.test("grpc view: golden cases exist", () => assert(cases.length >= 10, `${cases.length}`));
 
 for (const name of cases.sort()) {
   Deno.test(`grpc view: golden case ${name}`, () => {
     const folder = new URL(`${name}/`, CASES);
     const view = viewOfWorld(readWorld(Deno.readTextFileSync(new URL("in.yaml", folder))));
-    assertEquals(refusals(view), [], "a client would refuse it");
+    assertEquals(refusals(view), [], "a client would reject the view");
     const text = dump(shown(view), { lineWidth: 100, noRefs: true });
     const out = new URL("out.yaml", folder);
     if (UPDATE) Deno.writeTextFileSync(out, text);
@@ -28,7 +28,7 @@ for (const name of cases.sort()) {
   });
 }
 
-/** What was set of each message, as plain objects: what is empty, false or the first of its enum is left out. */
+/** Converts a view to plain objects, omitting empty, false and default enum values. */
 function shown(view: GrpcView): unknown {
   return JSON.parse(JSON.stringify(view), (key, value) => {
     if (key === "typedConfig") return { router: routerCodec.typeUrl === value.typeUrl };

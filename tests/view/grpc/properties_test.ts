@@ -1,4 +1,4 @@
-/** What holds of every view of gRPC clients, whatever the services are. */
+/** Properties that hold for every gRPC view, checked with generated services. */
 import { assert, assertAlmostEquals, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import type { Endpoint, Service, ServicePort } from "../../../lib/model/service.ts";
@@ -119,7 +119,7 @@ const traffic: fc.Arbitrary<Traffic> = fc.record({
 const served: fc.Arbitrary<ServedService> = fc.record({ service: services, traffic })
   .map((given) => ({ key: "shop/orders", ...given }));
 
-/** Two services, of which the first may send traffic to the second. */
+/** Two services. The first may route traffic to the second. */
 const neighbours: fc.Arbitrary<readonly ServedService[]> = fc.record({
   one: served,
   service: services,
@@ -138,7 +138,7 @@ const neighbours: fc.Arbitrary<readonly ServedService[]> = fc.record({
   ];
 });
 
-Deno.test("grpc view: no client refuses anything in it, whatever the service is", () => {
+Deno.test("grpc view: clients accept every resource for generated services", () => {
   fc.assert(
     fc.property(neighbours, (all) => {
       assertEquals(refusals(viewOfServices(all, ADDRESSES)), []);
@@ -147,7 +147,7 @@ Deno.test("grpc view: no client refuses anything in it, whatever the service is"
   );
 });
 
-Deno.test("grpc view: a program can call every host and alias, with and without each port", () => {
+Deno.test("grpc view: has a listener for every host and alias, with and without each port", () => {
   fc.assert(
     fc.property(served, (one) => {
       const { service: { hosts, aliases, ports } } = one;
@@ -161,7 +161,7 @@ Deno.test("grpc view: a program can call every host and alias, with and without 
   );
 });
 
-/** What share of the calls each endpoint gets: a locality by its weight, then each in turn. */
+/** Returns each endpoint's share of calls: by locality weight, then round robin. */
 function sharesOf({ endpoints }: ClusterLoadAssignment): Map<string, number> {
   const usable = endpoints.filter(({ priority, lbEndpoints }) =>
     priority === 0 && lbEndpoints.some((one) => one.healthStatus !== "DRAINING")
@@ -178,7 +178,7 @@ function sharesOf({ endpoints }: ClusterLoadAssignment): Map<string, number> {
   return shares;
 }
 
-Deno.test("grpc view: each endpoint in service gets its share by weight, though clients do not weigh endpoints", () => {
+Deno.test("grpc view: honours endpoint weights although clients weight only localities", () => {
   const members = fc.uniqueArray(
     fc.record({
       address: fc.integer({ min: 1, max: 200 }).map((last) => `192.0.2.${last}`),
@@ -206,7 +206,7 @@ Deno.test("grpc view: each endpoint in service gets its share by weight, though 
   }));
 });
 
-Deno.test("grpc view: the same service gives the same bytes, and only what differs another version", () => {
+Deno.test("grpc view: an endpoint change affects only the endpoint resources", () => {
   const one = aService("shop/orders", { hosts: ["one.example.com"] });
   const none = { subsets: new Map(), http: [], streams: [], unserved: [] };
   const moved = { ...one, endpoints: [anEndpoint("192.0.2.9")] };

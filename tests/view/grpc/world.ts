@@ -1,4 +1,4 @@
-/** Views of gRPC clients for tests: from services as people write them to decoded messages. */
+/** Builds and decodes gRPC views for tests. */
 import type { Collection } from "../../../lib/snapshot/collection.ts";
 import { grpcTranslator } from "../../../lib/view/grpc/translator.ts";
 import type { ViewFinding } from "../../../lib/view/translator.ts";
@@ -19,12 +19,12 @@ import {
 import { CONTEXT } from "../services.ts";
 import { addressesOf, catalogueOf, type World } from "../world.ts";
 
-/** What a golden case is made of. */
+/** The input of a golden case. */
 export type GrpcWorld = World;
 
-/** A view, decoded. */
+/** A decoded view. */
 export interface GrpcView {
-  /** By name; the HttpConnectionManager of each. */
+  /** Each listener's HttpConnectionManager, by listener name. */
   readonly listeners: Readonly<Record<string, HttpConnectionManager>>;
   readonly routes: Readonly<Record<string, RouteConfiguration>>;
   readonly clusters: Readonly<Record<string, Cluster>>;
@@ -35,17 +35,17 @@ export interface GrpcView {
 
 export { readWorld } from "../world.ts";
 
-/** The view of a world that gRPC clients get. */
+/** Returns the decoded gRPC view of a world. */
 export function viewOfWorld(world: GrpcWorld): GrpcView {
   return decodeView(xdsViewOfWorld(world));
 }
 
-/** The same as it is served. */
+/** Returns the encoded gRPC view of a world. */
 export function xdsViewOfWorld(world: GrpcWorld): XdsView {
   return createViewBuilder(grpcTranslator).build(catalogueOf(world), addressesOf(world));
 }
 
-/** The view of these services. */
+/** Returns the decoded gRPC view of these services. */
 export function viewOfServices(
   services: readonly ServedService[],
   addresses: Readonly<Record<string, readonly string[]>> = {},
@@ -57,7 +57,7 @@ export function viewOfServices(
   );
 }
 
-/** Decodes every resource of a view; each must have the name under which it is served. */
+/** Decodes every resource of a view. Throws if a message's name differs from its resource name. */
 export function decodeView({ collections, lookUps, findings }: XdsView): GrpcView {
   const listeners = decodeAll(collections.get("Listener")!, listenerCodec, ({ name }) => name);
   return {
@@ -90,7 +90,9 @@ function decodeAll<T>(
 ): Record<string, T> {
   return Object.fromEntries(Array.from(collection, ({ name, bytes }) => {
     const message = codec.decode(bytes);
-    if (nameOf(message) !== name) throw new Error(`${name} holds ${nameOf(message)}`);
+    if (nameOf(message) !== name) {
+      throw new Error(`resource ${name} contains a message named ${nameOf(message)}`);
+    }
     return [name, message];
   }));
 }

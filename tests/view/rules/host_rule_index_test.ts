@@ -24,11 +24,11 @@ const orders = aService("shop/orders", { hosts: [HOST] });
 interface World {
   readonly virtual?: Readonly<Record<string, Partially<VirtualService>>>;
   readonly rules?: Readonly<Record<string, Partially<DestinationRule>>>;
-  /** When objects were made, by name; seconds. */
+  /** Creation times in seconds, by object name. */
   readonly created?: Readonly<Record<string, number>>;
 }
 
-/** How traffic to `orders` is directed where there are these rules. */
+/** Returns the traffic rules that apply to `orders`. */
 function trafficIn(world: World, client?: ClientWorkload) {
   return rulesIn(world, client).of(orders);
 }
@@ -68,7 +68,7 @@ function targetIn(virtual: NonNullable<World["virtual"]>): string | undefined {
   return trafficIn({ virtual }).http[0]?.to[0]?.host;
 }
 
-Deno.test("rulings: a VirtualService counts where it is exported to the service's namespace", () => {
+Deno.test("host rules: applies a VirtualService exported to the service's namespace", () => {
   const at = (key: string, ...exportTo: string[]) =>
     targetIn({ [key]: leadingTo("x.y", { exportTo }) });
   assertEquals(at("lab/x"), "x.y");
@@ -78,11 +78,15 @@ Deno.test("rulings: a VirtualService counts where it is exported to the service'
   assertEquals(at("lab/x", "lab"), undefined);
   assertEquals(at("lab/x", "~"), undefined);
   assertEquals(at("shop/x", "."), "x.y");
-  assertEquals(at("shop/x", "lab"), "x.y", "its own, though exported to another namespace");
+  assertEquals(
+    at("shop/x", "lab"),
+    "x.y",
+    "applies in its own namespace even if exported to another",
+  );
   assertEquals(at("shop/x", "~"), undefined);
 });
 
-Deno.test("rulings: the host itself goes before wildcards, then what is for fewer, and who loses is told", () => {
+Deno.test("host rules: prefers exact hosts, then narrower exports, and reports overridden rules", () => {
   const virtual = {
     "lab/a": leadingTo("lab.a"),
     "lab/secret": leadingTo("lab.b", { exportTo: ["."] }),
@@ -102,7 +106,7 @@ Deno.test("rulings: the host itself goes before wildcards, then what is for fewe
   assertEquals(targetIn({ "shop/wide": wide, "lab/a": foreign }), "lab.a");
 });
 
-Deno.test("rulings: of several for a host the oldest goes first, of one age by name, then by namespace", () => {
+Deno.test("host rules: orders rules for a host by age, then name, then namespace", () => {
   const virtual = {
     "a/b": leadingTo("x.ab"),
     "b/a": leadingTo("x.ba"),
@@ -121,7 +125,7 @@ Deno.test("rulings: of several for a host the oldest goes first, of one age by n
   assertEquals(limit({ "shop/a": 30, "shop/b": 10, "shop/c": 20 }), "shop/b");
 });
 
-Deno.test("rulings: a client that says its namespace goes by what is exported there, its own first", () => {
+Deno.test("host rules: applies rules exported to the client's namespace, preferring its own", () => {
   const virtual = {
     "lab/orders": leadingTo("lab.only", { exportTo: ["."] }),
     "shop/orders": leadingTo("shop.all"),
@@ -149,7 +153,7 @@ Deno.test("rulings: a client that says its namespace goes by what is exported th
   assertEquals(at(), ["shop.all", "shop"]);
 });
 
-Deno.test("rulings: how each object stands to a service is told, in the order in which they count", () => {
+Deno.test("host rules: reports each object's status in order of precedence", () => {
   const virtual = {
     "lab/a": leadingTo("lab.a"),
     "lab/secret": leadingTo("lab.b", { exportTo: ["."] }),
@@ -168,7 +172,7 @@ Deno.test("rulings: how each object stands to a service is told, in the order in
   assertEquals(rulesIn({}).statuses(orders), []);
 });
 
-Deno.test("rulings: subsets of the service's namespace go before others of the same name", () => {
+Deno.test("host rules: prefers subsets from the service's namespace", () => {
   const subset = (name: string, version: string) => ({ name, labels: { version } });
   const rules = {
     "lab/hidden": { host: HOST, exportTo: ["."], subsets: [subset("v0", "bad")] },
@@ -186,7 +190,7 @@ Deno.test("rulings: subsets of the service's namespace go before others of the s
   ]);
 });
 
-Deno.test("rulings: policies that a kind of client is not given are named, those of our failover are not", () => {
+Deno.test("host rules: reports unsupported policies, except those generated for failover", () => {
   const rules = {
     "lab/x": {
       host: HOST,
@@ -221,7 +225,7 @@ Deno.test("rulings: policies that a kind of client is not given are named, those
   assertEquals(unservedPolicies(trafficIn({ rules: own }), () => false), []);
 });
 
-Deno.test("rulings: of a host, a subset and a port the nearest word counts, and a port's alone", () => {
+Deno.test("host rules: uses the most specific policy; port settings replace the others", () => {
   const limited = (maxConnections: number) => ({ connectionPool: { tcp: { maxConnections } } });
   const port = (number: number, maxConnections: number) => ({
     port: { number },

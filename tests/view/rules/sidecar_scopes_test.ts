@@ -4,7 +4,10 @@ import type { ClientWorkload } from "../../../lib/view/client_workload.ts";
 import { SidecarScopes } from "../../../lib/view/rules/sidecar_scopes.ts";
 import { readWorld, snapshotOf } from "../world.ts";
 
-/** What is seen and followed from a place: the services, and where each one's first http route leads. */
+/**
+ * Returns a function that lists the services visible to a client, each with the destination of its
+ * first HTTP route.
+ */
 function seenIn(world: string) {
   const snapshot = snapshotOf(readWorld(world));
   const reaches = new SidecarScopes();
@@ -27,7 +30,7 @@ services:
   - { name: b, namespace: lab, hosts: [b.example.com], ports: [80/HTTP], endpoints: [192.0.2.2] }
 `;
 
-Deno.test("reaches: where nothing is limited, it does not matter where a client is", () => {
+Deno.test("sidecar scopes: needs no scope if nothing is restricted", () => {
   const at = seenIn(`${SERVICES}
 virtualServices:
   lab/public: { hosts: [a.example.com], exportTo: ["*"] }
@@ -38,7 +41,7 @@ destinationRules:
   assertEquals(at("lab").seen, ["lab/b", "shop/a"]);
 });
 
-Deno.test("reaches: a service is seen by whom it is exported to, and hides no host from others", () => {
+Deno.test("sidecar scopes: shows a service only where exported and hides no host elsewhere", () => {
   const at = seenIn(`${SERVICES}
   - { name: "0", namespace: shop, hosts: [b.example.com, c.example.com], ports: [80/HTTP], exportTo: [.], endpoints: [192.0.2.3] }
   - { name: d, namespace: lab, hosts: [b.example.com], ports: [80/HTTP], exportTo: [far, near], endpoints: [192.0.2.4] }
@@ -49,7 +52,7 @@ Deno.test("reaches: a service is seen by whom it is exported to, and hides no ho
   assertEquals(at().seen, ["lab/b", "shop/0", "shop/a"]);
 });
 
-Deno.test("reaches: rules count for clients of the namespaces that they are exported to", () => {
+Deno.test("sidecar scopes: applies rules to clients in the namespaces they are exported to", () => {
   const at = seenIn(`${SERVICES}
 virtualServices:
   lab/a: { hosts: [a.example.com], exportTo: ["."], http: [{ route: [{ destination: { host: b.example.com } }] }] }
@@ -60,7 +63,7 @@ virtualServices:
   assertEquals([at().key, at("shop").key], [undefined, at("other").key]);
 });
 
-Deno.test("reaches: namespaces that see the same share a view", () => {
+Deno.test("sidecar scopes: shares a view between namespaces with equal visibility", () => {
   const at = seenIn(`${SERVICES}
   - { name: c, namespace: lab, hosts: [c.example.com], ports: [80/HTTP], exportTo: [far, near], endpoints: [192.0.2.4] }
   - { name: d, namespace: shop, hosts: [d.example.com], ports: [80/HTTP], exportTo: [far, near, lab], endpoints: [192.0.2.4] }
@@ -76,7 +79,7 @@ destinationRules:
   assertEquals(at("near").seen, ["lab/b", "lab/c", "shop/a", "shop/d"]);
 });
 
-Deno.test("reaches: labels and namespaces matter where a route asks for them, and no further", () => {
+Deno.test("sidecar scopes: distinguishes only labels and namespaces that routes match on", () => {
   const at = seenIn(`${SERVICES}
 virtualServices:
   shop/a:
@@ -96,7 +99,7 @@ virtualServices:
   assertEquals(at("lab", { app: "web" }).key, at("other", { app: "web", tier: "x" }).key);
 });
 
-Deno.test("reaches: what changes of limits is followed", () => {
+Deno.test("sidecar scopes: tracks changes to exportTo", () => {
   const reaches = new SidecarScopes();
   const place = { namespace: "lab", labels: {} };
   const world = (exportTo: string) =>

@@ -8,7 +8,9 @@ import { Sidecars, type SidecarScope } from "../../../lib/view/rules/sidecars.ts
 import { specCodec } from "../../../lib/wire/istio.ts";
 import { readWorld, snapshotOf } from "../world.ts";
 
-/** Sidecars by `namespace/name`: the hosts of each egress listener, and whom it is for. */
+/**
+ * Sidecars by `namespace/name`, with the hosts of each egress listener and the workload selector.
+ */
 type Written = Readonly<Record<string, { egress?: string[][]; labels?: Record<string, string> }>>;
 
 function sidecars(written: Written): Sidecars {
@@ -34,7 +36,7 @@ function seen(reach: SidecarScope | undefined): string[] {
   });
 }
 
-Deno.test("sidecars: a client sees what the one for it lets through, else that of its namespace, else the root's", () => {
+Deno.test("sidecars: uses the workload's Sidecar, then the namespace's, then the root namespace's", () => {
   const all = sidecars({
     "istio-system/default": { egress: [["./*", "lab/*"]] },
     "istio-system/some": { egress: [["*/*"]], labels: { app: "web" } },
@@ -52,10 +54,10 @@ Deno.test("sidecars: a client sees what the one for it lets through, else that o
   assertEquals(at("closed"), []);
   assertEquals(seen(sidecars({}).scopeOf({ namespace: "shop", labels: {} })), SEEN);
   const key = (namespace: string) => all.scopeOf({ namespace, labels: {} })?.key;
-  assertEquals(key("other"), key("another"), "who sees the same shares a view");
+  assertEquals(key("other"), key("another"), "clients with equal visibility share a view");
 });
 
-Deno.test("sidecars: a client says where it is by NAMESPACE, or by its id as Istio's proxies do", () => {
+Deno.test("sidecars: takes a client's namespace from NAMESPACE or from its Istio node id", () => {
   const facts = { protocol: "xds" as const, metadata: {}, annotations: {}, identities: [] };
   const id = "sidecar~192.0.2.1~web-1.blue.shop~shop.svc.cluster.local";
   assertEquals(workloadOf({ ...facts, id }), { namespace: "shop", labels: {} });
@@ -67,7 +69,7 @@ Deno.test("sidecars: a client says where it is by NAMESPACE, or by its id as Ist
   }
 });
 
-Deno.test("sidecars: a catalogue has what is seen, and what the rules of that lead to", () => {
+Deno.test("sidecars: a catalogue has the visible services and their route destinations", () => {
   const world = readWorld(`
 services:
   - { name: a, namespace: shop, hosts: [a.example.com], ports: [80/HTTP], endpoints: [192.0.2.1] }

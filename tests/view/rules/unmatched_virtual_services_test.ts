@@ -47,7 +47,7 @@ function reachOf(namespace: string): SidecarScope {
   return { key: namespace, sees: () => true, client: { namespace, labels: {} } };
 }
 
-Deno.test("strays: hosts without a service are served on port 80, under a wildcard on its ports as well", () => {
+Deno.test("unmatched VirtualServices: serves hosts on port 80 or a matching wildcard's ports", () => {
   const all = [
     "VirtualService shop/all *.nobody.example.com 80",
     "VirtualService shop/api api.example.com,more.example.com 80",
@@ -62,7 +62,7 @@ Deno.test("strays: hosts without a service are served on port 80, under a wildca
   assertEquals(straysIn(WORLD, none), []);
 });
 
-Deno.test("strays: where no service has HTTP on port 80 it is said that they are not served", () => {
+Deno.test("unmatched VirtualServices: reports hosts as unserved without HTTP on port 80", () => {
   const [orders, , wild] = WORLD.services;
   const world = { ...WORLD, services: [orders, wild] };
   const catalogue = new CatalogueBuilder().build(snapshotOf(world));
@@ -75,7 +75,7 @@ Deno.test("strays: where no service has HTTP on port 80 it is said that they are
   ]);
 });
 
-Deno.test("strays: each kind of client gets their routes and no clusters; Dubbo applications nothing", () => {
+Deno.test("unmatched VirtualServices: adds routes but no clusters, and nothing for Dubbo", () => {
   const catalogue = new CatalogueBuilder().build(snapshotOf(WORLD));
   const namesOf = (recipe: Parameters<typeof createViewBuilder>[0]) => {
     const { collections } = createViewBuilder(recipe).build(catalogue, NO_ADDRESSES);
@@ -99,7 +99,7 @@ Deno.test("strays: each kind of client gets their routes and no clusters; Dubbo 
   assertEquals(namesOf(dubboTranslator as Parameters<typeof createViewBuilder>[0]), []);
 });
 
-Deno.test("strays: they follow what they lead to and whoever takes their hosts, and stay the same object else", () => {
+Deno.test("unmatched VirtualServices: changes only with destinations and host ownership", () => {
   const catalogues = new CatalogueBuilder();
   const at = (world: World, key = "VirtualService shop/api") =>
     catalogues.build(snapshotOf(world)).services.get(key);

@@ -15,7 +15,7 @@ function routesIn(object: Partially<VirtualService>, client?: ClientWorkload) {
 const ROUTE = [{ destination: { host: "a.b" } }];
 const TO = [{ host: "a.b", weight: 1 }];
 
-Deno.test("virtual routes: a match is what Istio means by it, and a delegate that is not there nothing", () => {
+Deno.test("virtual routes: follows Istio's match semantics and fails a missing delegate", () => {
   const { http, unserved } = routesIn({
     http: [
       {
@@ -53,7 +53,7 @@ Deno.test("virtual routes: a match is what Istio means by it, and a delegate tha
   assertEquals(unserved, ["the delegate of http route 2: matching requests fail"]);
 });
 
-Deno.test("virtual routes: a match by where a client is takes those that say that they are there, no others", () => {
+Deno.test("virtual routes: applies source matches only to clients that report that source", () => {
   const object: Partially<VirtualService> = {
     http: [
       {
@@ -88,7 +88,7 @@ Deno.test("virtual routes: a match by where a client is takes those that say tha
   ]);
 });
 
-Deno.test("virtual routes: matches for gateways alone are not for these clients", () => {
+Deno.test("virtual routes: ignores gateway-only matches", () => {
   const gateways = ["ingress"];
   const { http, streams, unserved } = routesIn({
     http: [
@@ -107,7 +107,7 @@ Deno.test("virtual routes: matches for gateways alone are not for these clients"
   assertEquals([streams, unserved], [[], []]);
 });
 
-Deno.test("virtual routes: connections that a match may be of that cannot be told apart fail", () => {
+Deno.test("virtual routes: fails connections that an unsupported match might cover", () => {
   const { streams, unserved } = routesIn({
     hosts: ["a.b", "c.b"],
     tcp: [
@@ -132,7 +132,7 @@ Deno.test("virtual routes: connections that a match may be of that cannot be tol
   assertEquals(unserved.length, 2);
 });
 
-Deno.test("virtual routes: what a route asks is kept, and what asks nothing is not", () => {
+Deno.test("virtual routes: keeps route features and drops empty ones", () => {
   const { http } = routesIn({
     http: [
       {
@@ -164,7 +164,7 @@ Deno.test("virtual routes: what a route asks is kept, and what asks nothing is n
   assertEquals(silent, { matches: [], to: TO });
 });
 
-Deno.test("virtual routes: timeouts are within what clients take", () => {
+Deno.test("virtual routes: clamps timeouts to the range that clients accept", () => {
   const timed = (seconds: number, nanos = 0) => {
     const { http, unserved } = routesIn({ http: [{ route: ROUTE, timeout: { seconds, nanos } }] });
     return [http[0]!.timeout, unserved.length];

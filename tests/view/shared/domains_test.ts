@@ -5,7 +5,7 @@ import { aService } from "../services.ts";
 
 const texts = (...args: Parameters<typeof domainsOf>) => domainsOf(...args).map(({ text }) => text);
 
-Deno.test("domains: hosts, addresses, aliases and derived names, each with and without the port", () => {
+Deno.test("domains: lists hosts, addresses, aliases and derived names, with and without the port", () => {
   const service = aService("shop/billing", {
     hosts: ["billing.example.com"],
     addresses: ["240.0.0.10", "fd00::7", "10.1.0.0/16", "10.2.0.1/32"],
@@ -31,7 +31,7 @@ Deno.test("domains: hosts, addresses, aliases and derived names, each with and w
   ]);
 });
 
-Deno.test("domains: a wildcard host keeps its wildcard, and the port comes behind", () => {
+Deno.test("domains: keeps the wildcard of a host and appends the port", () => {
   const service = aService("shop/any", { hosts: ["*.example.com"] });
   assertEquals(texts(service, [80, 8080]).slice(0, 3), [
     "*.example.com",
@@ -48,7 +48,7 @@ function settle(...services: ReturnType<typeof aService>[]) {
   return resolveDomains(claims, "default", "port 80");
 }
 
-Deno.test("domains: a full host wins over an alias, an alias over a derived name, whoever comes first", () => {
+Deno.test("domains: prefers a full host to an alias, and an alias to a derived name", () => {
   const { granted, findings } = settle(
     aService("a/orders", { hosts: ["x.example"] }),
     aService("b/two", { hosts: ["two.example"], aliases: ["orders", "three.example"] }),
@@ -66,13 +66,13 @@ Deno.test("domains: a full host wins over an alias, an alias over a derived name
   assertStringIncludes(findings[0]!.message, "on port 80, requests for orders go to b/two");
 });
 
-Deno.test("domains: a short name goes to the default namespace, else to the first key", () => {
+Deno.test("domains: gives a short name to the default namespace, or else to the first key", () => {
   const [a, c, d] = ["a/orders", "c/orders", "default/orders"].map((key) => aService(key));
   assertEquals(settle(a!, d!).granted.map((names) => names.includes("orders")), [false, true]);
   assertEquals(settle(c!, a!).granted.map((names) => names.includes("orders")), [false, true]);
 });
 
-Deno.test("domains: case does not tell names apart", () => {
+Deno.test("domains: compares names case-insensitively", () => {
   const { granted } = settle(
     aService("a/one", { hosts: ["One.example", "one.Example"] }),
     aService("b/two", { hosts: ["ONE.EXAMPLE", "two.example"] }),
@@ -89,7 +89,7 @@ Deno.test("domains: two claims of one service share its names without a finding"
   assertEquals(findings, []);
 });
 
-Deno.test("domains: every name is given to one claim, and to the same whatever the order of claims", () => {
+Deno.test("domains: gives each name to one claim regardless of claim order", () => {
   const services = fc.uniqueArray(
     fc.record({
       key: fc.constantFrom("a/x", "a/y", "default/x", "default/y", "z/x"),

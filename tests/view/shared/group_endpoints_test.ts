@@ -22,7 +22,7 @@ function place(endpoints: Endpoint[], extra = {}, port = HTTP) {
   return groupEndpoints(aService("a/b", { endpoints, ...extra }), port);
 }
 
-Deno.test("place endpoints: by its own port, else the target port, else the service's; not where it names others only", () => {
+Deno.test("groupEndpoints: uses the endpoint, target or service port; skips endpoints for other ports", () => {
   const endpoints = [
     endpoint("10.0.0.1", { ports: { "http-80": 8081 } }),
     endpoint("10.0.0.2"),
@@ -43,11 +43,11 @@ Deno.test("place endpoints: by its own port, else the target port, else the serv
   });
 });
 
-Deno.test("place endpoints: none gives no groups", () => {
+Deno.test("groupEndpoints: returns no groups without endpoints", () => {
   assertEquals(place([]), { groups: [], repeated: [], drainIgnored: false });
 });
 
-Deno.test("place endpoints: groups are by locality, weighed by what is in them", () => {
+Deno.test("groupEndpoints: groups by locality and sums the weights", () => {
   const { groups } = place([
     endpoint("10.0.0.1", { locality: "eu/fra/a", weight: 3 }),
     endpoint("10.0.0.2", { locality: "eu/fra" }),
@@ -64,7 +64,7 @@ Deno.test("place endpoints: groups are by locality, weighed by what is in them",
   );
 });
 
-Deno.test("place endpoints: failover goes by whole segments, priorities have no gaps, what is in none comes last", () => {
+Deno.test("groupEndpoints: assigns gapless failover priorities by whole segments, unmatched last", () => {
   const { groups } = place([
     endpoint("10.0.0.1", { locality: "eu/fra/a" }),
     endpoint("10.0.0.2", { locality: "eu/fr" }),
@@ -79,7 +79,7 @@ Deno.test("place endpoints: failover goes by whole segments, priorities have no 
   assertEquals(groups[3]!.locality.region, "us");
 });
 
-Deno.test("place endpoints: an address given twice counts once, however it is written", () => {
+Deno.test("groupEndpoints: deduplicates addresses regardless of spelling", () => {
   const { groups, repeated } = place([
     endpoint("fd00::1", { weight: 5 }),
     endpoint("fd00:0:0::1"),
@@ -91,7 +91,7 @@ Deno.test("place endpoints: an address given twice counts once, however it is wr
   assertEquals(groups.flatMap((g) => g.endpoints).length, 3);
 });
 
-Deno.test("place endpoints: drains are marked, unless none or fewer than minHealthy would be left", () => {
+Deno.test("groupEndpoints: ignores drain if no endpoints or fewer than minHealthy would remain", () => {
   const endpoints = [
     endpoint("10.0.0.1", { drain: true }),
     endpoint("10.0.0.2", { drain: true }),
@@ -114,7 +114,7 @@ Deno.test("place endpoints: drains are marked, unless none or fewer than minHeal
   assertEquals(place([endpoint("10.0.0.1", { drain: true })], {}).drainIgnored, true);
 });
 
-Deno.test("place endpoints: whatever the endpoints, weights fit in 32 bits, priorities have no gaps, nothing is twice", () => {
+Deno.test("groupEndpoints: always yields 32-bit weights, gapless priorities and no duplicates", () => {
   const anEndpoint = fc.record({
     address: fc.constantFrom("10.0.0.1", "10.0.0.2", "10.0.0.3", "::1", "db.example", "unix:///x"),
     weight: fc.option(fc.integer({ min: 1, max: 2 ** 32 - 1 }), { nil: undefined }),

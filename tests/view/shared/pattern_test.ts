@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { envoyPattern, matchesRe2, re2Pattern } from "../../../lib/view/shared/pattern.ts";
 
-Deno.test("grpc pattern: what RE2 takes is taken", () => {
+Deno.test("grpc pattern: accepts valid RE2", () => {
   const taken = [
     ...[
       "",
@@ -27,13 +27,13 @@ Deno.test("grpc pattern: what RE2 takes is taken", () => {
   for (const text of taken) assertEquals(re2Pattern(text), text, text);
 });
 
-Deno.test("grpc pattern: names of groups are left out, and a choice is kept together", () => {
+Deno.test("grpc pattern: strips group names and wraps an alternation in a group", () => {
   assertEquals(re2Pattern("(?P<user>a)"), "(a)");
   assertEquals(re2Pattern("(?<user>a)"), "(a)");
   assertEquals(re2Pattern("a|b"), "(?:a|b)");
 });
 
-Deno.test("grpc pattern: what RE2 refuses is refused", () => {
+Deno.test("grpc pattern: rejects invalid RE2", () => {
   const refused = [
     ...[
       "(",
@@ -67,7 +67,7 @@ Deno.test("grpc pattern: what RE2 refuses is refused", () => {
   for (const text of refused) assertEquals(re2Pattern(text), undefined, text);
 });
 
-Deno.test("grpc pattern: a text fits as a whole", () => {
+Deno.test("grpc pattern: matches the whole string", () => {
   assertEquals(matchesRe2("POST", re2Pattern("P.*")!), true);
   assertEquals(matchesRe2("POST", re2Pattern("GET|POST")!), true);
   assertEquals(matchesRe2("POST", re2Pattern("(?i)post")!), true);
@@ -76,7 +76,7 @@ Deno.test("grpc pattern: a text fits as a whole", () => {
   assertEquals(matchesRe2("POST", re2Pattern("(?P<m>POST)")!), true);
 });
 
-/** Each is refused by one client at least, whatever others say. */
+/** Patterns that at least one client rejects. */
 const REFUSED = [
   ...["[\\b]", "\\p{Foo}", "\\xZZ", "(a{50}){50}", "\\p{L}{1000}", "[\\z]", "\\pQ", "[a-\\d]"],
   ...["[[:foo:]]", "\\é", "\\x", "\\x4", "\\p", "\\p{Script=Greek}", "[a-[:digit:]]", "a\\p"],
@@ -98,21 +98,21 @@ const REFUSED = [
   "a".repeat(100_000),
 ];
 
-Deno.test("pattern: what any client refuses is refused, for all of them", () => {
+Deno.test("pattern: rejects a pattern for all clients if any client rejects it", () => {
   for (const text of REFUSED) {
     assertEquals(re2Pattern(text), undefined, text.slice(0, 50));
     assertEquals(envoyPattern(text), undefined, text.slice(0, 50));
   }
 });
 
-Deno.test("pattern: names are left out of groups alone", () => {
+Deno.test("pattern: strips names only from real groups", () => {
   assertEquals(re2Pattern("(?P<x>a)(?<x>b)"), "(a)(b)");
   assertEquals(re2Pattern("\\(\\?P<x>"), "\\(\\?P<x>");
   assertEquals(re2Pattern("[(?P<x>]"), "[(?P<x>]");
   assertEquals(re2Pattern("\\\\(?P<x>a)"), "\\\\(a)");
 });
 
-Deno.test("pattern: a stock Envoy is given what it takes, as it is written", () => {
+Deno.test("pattern: passes only patterns that a default Envoy accepts, unchanged", () => {
   const taken = [
     ...["abc", "/orders/.*", "/[a-z]+", "a|b", "/a/[^/]+/b/[^/]*", "(?i)put", "/é", "\\w{1,9}"],
     "/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}",
@@ -127,8 +127,8 @@ Deno.test("pattern: a stock Envoy is given what it takes, as it is written", () 
   }
 });
 
-Deno.test("pattern: one that others would try for ever is answered", () => {
-  // Never by one that goes back: a test that ends is the proof.
+Deno.test("pattern: avoids catastrophic backtracking", () => {
+  // A backtracking matcher would never finish this test.
   const pattern = re2Pattern(".*".repeat(80) + "x");
   assertEquals(matchesRe2("P".repeat(400), pattern!), false);
   assertEquals(re2Pattern(".*".repeat(200) + "x"), undefined);

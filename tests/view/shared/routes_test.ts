@@ -33,7 +33,7 @@ function routes(...http: HttpRoute[]) {
 
 const whole = { cluster: "outbound|80||b.example", weight: 1 };
 
-Deno.test("routes: without rules all goes to the service", () => {
+Deno.test("routes: sends all traffic to the service if there are no rules", () => {
   assertEquals(routes(), {
     routes: [{ match: { prefix: "/" }, shares: [whole] }],
     missing: [],
@@ -41,14 +41,14 @@ Deno.test("routes: without rules all goes to the service", () => {
   });
 });
 
-Deno.test("routes: a rule of another port leaves this one as it is", () => {
+Deno.test("routes: ignores a rule for another port", () => {
   const to = [{ host: "b.example", subset: "v1", weight: 1 }];
   assertEquals(routes({ matches: [{ headers: {}, port: 81 }], to }).routes, [
     { match: { prefix: "/" }, shares: [whole] },
   ]);
 });
 
-Deno.test("routes: each match of a rule is a route, in order", () => {
+Deno.test("routes: creates one route per match, in order", () => {
   const { routes: made } = routes({
     matches: [
       { path: { kind: "exact", value: "/a" }, headers: {} },
@@ -92,7 +92,7 @@ Deno.test("routes: each match of a rule is a route, in order", () => {
   ]);
 });
 
-Deno.test("routes: what leads to a subset or port that is not there is told and left out", () => {
+Deno.test("routes: reports and omits targets with a missing subset or port", () => {
   const { routes: made, missing } = routes({
     matches: [],
     to: [
@@ -108,7 +108,7 @@ Deno.test("routes: what leads to a subset or port that is not there is told and 
   assertEquals(missingTargets("a/b", []), []);
 });
 
-Deno.test("routes: what leads to another service goes where that has the port and the subset", () => {
+Deno.test("routes: targets another service only if it has the port and subset", () => {
   const to = (host: string, extra: { port?: number; subset?: string } = {}) => ({
     host,
     weight: 1,
@@ -133,7 +133,7 @@ Deno.test("routes: what leads to another service goes where that has the port an
   ]);
 });
 
-Deno.test("destinations: the only port of another service is meant where none is said, hidden ones are none", () => {
+Deno.test("destinations: defaults to another service's only port and omits hidden services", () => {
   const only = aService("a/only", { hosts: ["only.example"] });
   const subsets = new Map();
   const elsewhere = new Map([
@@ -161,7 +161,7 @@ Deno.test("destinations: the only port of another service is meant where none is
   );
 });
 
-Deno.test("targets: equal clusters are one, weights that are too large are scaled", () => {
+Deno.test("targets: merges equal clusters and scales oversized weights", () => {
   const shares = (...weights: number[]) =>
     clusterShares(
       { service, traffic: traffic() },
@@ -173,7 +173,7 @@ Deno.test("targets: equal clusters are one, weights that are too large are scale
   assertEquals(a! + b! < 2 ** 32 && Math.abs(a! / b! - 2) < 1e-6, true);
 });
 
-Deno.test("routes: durations are seconds and nanoseconds", () => {
+Deno.test("routes: converts durations to seconds and nanoseconds", () => {
   assertEquals(durationOf(1500), { seconds: 1, nanos: 500_000_000 });
   assertEquals(durationOf(0.5), { seconds: 0, nanos: 500_000 });
   assertEquals(durationOf(1999.9999999), { seconds: 1, nanos: 999_999_999 });
