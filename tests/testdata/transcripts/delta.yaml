@@ -298,7 +298,7 @@ transcripts:
       - client: { ack: n4 }
       - server: nothing
 
-  - title: never sends a parked resource known only by its initial version without content
+  - title: does not send a placeholder for a resource parked at its initial version
     steps:
       - state: { ServiceEntry: [shop/a@2, shop/b@1] }
       - client: { versions: { shop/a: "1", shop/b: "1" } }

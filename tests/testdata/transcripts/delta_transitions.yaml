@@ -118,7 +118,7 @@ transcripts:
       - expire: true
       - server: { nonce: n2, type: CDS, removed: [a] }
 
-  - title: adds and removes retained resources by deltas across intermediate snapshots
+  - title: sends deltas for snapshots published mid-transition and removes the old cluster last
     kind: envoy
     steps:
       - state: { CDS: [a@1], RDS: [r@a] }

@@ -80,7 +80,7 @@ transcripts:
       - state: { EDS: [d@1] }
       - server: { nonce: n6, type: EDS, full: [c@empty, d@1] }
 
-  - title: does not synthesize listeners for Dubbo or restore omitted resources
+  - title: does not synthesize missing listeners or clusters for Dubbo
     kind: dubbo
     steps:
       - state: { LDS: [l@1], CDS: [] }

@@ -219,7 +219,7 @@ transcripts:
       - state: { LDS: [bad@2, fine@1, old@2] }
       - server: { nonce: n7, full: [bad@2, fine@1, old@2] }
 
-  - title: never removes a resource named in a NACK of the first response
+  - title: does not retry a first response without the resource that its NACK names
     type: LDS
     kind: envoy
     steps:
@@ -242,7 +242,7 @@ transcripts:
       - client: { ack: n4 }
       - server: nothing
 
-  - title: keeps named resources at their accepted version and resends the rest of the push
+  - title: keeps resources named in a NACK at their accepted version and resends the rest
     type: CDS
     kind: envoy
     steps:

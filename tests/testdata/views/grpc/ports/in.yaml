@@ -1,4 +1,4 @@
-# Every port can be dialled. The default is the first gRPC-capable port.
+# Every port can be dialled. The default is the first gRPC port.
 services:
   - name: orders
     namespace: shop
