@@ -159,7 +159,7 @@ function checkShown(resource: Resource, kind: string | undefined): void {
   try {
     assertEquals(renderResource(resource).kind, kind);
   } catch (error) {
-    if (!(error instanceof TypeError && /it has fields unknown here$/.test(error.message))) {
+    if (!(error instanceof TypeError && /its body has unknown fields$/.test(error.message))) {
       throw error;
     }
   }
