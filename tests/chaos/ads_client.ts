@@ -1,6 +1,6 @@
 /**
- * A small ADS client (state of the world) that takes ServiceEntries and ACKs every push, until its
- * server is gone. On grpc-js, with no bytes decoded but by the wire codecs.
+ * A minimal state-of-the-world ADS client that subscribes to ServiceEntries and ACKs every push. It
+ * uses grpc-js and Pinnace's wire codecs.
  *
  * @module
  */
@@ -14,28 +14,27 @@ import {
 } from "../../lib/wire/messages.ts";
 import { pause } from "../interop/lib/wait.ts";
 
-/** What a push held: for each resource the label `revision` of its first endpoint. */
+/** Maps each pushed resource to the `revision` label of its first endpoint. */
 export type Held = ReadonlyMap<string, string>;
 
-/** What a client does with what it gets. */
 export interface AdsClientHooks {
-  /** A push came; it is ACKed when this returns. */
+  /** Called for each push, which is ACKed when this returns. */
   pushed(held: Held): void;
-  /** The ACK of the push before was handed to the socket. */
+  /** Called once the ACK of the last push is written to the socket. */
   acked(): void;
-  /** A stream ended with an error. */
+  /** Called when a stream ends with an error. */
   failed(message: string): void;
 }
 
 const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
 const TYPE_URL = "networking.istio.io/v1/ServiceEntry";
 
-/** A stream that took nothing for so long is opened anew: the runtime loses one now and then. Milliseconds. */
+/** Milliseconds of silence after which a stream is reopened. The runtime occasionally loses one. */
 const PATIENCE = 3_000;
 
 type Stream = grpc.ClientDuplexStream<Uint8Array, Uint8Array>;
 
-/** Dials `address` again and again until the signal is aborted, every `retry` milliseconds. */
+/** Reconnects to `address` every `retry` milliseconds until the signal is aborted. */
 export async function runAdsClient(
   address: string,
   hooks: AdsClientHooks,
@@ -47,7 +46,7 @@ export async function runAdsClient(
   }
 }
 
-/** Whether somebody listens: much cheaper to ask than a channel that has to back off. */
+/** Whether the port is open. This check is much cheaper than a gRPC channel, which backs off. */
 async function canConnect(address: string): Promise<boolean> {
   const [hostname, port] = address.split(":");
   try {
@@ -88,7 +87,7 @@ async function oneStream(
   client.close();
 }
 
-/** What grpc-js copies messages out of must be a Buffer. */
+/** grpc-js requires messages to be Buffers. */
 function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

@@ -1,6 +1,6 @@
 /**
- * What the chaos run works on: a running Pinnace whose configuration changes every second, and honest
- * peers that must not notice what happens beside them.
+ * The chaos test bed: a running Pinnace whose configuration changes every second, and well-behaved
+ * peers that must be unaffected by the faults around them.
  *
  * @module
  */
@@ -11,39 +11,37 @@ import { type JsonLine, Process } from "../interop/lib/process.ts";
 import { pause, until } from "../interop/lib/wait.ts";
 import { HonestPeers, revision } from "./honest_peers.ts";
 
-/** One thing that had to hold. */
+/** The result of one check. */
 export interface Finding {
   readonly ok: boolean;
   readonly what: string;
 }
 
-/** How long and with which seed a scenario runs. */
 export interface ScenarioOptions {
   readonly seconds: number;
   readonly seed: number;
   readonly round: number;
 }
 
-/** What a part of the run is given. */
+/** Options for one part of the chaos run. */
 export interface PartOptions {
   readonly short: boolean;
   readonly seed: number;
   readonly rounds: number;
-  /** How long an attack or a fault lasts; undefined: as the part has it for this form. */
+  /** Duration of each attack or fault. If undefined, the part chooses it. */
   readonly seconds: number | undefined;
 }
 
-/** How a bench differs from the usual one. */
 export interface BenchOptions extends PinnaceOptions {
-  /** Honest peers; default 5. */
+  /** Number of well-behaved peers. Defaults to 5. */
   readonly peers?: number;
-  /** Default 50. */
+  /** Defaults to 50. */
   readonly services?: number;
-  /** Port of a sink that is dialled all the time. */
+  /** Port of a sink that stays configured for the whole run. */
   readonly sink?: number;
 }
 
-/** What the hostile sink reports of a session. */
+/** A session as reported by the hostile sink. */
 interface SinkSession {
   readonly openedAt: number;
   readonly answered: boolean;
@@ -53,28 +51,31 @@ interface SinkSession {
 }
 
 const SERVICES = 50;
-/** The 99th percentile of a short run is its slowest change, on a machine that is shared. Milliseconds. */
+/**
+ * Latency limits in milliseconds. The p99 of a short run is its slowest change, and CI machines are
+ * shared.
+ */
 const P99 = { long: 1000, short: 3000 };
-/** Hostile sinks dialled at once. */
+/** Number of concurrent hostile sinks. */
 const SINKS = 6;
-/** Of the sinks dialled here; the shortest that a test can wait for. Seconds. */
+/** Sink heartbeat in seconds, short enough for a test to wait for. */
 const HEARTBEAT = 3;
-/** How soon a dial-out must be back, not counting its backoff. Milliseconds. */
+/** Milliseconds within which a dial-out must reconnect, excluding its backoff. */
 const BACK = { visible: 10_000, silent: HEARTBEAT * 1000 + 10_000 };
 const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
 
-/** A Pinnace under attack. */
+/** A Pinnace instance under attack. */
 export class Bench implements AsyncDisposable {
   readonly pinnace: Pinnace;
   readonly #honest: HonestPeers;
   readonly #options: BenchOptions;
-  /** When each revision was written. Milliseconds since the epoch. */
+  /** The time each revision was written, in milliseconds since the epoch. */
   readonly #written = new Map<string, number>();
   readonly #pid: number;
   readonly #ticking: Promise<void>;
   readonly #stop = new AbortController();
   #revision = 0;
-  /** Why there are no further revisions, if they ended by themselves. */
+  /** The reason why revisions stopped being published, if they did. */
   #stalled: string | undefined;
   #sinkPorts: readonly number[] = [];
 
@@ -86,7 +87,7 @@ export class Bench implements AsyncDisposable {
     this.#ticking = this.#tick();
   }
 
-  /** Starts Pinnace, then the honest peers, then the changes. */
+  /** Starts Pinnace, then the well-behaved peers, then the configuration changes. */
   static async start(options: BenchOptions = {}): Promise<Bench> {
     await using opened = new AsyncDisposableStack();
     const pinnace = opened.use(await Pinnace.start(configuration(0, [], options), options));
@@ -96,12 +97,12 @@ export class Bench implements AsyncDisposable {
     return new Bench(pinnace, honest, options);
   }
 
-  /** Number of the revision that was written last. */
+  /** The last revision written. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** Runs a script that attacks the listener, to its end. */
+  /** Runs a script that attacks the listener and waits for it to exit. */
   async abuse(script: string, { seconds, seed, round }: ScenarioOptions): Promise<Finding> {
     const port = portOf(this.pinnace);
     await using process = node(script, { port, path: METHOD, seconds, seed });
@@ -116,7 +117,7 @@ export class Bench implements AsyncDisposable {
     };
   }
 
-  /** Lets Pinnace dial sinks that fail in every way, and looks at how soon it is back at each. */
+  /** Has Pinnace connect to failing sinks, and checks how soon it reconnects to each. */
   async hostileSinks({ seconds, seed, round }: ScenarioOptions): Promise<Finding> {
     this.#sinkPorts = freePorts(SINKS);
     await using stack = new AsyncDisposableStack();
@@ -128,8 +129,8 @@ export class Bench implements AsyncDisposable {
         objects.map(({ opened }) => opened).filter((at) => typeof at === "number")
       );
     await pause(seconds * 1000);
-    // A silent failure and the backoff after it can outlast a short round. Lateness is judged below.
-    await until("each sink is dialled again", () => opened().every((of) => of.length > 1), {
+    // A silent failure and its backoff can outlast a short round. Lateness is checked below.
+    await until("a reconnect to each sink", () => opened().every((of) => of.length > 1), {
       deadline: DIAL_BACKOFF.max,
     }).catch(() => {});
     this.#sinkPorts = [];
@@ -145,38 +146,38 @@ export class Bench implements AsyncDisposable {
     const ways = new Set(failures.map(({ how }) => how));
     const alive = this.#alive();
     return {
-      // A session is told of when it is over, so the last of a sink counts by its opening.
+      // A session is reported only when it ends, so count openings to include the last one.
       ok: alive && late.length === 0 && openings.every((of) => of.length > 1),
       what: `round ${round}: hostile sinks, seed ${seed}: ${sessions.flat().length} sessions, ` +
         `${failures.length} failures of ${ways.size} kinds, late: ${JSON.stringify(late)}, ` +
-        `dials: ${openings.map((of) => of.length).join(" ")}` +
+        `connections: ${openings.map((of) => of.length).join(" ")}` +
         `${alive ? "" : "; " + this.#end()}`,
     };
   }
 
-  /** Stops the changes and says what the honest peers saw of them. */
+  /** Stops the changes and checks that the well-behaved peers received all of them. */
   async verdicts(): Promise<Finding[]> {
     this.#stop.abort();
     await this.#ticking;
-    await this.#honest.reach(this.#revision).catch(() => {}); // who did not is named below
+    await this.#honest.reach(this.#revision).catch(() => {}); // lagging peers are reported below
     const stalled = {
       ok: this.#stalled === undefined && this.#alive(),
-      what: `a change every second: ${
+      what: `one change per second: ${
         this.#stalled ?? (this.#alive() ? "all published" : this.#end())
       }`,
     };
     return [stalled, await this.#honest.sawAll(this.#revision)];
   }
 
-  /** Judges the times from the writing of a revision to its arrival at each honest peer. */
+  /** Checks the latency from writing a revision to its arrival at each well-behaved peer. */
   latency({ short }: Pick<PartOptions, "short">): Finding {
     const most = short ? P99.short : P99.long;
     const took = this.#honest.delays(this.#written);
     const [p50, p99, worst] = [0.5, 0.99, 1].map((share) => quantile(took, share));
     return {
       ok: p99! <= most,
-      what: `from file to honest peer, ${took.length} times: median ${p50} ms, ` +
-        `p99 ${p99} ms (at most ${most}), slowest ${worst} ms`,
+      what: `file-to-peer latency, ${took.length} samples: median ${p50} ms, ` +
+        `p99 ${p99} ms (limit ${most}), max ${worst} ms`,
     };
   }
 
@@ -188,9 +189,9 @@ export class Bench implements AsyncDisposable {
   }
 
   /**
-   * A revision every second, until stopped or until Pinnace is gone. The next is written only once the
-   * last is published: on a busy machine two saves may become one load, and what was never published
-   * can be missed by nobody.
+   * Writes a revision every second until stopped or until Pinnace exits. Waits for each to be
+   * published first: on a busy machine two writes may be loaded as one, and the unpublished
+   * revision would count as missed.
    */
   async #tick(): Promise<void> {
     while (!this.#stop.signal.aborted && this.#alive()) {
@@ -220,7 +221,10 @@ export class Bench implements AsyncDisposable {
   }
 }
 
-/** `end`: when looking ended. A link that was not back by then is late as well, if its time was over. */
+/**
+ * Reports a late reconnect. `end` is the time observation stopped; a link that was still down then
+ * is late if its deadline had passed.
+ */
 function lateReturn(session: SinkSession, openings: readonly number[], end: number): string[] {
   if (session.failedAt === undefined) return [];
   const next = openings.find((at) => at > session.openedAt);
@@ -229,7 +233,9 @@ function lateReturn(session: SinkSession, openings: readonly number[], end: numb
   const backoff = backoffDelay(failures, 0, DIAL_BACKOFF);
   const took = (next ?? end) - session.failedAt;
   const inTime = took <= backoff + (session.visible ? BACK.visible : BACK.silent);
-  return inTime ? [] : [`${session.how}: ${next === undefined ? "never back in" : ""} ${took} ms`];
+  return inTime
+    ? []
+    : [`${session.how}: ${next === undefined ? "no reconnect within" : ""} ${took} ms`];
 }
 
 function configuration(n: number, sinkPorts: readonly number[], options: BenchOptions) {
@@ -246,22 +252,23 @@ function configuration(n: number, sinkPorts: readonly number[], options: BenchOp
     address: `127.0.0.1:${port}`,
     heartbeat: `${HEARTBEAT}s`,
   }));
-  // At debug level, the log of every abuse would fill this process.
+  // At debug level, the log lines caused by the attacks would exhaust this process's memory.
   return { services, sinks, log: { level: "info", format: "json" } };
 }
 
-/** Resident memory of a process. Bytes. */
+/** Returns the resident memory of a process in bytes. */
 export async function memoryOf(pid: number): Promise<number> {
   const status = await Deno.readTextFile(`/proc/${pid}/status`);
   return Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) * 1024;
 }
 
-/** How much memory may grow from the first round to a later one. */
+/** The factor by which memory may grow after the first round. */
 export const GROWTH = 1.3;
 
 /**
- * The least resident memory of a process within half a minute from five seconds on: what it needs, not
- * what it has not yet given back. Looks no further once it is within {@link GROWTH} of `first`. Bytes.
+ * Returns the lowest resident memory of a process, in bytes, between 5 and 30 seconds from now.
+ * This excludes memory that is not yet released. Returns early once it is within {@link GROWTH} of
+ * `first`.
  */
 export async function settledMemoryOf(pid: number, first = 0): Promise<number> {
   await pause(5000);
@@ -273,37 +280,35 @@ export async function settledMemoryOf(pid: number, first = 0): Promise<number> {
   return least;
 }
 
-/** Judges the settled memory of a process after each round. Bytes. */
+/** Checks the settled memory of a process after each round, given in bytes. */
 export function growthOf(name: string, rounds: readonly number[]): Finding {
   return {
     ok: rounds.every((bytes) => bytes <= GROWTH * rounds[0]!),
-    what: `${name}: memory after each round: ${
-      megabytes(rounds)
-    }; at most ${GROWTH} times the first`,
+    what: `${name}: memory after each round: ${megabytes(rounds)}; limit ${GROWTH} times the first`,
   };
 }
 
-/** Numbers of bytes, for a person. */
+/** Formats byte counts as megabytes. */
 export function megabytes(all: readonly number[]): string {
   return `${all.map((bytes) => Math.round(bytes / 1e6)).join(", ")} MB`;
 }
 
-/** The value that this share of all do not exceed; of none NaN, which is within no bound. */
+/** Returns the quantile `share` of the values. An empty list gives NaN, which fails every bound. */
 export function quantile(values: readonly number[], share: number): number {
   return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] ?? NaN;
 }
 
-/** The port where clients dial it. */
+/** Returns the port that serves clients. */
 export function portOf(pinnace: Pinnace): number {
   return Number(pinnace.address.split(":")[1]);
 }
 
-/** Starts honest peers that dial this port. */
+/** Starts well-behaved peers that connect to the port. */
 export function honestPeers(port: number, peers = 5): HonestPeers {
   return new HonestPeers(node("honest.mjs", { port, peers }));
 }
 
-/** Runs a script of this folder, with these options on its command line. */
+/** Runs a script from this directory with the options as command-line flags. */
 export function node(script: string, options: Readonly<Record<string, string | number>>): Process {
   const path = new URL(script, import.meta.url).pathname;
   const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, String(value)]);

@@ -1,7 +1,7 @@
-// deno-lint-ignore-file no-console -- a program that reports on standard output
+// deno-lint-ignore-file no-console -- this script reports on standard output
 /**
- * The chaos run: the program as its users run it, honest peers attached, a change every second, and
- * beside them peers, disks, networks and clocks that fail. docs/chaos.md says what each part checks.
+ * Runs the chaos tests: the real program, with well-behaved peers and a change every second, while
+ * other peers, disks, networks and clocks fail. docs/chaos.md describes each part.
  * Usage: chaos.ts [PART…] [--short] [--seed N] [--rounds N] [--seconds N]
  *
  * @module
@@ -57,12 +57,12 @@ function whole(name: "seed" | "rounds" | "seconds", least: number): number | und
   const text = values[name];
   if (text === undefined) return undefined;
   if (/^\d+$/.test(text) && Number(text) >= least) return Number(text);
-  misused(`--${name} is ${text}; give a whole number from ${least} on`);
+  misused(`invalid --${name} ${text}: expected an integer of at least ${least}`);
 }
 
 const known = Object.keys(PARTS);
 const unknown = positionals.find((name) => !known.includes(name));
-if (unknown !== undefined) misused(`there is no part ${unknown}; there are ${known.join(", ")}`);
+if (unknown !== undefined) misused(`unknown part ${unknown}; available: ${known.join(", ")}`);
 const options: PartOptions = {
   short: values.short,
   seed: whole("seed", 0) ?? Date.now() % 1_000_000,
@@ -81,7 +81,7 @@ for (const name of positionals.length > 0 ? positionals : known) {
   try {
     for await (const finding of PARTS[name]!(options)) report(finding);
   } catch (error) {
-    report({ ok: false, what: Deno.inspect(error) }); // the other parts still have something to say
+    report({ ok: false, what: Deno.inspect(error) }); // continue with the other parts
   }
   console.log(`     ${name} took ${Math.round((performance.now() - began) / 1000)} s`);
 }

@@ -1,6 +1,6 @@
 /**
- * The clock of real processes is set forwards and backwards while they run, by libfaketime. As when a
- * machine's clock is set, the monotonic one goes on.
+ * Steps the wall clock of running processes forwards and backwards with libfaketime. The monotonic
+ * clock is unaffected, as on a real machine.
  *
  * @module
  */
@@ -12,26 +12,26 @@ import { type ProxiedBench, startProxiedBench } from "./proxied_bench.ts";
 const HOUR = 3600;
 const YEAR = 365 * 24 * HOUR;
 
-/** What the clock is ahead of the true time, one after the other. Seconds. */
+/** Successive offsets from the real time, in seconds. */
 const OFFSETS = {
   short: [YEAR, -HOUR],
   long: [120, -120, HOUR, -HOUR, YEAR, -YEAR, 20 * YEAR, -40 * YEAR, 0],
 };
 
-/** More than anything takes here, and less than any jump. Seconds. */
+/** Tolerance in seconds: longer than any operation here, and shorter than any jump. */
 const SLACK = 30;
 
-/** How long the receiver keeps a source that is away. Seconds. */
+/** Seconds for which the receiver keeps a disconnected source. */
 const KEEP = 2;
 
-/** The clock of all processes that are started with its environment. */
+/** The clock of every process started with `env`. */
 interface SettableClock extends Disposable {
   readonly env: Readonly<Record<string, string>>;
-  /** Sets it so many seconds ahead of the true time. */
+  /** Sets the clock `offset` seconds ahead of the real time. */
   set(offset: number): void;
 }
 
-/** Sets the clock again and again; says what had to hold. */
+/** Steps the clock repeatedly and yields the results of the checks. */
 export async function* clockJumps(
   { short, seed, seconds = short ? 1 : 15 }: PartOptions,
 ): AsyncIterable<Finding> {
@@ -44,21 +44,24 @@ export async function* clockJumps(
     yield await jump(site, clock, offset);
     await pause(seconds * 1000);
   }
-  yield { ok: dialled() === before, what: `links dialled anew: ${dialled() - before}` };
+  yield { ok: dialled() === before, what: `reconnects: ${dialled() - before}` };
   yield await expiry(site, clock);
   yield* await site.bench.verdicts();
   yield site.bench.latency({ short });
   yield await restart(site, clock);
 }
 
-/** Jumps while pushes wait for their ACKs, so that something is being timed. */
+/** Steps the clock while pushes await their ACKs, so that a measurement spans the jump. */
 async function jump(site: ProxiedBench, clock: SettableClock, offset: number): Promise<Finding> {
   const { pinnace } = site.bench;
   const { proxy } = site.links.find(({ name }) => name === "clients")!;
   const unacked = async () => (await pinnace.metrics()).sum("pinnace_unacked_age_seconds");
   proxy.fault = "frozen";
   const last = site.bench.revision;
-  await until("a push waits", async () => site.bench.revision > last + 1 && await unacked() > 0);
+  await until(
+    "an unacknowledged push",
+    async () => site.bench.revision > last + 1 && await unacked() > 0,
+  );
   clock.set(offset);
   const age = await unacked();
   proxy.fault = undefined;
@@ -67,40 +70,43 @@ async function jump(site: ProxiedBench, clock: SettableClock, offset: number): P
   const { snapshot } = await pinnace.status() as Status;
   const mean = metrics.sum("pinnace_ack_latency_seconds_sum") /
     metrics.sum("pinnace_ack_latency_seconds_count");
-  // That these follow the clock also proves that it was set.
+  // These timestamps follow the fake clock, which also proves that the jump took effect.
   const ago = [
     Date.parse(snapshot!.publishedAt) / 1000,
     metrics.sum("pinnace_snapshot_published_time_seconds"),
   ].map((at) => Date.now() / 1000 + offset - at);
   return {
     ok: age > 0 && [age, mean, ...ago].every((one) => Math.abs(one) < SLACK),
-    what: `clock off by ${offset} s: changes arrive; a push that waited is ${age} s old, ` +
-      `ACKs take ${mean.toFixed(2)} s; by status and metric the last change was ` +
+    what: `clock offset ${offset} s: changes arrive; unacknowledged push age ${age} s, ` +
+      `mean ACK latency ${mean.toFixed(2)} s; status and metrics date the last change ` +
       `${ago.map((one) => one.toFixed(1)).join(" and ")} s ago`,
   };
 }
 
-/** A wait that began before the clock is set back ends in its time. */
+/** Checks that a timer started before a backward jump still fires on time. */
 async function expiry(site: ProxiedBench, clock: SettableClock): Promise<Finding> {
   const source = async () => (await site.receiver.status() as Status).sources[0];
   const began = performance.now();
   site.fail("cut");
-  await until("the source is away", async () => (await source())?.state !== "connected");
+  await until("the source disconnects", async () => (await source())?.state !== "connected");
   clock.set(-2 * YEAR);
-  await until("a source is forgotten though the clock was set back", async () => !await source());
+  await until("the source expires despite the backward jump", async () => !await source());
   const took = (performance.now() - began) / 1000;
   return {
     ok: took >= KEEP && took < SLACK,
-    what: `set back: a source that is kept for ${KEEP} s is forgotten ${
+    what: `backward jump: a source with keep ${KEEP} s expired ${
       took.toFixed(1)
-    } s after the cut`,
+    } s after disconnecting`,
   };
 }
 
-/** The snapshots saved last bear the earliest dates, and all are of the future. */
+/** Checks a restart when the newest snapshots have the earliest timestamps, all in the future. */
 async function restart({ bench }: ProxiedBench, clock: SettableClock): Promise<Finding> {
   const { pinnace, revision } = bench;
-  await until("all is saved", async () => (await pinnace.status() as Status).snapshot?.saved);
+  await until(
+    "the snapshot is saved",
+    async () => (await pinnace.status() as Status).snapshot?.saved,
+  );
   await pinnace.kill();
   await pinnace.write({ services: [], broken: true });
   clock.set(-3 * YEAR);
@@ -110,8 +116,7 @@ async function restart({ bench }: ProxiedBench, clock: SettableClock): Promise<F
   const [served] = await peer.newest();
   return {
     ok: served === revision,
-    what:
-      `killed, set back, started from the store alone: serves revision ${served} of ${revision}`,
+    what: `restart from the store after a backward jump: serves revision ${served} of ${revision}`,
   };
 }
 
@@ -133,13 +138,13 @@ async function settableClock(): Promise<SettableClock> {
   return { env, set, [Symbol.dispose]: () => Deno.removeSync(file) };
 }
 
-/** Where the library for programs with threads is: its own command knows. */
+/** Asks the faketime command for the path of its thread-safe library. */
 async function libfaketime(): Promise<string> {
   try {
     const args = ["-m", "-f", "+0", "printenv", "LD_PRELOAD"];
     const { stdout } = await new Deno.Command("faketime", { args }).output();
     return new TextDecoder().decode(stdout).trim();
   } catch (cause) {
-    throw new Error("faketime cannot be run; install it (apt-get install faketime)", { cause });
+    throw new Error("cannot run faketime; install it (apt-get install faketime)", { cause });
   }
 }

@@ -1,8 +1,8 @@
-// deno-lint-ignore-file no-console -- a program of its own, whose output is the console
+// deno-lint-ignore-file no-console -- this script reports on standard output
 /**
- * The crash run: the program is killed with SIGKILL again and again, at any moment, while its files
- * change. Whatever it serves first after that was configured as it is, and is never older than what a
- * peer had ACKed. Half of the starts find a broken configuration, so that only the store can serve.
+ * Crash test: kills Pinnace with SIGKILL at random times while its files change. The first snapshot
+ * served after a restart must be a complete revision, and no older than one that a peer ACKed. Half
+ * of the restarts have a broken configuration and must serve from the store.
  * Usage: crash.ts [--kills N] [--seed N]
  *
  * @module
@@ -19,20 +19,19 @@ import { runAdsClient } from "./ads_client.ts";
 import type { Finding } from "./bench.ts";
 import { History, servicesOf } from "./crash_history.ts";
 
-/** How often, and with which seed. */
 export interface CrashOptions {
   readonly kills: number;
   readonly seed: number;
 }
 
-/** The first push after a start must come within this. Milliseconds. */
+/** Deadline for the first push after a start, in milliseconds. */
 const START_WITHIN = 30_000;
 
-/** Kills `kills` times; says what came of it. */
+/** Kills Pinnace `kills` times and returns the result. */
 export async function crashScenario({ kills, seed }: CrashOptions): Promise<Finding> {
   const run = await CrashRun.prepare(seed);
   try {
-    // After a few there is nothing more to learn, and what waits in vain takes long.
+    // Stop after a few violations: more add no information, and timeouts are slow.
     for (let life = 1; life <= kills && run.violations < 5; life++) await run.live(life);
     return run.verdict();
   } finally {
@@ -40,14 +39,14 @@ export async function crashScenario({ kills, seed }: CrashOptions): Promise<Find
   }
 }
 
-/** What one life of the program is to be. */
+/** The plan for one run of the process. */
 interface Plan {
   readonly name: string;
-  /** Whether the configuration is broken when the program starts. */
+  /** Whether the configuration is broken at startup. */
   readonly broken: boolean;
-  /** Kill so long after the start, come what may, or, undefined, after the first ACK. Milliseconds. */
+  /** Milliseconds from the start to the kill. If undefined, the kill follows the first ACK. */
   readonly early: number | undefined;
-  /** Time from the first ACK to the kill. Milliseconds. */
+  /** Milliseconds from the first ACK to the kill. */
   readonly late: number;
 }
 
@@ -75,12 +74,12 @@ class CrashRun {
     return new CrashRun(await Deno.makeTempDir({ prefix: "pinnace-crash-" }), seed);
   }
 
-  /** Promises broken so far. */
+  /** The number of violations so far. */
   get violations(): number {
     return this.#history.violations.length;
   }
 
-  /** One life: start, serve while the configuration changes, be killed. */
+  /** Starts the process, lets it serve while the configuration changes, and kills it. */
   async live(number: number): Promise<void> {
     this.#lives = number;
     const plan = this.#plan(number);
@@ -114,8 +113,8 @@ class CrashRun {
   #plan(number: number): Plan {
     const broken = number > 1 && this.#random() < 0.5;
     const early = number > 1 && this.#random() < 0.2 ? this.#random() * 2000 : undefined;
-    const name = `life ${number}${broken ? " (configuration broken)" : ""}`;
-    // A patch is the third save of a life at the earliest, which a slow machine needs time to reach.
+    const name = `run ${number}${broken ? " (broken configuration)" : ""}`;
+    // A patch is written on the third save at the earliest, so allow time for a slow machine.
     const least = number % 10 === 0 ? 1_500 : 0;
     return { name, broken, early, late: least + this.#random() * 500 };
   }
@@ -127,7 +126,7 @@ class CrashRun {
   }
 
   async #untilKill({ name, early, late }: Plan, acked: Promise<void>, program: Process) {
-    const ended = program.expect("it ends", () => program.ended !== undefined, {
+    const ended = program.expect("the process exits", () => program.ended !== undefined, {
       deadline: START_WITHIN + 5_000,
     }).then(() => "ended" as const, () => "late" as const);
     if (early !== undefined) {
@@ -145,11 +144,13 @@ class CrashRun {
         );}
     }
     if (program.ended !== undefined) {
-      this.#history.violations.push(`${name}: it ended by itself; ${program.describe()}`);
+      this.#history.violations.push(`${name}: exited unexpectedly; ${program.describe()}`);
     }
   }
 
-  /** Another revision every few milliseconds; where the configuration is broken, from the first ACK on. */
+  /**
+   * Writes a revision every few milliseconds. With a broken configuration, waits for the first ACK.
+   */
   async #keepWriting(acked: Promise<void>, { broken }: Plan, signal: AbortSignal): Promise<void> {
     if (broken) await Promise.race([acked, aborted(signal)]);
     while (!signal.aborted) {
@@ -170,7 +171,7 @@ class CrashRun {
   async #replace(config: Readonly<Record<string, unknown>>): Promise<void> {
     const text = dump({
       listen: [{ address: this.#address }],
-      admin: false, // nobody asks; and its default port may be taken
+      admin: false, // unused, and its default port may be taken
       push: { quiet: "5ms", max: "20ms" },
       log: { level: "info", format: "json" },
       ...config,
@@ -183,7 +184,7 @@ class CrashRun {
     return `${this.folder}/pinnace.yaml`;
   }
 
-  /** What the killed program left behind. */
+  /** Inspects the log and the store of the killed process. */
   async #look({ broken, name }: Plan, program: Process): Promise<void> {
     if (broken && this.#history.seen !== undefined) this.#fromStoreAlone++;
     for (const line of program.text) {
@@ -206,13 +207,12 @@ class CrashRun {
     return {
       ok: violations.length === 0 && acks > this.#lives && this.#fromStoreAlone > 0 &&
         this.#patches > 0,
-      what:
-        `${this.#lives} kills (${this.#early} at any moment of the start): ${written} revisions ` +
+      what: `${this.#lives} kills (${this.#early} during startup): ${written} revisions ` +
         `written, ${acks} ACKed, ${starts.length} starts served (${this.#fromStoreAlone} from the ` +
-        `store alone, ${ahead} with more than was ACKed), first push after ${median} ms ` +
-        `(${starts[0]} to ${starts.at(-1)}); ${this.#leftovers} unfinished files left; ` +
-        `${this.#patches} kills left a patch as the newest; ` +
-        `${this.#saved} published saved, ${this.#unsaved} before that` +
+        `store only, ${ahead} newer than the last ACK), first push after ${median} ms ` +
+        `(${starts[0]} to ${starts.at(-1)}); ${this.#leftovers} temporary files left; ` +
+        `${this.#patches} kills left a patch as the newest file; ` +
+        `${this.#saved} snapshots published after saving, ${this.#unsaved} before` +
         violations.slice(0, 5).map((violation) => `\n     ${violation}`).join(""),
     };
   }
@@ -222,7 +222,7 @@ async function namesIn(folder: string): Promise<string[]> {
   try {
     return await Array.fromAsync(Deno.readDir(folder), ({ name }) => name);
   } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return []; // killed before it was made
+    if (error instanceof Deno.errors.NotFound) return []; // killed before it was created
     throw error;
   }
 }
@@ -233,7 +233,7 @@ function aborted(signal: AbortSignal): Promise<void> {
   );
 }
 
-/** Numbers from 0 to 1, the same for the same seed (mulberry32). */
+/** Returns a seeded generator of numbers in [0, 1) (mulberry32). */
 export function randomOf(seed: number): () => number {
   let state = seed | 0;
   return () => {

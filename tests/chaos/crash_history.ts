@@ -1,20 +1,19 @@
 /**
- * What was written, seen and ACKed over all lives of a program that is killed again and again, and what
- * of it broke a promise.
+ * Tracks the revisions written, received and ACKed across restarts, and records violations.
  *
  * @module
  */
 import type { Held } from "./ads_client.ts";
 
-/** A service as it is written in the configuration. */
+/** A service in configuration syntax. */
 export type ServiceConfig = Readonly<Record<string, unknown>>;
 
-/** Services of a revision: their number changes with it, so that a mixture of two is seen. */
+/** The number of services varies with the revision, so that a mix of two revisions is detected. */
 function serviceCount(revision: number): number {
   return 20 + revision % 5;
 }
 
-/** Services that do not change, and make a snapshot so large that it is saved as a patch. */
+/** Constant services that make a snapshot large enough to be saved as a patch. */
 const BALLAST = Array.from({ length: 4 }, (_, i) => ({
   name: `ballast-${i}`,
   annotations: { ballast: "x".repeat(60_000) },
@@ -22,12 +21,12 @@ const BALLAST = Array.from({ length: 4 }, (_, i) => ({
   endpoints: ["192.0.2.200"],
 }));
 
-/** Comes and goes, so that kills meet whole files, patches, and the way from one to the other. */
+/** Toggles the ballast, so that kills hit full files, patches and the transitions between them. */
 function ballastOf(revision: number): typeof BALLAST {
   return revision % 200 < 100 ? BALLAST : [];
 }
 
-/** The services of a configuration of this revision. */
+/** Returns the services of a revision. */
 export function servicesOf(revision: number): readonly ServiceConfig[] {
   const changing = Array.from({ length: serviceCount(revision) }, (_, i) => ({
     name: `service-${i}`,
@@ -37,7 +36,7 @@ export function servicesOf(revision: number): readonly ServiceConfig[] {
   return [...changing, ...ballastOf(revision)];
 }
 
-/** The revision that exactly this content is; undefined where it is none. */
+/** Returns the revision that has exactly this content, or undefined if there is none. */
 function revisionOf(held: Held): number | undefined {
   const label = held.get("default/service-0");
   const revision = Number(label?.slice(1));
@@ -50,45 +49,45 @@ function revisionOf(held: Held): number | undefined {
   return isWhole ? revision : undefined;
 }
 
-/** Judges every push against all that came before. */
+/** Checks each push against the earlier ones. */
 export class History {
-  /** Newest revision written to the configuration. */
+  /** The newest revision written to the configuration. */
   written = 0;
-  /** Newest revision that the peer ACKed, in any life. */
+  /** The newest revision ACKed in any run. */
   acked = -1;
-  /** ACKs over all lives. */
+  /** The number of ACKs across all runs. */
   acks = 0;
-  /** Newest revision seen in this life. */
+  /** The newest revision received in this run. */
   seen: number | undefined;
   readonly violations: string[] = [];
-  /** Lives whose first push was newer than the last ACK: saved, not yet ACKed. */
+  /** The number of runs whose first push was newer than the last ACK (saved but not yet ACKed). */
   ahead = 0;
 
-  /** Another life begins. */
+  /** Starts a new run. */
   begin(): void {
     this.seen = undefined;
   }
 
-  /** Takes a push; `life` names the life in what is said of it. */
+  /** Records a push. `life` names the run in violation messages. */
   push(held: Held, life: string): void {
     const revision = revisionOf(held);
     if (revision === undefined || revision > this.written) {
       const labels = [...new Set(held.values())].slice(0, 5);
-      this.#violation(`${life}: ${held.size} resources of ${labels} were never configured`);
+      this.#violation(`${life}: ${held.size} resources labelled ${labels} match no revision`);
       return;
     }
     if (this.seen === undefined) {
       if (revision < this.acked) {
-        this.#violation(`${life}: began with r${revision}, older than r${this.acked}, ACKed`);
+        this.#violation(`${life}: started at r${revision}, but r${this.acked} was ACKed`);
       }
       if (revision > this.acked) this.ahead++;
     } else if (revision < this.seen) {
-      this.#violation(`${life}: went back from r${this.seen} to r${revision}`);
+      this.#violation(`${life}: regressed from r${this.seen} to r${revision}`);
     }
     this.seen = revision;
   }
 
-  /** The last push was ACKed. */
+  /** Records the ACK of the last push. */
   ack(): void {
     this.acks++;
     this.acked = Math.max(this.acked, this.seen ?? -1);

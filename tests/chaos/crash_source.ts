@@ -1,6 +1,6 @@
 /**
- * A source that dials a ResourceSink again and again, and pushes another revision of its set at each
- * ACK: the first of them in full, or, where the sink holds some already, only what changed.
+ * An MCP source that keeps reconnecting to a ResourceSink and pushes a new revision after each ACK.
+ * Pushes are incremental if the sink already has resources.
  *
  * @module
  */
@@ -18,23 +18,25 @@ const METHOD = "/istio.mcp.v1alpha1.ResourceSink/EstablishResourceStream";
 const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 const TRIGGER = "$triggerCollection";
 
-/** A stream on which nothing happened for so long is opened anew. Milliseconds. */
+/** Milliseconds of silence after which a stream is reopened. */
 const PATIENCE = 3_000;
 
-/** Names of the resources of a revision: their number changes with it, so that a mixture of two is seen. */
+/**
+ * Returns the resource names of a revision. Their number varies, so that a mix of two revisions is
+ * detected.
+ */
 export function namesOf(source: string, revision: number): string[] {
   return Array.from({ length: 20 + revision % 5 }, (_, i) => `${source}/service-${i}`);
 }
 
-/** What a source does with what it is told. */
 export interface CrashSourceHooks {
-  /** Gives the next revision, which is about to be pushed. */
+  /** Returns the next revision to push. */
   next(): number;
-  /** This revision was ACKed. */
+  /** Called when a revision is ACKed. */
   acked(revision: number): void;
-  /** The sink says what it holds: names with revisions, as they were told; undefined: it asks for all. */
+  /** Called with the sink's initial resource versions, or undefined if it requests everything. */
   asked(held: ReadonlyMap<string, string> | undefined): void;
-  /** A push was refused, or the stream ended with an error. */
+  /** Called when a push is rejected or the stream ends with an error. */
   failed(message: string): void;
 }
 
@@ -58,7 +60,7 @@ export async function runCrashSource(
 class Pushing {
   readonly #name: string;
   readonly #hooks: CrashSourceHooks;
-  /** What the sink holds, as far as it said or ACKed. */
+  /** The sink's resource versions, from its initial request and its ACKs. */
   #held = new Map<string, string>();
   #pending: { readonly nonce: string; readonly revision: number } | undefined;
   #nonces = 0;
@@ -100,7 +102,7 @@ class Pushing {
 
   #take(stream: Stream, request: RequestResources): void {
     const { collection, responseNonce, errorDetail, initialResourceVersions } = request;
-    if (collection !== COLLECTION) return; // the trigger's answer, and what we do not have
+    if (collection !== COLLECTION) return; // the trigger's ACK, or another collection
     if (responseNonce === "") {
       this.#held = new Map(Object.entries(initialResourceVersions));
       this.#hooks.asked(request.incremental ? this.#held : undefined);

@@ -1,9 +1,8 @@
 /**
- * Faults of disks at every call: a life of the program that saves, loads and removes is lived again and
- * again, and each time another call to the disk fails (a write after its first half), hangs, or is the
- * last one before a crash. Whatever
- * happens, the program goes on serving; and the next start finds what was last promised to be saved, or
- * something newer, never nothing and never damage.
+ * Disk fault injection. Repeats a run that saves, loads and prunes, and each time a different file
+ * system call fails (a write fails halfway), hangs, or is the last before a crash. Pinnace must
+ * keep serving, and the next start must find the last snapshot reported as saved, or a newer one,
+ * undamaged.
  *
  * @module
  */
@@ -15,29 +14,27 @@ import type { Finding } from "./bench.ts";
 import { DiskLife, PLACE, snapshotAt, sourceAt, type StoreProgress } from "./disk_life.ts";
 import { seeded } from "./random.mjs";
 
-/** How thoroughly to look. */
 export interface DiskFaultOptions {
   readonly seed: number;
-  /** States that a loss of power may leave, looked at after each life. */
+  /** The number of power-loss states to check after each run. */
   readonly states: number;
-  /** Changes in each life. */
+  /** The number of changes in each run. */
   readonly changes: number;
-  /** Only every so many calls get a fault; default 1: each of them. */
+  /** Injects a fault at every nth call only. Defaults to 1. */
   readonly every?: number;
-  /** A flush that does nothing, though it says so: this must be found out. */
+  /** A flush operation that reports success without flushing, which the test must detect. */
   readonly lie?: SimulatedDisk["lie"];
 }
 
-/** What was looked at. */
 export interface DiskFaultReport {
-  /** Calls to the disk in a life without faults. */
+  /** The number of file system calls in a run without faults. */
   readonly calls: number;
   readonly lives: number;
-  /** States of the disk that a start was tried on. */
+  /** The number of disk states on which a restart was tried. */
   readonly starts: number;
 }
 
-/** The revision that the disk holds before the life that has the fault. */
+/** The revision on disk before the run with the fault. */
 const BEFORE = 2;
 
 const CODES = {
@@ -47,15 +44,15 @@ const CODES = {
   EROFS: () => coded(new Error("Read-only file system (os error 30)"), "EROFS"),
 };
 
-/** Operations that change the disk: they alone fail for want of room, or where it may only be read. */
+/** Operations that modify the disk. Only these fail with ENOSPC or EROFS. */
 const CHANGES = new Set(["makeFolder", "create", "append", "write", "sync", "rename", "remove"]);
 
-/** A fault as it is planted: at the `at`th call, from 1 on. */
+/** A fault that is injected at call number `at`, counting from 1. */
 interface Planted {
   readonly name: string;
-  /** Whether the process is gone from that call on. */
+  /** Whether the process dies at that call. */
   readonly crashes?: boolean;
-  /** Whether the fault is over after that call. */
+  /** Whether only that call fails. */
   readonly once?: boolean;
   readonly plant: (at: number) => Fault;
 }
@@ -74,7 +71,7 @@ function faults(): Planted[] {
         }),
     });
     planted.push({
-      name: `${code} from then on`,
+      name: `${code} persistently`,
       plant: (at) =>
         counted((count, operation) => {
           if (count >= at && fails(operation)) throw error();
@@ -82,21 +79,23 @@ function faults(): Planted[] {
     });
   }
   planted.push({
-    name: "a hang",
+    name: "hang",
     plant: (at) => counted((count) => count === at ? new Promise(() => {}) : undefined),
   });
   planted.push({
-    name: "a crash",
+    name: "crash",
     crashes: true,
     plant: (at) =>
       counted((count) => {
-        if (count > at) throw new Error("the process is gone");
+        if (count > at) throw new Error("the process has crashed");
       }),
   });
   return planted;
 }
 
-/** Lives every life; throws where one breaks a promise, with what leads there. */
+/**
+ * Runs every fault at every call. Throws on the first violation, naming the fault, call and seed.
+ */
 export async function exploreDiskFaults(options: DiskFaultOptions): Promise<DiskFaultReport> {
   const prepared = await prepare();
   const calls = await countCalls(prepared, options.changes);
@@ -116,20 +115,19 @@ export async function exploreDiskFaults(options: DiskFaultOptions): Promise<Disk
   return { calls, lives, starts };
 }
 
-/** The same as one thing that has to hold, for the chaos run. */
+/** Runs {@link exploreDiskFaults} as one check of the chaos run. */
 export async function diskFaults(options: DiskFaultOptions): Promise<Finding> {
   try {
     const { calls, lives, starts } = await exploreDiskFaults(options);
-    const what =
-      `disk faults: ${lives} lives, a fault at each of ${calls} calls, ${starts} starts ` +
-      `after them: each change served, nothing lost, nothing damaged`;
+    const what = `disk faults: ${lives} runs with faults at ${calls} calls, ${starts} restarts: ` +
+      "every change served, no data lost or corrupted";
     return { ok: true, what };
   } catch (error) {
     return { ok: false, what: `disk faults: ${error instanceof Error ? error.message : error}` };
   }
 }
 
-/** A disk with a store that holds {@link BEFORE}, all of it flushed. */
+/** Returns a fully flushed disk whose store contains revision {@link BEFORE}. */
 async function prepare(): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const nothing = { saved: -1, begun: -1 };
@@ -140,12 +138,12 @@ async function prepare(): Promise<SimulatedDisk> {
   return disk;
 }
 
-/** A copy of the disk for another life, and that life. */
+/** Copies the disk and starts a run on the copy. */
 function begin(
   prepared: SimulatedDisk,
   { fault, lie }: { readonly fault: Fault; readonly lie: SimulatedDisk["lie"] },
 ): [SimulatedDisk, DiskLife] {
-  const disk = prepared.afterPowerLoss(() => 0); // all is flushed: nothing is lost
+  const disk = prepared.afterPowerLoss(() => 0); // everything is flushed, so nothing is lost
   disk.fault = fault;
   disk.lie = lie;
   const before = { saved: BEFORE, begun: BEFORE };
@@ -164,7 +162,7 @@ async function liveThrough(life: DiskLife, changes: number, isOver: () => boolea
   for (let i = 1; i <= changes && !isOver(); i++) await life.change(BEFORE + i);
 }
 
-/** One life with one fault, and the starts after it; gives their number. */
+/** Performs one run with one fault, then checks the restarts. Returns their number. */
 async function live(
   prepared: SimulatedDisk,
   { fault: { crashes, once, plant }, at }: { readonly fault: Planted; readonly at: number },
@@ -183,54 +181,68 @@ async function live(
   await life.drop();
   const random = seeded(seed + at);
   for (let state = 0; state < states; state++) {
-    // The first two are all or nothing; the others anything.
+    // The first two states keep all or none of the unflushed data; the rest are random.
     const choose = (count: number) =>
       state === 0 ? 0 : state === 1 ? count - 1 : random.below(count);
     await check(disk.afterPowerLoss(choose), progress);
   }
-  await check(disk.afterKill(), progress); // last: it writes to the very disk
+  await check(disk.afterKill(), progress); // last, because it modifies the original disk
   return states + 1;
 }
 
-/** A single failure is made good by itself: then what is served is promised, whatever was promised before. */
+/**
+ * Checks that the store recovers from a single failure, after which the served revision must be on
+ * disk.
+ */
 async function expectRecovery(life: DiskLife): Promise<void> {
   if (life.restored === undefined || life.restored < BEFORE - 1) {
-    throw new Error(`the start served ${life.restored}, where ${BEFORE} was stored`);
+    throw new Error(`served revision ${life.restored} at startup, but ${BEFORE} was stored`);
   }
   await life.rest(120_000);
-  if (life.trouble !== undefined) throw new Error(`it is still told: ${life.trouble.message}`);
-  if (!life.durable) throw new Error("the store is in memory still");
+  if (life.trouble !== undefined) {
+    throw new Error(`the store still reports: ${life.trouble.message}`);
+  }
+  if (!life.durable) throw new Error("the store is still in memory only");
   const { snapshots, sets } = life.progress;
   [snapshots.saved, sets.saved] = [snapshots.begun, sets.begun];
 }
 
-/** Starts on what is left: it has to hold what was promised, undamaged, and take more. */
+/**
+ * Restarts on the remaining files. They must be undamaged, contain everything reported as saved,
+ * and accept further saves.
+ */
 async function check(files: SimulatedDisk, { snapshots, sets }: StoreProgress): Promise<void> {
   const { signal } = new AbortController();
   await using store = await FileStore.open(PLACE, { files, now: () => 0 });
   const found = (await store.load())?.snapshot;
   const allowed = range(snapshots.saved, snapshots.begun);
   if (found === undefined || !allowed.some((r) => snapshotAt(r).id === found.id)) {
-    throw new Error(`the start serves ${found?.id ?? "nothing"}, none of ${allowed}`);
+    throw new Error(`the restart serves ${found?.id ?? "nothing"}, expected one of ${allowed}`);
   }
   await using sources = await FileSourceStore.open(PLACE, { files });
   const [source, ...more] = (await sources.load()).map((one) => JSON.stringify(contentOf(one)));
   const expected = range(sets.saved, sets.begun);
   const holds = expected.some((r) => JSON.stringify(contentOf(sourceAt(r))) === source);
-  if (!holds || more.length > 0) throw new Error(`the source's set is none of ${expected}`);
+  if (!holds || more.length > 0) {
+    throw new Error(`the source's resources match none of revisions ${expected}`);
+  }
   const wrong = [...store.findings(), ...sources.findings()]
     .filter(({ rule }) => rule !== "store/unfinished");
-  if (wrong.length > 0) throw new Error(`a start finds ${wrong.map((w) => w.message).join("; ")}`);
+  if (wrong.length > 0) {
+    throw new Error(`findings at restart: ${wrong.map((w) => w.message).join("; ")}`);
+  }
   const next = snapshotAt(snapshots.begun + 1);
   await store.save(next, { signal });
-  if ((await store.load())?.snapshot.id !== next.id) throw new Error("nothing more can be saved");
+  if ((await store.load())?.snapshot.id !== next.id) {
+    throw new Error("cannot save after the restart");
+  }
 }
 
 function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i);
 }
 
-/** A fault that is told how many calls there were, this one included. */
+/** Wraps a fault so that it receives the call count, including the current call. */
 function counted(fault: (count: number, operation: string) => void | Promise<void>): Fault {
   let count = 0;
   return (operation) => fault(++count, operation);

@@ -1,6 +1,6 @@
 /**
- * A life of the program as far as disks know it: both halves of its store, watched, and what saves into
- * them; on a simulated disk, by a clock that stands until it is moved.
+ * The parts of Pinnace that use the disk (the snapshot store, the source store, the store watch and
+ * their writers), running on a simulated disk with a fake clock.
  *
  * @module
  */
@@ -24,35 +24,35 @@ import { loadOf } from "../publish/loads.ts";
 import type { SimulatedDisk } from "../store/simulated_disk.ts";
 import { snapshotOf } from "../snapshot/snapshots.ts";
 
-/** Where the store is. */
+/** The store directory. */
 export const PLACE = "/var/store";
 
-/** Snapshots kept, so few that each save has to remove one. */
+/** The number of snapshots kept, so low that every save prunes one. */
 const KEEP = 2;
 
-/** A change is served within this, whatever the disk does. Milliseconds. */
+/** Milliseconds within which a change must be served, regardless of disk faults. */
 const SERVED_WITHIN = 300;
 
-/** How far something got, as numbers of revisions; -1: nowhere. */
+/** Save progress as revision numbers; -1 means none. */
 export interface Progress {
-  /** The newest that is promised to be found. */
+  /** The newest revision that must survive a restart. */
   saved: number;
-  /** The newest that may be found. */
+  /** The newest revision that may survive a restart. */
   begun: number;
 }
 
-/** How far both halves of a store got. */
+/** Save progress of the snapshot store and the source store. */
 export interface StoreProgress {
   readonly snapshots: Progress;
   readonly sets: Progress;
 }
 
-/** What is served at this revision. */
+/** Returns the snapshot of a revision. */
 export const snapshotAt: (revision: number) => Snapshot = remembered((revision) =>
   snapshotOf({ "a/b": String(revision), "a/same": "same" })
 );
 
-/** What the source gives at this revision. Every fifth is too large to be appended. */
+/** Returns the source's resources at a revision. Every fifth is too large to be appended. */
 export const sourceAt: (revision: number) => StoredSource = remembered((revision) => {
   const text = String(revision).padEnd(revision % 5 === 4 ? 100_000 : 1, "x");
   return stored("edge", { "a/b": text, [`a/${revision % 3}`]: "y" });
@@ -75,14 +75,17 @@ const freeLock: typeof lockStore = () =>
     [Symbol.asyncDispose]: () => Promise.resolve(),
   });
 
-/** A process that serves, saves and looks after its store. It is dropped, as by a kill, not disposed. */
+/**
+ * A simulated process that serves, saves and watches its store. It is dropped as if killed, not
+ * disposed.
+ */
 export class DiskLife {
   readonly clock = new FakeClock();
   readonly cache = new SnapshotCache();
   readonly progress: StoreProgress;
-  /** Why nothing can be saved, as the watch last said. */
+  /** The last problem that the store watch reported. */
   trouble: StoreTrouble | undefined;
-  /** Revision that was served from the store; undefined: none. */
+  /** The revision served from the store, if any. */
   restored: number | undefined;
   readonly #disk: SimulatedDisk;
   readonly #end = new AbortController();
@@ -94,22 +97,22 @@ export class DiskLife {
   readonly #numbers = new Map<SourceSet, number>();
   #isOpen = false;
 
-  /** `progress` is what the disk holds already, and is kept up to date. */
+  /** `progress` describes the current disk content, and is updated in place. */
   constructor(disk: SimulatedDisk, progress: StoreProgress) {
     this.#disk = disk;
     this.progress = progress;
     this.#publisher = this.#open();
   }
 
-  /** Whether the store is one that a restart finds. */
+  /** Whether the store survives a restart. */
   get durable(): boolean {
     return this.#opened.store.durable && this.#sources.durable;
   }
 
-  /** Opens the store, serves what it has; the disk is not waited for longer than the program waits. */
+  /** Opens the store and serves its content, with the same disk timeouts as the real program. */
   async start(): Promise<void> {
     for (let waited = 0; !this.#isOpen && waited < 20; waited++) await this.clock.advance(10_000);
-    if (!this.#isOpen) throw new Error("the start waits for the disk for ever");
+    if (!this.#isOpen) throw new Error("startup is blocked on the disk");
   }
 
   async #open(): Promise<Publisher> {
@@ -146,7 +149,7 @@ export class DiskLife {
     return publisher;
   }
 
-  /** What a change brings about: it is published, the source's set saved. Fails unless it is served in time. */
+  /** Publishes a revision and saves the source's resources. Throws unless it is served in time. */
   async change(revision: number): Promise<void> {
     const publisher = await this.#publisher;
     this.progress.snapshots.begun = this.progress.sets.begun = revision;
@@ -158,21 +161,21 @@ export class DiskLife {
     await this.clock.advance(SERVED_WITHIN);
     const served = this.cache.current?.snapshot.id;
     if (served !== snapshotAt(revision).id) {
-      throw new Error(`revision ${revision} is not served ${SERVED_WITHIN} ms after it came`);
+      throw new Error(`revision ${revision} is not served after ${SERVED_WITHIN} ms`);
     }
     await this.#readBack(publisher);
     await this.clock.advance(CHECK_INTERVAL);
   }
 
-  /** Time passes: whatever can be saved is. */
+  /** Advances the clock so that pending saves complete. */
   async rest(ms: number): Promise<void> {
     await this.clock.advance(ms);
   }
 
-  /** Ends it as a kill does: nothing more is done. */
+  /** Stops all activity, as a kill would. */
   async drop(): Promise<void> {
     this.#disk.fault = () => {
-      throw new Error("the process is gone");
+      throw new Error("the process has crashed");
     };
     const watched = this.#watch?.[Symbol.asyncDispose]();
     this.#end.abort();
@@ -180,7 +183,7 @@ export class DiskLife {
     await settle();
   }
 
-  /** What people ask of a store that is in use: it may fail, in time. */
+  /** Reads from the store as an operator's command would. The read may fail but must not block. */
   async #readBack(publisher: Publisher): Promise<void> {
     const { store } = this.#opened;
     const [newest] = await store.list();

@@ -1,5 +1,5 @@
 /**
- * A TCP proxy that slows, freezes or cuts what goes through it.
+ * A TCP proxy that slows, freezes or cuts its connections.
  *
  * @module
  */
@@ -7,19 +7,19 @@ import { pause } from "../interop/lib/wait.ts";
 import { seeded } from "./random.mjs";
 
 /**
- * `slowed`: some 50 kB a second, in pieces of any size. `frozen`: nothing is read or passed on, not
- * even a close. `cut`: each connection ends within the first half of the next bytes that it carries,
- * since a push may have other frames behind it.
+ * `slowed`: about 50 kB/s, in chunks of random size. `frozen`: nothing is read or forwarded, not
+ * even a close. `cut`: each connection ends within the first half of its next read, because other
+ * frames may follow a push.
  */
 export type NetworkFault = "slowed" | "frozen" | "cut";
 
-/** A slowed connection passes at most so many bytes every so many milliseconds. */
+/** A slowed connection forwards at most `bytes` bytes every `every` milliseconds. */
 const TRICKLE = { bytes: 2000, every: 20 };
 
-/** Listens on loopback. Disposing it ends every connection. */
+/** Listens on loopback. Disposing it closes every connection. */
 export class FaultyProxy implements AsyncDisposable {
   fault: NetworkFault | undefined;
-  /** Connections that came so far. */
+  /** The number of connections accepted so far. */
   accepted = 0;
   readonly #listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   readonly #open = new Set<DisposableStack>();
@@ -31,7 +31,6 @@ export class FaultyProxy implements AsyncDisposable {
     this.#accepting = this.#accept(to);
   }
 
-  /** Where it is dialled. */
   get port(): number {
     return this.#listener.addr.port;
   }
@@ -57,7 +56,7 @@ export class FaultyProxy implements AsyncDisposable {
     try {
       const far = sockets.use(await Deno.connect({ hostname: "127.0.0.1", port }));
       await Promise.race([this.#carry(near, far), this.#carry(far, near)]);
-    } catch { /* one side is gone, which the other learns by the close */ }
+    } catch { /* one side disconnected; closing tells the other */ }
     await this.#thawed();
     this.#open.delete(sockets);
   }

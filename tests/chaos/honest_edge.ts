@@ -1,5 +1,6 @@
 /**
- * An honest edge beside hostile sources: our own program, that changes every second and is timed.
+ * A well-behaved edge that runs alongside hostile sources. It is a real Pinnace whose configuration
+ * changes every second, and each change is timed.
  *
  * @module
  */
@@ -7,22 +8,25 @@ import { Pinnace } from "../interop/lib/pinnace.ts";
 import { pause, until } from "../interop/lib/wait.ts";
 import type { Finding } from "./bench.ts";
 
-/** Whoever sees what arrives. */
+/** Observes which revisions reach the peers. */
 export interface Witness {
-  /** Whether everybody has seen this revision. */
+  /** Whether every peer has received the revision. */
   haveSeen(revision: string): boolean;
-  /** How many have not, as of the last time asked. */
+  /** The number of peers that lacked the revision at the last check. */
   missing(revision: string): number;
-  /** Whether there is anybody who could still bring it about. */
+  /** Whether the processes that deliver revisions are still running. */
   alive(): boolean;
 }
 
 const SERVICES = 20;
 
-/** A change that takes longer than this to be everywhere never will be. Milliseconds. */
+/** Milliseconds after which a change that has not reached every peer counts as lost. */
 const PATIENCE = 30_000;
 
-/** A running edge. Its next change is written only once the one before was seen: of two, one may never be sent. */
+/**
+ * A running edge. It waits for each change to arrive before writing the next, because two changes
+ * may be sent as one.
+ */
 export class Edge implements AsyncDisposable {
   readonly number: 1 | 2;
   readonly #pinnace: Pinnace;
@@ -49,7 +53,7 @@ export class Edge implements AsyncDisposable {
     this.#witness = witness;
   }
 
-  /** Starts an edge that dials these sinks. */
+  /** Starts an edge that connects to the sinks. */
   static async start(
     number: 1 | 2,
     sinks: readonly unknown[],
@@ -59,34 +63,38 @@ export class Edge implements AsyncDisposable {
     return new Edge(number, { pinnace, sinks, witness });
   }
 
-  /** `host:port` where clients dial it. */
+  /** The `host:port` that serves clients. */
   get address(): string {
     return this.#pinnace.address;
   }
 
-  /** Resolves once its first revision was seen by everybody; from then on it changes every second. */
+  /** Waits until every peer has the first revision, then starts changing it every second. */
   async settled(): Promise<void> {
     const first = revisionOf(this.number, 0);
-    await until(`${first} is seen`, () => this.#witness.haveSeen(first));
+    await until(`${first} reaches every peer`, () => this.#witness.haveSeen(first));
     this.#ticking = this.#tick();
   }
 
-  /** Changes something; gives how long it took to be seen by everybody, or undefined. Milliseconds. */
+  /**
+   * Makes a change. Returns the milliseconds it took to reach every peer, or undefined if it was
+   * lost.
+   */
   change(): Promise<number | undefined> {
     const changed = this.#changing.then(() => this.#change());
     this.#changing = changed;
     return changed;
   }
 
-  /** Stops the changes and says what became of them. */
+  /** Stops the changes and checks that none was lost. */
   async verdict(): Promise<Finding> {
     this.#stop.abort();
     await this.#ticking;
     const sorted = this.#took.toSorted((a, b) => a - b);
     return {
       ok: this.#lost === undefined && sorted.length > 0,
-      what: `edge ${this.number}: ${sorted.length} of ${this.#revision} revisions seen by all; ` +
-        `median ${sorted[sorted.length >> 1]} ms, slowest ${sorted.at(-1)} ms` +
+      what:
+        `edge ${this.number}: ${sorted.length} of ${this.#revision} revisions reached every peer; ` +
+        `median ${sorted[sorted.length >> 1]} ms, max ${sorted.at(-1)} ms` +
         `${this.#lost === undefined ? "" : `; ${this.#lost}`}`,
     };
   }
@@ -108,14 +116,14 @@ export class Edge implements AsyncDisposable {
     const startedAt = performance.now();
     await this.#pinnace.write(configuration(this.number, this.#revision, this.#sinks));
     try {
-      await until(`${revision} is seen`, () => this.#witness.haveSeen(revision), {
+      await until(`${revision} reaches every peer`, () => this.#witness.haveSeen(revision), {
         deadline: PATIENCE,
         every: 10,
       });
     } catch {
       const sinks = (await this.#pinnace.status()).sinks;
-      this.#lost ??= `${revision} was not seen by ${this.#witness.missing(revision)} within ` +
-        `${PATIENCE / 1000} s; its sinks: ${JSON.stringify(sinks)}`;
+      this.#lost ??= `${revision} did not reach ${this.#witness.missing(revision)} peers within ` +
+        `${PATIENCE / 1000} s; sinks: ${JSON.stringify(sinks)}`;
       return undefined;
     }
     const took = Math.round(performance.now() - startedAt);

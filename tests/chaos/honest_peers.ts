@@ -1,25 +1,24 @@
 /**
- * What the peers of one `honest.mjs` have seen.
+ * Tracks the revisions received by the well-behaved peers of one `honest.mjs` process.
  *
  * @module
  */
 import type { Process } from "../interop/lib/process.ts";
 import type { Finding } from "./bench.ts";
 
-/** What an honest peer reports. */
 interface HonestReport {
   readonly name: string;
   readonly ends: readonly string[];
-  /** Sorted. */
+  /** In ascending order. */
   readonly revisions: readonly string[];
 }
 
-/** The label by which honest peers know a revision. */
+/** Returns the label by which the peers recognize a revision. */
 export function revision(n: number): string {
   return `rev-${String(n).padStart(6, "0")}`;
 }
 
-/** Honest peers. Disposing it ends their process. */
+/** A process of well-behaved peers. Disposing it ends the process. */
 export class HonestPeers implements AsyncDisposable {
   readonly #process: Process;
   #asked = 0;
@@ -28,18 +27,18 @@ export class HonestPeers implements AsyncDisposable {
     this.#process = process;
   }
 
-  /** Number of the newest revision that each has; -1: none. */
+  /** Returns the newest revision of each peer, or -1 if it has none. */
   async newest(): Promise<number[]> {
     return (await this.#reports()).map(({ revisions }) => Number(revisions.at(-1)?.slice(4) ?? -1));
   }
 
-  /** Waits until each has this revision or a later one; rejects after a minute. */
+  /** Waits until every peer has revision `n` or a later one. Rejects after a minute. */
   async reach(n: number): Promise<void> {
     const reached = async () => Math.min(...await this.newest()) >= n;
-    await this.#process.expect(`all have ${revision(n)}`, reached);
+    await this.#process.expect(`every peer has ${revision(n)}`, reached);
   }
 
-  /** Each must have seen every revision up to `last`, on one stream. */
+  /** Checks that every peer received every revision up to `last` on a single stream. */
   async sawAll(last: number): Promise<Finding> {
     const expected = Array.from({ length: last }, (_, i) => revision(i + 1));
     const reports = await this.#reports();
@@ -47,16 +46,16 @@ export class HonestPeers implements AsyncDisposable {
       const missed = expected.filter((one) => !revisions.includes(one));
       if (missed.length + ends.length === 0) return [];
       return `${name} missed ${missed.length} (${missed.slice(0, 5)}), ` +
-        `ended ${ends.length} times (${ends.slice(0, 5)})`;
+        `disconnected ${ends.length} times (${ends.slice(0, 5)})`;
     });
     return {
       ok: wronged.length === 0,
-      what: `${reports.length} honest peers, ${last} revisions: ` +
-        (wronged.join("; ") || "each saw each, none was ended"),
+      what: `${reports.length} well-behaved peers, ${last} revisions: ` +
+        (wronged.join("; ") || "all received, no disconnects"),
     };
   }
 
-  /** How long each revision took to each peer, given when they were written. Milliseconds. */
+  /** Returns the latency of each revision to each peer in milliseconds, given the write times. */
   delays(written: ReadonlyMap<string, number>): number[] {
     return this.#process.objects.flatMap(({ saw, at }) => {
       const from = written.get(String(saw));

@@ -1,5 +1,5 @@
 /**
- * Peers that are slowed, frozen and cut by a proxy, beside honest ones that must not notice.
+ * Slows, freezes and cuts links with a proxy. Directly connected peers must be unaffected.
  *
  * @module
  */
@@ -8,19 +8,19 @@ import type { Finding, PartOptions } from "./bench.ts";
 import type { NetworkFault } from "./faulty_proxy.ts";
 import { type ProxiedBench, startProxiedBench } from "./proxied_bench.ts";
 
-/** Enough for a response that is larger than a stream's first window. */
+/** Enough services for a response to exceed a stream's initial flow-control window. */
 const SERVICES = 400;
 
-/** The peers that go through no proxy. */
+/** The number of directly connected peers. */
 const DIRECT = 5;
 
-/** A ping every 30 s, 20 s for its answer, and some room: by then a frozen peer is gone. Seconds. */
+/** Seconds until a frozen peer is dropped: a 30 s ping interval, a 20 s timeout and a margin. */
 const GIVEN_UP = 65;
 
-/** The longest back-off of a link, and time for its push. Milliseconds. */
+/** The longest reconnect backoff plus time for a push, in milliseconds. */
 const BACK_WITHIN = 40_000;
 
-/** Each fault in turn on every kind of link; says what had to hold. */
+/** Applies each fault to every kind of link and yields the results of the checks. */
 export async function* networkFaults(
   { short, seed, seconds = short ? 2 : 70 }: PartOptions,
 ): AsyncIterable<Finding> {
@@ -30,7 +30,7 @@ export async function* networkFaults(
     yield* suffer(site, fault, seconds);
     const took = await site.caughtUp();
     await until(
-      `after being ${fault}, what was open before is: ${JSON.stringify(before)}`,
+      `${fault} links recover to ${JSON.stringify(before)}`,
       async () => {
         const open = JSON.stringify(await openAt(site));
         if (open !== JSON.stringify(before)) throw new Error(open);
@@ -39,7 +39,7 @@ export async function* networkFaults(
     );
     yield {
       ok: took <= BACK_WITHIN,
-      what: `${fault} no more: all have the newest after ${took} ms (at most ${BACK_WITHIN}); ` +
+      what: `${fault} links restored: all caught up after ${took} ms (limit ${BACK_WITHIN}); ` +
         `${before.streams} streams and ${before.connections} connections, as before`,
     };
   }
@@ -47,7 +47,10 @@ export async function* networkFaults(
   yield site.bench.latency({ short });
 }
 
-/** A slow link carries on without dialling anew; the others must show that the fault was one. */
+/**
+ * Applies a fault. A slowed link must continue without reconnecting; frozen and cut links must fall
+ * behind.
+ */
 async function* suffer(
   site: ProxiedBench,
   fault: NetworkFault,
@@ -58,7 +61,7 @@ async function* suffer(
   site.fail(fault);
   const last = bench.revision;
   await pause(seconds * 1000);
-  await until("a further revision is published", () => bench.revision > last + 1);
+  await until("another revision is published", () => bench.revision > last + 1);
   if (fault === "slowed") await Promise.all(links.map(({ peers }) => peers.reach(last + 1)));
   for (const [i, { name, proxy, peers }] of links.entries()) {
     const newest = await peers.newest();
@@ -67,13 +70,13 @@ async function* suffer(
       ok: fault === "slowed" ? dialled === 0 : Math.max(...newest) <= last,
       what:
         `${name} ${fault} for ${seconds} s: ${bench.revision - Math.min(...newest)} revisions ` +
-        `behind, dialled anew ${dialled} times`,
+        `behind, ${dialled} reconnects`,
     };
   }
   if (fault !== "slowed" && seconds >= GIVEN_UP) {
     const { peers } = await bench.pinnace.status() as { peers: { node?: string }[] };
     const left = peers.filter(({ node }) => node !== undefined).length - DIRECT;
-    yield { ok: left === 0, what: `${fault} peers are given up: ${left} are left` };
+    yield { ok: left === 0, what: `${fault} peers are dropped: ${left} remain` };
   }
   site.fail(undefined);
 }

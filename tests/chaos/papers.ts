@@ -1,11 +1,11 @@
 /**
- * What everybody shows to prove who they are: certificates and tokens, in a folder of their own.
+ * Certificates and tokens for the chaos tests, in a temporary directory.
  *
  * @module
  */
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 
-/** Who has a certificate of our authority, and its names in openssl's form. */
+/** The holders of certificates from the trusted CA, with their SANs in OpenSSL syntax. */
 const KNOWN = {
   receiver: "IP:127.0.0.1",
   "edge-1": "URI:spiffe://example.org/edge-1",
@@ -17,7 +17,7 @@ const KNOWN = {
   "hostile-4": "DNS:hostile-4.example.org",
 } as const;
 
-/** Certificates and tokens. Disposing it removes them. */
+/** A set of certificates and tokens. Disposing it deletes the files. */
 export class Papers implements AsyncDisposable {
   readonly #folder: TempFolder;
 
@@ -25,7 +25,7 @@ export class Papers implements AsyncDisposable {
     this.#folder = folder;
   }
 
-  /** Issues them all. */
+  /** Issues all certificates and tokens. */
   static async create(): Promise<Papers> {
     const papers = new Papers(await TempFolder.create());
     await using ours = await Authority.create("ours");
@@ -33,7 +33,7 @@ export class Papers implements AsyncDisposable {
     for (const [name, names] of Object.entries(KNOWN)) {
       await papers.#write(name, { ...await ours.issue({ names }), ca: ours.cert });
     }
-    // It trusts us, and would be an edge, if its authority counted.
+    // This client trusts the receiver and has an edge's name, but its CA is untrusted.
     const strange = await other.issue({ names: KNOWN["edge-1"] });
     await papers.#write("strange", { ...strange, ca: ours.cert });
     for (const edge of [1, 2] as const) {
@@ -42,12 +42,12 @@ export class Papers implements AsyncDisposable {
     return papers;
   }
 
-  /** Folder with `tls.crt`, `tls.key` and `ca.crt`. */
+  /** Returns a directory that contains `tls.crt`, `tls.key` and `ca.crt`. */
   folderOf(name: keyof typeof KNOWN | "strange"): string {
     return this.#folder.at(name);
   }
 
-  /** File with the token of an edge. */
+  /** Returns the path of an edge's token file. */
   tokenOf(edge: 1 | 2): string {
     return this.#folder.at(`edge-${edge}.token`);
   }

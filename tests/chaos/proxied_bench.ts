@@ -1,6 +1,6 @@
 /**
- * A bench with every kind of link through a proxy: clients that dial it, a receiver that it dials, and
- * a Pinnace that pulls from it. The bench's own honest peers go through none.
+ * A test bed with every kind of link behind a proxy: inbound clients, a dial-out to a receiver, and
+ * another Pinnace that pulls. The test bed's own well-behaved peers connect directly.
  *
  * @module
  */
@@ -10,25 +10,29 @@ import { Bench, type BenchOptions, honestPeers, portOf } from "./bench.ts";
 import { FaultyProxy, type NetworkFault } from "./faulty_proxy.ts";
 import type { HonestPeers } from "./honest_peers.ts";
 
-/** A proxy, and the peers at the far end of what goes through it. */
+/** A proxy and the peers downstream of it. */
 export interface Link {
   readonly name: string;
   readonly proxy: FaultyProxy;
   readonly peers: HonestPeers;
 }
 
-/** All of it, running. */
 export interface ProxiedBench extends AsyncDisposable {
   readonly bench: Bench;
   readonly receiver: Pinnace;
   readonly links: readonly Link[];
-  /** Gives every proxy this fault, or none. */
+  /** Sets or clears the fault of every proxy. */
   fail(fault: NetworkFault | undefined): void;
-  /** Waits until what was written last is behind every proxy; gives how long that took. Milliseconds. */
+  /**
+   * Waits until the last revision has crossed every proxy. Returns the time taken in milliseconds.
+   */
   caughtUp(): Promise<number>;
 }
 
-/** Resolves once everybody is served. `receive`: further settings of the receiver. */
+/**
+ * Starts the test bed and waits until every peer is served. `receive` holds extra receiver
+ * settings.
+ */
 export async function startProxiedBench(
   { seed, receive, ...options }: BenchOptions & {
     readonly seed: number;

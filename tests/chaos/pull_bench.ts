@@ -1,6 +1,6 @@
 /**
- * A Pinnace that pulls: from an honest edge, and from servers that answer well and then fail in every
- * way. Honest peers of it must see every revision of the edge.
+ * A Pinnace that pulls from a well-behaved edge and from hostile servers, which respond correctly
+ * at first and then fail. Its peers must receive every revision of the edge.
  *
  * @module
  */
@@ -11,25 +11,24 @@ import { type Finding, memoryOf, node } from "./bench.ts";
 import { Edge } from "./honest_edge.ts";
 import { witnessOf } from "./witness.ts";
 
-/** How long and with which seed. */
 export interface PullChaosOptions {
   readonly seconds: number;
   readonly seed: number;
 }
 
-/** Hostile servers pulled from at once. */
+/** The number of concurrent hostile servers. */
 const SERVERS = 16;
 
-/** What a server does wrong must end its stream within this. Milliseconds. */
+/** Milliseconds within which a server's misbehaviour must end its stream. */
 const NOTICED = 5000;
 
-/** How late the event loop may be at worst. Seconds. */
+/** The maximum event loop delay in seconds. */
 const LATEST = 2;
 
-/** How soon a change must have arrived once the attack is over. Milliseconds. */
+/** The maximum latency of a change after the attack, in milliseconds. */
 const SOON = 2000;
 
-/** Pulls from hostile servers for a while; says what had to hold. */
+/** Pulls from hostile servers for `seconds` and returns the results of the checks. */
 export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Finding[]> {
   await using stack = new AsyncDisposableStack();
   const [, ...ports] = freePorts(SERVERS + 1);
@@ -66,7 +65,7 @@ export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Fi
   }
   const ignored = lines.map((of) => of.at(-1)!)
     .filter(({ visible, at }) => visible === true && Date.now() - Number(at) > NOTICED);
-  // One that says nothing at all is waited for longer than this takes.
+  // The timeout for a mute server is longer than this scenario.
   const once = lines.filter((of) =>
     of.filter(({ opened }) => opened).length < 2 && of.at(-1)?.fails !== "mute"
   );
@@ -75,22 +74,22 @@ export async function pullChaos({ seconds, seed }: PullChaosOptions): Promise<Fi
   return [
     {
       ok: tier.process.ended === undefined && once.length === 0 && ignored.length === 0,
-      what: `hostile servers pulled from: ${dialled.reduce((sum, n) => sum + n)} sessions, each ` +
-        `server dialled ${Math.min(...dialled)} to ${Math.max(...dialled)} times; ` +
-        `not noticed: ${JSON.stringify(ignored)}; dialled once: ${JSON.stringify(once)}; ${
+      what: `hostile servers: ${dialled.reduce((sum, n) => sum + n)} sessions, ` +
+        `${Math.min(...dialled)} to ${Math.max(...dialled)} per server; ` +
+        `undetected: ${JSON.stringify(ignored)}; never retried: ${JSON.stringify(once)}; ${
           JSON.stringify(Object.fromEntries(ways))
         }` +
         `${tier.process.ended === undefined ? "" : `; ${tier.process.describe()}`}`,
     },
     {
       ok: took !== undefined && took <= SOON,
-      what: `a change of the honest server beside them is everywhere ` +
-        `${took === undefined ? "never" : `after ${took} ms`}, at most ${SOON}`,
+      what: "a change at the well-behaved server " +
+        `${took === undefined ? "was lost" : `reached every peer in ${took} ms`} (limit ${SOON})`,
     },
     await edge.verdict(),
     {
       ok: late <= LATEST,
-      what: `event loop late by ${late.toFixed(3)} s at worst, at most ${LATEST}; memory ` +
+      what: `max event loop delay ${late.toFixed(3)} s (limit ${LATEST}); memory ` +
         `${Math.round(before / 1e6)} MB before, ` +
         `${Math.round(await memoryOf(tier.process.pid) / 1e6)} MB after`,
     },

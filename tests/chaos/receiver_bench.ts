@@ -1,6 +1,6 @@
 /**
- * What sources are let loose on: two receivers, one whose port is plaintext and one whose is TLS, two
- * honest edges that dial both, and honest peers of each that must see every revision of either edge.
+ * The test bed for hostile sources: a plaintext receiver, a TLS receiver, and two well-behaved
+ * edges that connect to both. The peers of each receiver must receive every revision of both edges.
  *
  * @module
  */
@@ -12,37 +12,36 @@ import { Edge } from "./honest_edge.ts";
 import { Papers } from "./papers.ts";
 import { HONEST_PEERS, isAlive, type Served, witnessOf } from "./witness.ts";
 
-/** Limits of the receivers, and what hostile sources know of them. Bytes. */
+/** The receivers' message size limit in bytes, which the hostile sources know. */
 const LIMIT = 16 * 1024 * 1024;
 
-/** How soon a change must have arrived once the attack is over. Milliseconds. */
+/** The maximum latency of a change after the attack, in milliseconds. */
 const SOON = 2000;
 
-/** How late the event loop may be at worst, under attack. Seconds. */
+/** The maximum event loop delay under attack, in seconds. */
 const LATEST = 2;
 
-/** Who has a certificate and abuses it. */
+/** Hostile sources that have valid certificates. */
 const HOSTILE = ["hostile-1", "hostile-2", "hostile-3", "hostile-4"] as const;
 
-/** As many sources as are ever known. */
+/** The maximum number of sources that a receiver tracks. */
 const MOST_SOURCES = 1000;
 
 const RESOURCE_SINK = "/istio.mcp.v1alpha1.ResourceSink/EstablishResourceStream";
 
-/** A receiver under attack, with the honest peers that it serves. */
+/** A receiver under attack, with its well-behaved peers. */
 interface Target extends Served {
   readonly name: "plaintext" | "TLS";
-  /** Of its ResourceSink. */
+  /** The ResourceSink port. */
   readonly port: number;
 }
 
-/** A source as the status shows it. */
+/** A source in the status response. */
 interface SourceStatus {
   readonly name: string;
   readonly state: string;
 }
 
-/** Receivers under attack. */
 export class ReceiverBench implements AsyncDisposable {
   readonly #papers: Papers;
   readonly #targets: readonly Target[];
@@ -63,7 +62,7 @@ export class ReceiverBench implements AsyncDisposable {
     this.#held = held;
   }
 
-  /** Starts receivers, edges and honest peers; resolves once everybody has everything. */
+  /** Starts the receivers, edges and peers, and waits until every peer has every resource. */
   static async start(): Promise<ReceiverBench> {
     await using opened = new AsyncDisposableStack();
     const papers = opened.use(await Papers.create());
@@ -86,7 +85,7 @@ export class ReceiverBench implements AsyncDisposable {
     return new ReceiverBench(papers, { targets, edges, held });
   }
 
-  /** Lets every kind of hostile source loose, all at once. */
+  /** Runs every kind of hostile source concurrently. */
   async attack({ seconds, seed, round }: ScenarioOptions): Promise<Finding[]> {
     const [plain, secure] = this.#targets.map(({ port }) => port);
     const folders = HOSTILE.map((name) => this.#papers.folderOf(name));
@@ -113,27 +112,30 @@ export class ReceiverBench implements AsyncDisposable {
     }));
   }
 
-  /** What must be so once an attack is over. */
+  /** Checks the state after an attack. */
   async aftermath(round: number): Promise<Finding[]> {
     const findings: Finding[] = [];
     for (const edge of this.#edges) {
       const took = await edge.change();
       findings.push({
         ok: took !== undefined && took <= SOON,
-        what: `round ${round}: edge ${edge.number}: a change after the attack is everywhere ` +
-          `${took === undefined ? "never" : `after ${took} ms`}, at most ${SOON}`,
+        what: `round ${round}: edge ${edge.number}: a change after the attack ` +
+          `${took === undefined ? "was lost" : `reached every peer in ${took} ms`} (limit ${SOON})`,
       });
     }
     for (const target of this.#targets) findings.push(...await this.#look(target, round));
     return findings;
   }
 
-  /** Resident memory of each receiver once the attack is over and settled; `first`: of round 1. Bytes. */
+  /**
+   * Returns the settled resident memory of each receiver in bytes. `first` holds the values of
+   * round 1.
+   */
   async settledMemory(first: readonly number[] = []): Promise<number[]> {
     return await Promise.all(this.#targets.map(({ pid }, i) => settledMemoryOf(pid, first[i])));
   }
 
-  /** Stops the changes and says what became of them. */
+  /** Stops the changes and checks that none was lost. */
   async verdicts(): Promise<Finding[]> {
     return await Promise.all(this.#edges.map((edge) => edge.verdict()));
   }
@@ -155,7 +157,7 @@ export class ReceiverBench implements AsyncDisposable {
       connected = sources.filter(({ state }) => state === "connected");
       sockets = await socketsOf(port);
       return connected.length === expected.length && sockets === expected.length;
-    }, { deadline: 10_000 }).catch(() => {}); // what it came to is judged below
+    }, { deadline: 10_000 }).catch(() => {}); // the outcome is checked below
     const metrics = await pinnace.metrics();
     const late = metrics.sum("pinnace_event_loop_delay_seconds");
     const names = connected.map((source) => source.name).sort();
@@ -164,15 +166,15 @@ export class ReceiverBench implements AsyncDisposable {
       {
         ok: String(names) === String(expected) && streams === HONEST_PEERS &&
           sockets === expected.length,
-        what: `${of}: live afterwards: ${names}, ${sockets} sockets; ${streams} peers`,
+        what: `${of}: still connected: ${names}, ${sockets} sockets; ${streams} peers`,
       },
       {
         ok: known <= MOST_SOURCES,
-        what: `${of}: ${known} sources known, at most ${MOST_SOURCES}`,
+        what: `${of}: ${known} sources tracked (limit ${MOST_SOURCES})`,
       },
       {
         ok: late <= LATEST,
-        what: `${of}: event loop late by ${late.toFixed(3)} s at worst, at most ${LATEST}`,
+        what: `${of}: max event loop delay ${late.toFixed(3)} s (limit ${LATEST})`,
       },
     ];
   }
@@ -184,7 +186,7 @@ async function startTarget(
   receive: Readonly<Record<string, unknown>>,
   opened: AsyncDisposableStack,
 ): Promise<Target> {
-  // At info level, the log of every abuse would fill this process.
+  // At info level, the log lines caused by the attacks would exhaust this process's memory.
   const log = { level: "error", format: "json" };
   const config: PinnaceConfig = { instance: `receiver-${name}`, services: [], receive, log };
   const pinnace = opened.use(await Pinnace.start({ ...config, limits: { message: "16MiB" } }));
@@ -216,7 +218,7 @@ function receiveTls(port: number, papers: Papers) {
   };
 }
 
-/** Sockets that this side of a port has not closed yet. */
+/** Counts the sockets on a local port that the server has not closed. */
 async function socketsOf(port: number): Promise<number> {
   const local = `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
   const tables = await Promise.all(

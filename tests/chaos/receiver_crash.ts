@@ -1,9 +1,9 @@
-// deno-lint-ignore-file no-console -- a program of its own, whose output is the console
+// deno-lint-ignore-file no-console -- this script reports on standard output
 /**
- * The crash run of a receiver: it is killed with SIGKILL again and again, at any moment, while two
- * sources push. Whatever it serves first after that is, of each source, a set that the source once
- * pushed, whole, and never older than what the source was told to be taken (ACK); and it tells the
- * source to hold no less. In half of the lives the sources are away until something was served.
+ * Receiver crash test: kills a receiver with SIGKILL at random times while two sources push. After
+ * a restart it must serve a complete revision of each source, no older than the last one it ACKed,
+ * and report at least that revision to the source. In half of the runs the sources stay
+ * disconnected until something is served.
  * Usage: receiver_crash.ts [--kills N] [--seed N]
  *
  * @module
@@ -17,33 +17,35 @@ import type { Finding } from "./bench.ts";
 import { randomOf } from "./crash.ts";
 import { namesOf, runCrashSource } from "./crash_source.ts";
 
-/** How often, and with which seed. */
 export interface ReceiverCrashOptions {
   readonly kills: number;
   readonly seed: number;
 }
 
-/** The first push after a start must come within this. Milliseconds. */
+/** Deadline for the first push after a start, in milliseconds. */
 const START_WITHIN = 30_000;
 
-/** What is known of one source, over all lives of the receiver. */
+/** The state of one source across all runs of the receiver. */
 class SourceHistory {
   readonly name: string;
-  /** Newest revision pushed, or about to be. */
+  /** The newest revision pushed, or about to be pushed. */
   pushed = 0;
-  /** Newest revision ACKed. */
+  /** The newest revision ACKed. */
   acked = 0;
-  /** What had been ACKed when this life began. */
+  /** The newest revision ACKed before this run. */
   atStart = 0;
   acks = 0;
-  /** Newest revision that the client saw in this life. */
+  /** The newest revision that the client received in this run. */
   seen: number | undefined;
 
   constructor(name: string) {
     this.name = name;
   }
 
-  /** The revision that is held, whole; undefined where it is none. 0: nothing at all. */
+  /**
+   * Returns this source's revision in `held`: 0 if it has no resources there, or undefined if they
+   * match no revision.
+   */
   revisionOf(held: ReadonlyMap<string, string>): number | undefined {
     const own = [...held].filter(([name]) => name.startsWith(`${this.name}/`));
     if (own.length === 0) return 0;
@@ -56,7 +58,7 @@ class SourceHistory {
   }
 }
 
-/** Kills a receiver `kills` times; says what came of it. */
+/** Kills a receiver `kills` times and returns the result. */
 export async function receiverCrashScenario(
   { kills, seed }: ReceiverCrashOptions,
 ): Promise<Finding> {
@@ -64,7 +66,7 @@ export async function receiverCrashScenario(
   await using pinnace = await Pinnace.prepare({
     instance: "receiver",
     services: [],
-    // The sources answer only one collection, and some lives must serve before they connect.
+    // The sources answer only one collection, and some runs must serve before they connect.
     receive: { address, warmup: "0s" },
     admin: false,
     log: { level: "info", format: "json" },
@@ -93,10 +95,10 @@ class ReceiverCrashRun {
     this.#random = randomOf(seed);
   }
 
-  /** One life: start, be dialled, serve, be killed. */
+  /** Starts the receiver, lets it accept pushes and serve, and kills it. */
   async live(number: number): Promise<void> {
     this.#lives = number;
-    const life = `life ${number}`;
+    const life = `run ${number}`;
     const away = number > 1 && this.#random() < 0.5;
     const late = this.#random() * 500;
     for (const source of this.#sources) {
@@ -110,7 +112,7 @@ class ReceiverCrashRun {
     const client = runAdsClient(this.#pinnace.address, {
       pushed: (held) => {
         const isFirst = this.#sources[0]!.seen === undefined;
-        this.#judge(held, `${life}${away ? " (sources away)" : ""}`, isFirst);
+        this.#judge(held, `${life}${away ? " (sources disconnected)" : ""}`, isFirst);
         if (!isFirst) return;
         this.#starts.push(performance.now() - startedAt);
         if (away) this.#fromStoreAlone++;
@@ -126,7 +128,7 @@ class ReceiverCrashRun {
     ]);
     if (what === "late") {
       const { process } = this.#pinnace;
-      this.violations.push(`${life}: too late (${this.#lastError}); ${process.describe()}`);
+      this.violations.push(`${life}: timed out (${this.#lastError}); ${process.describe()}`);
     } else await pause(late);
     await this.#pinnace.kill();
     end.abort();
@@ -142,14 +144,14 @@ class ReceiverCrashRun {
       ok: this.violations.length === 0 && this.#fromStoreAlone > 0 && this.#resumed > 0,
       what:
         `${this.#lives} kills of a receiver: ${of.join("; ")}; ${starts.length} starts served ` +
-        `(${this.#fromStoreAlone} with the sources away, ${this.#ahead} sets newer than ACKed), ` +
+        `(${this.#fromStoreAlone} from the store only, ${this.#ahead} newer than the last ACK), ` +
         `first push after ${starts[starts.length >> 1]} ms (${starts[0]} to ${starts.at(-1)}); ` +
-        `${this.#resumed} times a source was told what is held` +
+        `${this.#resumed} streams resumed from stored versions` +
         this.violations.slice(0, 5).map((violation) => `\n     ${violation}`).join(""),
     };
   }
 
-  /** Resolves once there were so many ACKs over all lives. */
+  /** Waits until the total number of ACKs across all runs reaches `count`. */
   async #moreAcks(count: number): Promise<void> {
     while (this.#sources.reduce((sum, { acks }) => sum + acks, 0) < count) await pause(5);
   }
@@ -186,18 +188,20 @@ class ReceiverCrashRun {
       const about = `${life}: ${source.name}`;
       if (revision === undefined) {
         const labels = [...new Set(held.values())].slice(0, 5);
-        this.violations.push(`${about}: among ${held.size} of ${labels}: never pushed like this`);
+        this.violations.push(
+          `${about}: no matching revision in ${held.size} resources of ${labels}`,
+        );
       } else if (isFirst && revision < source.atStart) {
-        this.violations.push(`${about}: began with r${revision}, r${source.atStart} was ACKed`);
+        this.violations.push(`${about}: started at r${revision}, but r${source.atStart} was ACKed`);
       } else if (revision < (source.seen ?? 0)) {
-        this.violations.push(`${about}: went back from r${source.seen} to r${revision}`);
+        this.violations.push(`${about}: regressed from r${source.seen} to r${revision}`);
       }
       if (isFirst && (revision ?? 0) > source.atStart) this.#ahead++;
       source.seen = revision ?? source.seen ?? 0;
     }
   }
 
-  /** What a source is told to be held when it comes back. */
+  /** Checks the initial resource versions that a reconnecting source receives. */
   #judgeTold(
     source: SourceHistory,
     held: ReadonlyMap<string, string> | undefined,
@@ -207,8 +211,8 @@ class ReceiverCrashRun {
     const revision = held && source.revisionOf(held);
     if (revision === undefined || revision < source.atStart) {
       this.violations.push(
-        `${life}: ${source.name} is told r${revision} (${held?.size} names) to be held, ` +
-          `r${source.atStart} was ACKed`,
+        `${life}: ${source.name}: the receiver reports r${revision} (${held?.size} names), ` +
+          `but r${source.atStart} was ACKed`,
       );
     } else this.#resumed++;
   }

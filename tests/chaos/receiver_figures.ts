@@ -1,8 +1,8 @@
-// deno-lint-ignore-file no-console -- a program of its own, whose output is the console
+// deno-lint-ignore-file no-console -- this script reports on standard output
 /**
- * Figures of a receiver: two edges with 5,000 entries each, a client of the receiver and one of an
- * edge. How long a change takes from the rename of its file to the client's ACK, on either way, by
- * turns; what memory the receiver takes; how soon it serves after a start with both edges away.
+ * Measures a receiver with two edges of 5,000 entries each. Reports the latency from file rename to
+ * client ACK (directly and through the receiver), the receiver's memory, and its time to serve
+ * after a restart with both edges stopped.
  * Usage: receiver_figures.ts [--entries N] [--changes N]
  *
  * @module
@@ -27,7 +27,7 @@ const [entries, changes, starts] = [values.entries, values.changes, values.start
 const now = () => performance.timeOrigin + performance.now();
 const LOG = { level: "info", format: "json" };
 
-/** An edge whose services are in a folder: most in one file, the one that changes in another. */
+/** An edge with one large constant service file and one small file that changes. */
 class TimedEdge {
   readonly site: string;
   readonly pinnace: Pinnace;
@@ -57,7 +57,7 @@ class TimedEdge {
     return edge;
   }
 
-  /** Replaces the small file; gives when. */
+  /** Replaces the small file and returns the time of the rename. */
   async change(revision: string): Promise<number> {
     const path = `${this.pinnace.folder}/services/one.yaml`;
     const text = dump({ services: [service(this.site, entries! - 1, revision)] });
@@ -84,10 +84,13 @@ function portOf({ address }: Pinnace): number {
   return Number(address.split(":")[1]);
 }
 
-/** When a client had ACKed this revision. */
+/** Returns the time at which the client ACKed the revision. */
 async function acked(client: Process, revision: string, from = 0): Promise<number> {
   const saw = (line: JsonLine) => line.saw === revision;
-  const { at } = await client.expectObject(`it sees ${revision}`, saw, { from, every: 5 });
+  const { at } = await client.expectObject(`the client receives ${revision}`, saw, {
+    from,
+    every: 5,
+  });
   return at as number;
 }
 
@@ -101,12 +104,12 @@ function figures(name: string, times: readonly number[]): void {
 const address = `127.0.0.1:${freePort()}`;
 const config = { instance: "receiver", services: [], receive: { address }, log: LOG };
 await using receiver = await Pinnace.start(config);
-console.log(`receiver with nothing: ${mb(await memoryOf(receiver.process.pid))}`);
+console.log(`empty receiver: ${mb(await memoryOf(receiver.process.pid))}`);
 const a = await TimedEdge.start("fra", address);
 await using _a = a.pinnace;
 const b = await TimedEdge.start("muc", address);
 await using _b = b.pinnace;
-await receiver.process.expect("it has everything", async () => {
+await receiver.process.expect("the receiver has every resource", async () => {
   const metrics = await receiver.metrics();
   return metrics.sum("pinnace_resources", { kind: "ServiceEntry" }) === 2 * entries!;
 });
@@ -131,7 +134,7 @@ const bytes = viaReceiver.objects.at(-1)!.bytes as number;
 console.log(`2 edges of ${entries} entries, a push of ${mb(bytes)} to the receiver's client`);
 figures("edge -> client", took.direct);
 figures("edge -> receiver -> client", took.receiver);
-figures("edge -> receiver -> client, while the edge has a client as well", took.both);
+figures("edge -> receiver -> client, while the edge also serves a client", took.both);
 console.log(`receiver: ${mb(await memoryOf(receiver.process.pid))}`);
 
 await a.pinnace.stop();
@@ -143,18 +146,18 @@ for (let i = 0; i < starts!; i++) {
   const at = now();
   await receiver.run({ ready: false });
   const isPush = (line: JsonLine) => typeof line.at === "number";
-  const first = await viaReceiver.expectObject("it is served", isPush, { from, every: 5 })
+  const first = await viaReceiver.expectObject("the first push", isPush, { from, every: 5 })
     .catch((cause) => {
       throw new Error(receiver.process.describe(), { cause });
     });
   if (Math.abs(first.bytes as number - bytes) > 1000) {
-    throw new Error(`after a start ${first.bytes} bytes were served, not ${bytes}`);
+    throw new Error(`served ${first.bytes} bytes after the restart, expected ${bytes}`);
   }
   served.push(first.at as number - at);
   await pause(1000);
 }
-figures("receiver's start -> client's ACK of all, from the store alone", served);
-console.log(`receiver after that: ${mb(await memoryOf(receiver.process.pid))}`);
+figures("receiver start -> client ACK, from the store only", served);
+console.log(`receiver after the restarts: ${mb(await memoryOf(receiver.process.pid))}`);
 
 function mb(bytes: number): string {
   return `${(bytes / 1e6).toFixed(1)} MB`;

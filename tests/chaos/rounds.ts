@@ -1,12 +1,12 @@
 /**
- * The parts of the chaos run that attack in rounds, and compare what memory is left after each.
+ * The chaos parts that attack in rounds and compare memory use after each round.
  *
  * @module
  */
 import { Bench, type Finding, growthOf, type PartOptions, settledMemoryOf } from "./bench.ts";
 import { ReceiverBench } from "./receiver_bench.ts";
 
-/** Clients and sinks that break every rule, beside peers that keep them. */
+/** Runs hostile clients and sinks alongside well-behaved peers. */
 export async function* abuseRounds(
   { short, seed, rounds, seconds = short ? 15 : 60 }: PartOptions,
 ): AsyncIterable<Finding> {
@@ -25,14 +25,14 @@ export async function* abuseRounds(
   yield growthOf("server", memory);
 }
 
-/** Sources that break every rule, beside edges that keep them. */
+/** Runs hostile sources alongside well-behaved edges. */
 export async function* sourceRounds(
   { short, seed, rounds, seconds = short ? 8 : 60 }: PartOptions,
 ): AsyncIterable<Finding> {
   await using bench = await ReceiverBench.start();
   const memory: number[][] = [];
   for (let round = 1; round <= rounds; round++) {
-    const longer = round === 1 ? 2 : 1; // until everything was needed once that is kept for further use
+    const longer = round === 1 ? 2 : 1; // a longer first round fills the caches and pools
     yield* await bench.attack({ seconds: longer * seconds, seed: seed + round - 1, round });
     yield* await bench.aftermath(round);
     memory.push(await bench.settledMemory(memory[0]));

@@ -1,5 +1,6 @@
 /**
- * Every frame in every state of a stream, and every abuse, without a pause, beside 20 honest peers.
+ * Continuously sends every frame in every stream state, and every abuse pattern, alongside 20
+ * well-behaved peers.
  *
  * @module
  */
@@ -8,10 +9,10 @@ import { Bench, type Finding, megabytes, memoryOf, type PartOptions, quantile } 
 
 const PEERS = 20;
 
-/** By what share memory in the last tenth of the siege may be above that in the fifth. */
+/** The fraction by which memory in the last tenth of the run may exceed that in the fifth. */
 const DRIFT = 0.1;
 
-/** Lays the siege; says what had to hold. */
+/** Runs the attacks and yields the results of the checks. */
 export async function* siege(
   { short, seed, seconds = short ? 10 : 600 }: PartOptions,
 ): AsyncIterable<Finding> {
@@ -25,23 +26,27 @@ export async function* siege(
   yield* attacks;
   yield* await bench.verdicts();
   yield bench.latency({ short });
-  if (short) return; // a process of ten seconds still grows; the part `abuse` judges memory there
+  if (short) return; // memory still grows after 10 s; the `abuse` part checks it instead
   const drift = tenths[9]! / tenths[4]! - 1;
   yield {
     ok: drift <= DRIFT,
-    what: `memory, median of each ${seconds / 10} s: ${megabytes(tenths)}; from the fifth to the ` +
-      `last ${(100 * drift).toFixed(1)} %, at most ${100 * DRIFT}`,
+    what:
+      `median memory per ${seconds / 10} s: ${megabytes(tenths)}; growth from the fifth to the ` +
+      `last ${(100 * drift).toFixed(1)} % (limit ${100 * DRIFT})`,
   };
 }
 
-/** Median resident memory in each tenth of the time; NaN once the process is gone. Bytes. */
+/**
+ * Returns the median resident memory in bytes for each tenth of the run, or NaN after the process
+ * exits.
+ */
 async function memoryByTenth(pid: number, seconds: number): Promise<number[]> {
   const began = performance.now();
   const medians: number[] = [];
   for (let tenth = 1; tenth <= 10; tenth++) {
     const samples: number[] = [];
     while (performance.now() < began + tenth * seconds * 100) {
-      samples.push(await memoryOf(pid).catch(() => NaN)); // the attacks tell how it ended
+      samples.push(await memoryOf(pid).catch(() => NaN)); // the attack results report the exit
       await pause(250);
     }
     medians.push(quantile(samples, 0.5));

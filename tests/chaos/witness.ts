@@ -1,5 +1,5 @@
 /**
- * Who has seen what, among the honest peers of several Pinnaces.
+ * Tracks the revisions received by the well-behaved peers of several Pinnace instances.
  *
  * @module
  */
@@ -7,23 +7,26 @@ import type { Pinnace } from "../interop/lib/pinnace.ts";
 import type { Process } from "../interop/lib/process.ts";
 import type { Witness } from "./honest_edge.ts";
 
-/** A Pinnace with the honest peers that it serves. */
+/** A Pinnace instance and its well-behaved peers. */
 export interface Served {
   readonly pinnace: Pinnace;
-  /** Of the process that must live through it all. */
+  /** The process that must survive the whole test. */
   readonly pid: number;
   readonly honest: Process;
 }
 
-/** How many honest peers there are in such a process. */
+/** The number of peers in each `honest` process. */
 export const HONEST_PEERS = 5;
 
-/** Whether it is still the same process. */
+/** Whether the original process is still running. */
 export function isAlive({ pinnace, pid }: Served): boolean {
   return pinnace.process.ended === undefined && pinnace.process.pid === pid;
 }
 
-/** Reads what all honest peers say they have seen. `all` may grow before anything is asked. */
+/**
+ * Returns a witness that reads the peers' reports. `all` may be filled later, before the first
+ * query.
+ */
 export function witnessOf(all: readonly Served[]): Witness {
   const seen = new Map<string, number>();
   const read = new Map<Served, number>();

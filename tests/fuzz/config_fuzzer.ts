@@ -1,6 +1,7 @@
 /**
- * Mutated configurations and manifests through the loader. Each is loaded or refused, with a finding that
- * says why, within a second; what is broken takes nothing away; and what is right again is in effect again.
+ * Fuzzes the loader with mutated configurations and manifests. Each must be loaded, or rejected
+ * with a finding, within a second. A broken file must not remove anything, and a repaired file must
+ * take effect.
  *
  * @module
  */
@@ -10,31 +11,34 @@ import { fileOf } from "./config_sources.ts";
 import type { Changed, Trial } from "./config_trial.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
-/** A load may take this long. Milliseconds of computing. */
+/** The CPU time limit for a load, in milliseconds. */
 const MOST = 1000;
 
-/** A worker that does not answer within this time hangs. Milliseconds. */
+/** Milliseconds without a reply after which the worker counts as hung. */
 const PATIENCE = 120_000;
 
-/** A load that took too long is tried again so often: what compiles and collects in the background counts too. */
+/**
+ * Attempts for a slow load, because CPU time includes background compilation and garbage
+ * collection.
+ */
 const TRIES = 3;
 
 let worker: Worker | undefined;
 
 type Reply = Trial | { readonly error: string; readonly sort?: never };
 
-/** Asks the worker; one that hangs or dies is ended, and that is a failure. */
+/** Sends a message to the worker. If it hangs or crashes, terminates it and returns an error. */
 async function ask(message: Changed | "end"): Promise<Reply> {
   const asked = worker ??= new Worker(new URL("./config_worker.ts", import.meta.url), {
     type: "module",
   });
   const { promise, resolve } = Promise.withResolvers<Reply>();
-  const timer = setTimeout(() => resolve({ error: `no answer within ${PATIENCE} ms` }), PATIENCE);
+  const timer = setTimeout(() => resolve({ error: `no reply within ${PATIENCE} ms` }), PATIENCE);
   const ended = new AbortController();
   asked.addEventListener("message", ({ data }) => resolve(data), { signal: ended.signal });
   asked.addEventListener("error", (event) => {
     event.preventDefault();
-    resolve({ error: `the worker died: ${event.message}` });
+    resolve({ error: `the worker crashed: ${event.message}` });
   }, { signal: ended.signal });
   asked.postMessage(message);
   const reply = await promise;
@@ -49,7 +53,6 @@ function end(): void {
   worker = undefined;
 }
 
-/** The fuzzer of configurations. */
 export const configFuzzer: CaseFuzzer<Changed> = {
   name: "configs",
   count: 50_000,
@@ -63,7 +66,7 @@ export const configFuzzer: CaseFuzzer<Changed> = {
       least = Math.min(least, reply.took);
       if (least <= MOST) return reply.sort;
     }
-    assert(least <= MOST, `loading it took ${Math.round(least)} ms`);
+    assert(least <= MOST, `the load took ${Math.round(least)} ms`);
     return "slow";
   },
 
@@ -73,8 +76,8 @@ export const configFuzzer: CaseFuzzer<Changed> = {
 
   show({ hadService, bytes }) {
     const text = new TextDecoder().decode(bytes).slice(0, 4000);
-    const was = hadService ? "instead of a service" : "instead of nothing";
-    return `${was} ${bytes.length} bytes, in base 64 and as text:\n${bytes.toBase64()}\n${text}`;
+    const was = hadService ? "replacing a service:" : "replacing no services:";
+    return `${was} ${bytes.length} bytes, in base64 and as text:\n${bytes.toBase64()}\n${text}`;
   },
 
   async end() {

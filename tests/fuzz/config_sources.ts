@@ -1,6 +1,6 @@
 /**
- * What mutated configurations and manifests are made of: the examples, the texts that conversion is tested
- * with, and the objects of every kind that Istio's own validation is asked about.
+ * The seed corpus for the configuration fuzzer: the examples, the conversion test data, and the
+ * objects used to compare validation with Istio's.
  *
  * @module
  */
@@ -17,10 +17,10 @@ import { TreeMutator } from "./tree_mutation.ts";
 
 const EXAMPLE = Deno.readTextFileSync(`${ROOT}/config.example.yaml`);
 
-/** Texts of files as people write them. */
+/** The content of the seed files. */
 const TEXTS: readonly string[] = [
   EXAMPLE,
-  // With every key that there is.
+  // The example with every commented-out key enabled.
   EXAMPLE.replaceAll(/^( *)# ?( *(?:- )?[\w$"]+:(?: .*)?)$/gm, "$1$2"),
   ...yamlFilesIn(`${ROOT}/docs/examples`),
   ...yamlFilesIn(`${ROOT}/tests/testdata/convert`),
@@ -38,7 +38,7 @@ const DOCUMENTS: readonly unknown[] = TEXTS.flatMap((text) => {
   try {
     return loadAll(text);
   } catch {
-    return []; // one that is wrong on purpose is of use as a text only
+    return []; // deliberately invalid files serve only as text seeds
   }
 }).filter((document) => document !== null && document !== undefined);
 
@@ -46,7 +46,7 @@ const trees = new TreeMutator();
 for (const document of DOCUMENTS) trees.learn(document);
 for (const one of OBJECTS) trees.learn(manifestOf(one));
 
-/** The object as a manifest; its fields may be such as no message can hold. */
+/** Converts an object to a manifest. Throws if its fields cannot be encoded. */
 function manifestOf({ kind, metadata, spec }: KindObject): unknown {
   const { group, versions } = KINDS.find((one) => one.kind === kind)!;
   return { apiVersion: `${group}/${versions[0]}`, kind, metadata, spec: jsonOf(kind, spec) };
@@ -57,7 +57,7 @@ function jsonOf(kind: KindName, spec: object): unknown {
   return messageJson(typeName, encode(spec as never)).json;
 }
 
-/** Bytes of a file by chance: a configuration or manifests, most of them wrong somewhere. */
+/** Returns a random configuration or manifest file. Most are invalid in some way. */
 export function fileOf(chance: Chance): Uint8Array {
   if (chance.once(3)) return mutatedText(chance, chance.of(TEXTS));
   const documents = Array.from(
@@ -74,7 +74,7 @@ function object(chance: Chance): unknown {
   try {
     manifest = manifestOf(changed);
   } catch {
-    manifest = manifestOf(before); // what the message cannot hold is not to be had as JSON either
+    manifest = manifestOf(before); // a value that cannot be encoded has no JSON form either
   }
   return chance.once(3) ? trees.mutate(chance, manifest) : manifest;
 }

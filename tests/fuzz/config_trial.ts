@@ -1,6 +1,6 @@
 /**
- * One file that is changed to anything and back, in a folder with another that stays as it is, through the
- * real loader and the real conversion.
+ * Changes one file to arbitrary content and back, next to an unchanged file, using the real loader
+ * and converter.
  *
  * @module
  */
@@ -13,18 +13,18 @@ import type { Finding } from "../../lib/model/finding.ts";
 import { TempFolder } from "../config/testdata/temp_folder.ts";
 import { cpuTime } from "./cpu_time.ts";
 
-/** What a trial came to: the sort of the file, and how long its load computed. */
+/** The outcome category of a trial and the CPU time of its load. */
 export interface Trial {
   readonly sort: string;
-  /** Milliseconds. */
+  /** In milliseconds. */
   readonly took: number;
 }
 
 const FILE = "changed.yaml";
 
-/** A file that a trial changes. */
+/** New content for the file under test. */
 export interface Changed {
-  /** Whether it held a service before: then it is not to lose it without a word. */
+  /** Whether the file previously defined a service, which must not be lost silently. */
   readonly hadService: boolean;
   readonly bytes: Uint8Array;
 }
@@ -39,10 +39,10 @@ const NEIGHBOUR = `services:
   - { name: neighbour, namespace: fuzz, hosts: [neighbour.fuzz.example], ports: [80/HTTP], endpoints: [192.0.2.2] }
 `;
 
-/** Longest message of a finding. Characters. */
+/** The maximum length of a finding's message, in characters. */
 const LONGEST = 5000;
 
-/** Loads one file after the other. */
+/** Runs trials one after another in the same directory. */
 export class ConfigTrial implements Disposable {
   readonly #folder = new TempFolder();
 
@@ -50,7 +50,7 @@ export class ConfigTrial implements Disposable {
     this.#folder.write("neighbour.yaml", NEIGHBOUR);
   }
 
-  /** Fails where anything does not hold. */
+  /** Throws if an invariant is violated. */
   run(changed: Changed): Trial {
     const { hadService, bytes } = changed;
     const first = hadService ? BEFORE : NOTHING;
@@ -70,8 +70,8 @@ export class ConfigTrial implements Disposable {
     this.#judge(reader, result, located, changed);
     this.#folder.write(FILE, first);
     const after = reader.load({ full: true });
-    assertEquals([after.ok, after.findings], [true, []], "what is right again is in effect again");
-    assertEquals(after.changes, before.changes, "as it was before");
+    assertEquals([after.ok, after.findings], [true, []], "the repaired file takes effect");
+    assertEquals(after.changes, before.changes, "the original resources are restored");
     return { sort: sortOf(result), took };
   }
 
@@ -82,20 +82,20 @@ export class ConfigTrial implements Disposable {
     { hadService, bytes }: Changed,
   ): void {
     const { ok, usable, findings, kept } = result;
-    assert(usable, "there is always something to be in effect");
+    assert(usable, "the configuration stays usable");
     const errors = findings.filter(({ severity }) => severity === "error");
-    assertEquals(ok, errors.length === 0, "a load with an error is none that went well");
+    assertEquals(ok, errors.length === 0, "a load succeeds only if it has no errors");
     const isKept = kept.includes(FILE);
-    if (isKept) assert(errors.length > 0, "it is said why a file is not in effect");
+    if (isKept) assert(errors.length > 0, "a rejected file has an error");
     const names = namesOf(reader);
-    assert(names.includes("fuzz/neighbour"), "the other file goes on");
+    assert(names.includes("fuzz/neighbour"), "the other file stays in effect");
     if (isKept && hadService) {
-      assert(names.includes("fuzz/before"), "what was there before goes on");
+      assert(names.includes("fuzz/before"), "the previous service is kept");
     }
     const lines = linesOf(bytes);
     for (const finding of located) checkFinding(finding, this.#folder.at(FILE), lines);
     assertEquals(located.length, findings.length);
-    structuredClone(result); // it goes from thread to thread
+    structuredClone(result); // results are passed between threads
     checkChanges(result);
     for (const { resources } of reader.services) {
       for (const { resource } of resources) renderResource(resource);
@@ -115,9 +115,9 @@ function namesOf(reader: ConfigReader): string[] {
 function sortOf({ findings, kept }: LoadResult): string {
   if (kept.includes(FILE)) {
     const [first] = findings.filter(({ severity }) => severity === "error");
-    return `refused by ${first!.rule}`;
+    return `rejected by ${first!.rule}`;
   }
-  return findings.length > 0 ? "in effect, with warnings" : "in effect";
+  return findings.length > 0 ? "loaded with warnings" : "loaded";
 }
 
 function linesOf(bytes: Uint8Array): readonly string[] {
@@ -127,19 +127,22 @@ function linesOf(bytes: Uint8Array): readonly string[] {
 function checkFinding(finding: Finding, file: string, lines: readonly string[]): void {
   const { rule, message, hint, position } = finding;
   const shown = JSON.stringify(finding).slice(0, 1000);
-  assert(/^(?:config|istio|pinnace|xds)\/[a-z0-9-]+$/.test(rule), `the rule of ${shown}`);
-  assert(message.length > 0 && message.length <= LONGEST, `the message of ${shown}`);
-  assert(hint === undefined || (hint.length > 0 && hint.length <= LONGEST), `the hint of ${shown}`);
+  assert(/^(?:config|istio|pinnace|xds)\/[a-z0-9-]+$/.test(rule), `invalid rule in ${shown}`);
+  assert(message.length > 0 && message.length <= LONGEST, `invalid message in ${shown}`);
+  assert(
+    hint === undefined || (hint.length > 0 && hint.length <= LONGEST),
+    `invalid hint in ${shown}`,
+  );
   if (position?.file !== file || position.line === undefined) return;
   const { line, column = 1 } = position;
-  assert(line >= 1 && line <= lines.length, `the line of ${shown}, of ${lines.length}`);
-  assert(column >= 1 && column <= lines[line - 1]!.length + 2, `the column of ${shown}`);
+  assert(line >= 1 && line <= lines.length, `line out of range 1-${lines.length} in ${shown}`);
+  assert(column >= 1 && column <= lines[line - 1]!.length + 2, `column out of range in ${shown}`);
 }
 
 function checkChanges({ changes }: LoadResult): void {
   for (const { kind, names, versions, lengths, bytes } of changes) {
     assertEquals([versions.length, lengths.length], [names.length, names.length], kind);
     assertEquals(lengths.reduce((sum, length) => sum + length, 0), bytes.length, kind);
-    assertEquals(new Set(names).size, names.length, `a name comes twice among ${kind}`);
+    assertEquals(new Set(names).size, names.length, `duplicate ${kind} name`);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The worker that loads mutated configurations: a message with the bytes of a file comes, what is wrong with
- * how it was loaded goes back. In a worker, so that one that hangs or dies is found out.
+ * Loads mutated configurations in a worker, so that hangs and crashes are detected. Receives the
+ * bytes of a file and replies with the outcome or the violated invariant.
  *
  * @module
  */

@@ -1,11 +1,11 @@
 /**
- * Time that this process computed: on a busy machine a clock says how busy that is.
+ * Measures CPU time, because wall-clock time depends on the load of the machine.
  *
  * @module
  */
 import process from "node:process";
 
-/** Of everything that this process does, from its start on. Milliseconds. */
+/** Returns the total CPU time of this process in milliseconds. */
 export function cpuTime(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;

@@ -1,6 +1,5 @@
 /**
- * One damaged file of a store, as a case: which file it was, what the damage made of it, and the same with
- * less damage.
+ * Generates, shrinks and formats fuzz cases that consist of one damaged store file.
  *
  * @module
  */
@@ -9,25 +8,25 @@ import type { Chance } from "../interop/validation/chance.ts";
 import { withSeal } from "../store/snapshot_files.ts";
 import { DAMAGE_NAMES, damaged } from "./byte_mutation.ts";
 
-/** A file of a store that was sound. */
+/** A store file before it is damaged. */
 export interface SoundFile<Content> {
   readonly title: string;
   readonly bytes: Uint8Array;
-  /** What may be read from it. */
+  /** The contents that may legitimately be read from the file. */
   readonly contents: readonly Content[];
 }
 
-/** A file of a store and what became of it. */
+/** A store file and its damaged bytes. */
 export interface Damage<Content> {
   readonly was: SoundFile<Content>;
   readonly how: string;
   readonly bytes: Uint8Array;
 }
 
-/** Behind what is damaged its checksum is made anew: as if the one who wrote it had been wrong. */
-const RESEALED = "sealed again";
+/** Marks damage with a recomputed checksum, as a buggy writer would produce. */
+const RESEALED = "checksum recomputed";
 
-/** Damages one of these files. */
+/** Damages one of the files at random. */
 export function damageOf<Content>(
   chance: Chance,
   files: readonly SoundFile<Content>[],
@@ -42,7 +41,7 @@ export function damageOf<Content>(
   return { was, how: RESEALED, bytes: withSeal(bytes.subarray(0, -32)) };
 }
 
-/** The file as one of another format: older, of today and newer. */
+/** Changes the file's format version to a random digit. */
 function otherFormat(chance: Chance, bytes: Uint8Array): Uint8Array {
   const changed = bytes.slice();
   const digit = changed.indexOf(" ".charCodeAt(0)) + 1;
@@ -50,17 +49,17 @@ function otherFormat(chance: Chance, bytes: Uint8Array): Uint8Array {
   return chance.once(2) ? changed : withSeal(changed.subarray(0, -32));
 }
 
-/** Whether the file has its right checksum for another reason than that it is sound. */
+/** Whether the file may have a valid checksum despite being modified. */
 export function isForged({ how }: Damage<unknown>): boolean {
   return how === RESEALED || how === "format";
 }
 
-/** Whether anything is damaged at all. */
+/** Whether the mutation left the file intact. */
 export function isUnchanged({ was, bytes }: Damage<unknown>): boolean {
   return bytes.length === was.bytes.length && bytes.every((byte, at) => byte === was.bytes[at]);
 }
 
-/** Those of these files that the damaged one is, byte for byte. */
+/** Returns the files that are byte-identical to the damaged one. */
 export function sameFiles<Content>(
   damage: Damage<Content>,
   files: readonly SoundFile<Content>[],
@@ -68,7 +67,7 @@ export function sameFiles<Content>(
   return files.filter((was) => isUnchanged({ ...damage, was }));
 }
 
-/** Less damage: a part of it undone. */
+/** Yields the case with part of the damage undone. */
 export function* lessDamage<Content>(damage: Damage<Content>): Iterable<Damage<Content>> {
   const { was, bytes } = damage;
   if (bytes.length !== was.bytes.length) return;
@@ -82,15 +81,15 @@ export function* lessDamage<Content>(damage: Damage<Content>): Iterable<Damage<C
   }
 }
 
-/** The file and the damage, in words and bytes. */
+/** Formats the case for a failure report. */
 export function showDamage({ was, how, bytes }: Damage<unknown>): string {
   let from = 0;
   while (from < bytes.length && bytes[from] === was.bytes[from]) from++;
-  return `${was.title}, ${how}: ${bytes.length} bytes of ${was.bytes.length}, ` +
-    `the first other one at ${from}; in base 64:\n${bytes.toBase64()}`;
+  return `${was.title}, ${how}: ${bytes.length} bytes (originally ${was.bytes.length}), ` +
+    `first difference at ${from}; base64:\n${bytes.toBase64()}`;
 }
 
-/** Fails unless the content is one of these, compared as JSON. */
+/** Asserts that `content` equals one of `all`, compared as JSON. */
 export function assertOneOf(content: unknown, all: readonly unknown[], what: string): void {
   const text = JSON.stringify(content);
   assert(all.some((one) => JSON.stringify(one) === text), what);

@@ -1,7 +1,7 @@
 /**
- * What a connection's bytes are, told frame by frame by a reader that has them all at once, and what of them
- * a gate must and must not let through. It is no second gate: where only the gate can say where a connection
- * ends, it does not.
+ * The oracle for the HTTP/2 filter. It parses a connection's complete input into frames and decides
+ * which must and must not pass. It does not reimplement the filter, so it does not predict every
+ * disconnect.
  *
  * @module
  */
@@ -11,48 +11,48 @@ import type { Side } from "../../lib/net/http2/frame_rules.ts";
 import { concat, FrameFlag, FrameType, PREFACE } from "../net/http2/frames.ts";
 import type { Connection, Step } from "./frame_strings.ts";
 
-/** One frame among what comes; the last may be cut. */
+/** An inbound frame. The last one may be truncated. */
 export interface Frame {
   readonly start: number;
-  /** Where its header, and where it ends. */
+  /** The offset at which the header ends. */
   readonly judged: number;
   readonly end: number;
   readonly type: number;
   readonly flags: number;
   readonly stream: number;
   readonly length: number;
-  /** Whether we asked for it, if it is an ACK, and nobody answered yet. */
+  /** Whether the frame is an ACK of an outstanding PING or SETTINGS frame. */
   readonly asked: boolean;
-  /** The longest frame that we allowed by then. Bytes. */
+  /** The maximum frame size in effect, in bytes. */
   readonly allowed: number;
 }
 
-/** Something that happens when so many bytes have come. */
+/** An event that occurs after `at` inbound bytes. */
 export interface Mark {
   readonly at: number;
   readonly sent: Uint8Array | undefined;
-  /** Milliseconds. */
+  /** In milliseconds. */
   readonly now: number;
 }
 
-/** All that comes on a connection, and when what else happens. */
+/** A connection's inbound bytes, with its outbound writes and clock changes. */
 export interface Log {
   readonly side: Side;
   readonly bytes: Uint8Array;
   readonly marks: readonly Mark[];
-  /** Empty where a server's peer does not begin with the preface. */
+  /** Empty if the client did not start with the preface. */
   readonly frames: readonly Frame[];
   readonly hasPreface: boolean;
 }
 
-/** Reads a connection. */
+/** Parses a connection. */
 export function logOf({ side, steps }: Connection): Log {
   const { bytes, marks } = laidOut(steps);
   const preface = side === "server" ? PREFACE.length : 0;
   const hasPreface = bytes.length >= preface &&
     (preface === 0 || PREFACE.every((byte, at) => bytes[at] === byte));
   const all = hasPreface ? [...framesOf(bytes, preface, marks)] : [];
-  // A server's GOAWAY is the last of what it says that counts.
+  // Everything after a server's GOAWAY is ignored.
   const last = side === "client" ? all.findIndex(({ type }) => type === FrameType.goaway) : -1;
   const frames = last < 0 ? all : all.slice(0, last + 1);
   return { side, bytes, marks, frames, hasPreface };
@@ -103,7 +103,9 @@ function headerAt(bytes: Uint8Array, at: number) {
   };
 }
 
-/** What we asked for, and allowed, before this many bytes had come. */
+/**
+ * Returns the PINGs and SETTINGS sent, and the frame size allowed, before inbound offset `judged`.
+ */
 function askedBy(marks: readonly Mark[], judged: number) {
   let [pings, settings, allowed] = [0, 0, 16_384];
   for (const { at, sent } of marks) {
@@ -122,7 +124,10 @@ function askedBy(marks: readonly Mark[], judged: number) {
   return { pings, settings, allowed };
 }
 
-/** Whether the runtime must never see the frame (docs/adr/0001), or has no use for it. */
+/**
+ * Whether the frame must be dropped, because it is unsafe for the runtime (ADR 1) or of no use to
+ * it.
+ */
 export function isLeftOut({ type, flags, asked }: Frame): boolean {
   if (type === FrameType.goaway || type === FrameType.pushPromise) return true;
   if (type === FrameType.ping || type === FrameType.settings) {
@@ -131,19 +136,22 @@ export function isLeftOut({ type, flags, asked }: Frame): boolean {
   return type > FrameType.continuation;
 }
 
-/** Whether the connection must not go on behind the frame. */
+/** Whether the frame must end the connection. */
 export function mustEnd({ type, length, allowed }: Frame): boolean {
   return type === FrameType.pushPromise || length > allowed;
 }
 
-/** What passes of a connection that no frame ends. */
+/** The expected output of a connection that no frame ends. */
 export interface Passing {
   readonly bytes: Uint8Array;
-  /** Of each frame, in their order: how much passes before it. Bytes. */
+  /** For each frame, the number of bytes that pass before it. */
   readonly before: readonly number[];
 }
 
-/** What passes of what has come by now, `at` bytes of it, if no frame ends the connection. */
+/**
+ * Returns the expected output for the first `at` inbound bytes, assuming no frame ends the
+ * connection.
+ */
 export function passingOf(log: Log, at = log.bytes.length): Passing {
   const pieces = log.hasPreface && log.side === "server" && at >= PREFACE.length ? [PREFACE] : [];
   const before: number[] = [];
@@ -166,7 +174,7 @@ const LENGTHS = new Map<number, number>([[priority, 5], [rstStream, 4], [ping, 8
   4,
 ]]);
 
-/** Whether any gate has to let all of it through: sound frames, and few. */
+/** Whether the connection has only a few frames, all valid, so that the filter must accept it. */
 export function isOrdinary({ frames, hasPreface, side }: Log): boolean {
   if (!hasPreface || frames.length > 50) return false;
   if (side === "client" && (frames[0]?.type !== settings || (frames[0].flags & 1) !== 0)) {
@@ -182,7 +190,7 @@ export function isOrdinary({ frames, hasPreface, side }: Log): boolean {
   });
 }
 
-/** Fails where more of these frames passed than the bounds on floods allow. */
+/** Throws if more frames passed than the flood limits allow. */
 export function checkFloods({ marks }: Log, passed: readonly Frame[]): void {
   const seconds = (marks.at(-1)?.now ?? 0) / 1000;
   const most = ({ burst, perSecond }: { burst: number; perSecond: number }) =>

@@ -1,6 +1,6 @@
 /**
- * What peers may send into the gate: sessions of sound frames, frames that kill, frames of no sense, floods,
- * and bytes that are no frames at all, with what we send in between.
+ * Generates input for the HTTP/2 filter: valid frames, dangerous frames, random frames, floods and
+ * garbage, interleaved with outbound writes.
  *
  * @module
  */
@@ -24,16 +24,16 @@ import {
 } from "../net/http2/frames.ts";
 import { DAMAGE_NAMES, damaged, randomBytes } from "./byte_mutation.ts";
 
-/** Bytes that come some time after those before them, or bytes that we send. */
+/** Inbound bytes that arrive after a delay, or outbound bytes. */
 export type Step =
   | { readonly comes: Uint8Array; readonly after: number }
   | { readonly sent: Uint8Array };
 
-/** What comes and goes on one connection. */
+/** The traffic of one connection. */
 export interface Connection {
   readonly side: Side;
   readonly steps: readonly Step[];
-  /** Of it follow the places where what comes is cut. */
+  /** The seed that determines how the input is split into chunks. */
   readonly cuts: number;
 }
 
@@ -43,7 +43,7 @@ const block: Make = (chance) => randomBytes(chance, chance.below(60));
 const stream = (chance: Chance) => 1 + 2 * chance.below(4);
 const flag = (chance: Chance, value: number) => chance.once(3) ? value : 0;
 
-/** Frames that any peer may send. */
+/** Valid frames. */
 const SOUND: readonly Make[] = [
   (chance) => headers(stream(chance), block(chance), FrameFlag.endHeaders | flag(chance, 1)),
   (chance) =>
@@ -60,7 +60,10 @@ const SOUND: readonly Make[] = [
   (chance) => headerBlock(chance, 1 + chance.below(4)),
 ];
 
-/** Frames that crash or hang the runtime's HTTP/2, or are to be left out or refused for another reason. */
+/**
+ * Frames that crash or hang the runtime's HTTP/2 stack, or must be dropped or rejected for another
+ * reason.
+ */
 const UNSOUND: readonly Make[] = [
   (chance) => goaway(chance.below(9), chance.below(14), "x".repeat(chance.below(300))),
   (chance) => frame(FrameType.goaway, chance.below(2), chance.below(2), block(chance)),
@@ -73,7 +76,7 @@ const UNSOUND: readonly Make[] = [
   (chance) => headerBlock(chance, 14 + chance.below(8)),
 ];
 
-/** Frames of any header, and bytes of any sort. */
+/** Frames with random headers, and bytes that are not frames. */
 const SENSELESS: readonly Make[] = [
   (chance) => frame(chance.below(12), chance.below(256), chance.below(5), block(chance)),
   (chance) => frame(chance.below(256), chance.below(256), chance.below(2 ** 31), block(chance)),
@@ -84,7 +87,7 @@ const SENSELESS: readonly Make[] = [
   () => PREFACE,
 ];
 
-/** Of what a peer can send too much. */
+/** Frames that a peer can flood with. */
 const FLOODS: readonly Make[] = [
   () => ping(),
   () => settings(),
@@ -97,12 +100,12 @@ const FLOODS: readonly Make[] = [
   () => frame(200, 0, 0),
 ];
 
-/** What we send. */
+/** Outbound frames. */
 const SENT: readonly Make[] = [
   () => ping(),
   () => settings(),
   () => concat(ping(), ping(), settings()),
-  () => settings(Uint8Array.of(0, 5, 0, 1, 0, 0)), // frames of 65,536 bytes
+  () => settings(Uint8Array.of(0, 5, 0, 1, 0, 0)), // max frame size 65,536
   () => settingsAck(),
   (chance) => concat(headers(1, block(chance)), data(1, block(chance))),
 ];
@@ -115,12 +118,12 @@ function headerBlock(chance: Chance, parts: number): Uint8Array {
   return concat(headers(id, block(chance), 0), ...rest);
 }
 
-/** A connection by chance. */
+/** Generates a random connection. */
 export function connectionOf(chance: Chance): Connection {
   const side = chance.of(["server", "client"] as const);
   const steps: Step[] = side === "client" ? [{ sent: concat(PREFACE, settings()) }] : [];
   steps.push({ comes: beginning(chance, side), after: 0 });
-  // What peers are like: some are sound all the time, others never.
+  // Vary the rate of invalid frames, from never to always.
   const rareness = chance.of([0, 12, 4, 1]);
   for (let count = chance.below(14); count > 0; count--) steps.push(...stepsOf(chance, rareness));
   if (chance.once(4)) damageOne(chance, steps);

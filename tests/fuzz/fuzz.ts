@@ -1,6 +1,6 @@
 /**
- * Runs the fuzzers: `deno task fuzz [NAME…] [--short] [--seed N] [--count N] [--case N]`. Without names all
- * of them run. The last line says how many passed and how many failed.
+ * Runs the fuzzers: `deno task fuzz [NAME…] [--short] [--seed N] [--count N] [--case N]`. Without
+ * names, runs all of them. The last line reports how many passed and failed.
  *
  * @module
  */
@@ -24,13 +24,13 @@ const FUZZERS: readonly Fuzzer[] = [
   byCases(pushFuzzer),
 ];
 
-/** Sorts of cases that are told of each fuzzer, the most frequent ones. */
+/** The number of outcome categories printed per fuzzer, most frequent first. */
 const MOST_SORTS = 20;
 
-/** How often it is told how far a run is. Milliseconds. */
+/** The progress reporting interval in milliseconds. */
 const PROGRESS = 60_000;
 
-/** What part of a long run a short one is. */
+/** The size of a short run relative to a long one. */
 const SHORT = 1 / 50;
 
 interface Options {
@@ -55,7 +55,7 @@ function readOptions(args: string[]): Options {
   const unknown = names.filter((name) => !FUZZERS.some((one) => one.name === name));
   if (unknown.length > 0) {
     throw new Error(
-      `no fuzzer ${unknown}; there are ${FUZZERS.map(({ name }) => name).join(", ")}`,
+      `unknown fuzzer ${unknown}; available: ${FUZZERS.map(({ name }) => name).join(", ")}`,
     );
   }
   const [count, only] = [numberOf(values.count), numberOf(values.case)];
@@ -70,12 +70,12 @@ function readOptions(args: string[]): Options {
 
 function numberOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  if (!/^\d{1,10}$/.test(text)) throw new Error(`${text} is no whole number`);
+  if (!/^\d{1,10}$/.test(text)) throw new Error(`invalid integer ${text}`);
   return Number(text);
 }
 
 function say(text: string): void {
-  // deno-lint-ignore no-console -- what a run comes to is for whoever reads its log
+  // deno-lint-ignore no-console -- this script reports on standard output
   console.log(text);
 }
 
@@ -109,7 +109,7 @@ function tallyOf({ tally }: Outcome): string {
   const sorted = Object.entries(tally).sort(([, a], [, b]) => b - a);
   const told = sorted.slice(0, MOST_SORTS).map(([sort, count]) => `${count} ${sort}`);
   const left = sorted.length - told.length;
-  return [...told, ...(left > 0 ? [`and ${left} more sorts`] : [])].join(", ");
+  return [...told, ...(left > 0 ? [`and ${left} more categories`] : [])].join(", ");
 }
 
 if (import.meta.main) {

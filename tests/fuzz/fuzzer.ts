@@ -1,67 +1,66 @@
 /**
- * What the fuzzers have in common: cases made by chance, each of a seed of its own, so that one that fails
- * can be made again without those before it; and the smallest case that still fails.
+ * The fuzzing harness. Each case has its own seed, so a failure can be reproduced on its own.
+ * Failing cases are shrunk.
  *
  * @module
  */
 import { Chance } from "../interop/validation/chance.ts";
 
-/** How much of a fuzzer is run. */
 export interface RunOptions {
   readonly seed: number;
-  /** Number of cases. */
+  /** The number of cases. */
   readonly count: number;
-  /** Only the case of this number. */
+  /** Runs only the case with this number. */
   readonly only?: number;
-  /** Told after each case how many there were. */
+  /** Called after each case with the number of cases so far. */
   readonly progress?: (cases: number) => void;
 }
 
-/** What a run came to. */
+/** The result of a run. */
 export interface Outcome {
   readonly cases: number;
-  /** What was seen how often, to show that the cases are of every sort. */
+  /** The number of cases per outcome category, which shows what the run covered. */
   readonly tally: Readonly<Record<string, number>>;
-  /** The cases that failed, each told in full; at most {@link MOST_FAILURES}. */
+  /** Reports of the failing cases, at most {@link MOST_FAILURES}. */
   readonly failures: readonly string[];
 }
 
-/** Makes cases of one sort and holds the program to what must be true of them. */
+/** Generates cases and checks invariants on them. */
 export interface Fuzzer {
   readonly name: string;
-  /** Cases of a long run. */
+  /** The number of cases in a long run. */
   readonly count: number;
   run(options: RunOptions): Promise<Outcome>;
 }
 
-/** A fuzzer whose cases are values: made, checked, and made smaller when the check fails. */
+/** A fuzzer whose cases are values that can be generated, checked and shrunk. */
 export interface CaseFuzzer<Case> {
   readonly name: string;
   readonly count: number;
   make(chance: Chance): Case;
-  /** Throws what is wrong; gives what sort of case it was, for the tally. */
+  /** Throws on a violation. Otherwise returns the outcome category for the tally. */
   check(one: Case): string | Promise<string>;
-  /** Smaller cases, the smallest first. */
+  /** Yields smaller cases, smallest first. */
   shrink(one: Case): Iterable<Case>;
-  /** The case, so that a person can write it down as a test. */
+  /** Formats the case so that it can be turned into a test. */
   show(one: Case): string;
-  /** Called once all cases are through. */
+  /** Called after the last case. */
   end?(): void | Promise<void>;
 }
 
-/** Cases that fail before a run is ended. */
+/** The number of failures that ends a run. */
 export const MOST_FAILURES = 3;
 
-/** Checks, and milliseconds, that may be spent on making one case smaller. */
+/** Limits on shrinking one case, in checks and in milliseconds. */
 const MOST_SHRINKS = 2000;
 const MOST_SHRINKING = 60_000;
 
-/** The chance of one case of a run. */
+/** Returns the random generator for one case of a run. */
 export function chanceOf(seed: number, number: number): Chance {
   return new Chance((seed + Math.imul(number, 0x9e3779b1)) >>> 0);
 }
 
-/** The fuzzer as one that is run. */
+/** Adapts a {@link CaseFuzzer} to a {@link Fuzzer}. */
 export function byCases<Case>(fuzzer: CaseFuzzer<Case>): Fuzzer {
   return {
     name: fuzzer.name,
@@ -110,14 +109,14 @@ async function tell<Case>(
 ): Promise<string> {
   const smallest = await shrunk(fuzzer, one, error);
   return [
-    `${fuzzer.name}: case ${number} of seed ${seed} fails`,
-    `again: deno task fuzz ${fuzzer.name} --seed ${seed} --case ${number}`,
+    `${fuzzer.name}: case ${number} of seed ${seed} failed`,
+    `reproduce: deno task fuzz ${fuzzer.name} --seed ${seed} --case ${number}`,
     `smallest case: ${fuzzer.show(smallest.one)}`,
     stackOf(smallest.error),
   ].join("\n");
 }
 
-/** The smallest case that still fails, as far as it is found by taking the first smaller one each time. */
+/** Shrinks greedily, taking the first smaller case that still fails at each step. */
 async function shrunk<Case>(
   fuzzer: CaseFuzzer<Case>,
   one: Case,

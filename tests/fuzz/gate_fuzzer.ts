@@ -1,7 +1,7 @@
 /**
- * Bytes into the gate. Of any connection, however its bytes are cut: nothing is thrown; what the runtime's
- * HTTP/2 must never see does not pass (docs/adr/0001); the rest passes unchanged and in order, as soon as it
- * is known what it is; sound peers are let alone; and each way to cut the bytes comes to the same.
+ * Fuzzes the HTTP/2 filter. For any input it must not throw, must drop frames that are unsafe for
+ * the runtime (ADR 1), and must forward the rest unchanged, in order and without delay. It must
+ * accept well-behaved peers, and its result must not depend on how the input is split.
  *
  * @module
  */
@@ -28,21 +28,20 @@ import { type Connection, connectionOf } from "./frame_strings.ts";
 import { SendingScanner, withoutGrants } from "./gate_sending.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 
-/** What became of a connection. */
+/** The result of filtering a connection. */
 interface Result {
   readonly passed: Uint8Array;
   readonly dropped: number;
   readonly end: Pick<ScanResult, "drain" | "violation">;
 }
 
-/** A connection longer than this is not fed byte by byte (bytes), and of the others one in so many is. */
+/** One in `SINGLES` connections of at most this many bytes is also fed byte by byte. */
 const MOST_SINGLE = 1500;
 const SINGLES = 5;
 
-/** Of so many connections one is sent through a whole gate, with a socket. */
+/** One in this many connections also goes through the complete filter with a socket. */
 const WHOLE_GATES = 21;
 
-/** The fuzzer of the gate. */
 export const gateFuzzer: CaseFuzzer<Connection> = {
   name: "gate",
   count: 1_000_000,
@@ -58,9 +57,9 @@ export const gateFuzzer: CaseFuzzer<Connection> = {
       { length: 1 + chance.below(8) },
       () => chance.below(log.bytes.length + 1),
     );
-    assertEquals(scan(log, cuts, passing), uncut, `cut at ${cuts}`);
+    assertEquals(scan(log, cuts, passing), uncut, `split at ${cuts}`);
     if (one.cuts % SINGLES === 0 && log.bytes.length <= MOST_SINGLE) {
-      assertEquals(scan(log, [...log.bytes.keys()], passing), uncut, "cut everywhere");
+      assertEquals(scan(log, [...log.bytes.keys()], passing), uncut, "split into bytes");
     }
     if (log.side === "server" && log.hasPreface) checkSending(log, cuts, uncut);
     if (one.cuts % WHOLE_GATES === 0) await checkGate(log, cuts, uncut);
@@ -81,14 +80,14 @@ export const gateFuzzer: CaseFuzzer<Connection> = {
   show({ side, steps, cuts }) {
     const lines = steps.map((step) =>
       "comes" in step
-        ? `  comes after ${step.after} ms: ${step.comes.toHex()}`
+        ? `  received after ${step.after} ms: ${step.comes.toHex()}`
         : `  sent: ${step.sent.toHex()}`
     );
     return [`${side}, cuts ${cuts}`, ...lines].join("\n");
   },
 };
 
-/** Bytes that come, `to` in all by then, or that we send. */
+/** Inbound or outbound bytes. `to` is the total number of inbound bytes so far. */
 interface Chunk {
   readonly bytes: Uint8Array;
   readonly comes: boolean;
@@ -96,7 +95,7 @@ interface Chunk {
   readonly to: number;
 }
 
-/** A copy of the bytes in chunks that end at these places and wherever else something happens. */
+/** Yields a copy of the traffic, split at `cuts` and at every mark. */
 function* chunksOf(log: Log, cuts: readonly number[]): Iterable<Chunk> {
   const own = log.bytes.slice();
   const places = [...new Set([...cuts, ...log.marks.map(({ at }) => at), log.bytes.length])];
@@ -128,7 +127,7 @@ function scan(log: Log, cuts: readonly number[], passing: Passing): Result {
       passed.push(piece.slice());
       length += piece.length;
     }
-    assert(!isOver || scanned.pass.length === 0, "nothing passes behind the end");
+    assert(!isOver || scanned.pass.length === 0, "nothing passes after the connection ends");
     dropped += scanned.dropped;
     const { drain, violation } = scanned;
     if (drain !== undefined) end = { drain };
@@ -137,16 +136,19 @@ function scan(log: Log, cuts: readonly number[], passing: Passing): Result {
       assertEquals(
         length,
         passingOf(log, to).bytes.length,
-        "what is sound passes as soon as it comes",
+        "valid frames pass without delay",
       );
     }
-    bytes.fill(0xee); // whoever keeps bytes of it keeps them no longer
+    bytes.fill(0xee); // exposes a scanner that retains the input buffer
   }
-  assert(length <= passing.bytes.length, "no more passes than came");
+  assert(length <= passing.bytes.length, "the output is no longer than expected");
   return { passed: concat(...passed), dropped, end };
 }
 
-/** Where the gate sends DATA itself all is the same, but for the grants that the runtime sees. */
+/**
+ * Checks that when the filter sends DATA itself, the runtime sees the same frames except
+ * WINDOW_UPDATE.
+ */
 function checkSending(log: Log, cuts: readonly number[], uncut: Result): void {
   const [whole, cut] = [[], cuts].map((places) => {
     const scanner = new SendingScanner(log);
@@ -156,15 +158,19 @@ function checkSending(log: Log, cuts: readonly number[], uncut: Result): void {
     }
     return scanner.result;
   });
-  assertEquals(cut, whole, `sending, cut at ${cuts}`);
-  assertEquals(whole!.violation, uncut.end.violation, "sending ends as not sending does");
-  assertEquals(withoutGrants(whole!.passed), withoutGrants(uncut.passed), "only grants differ");
+  assertEquals(cut, whole, `while sending, split at ${cuts}`);
+  assertEquals(whole!.violation, uncut.end.violation, "sending does not change the violation");
+  assertEquals(
+    withoutGrants(whole!.passed),
+    withoutGrants(uncut.passed),
+    "only WINDOW_UPDATE differs",
+  );
 }
 
-/** What passed, and how it ended, against what came. */
+/** Checks the output and the end of the connection against the input. */
 function judge(log: Log, passing: Passing, { passed, dropped, end }: Result): void {
   const { bytes, before } = passing;
-  assertEquals(passed, bytes.subarray(0, passed.length), "what passed is what came");
+  assertEquals(passed, bytes.subarray(0, passed.length), "the output matches the input");
   const { drain, violation } = end;
   const ended = before.filter((length) => length < passed.length).length;
   const passedFrames = log.frames.slice(0, ended).filter((frame) => !isLeftOut(frame));
@@ -173,16 +179,16 @@ function judge(log: Log, passing: Passing, { passed, dropped, end }: Result): vo
     if (!mustEnd(frame)) continue;
     assert(
       violation !== undefined && passed.length <= before[index]!,
-      "a frame that ends it passed",
+      "a fatal frame passed",
     );
   }
   if (violation === undefined && log.hasPreface) {
-    assertEquals(passed.length, bytes.length, "everything sound passes");
-    assertEquals(dropped, log.frames.filter(isLeftOut).length, "what is left out is counted");
+    assertEquals(passed.length, bytes.length, "every valid frame passes");
+    assertEquals(dropped, log.frames.filter(isLeftOut).length, "dropped frames are counted");
   }
   if (violation !== undefined && log.hasPreface) {
-    assert(before.includes(passed.length), "what passed ends with a frame");
-    assert(!isOrdinary(log), `a sound peer is refused: ${violation.reason}, ${violation.detail}`);
+    assert(before.includes(passed.length), "the output ends at a frame boundary");
+    assert(!isOrdinary(log), `a valid peer is rejected: ${violation.reason}, ${violation.detail}`);
   }
   if (!log.hasPreface) assertEquals(passed.length, 0, "nothing passes without the preface");
   checkDrain(log, end);
@@ -198,7 +204,7 @@ function checkDrain(log: Log, { drain, violation }: Result["end"]): void {
   const isWhole = last !== undefined && isFarewell(log, last) &&
     last.end === last.judged + last.length;
   if (violation !== undefined) return;
-  assertEquals(drain !== undefined, isWhole, "a server's farewell is told");
+  assertEquals(drain !== undefined, isWhole, "a server's GOAWAY is reported");
   if (drain === undefined || last === undefined) return;
   const view = new DataView(log.bytes.buffer, last.judged);
   assertEquals([drain.lastStream, drain.code], [
@@ -207,7 +213,6 @@ function checkDrain(log: Log, { drain, violation }: Result["end"]): void {
   ]);
 }
 
-/** A socket of no network. */
 class FakeSocket extends Duplex {
   override _read(): void {}
   override _write(_chunk: unknown, _encoding: string, callback: () => void): void {
@@ -217,7 +222,9 @@ class FakeSocket extends Duplex {
 
 const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-/** The same through a whole gate: it hands on what the scanner lets pass, tells the end once, and closes. */
+/**
+ * Checks that the complete filter forwards the scanner's output, reports the end once, and closes.
+ */
 async function checkGate(log: Log, cuts: readonly number[], uncut: Result): Promise<void> {
   const socket = new FakeSocket();
   const said: unknown[] = [];
@@ -240,15 +247,15 @@ async function checkGate(log: Log, cuts: readonly number[], uncut: Result): Prom
   }
   const { drain, violation } = uncut.end;
   const all = concat(...passed);
-  // What has not been read by the time that a peer breaks the rules is not handed on any more.
+  // Data that is still unread at the time of a violation is discarded.
   const expected = violation === undefined ? uncut.passed : uncut.passed.subarray(0, all.length);
-  assertEquals(all, expected, "the gate hands on what may pass");
+  assertEquals(all, expected, "the filter forwards the scanner's output");
   assertEquals(said, [drain && { drain }, violation && { violation }].filter((one) => one));
   if (violation !== undefined) {
-    // A client that reached a limit is told which: its socket stays for a moment, ended and unread.
+    // A client that hits a limit is told which one, so its socket lingers, ended and paused.
     const told = log.side === "server" && violation.limit !== undefined && socket.writableEnded &&
       socket.isPaused();
-    assert(gate.destroyed && (socket.destroyed || told), "the gate is closed");
+    assert(gate.destroyed && (socket.destroyed || told), "the filter is closed");
   }
   gate.destroy();
   socket.destroy();

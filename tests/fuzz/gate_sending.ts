@@ -1,5 +1,6 @@
 /**
- * A served connection that sends DATA past the runtime on every stream that a fuzzed peer opens.
+ * A server connection that sends DATA, bypassing the runtime, on every stream that a fuzzed peer
+ * opens.
  *
  * @module
  */
@@ -12,11 +13,11 @@ import { ConnectionTraffic } from "../../lib/net/http2/traffic.ts";
 import { concat, FrameFlag, FrameType, PREFACE } from "../net/http2/frames.ts";
 import type { Frame, Log } from "./frame_log.ts";
 
-/** More than a window holds at first. */
+/** A response larger than the initial flow-control window. */
 const ANSWER = { pieces: [new Uint8Array(70_000)], length: 70_000, taken: () => {} };
 const batch = Buffer.alloc(40_000);
 
-/** Fails where DATA goes to a stream that is not open, or beyond the connection's window. */
+/** Throws if DATA is sent on a stream that is not open, or exceeds the connection window. */
 export class SendingScanner {
   readonly #data = new DataFrames();
   readonly #traffic = new ConnectionTraffic(() => 0);
@@ -24,7 +25,7 @@ export class SendingScanner {
   readonly #passed: Uint8Array[] = [];
   readonly #open = new Set<number>();
   readonly #log: Log;
-  /** Sending only here makes it independent of how the bytes are cut. */
+  /** The offsets at which DATA is sent. Fixing them makes the result independent of chunking. */
   readonly #turns: ReadonlySet<number>;
   #violation: Violation | undefined;
   #window = 65_535;
@@ -35,17 +36,17 @@ export class SendingScanner {
     this.#turns = new Set([...log.marks.map(({ at }) => at), log.bytes.length]);
   }
 
-  /** What the runtime saw, how it ended, and what is left of the window. */
+  /** The bytes passed to the runtime, the violation if any, and the remaining window. */
   get result(): { passed: Uint8Array; violation: Violation | undefined; window: number } {
     return { passed: concat(...this.#passed), violation: this.#violation, window: this.#window };
   }
 
-  /** The runtime sends bytes. */
+  /** Handles bytes written by the runtime. */
   outbound(bytes: Uint8Array): void {
     this.#scanner.outbound(bytes);
   }
 
-  /** Bytes come, `to` in all by then. */
+  /** Handles inbound bytes. `to` is the total received so far. */
   inbound(bytes: Uint8Array, now: number, to: number): void {
     const { pass, violation } = this.#scanner.inbound(bytes, now);
     this.#passed.push(...pass);
@@ -59,7 +60,7 @@ export class SendingScanner {
     while (this.#data.ready) this.#send();
     for (const id of this.#open) {
       const { sent, delivered } = this.#traffic.of(id);
-      assert(delivered >= 0 && delivered <= sent, "no more is confirmed than was sent");
+      assert(delivered >= 0 && delivered <= sent, "delivered bytes do not exceed sent bytes");
     }
   }
 
@@ -80,18 +81,18 @@ export class SendingScanner {
 
   #send(): void {
     const { length } = this.#data.fill(batch);
-    assert(length > 0, "what is ready gives bytes");
+    assert(length > 0, "a ready sender produces bytes");
     for (const frame of framesIn(batch.subarray(0, length))) {
-      assert(frame.length > 9 && frame.length <= 9 + 16_384, "DATA has a size that is allowed");
+      assert(frame.length > 9 && frame.length <= 9 + 16_384, "the DATA frame size is valid");
       assert(this.#open.has(frame.readUInt32BE(5)), "DATA goes to an open stream");
       this.#traffic.sent(frame.readUInt32BE(5), frame.length - 9);
       this.#window -= frame.length - 9;
-      assert(this.#window >= 0, "the connection's window is not overdrawn");
+      assert(this.#window >= 0, "the connection window is not exceeded");
     }
   }
 }
 
-/** The frames behind the preface, but for WINDOW_UPDATE. */
+/** Returns the frames after the preface, without WINDOW_UPDATE. */
 export function withoutGrants(passed: Uint8Array): Uint8Array {
   const frames = framesIn(Buffer.from(passed.subarray(PREFACE.length)));
   return concat(...frames.filter((frame) => frame[3] !== FrameType.windowUpdate));

@@ -1,5 +1,5 @@
 /**
- * Objects of every kind with a field or a few changed.
+ * Istio objects of every kind with one or more fields mutated.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { byHand, KIND_NAMES } from "../interop/validation/kind_verdicts.ts";
 import { Mutator } from "../interop/validation/mutation.ts";
 import type { KindObject } from "../interop/validation/samples.ts";
 
-/** Objects by kind, and what changes them. */
+/** The seed objects and the mutator of each kind. */
 const BY_KIND = KIND_NAMES.map((kind) => {
   const objects = byHand(kind);
   const mutator = new Mutator();
@@ -17,10 +17,10 @@ const BY_KIND = KIND_NAMES.map((kind) => {
   return { mutator, objects };
 }).filter(({ objects }) => objects.length > 0);
 
-/** Objects of every kind as people write them, some of them wrong. */
+/** The seed objects of every kind. Some are invalid. */
 export const OBJECTS: readonly KindObject[] = BY_KIND.flatMap(({ objects }) => objects);
 
-/** An object by chance, of any kind or of this one's, before and after it was changed. */
+/** Returns a random object before and after mutation. It has the kind of `like`, if given. */
 export function objectOf(
   chance: Chance,
   like?: KindObject,

@@ -1,6 +1,6 @@
 /**
- * One damaged file in a store of two whole files and their patches (ADR 13): it costs no snapshot but
- * its own, and saving goes on.
+ * Damages one file in a store of two full snapshots and their patches (ADR 13). Only that file's
+ * snapshot may be lost, and saving must continue.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import type { CaseFuzzer } from "./fuzzer.ts";
 const saving = new AbortController();
 const SNAPSHOTS = "/store/snapshots";
 
-/** From one to the next a resource changes, one comes and one goes. */
+/** Each revision changes one resource, adds one and removes one. */
 const revision = (at: number) => patchable({ "a/b": `${at}`, [`a/${at}`]: "" });
 const SAVED = [0, 1, 2, 3].map(revision);
 const AFTER = revision(4);
@@ -36,7 +36,6 @@ const FILES = await Array.fromAsync(sound.names(SNAPSHOTS), async (name, at) => 
 });
 assertEquals(FILES.map(({ bytes }) => decodeHead(bytes).bases?.length ?? 0), [0, 0, 2, 2]);
 
-/** The fuzzer of patches and their bases. */
 export const patchFuzzer: CaseFuzzer<Damage<string>> = {
   name: "patches",
   count: 5_000,
@@ -51,25 +50,25 @@ export const patchFuzzer: CaseFuzzer<Damage<string>> = {
     const sort = await judge(damage, store);
     await store.save(AFTER, saving);
     await using next = await open(files);
-    assertEquals((await next.load())?.snapshot.id, AFTER.id, "what is saved next is served next");
+    assertEquals((await next.load())?.snapshot.id, AFTER.id, "the next snapshot saved is served");
     return sort;
   },
 };
 
 async function judge(damage: Damage<string>, store: FileStore): Promise<string> {
   const served = (await store.load())?.snapshot;
-  assert(served !== undefined, "something is served");
+  assert(served !== undefined, "a snapshot is served");
   const blamed = store.findings().map(({ position }) => position?.file);
-  assert(blamed.every((file) => file === damage.was.title), "no sound file is blamed");
+  assert(blamed.every((file) => file === damage.was.title), "no intact file is reported");
   const isNewest = damage.was === FILES.at(-1);
   if (isNewest && blamed.length === 0) {
     const isWhole = sameFiles(damage, FILES).length > 0;
-    assert(isWhole || isForged(damage), "damage is served, or passed over without a word");
-    return "served, as its checksum is right";
+    assert(isWhole || isForged(damage), "a damaged file is served or skipped silently");
+    return "served with a valid checksum";
   }
   const expected = SAVED.at(isNewest ? -2 : -1)!;
   assertEquals(served.id, expected.id);
   if (!isForged(damage)) assertEquals(contentOf(served), contentOf(expected));
-  if (isNewest) return "the one before is served";
-  return `the newest is served, the damage ${blamed.length > 0 ? "found" : "not met"}`;
+  if (isNewest) return "previous snapshot served";
+  return `newest snapshot served, damage ${blamed.length > 0 ? "detected" : "not read"}`;
 }

@@ -1,7 +1,7 @@
 /**
- * Pushes of other sources to the judge of the receiver. Each is accepted, refused, or no push; whatever it
- * is, within a second, with a reason of bounded length where it is refused; and what is accepted is whole: it
- * can be shown, and judged again it comes to the same.
+ * Fuzzes the receiver's push validation. Each push must be accepted, rejected or found unreadable
+ * within a second, and a rejection must have a reason of bounded length. Accepted resources must
+ * render, and validating them again must give the same result.
  *
  * @module
  */
@@ -29,23 +29,25 @@ import { DAMAGE_NAMES, damaged, shorter } from "./byte_mutation.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 import { objectOf } from "./mutated_objects.ts";
 
-/** Bytes that a source sends. */
+/** A push as sent by a source. */
 interface Pushed {
   readonly protocol: ValidationOptions["protocol"];
   readonly bytes: Uint8Array;
 }
 
-/** A push may take this long to judge. Milliseconds of computing. */
+/** The CPU time limit for validating a push, in milliseconds. */
 const MOST = 1000;
 
-/** One that took too long is tried again so often: what compiles and collects in the background counts too. */
+/**
+ * Attempts for a slow push, because CPU time includes background compilation and garbage
+ * collection.
+ */
 const TRIES = 3;
 
 const NAMES = ["shop/orders", "orders", "/a/b", "a/b/c", "", "shop/\u0000", "A/B", "shop/", "x/y"];
 
 const PROTOCOLS = ["mcp", "sotw", "delta"] as const;
 
-/** The fuzzer of pushes. */
 export const pushFuzzer: CaseFuzzer<Pushed> = {
   name: "pushes",
   count: 50_000,
@@ -71,8 +73,8 @@ export const pushFuzzer: CaseFuzzer<Pushed> = {
       judgement = validatePush(bytes, options);
       least = Math.min(least, cpuTime() - start);
     }
-    assert(least <= MOST, `judging it took ${Math.round(least)} ms`);
-    assertEquals(bytes, before, "the bytes are left alone");
+    assert(least <= MOST, `validation took ${Math.round(least)} ms`);
+    assertEquals(bytes, before, "the input is not modified");
     checkJudgement(judgement!);
     if (judgement!.kind === "accepted") checkAccepted(judgement!);
     return judgement!.kind;
@@ -83,7 +85,7 @@ export const pushFuzzer: CaseFuzzer<Pushed> = {
   },
 
   show: ({ protocol, bytes }) =>
-    `${bytes.length} bytes by ${protocol}, in base 64:\n${bytes.toBase64()}`,
+    `${bytes.length} bytes of ${protocol}, in base64:\n${bytes.toBase64()}`,
 };
 
 function resourceOf(chance: Chance, like: KindObject): Partially<McpResource> {
@@ -140,21 +142,24 @@ function encoded(
 function checkJudgement(judgement: ValidationResult): void {
   if (judgement.kind !== "accepted") {
     const { message } = judgement;
-    assert(message.length > 0 && message.length <= MAX_MESSAGE, "the reason is there, and short");
-    assert(message.isWellFormed(), "the reason can be sent");
+    assert(message.length > 0 && message.length <= MAX_MESSAGE, "the reason is present and short");
+    assert(message.isWellFormed(), "the reason is well-formed Unicode");
   }
   if (judgement.kind === "unreadable") return;
   const { findings, kind } = judgement;
   assert(findings.length <= MAX_FINDINGS + 1, `${findings.length} findings`);
-  assert(kind !== "refused" || findings.length > 0, "a refusal has a finding");
+  assert(kind !== "refused" || findings.length > 0, "a rejection has a finding");
   const severity: Finding["severity"] = kind === "refused" ? "error" : "warning";
   for (const finding of findings) {
     assertEquals(finding.severity, severity);
-    assert(finding.message.length > 0, "a finding says something");
+    assert(finding.message.length > 0, "a finding has a message");
   }
 }
 
-/** What a newer source sends is passed on with fields that are unknown here; only that cannot be shown. */
+/**
+ * Checks that a resource renders. The only exception is unknown fields from a newer source, which
+ * are forwarded but cannot be rendered.
+ */
 function checkShown(resource: Resource, kind: string | undefined): void {
   try {
     assertEquals(renderResource(resource).kind, kind);
@@ -178,8 +183,8 @@ function checkAccepted(judgement: Extract<ValidationResult, { kind: "accepted" }
     resources: resources.map(({ resource }) => mcpResourceCodec.decode(resource.bytes)),
   });
   const again = validatePush(bytes, { protocol: "mcp", namespaces: [] });
-  assert(again.kind === "accepted", "what is accepted is accepted again");
+  assert(again.kind === "accepted", "accepted resources are accepted again");
   const versions = (all: typeof resources) =>
     all.map(({ resource }) => `${resource.name} ${resource.version}`);
-  assertEquals(versions(again.resources), versions(resources), "and comes to the same");
+  assertEquals(versions(again.resources), versions(resources), "the versions are unchanged");
 }

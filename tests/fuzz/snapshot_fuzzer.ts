@@ -1,6 +1,6 @@
 /**
- * Damaged files in the store of snapshots. Whatever is wrong with the newest: it is not served, the one
- * before is; a person hears of it; the file stays for them to look at; and saving goes on.
+ * Damages the newest file in the snapshot store. The previous snapshot must be served, the damage
+ * reported, the file kept for inspection, and saving must continue.
  *
  * @module
  */
@@ -38,7 +38,7 @@ const NAME = "000000000002-00000000000000aa.snapshot";
 const BEFORE = snapshotOf({ "a/before": "served" });
 const AFTER = snapshotOf({ "a/after": "saved next" });
 
-/** A snapshot with all that one can hold. */
+/** Returns a snapshot that uses every section of the format. */
 function full(): Snapshot {
   const snapshot = snapshotOf({ "shop/orders": "x", "edge/a": "y".repeat(300), "shop/b": "" });
   const origin = { name: "edge/a", version: "spiffe://a/edge", bytes: new Uint8Array() };
@@ -56,13 +56,12 @@ function soundFile(title: string, bytes: Uint8Array): SoundFile<string[]> {
 const FILES: readonly SoundFile<string[]>[] = [
   soundFile("a small snapshot", fileOf(snapshotOf({ "a/b": "one", "a/c": "two" }))),
   soundFile("an empty snapshot", fileOf(snapshotOf({}))),
-  soundFile("a snapshot of several sections", fileOf(largeSnapshot(300, 60))),
+  soundFile("a snapshot with several sections", fileOf(largeSnapshot(300, 60))),
   soundFile("a snapshot with manifests and origins", fileOf(full())),
-  soundFile("a snapshot of format 2", fileOfFormat(2, snapshotOf({ "a/b": "one" }, SETTINGS_2))),
-  soundFile("a snapshot of format 1", fileOfFormat(1, snapshotOf({ "a/b": "one" }, SETTINGS_1))),
+  soundFile("a snapshot in format 2", fileOfFormat(2, snapshotOf({ "a/b": "one" }, SETTINGS_2))),
+  soundFile("a snapshot in format 1", fileOfFormat(1, snapshotOf({ "a/b": "one" }, SETTINGS_1))),
 ];
 
-/** The fuzzer of the store of snapshots. */
 export const snapshotFuzzer: CaseFuzzer<Damage<string[]>> = {
   name: "snapshots",
   count: 5_000,
@@ -78,11 +77,11 @@ export const snapshotFuzzer: CaseFuzzer<Damage<string[]>> = {
     await file.write(damage.bytes);
     await using store = await FileStore.open(FOLDER, { files, now: () => 2 });
     const served = (await store.load())?.snapshot;
-    assert(served !== undefined, "something is served");
+    assert(served !== undefined, "a snapshot is served");
     const sort = judge(damage, served, store, files);
-    assertEquals((await store.save(AFTER, { signal })).written, true, "saving goes on");
+    assertEquals((await store.save(AFTER, { signal })).written, true, "saving continues");
     await using next = await FileStore.open(FOLDER, { files, now: () => 3 });
-    assertEquals((await next.load())?.snapshot.id, AFTER.id, "what is saved next is served next");
+    assertEquals((await next.load())?.snapshot.id, AFTER.id, "the next snapshot saved is served");
     return sort;
   },
 };
@@ -96,25 +95,25 @@ function judge(
   const [finding, ...more] = store.findings();
   if (served.id === BEFORE.id) {
     assertEquals(contentOf(served), contentOf(BEFORE));
-    assert(!isUnchanged(damage), "a sound file is served");
-    assert(finding !== undefined && more.length === 0, "it is said once");
+    assert(!isUnchanged(damage), "an intact file is served");
+    assert(finding !== undefined && more.length === 0, "the damage is reported once");
     assert(finding.message.length > 0 && finding.position?.file === `${SNAPSHOTS}/${NAME}`);
     assert(
       ["store/damaged", "store/newer"].includes(finding.rule),
       `${finding.rule}: ${finding.message}`,
     );
     const stays = finding.rule === "store/newer" ? NAME : `${NAME}.damaged`;
-    assert(files.names(SNAPSHOTS).includes(stays), "the file stays");
+    assert(files.names(SNAPSHOTS).includes(stays), "the file is kept");
     return finding.rule;
   }
   assertEquals(store.findings(), []);
   if (isForged(damage)) {
-    // Its checksum is right, so what it says is what somebody wrote; it must agree with itself.
-    assertEquals(served.id, makeSnapshot(served).id, "the id is its content's");
-    return "served, as its checksum is right";
+    // The checksum is valid, so the content is trusted. It must still be self-consistent.
+    assertEquals(served.id, makeSnapshot(served).id, "the ID matches the content");
+    return "served with a valid checksum";
   }
-  // What is served without a word is a whole file, as one was written.
+  // A file served without a finding must be identical to an intact one.
   const whole = sameFiles(damage, FILES);
-  assertOneOf(contentOf(served), whole.flatMap(({ contents }) => contents), "damage is served");
-  return "served, as it is whole";
+  assertOneOf(contentOf(served), whole.flatMap(({ contents }) => contents), "served damaged data");
+  return "served intact";
 }

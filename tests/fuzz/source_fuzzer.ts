@@ -1,7 +1,6 @@
 /**
- * Damaged files in the store of sources' sets. Whatever is wrong with one: nothing but a set that the
- * source had is read from it; the sets of other sources are as they were; a person hears of it; and saving
- * goes on.
+ * Damages one file in the source store. Only a state that the source really had may be read from
+ * it. Other sources must be unaffected, the damage must be reported, and saving must continue.
  *
  * @module
  */
@@ -31,7 +30,7 @@ const NAME = sourceFileName("edge");
 const OTHER = stored("another", { "a/b": "untouched" });
 const AFTER = stored("edge", { "a/b": "saved next" });
 
-/** The states of a source after each push, the first written whole and the others behind it. */
+/** Successive states of a source. The first is written in full and the others are appended. */
 const SMALL = stored("edge", { "a/b": "one", "a/c": "two" });
 const CHANGED = changed(SMALL, { "a/b": "three", "a/d": "four" });
 const SHRUNK = changed(CHANGED, {}, ["a/b"]);
@@ -45,12 +44,12 @@ const FILES: readonly SoundFile<unknown>[] = [
     contents: [SMALL, CHANGED, SHRUNK].map(contentOf),
   },
   {
-    title: "a set of several sections and a change",
+    title: "a set with several sections and a change",
     bytes: fileOf(LARGE, changed(LARGE, { "shop/svc-7": "new" })),
     contents: [LARGE, changed(LARGE, { "shop/svc-7": "new" })].map(contentOf),
   },
   {
-    title: "a set of format 1",
+    title: "a set in format 1",
     bytes: FORMAT_1,
     contents: [
       contentOf(decodeSource(FORMAT_1).source),
@@ -59,7 +58,6 @@ const FILES: readonly SoundFile<unknown>[] = [
   },
 ];
 
-/** The fuzzer of the store of sources. */
 export const sourceFuzzer: CaseFuzzer<Damage<unknown>> = {
   name: "sources",
   count: 5_000,
@@ -76,14 +74,14 @@ export const sourceFuzzer: CaseFuzzer<Damage<unknown>> = {
     await using store = await FileSourceStore.open(FOLDER, { files });
     const sources = await store.load();
     const others = sources.filter(({ name }) => name === OTHER.name).map(contentOf);
-    assertEquals(others, [contentOf(OTHER)], "the other's set is as it was");
+    assertEquals(others, [contentOf(OTHER)], "the other source is unaffected");
     const found = sources.filter(({ name }) => name !== OTHER.name).map(contentOf);
     const sort = judge(damage, found, store, files);
     await store.save(AFTER);
     await using next = await FileSourceStore.open(FOLDER, { files });
     const last = (await next.load()).map(contentOf);
     assertEquals(last.length, 2);
-    assertOneOf(contentOf(AFTER), last, "what is saved next is read next");
+    assertOneOf(contentOf(AFTER), last, "the next set saved is read back");
     return sort;
   },
 };
@@ -95,21 +93,21 @@ function judge(
   files: SimulatedDisk,
 ): string {
   const rules = store.findings().map(({ rule }) => rule);
-  if (isUnchanged(damage)) assertEquals([found.length, rules], [1, []], "a sound file is read");
+  if (isUnchanged(damage)) assertEquals([found.length, rules], [1, []], "an intact file is read");
   if (found.length === 0) {
     const rule = rules[0]!;
-    assertEquals(rules.length, 1, "it is said once");
+    assertEquals(rules.length, 1, "the damage is reported once");
     assert(
       ["store/damaged", "store/newer"].includes(rule),
       `${rule}: ${store.findings()[0]!.message}`,
     );
     const stays = rule === "store/newer" ? NAME : `${NAME}.damaged`;
-    assert(files.names(RECEIVED).includes(stays), "the file stays");
+    assert(files.names(RECEIVED).includes(stays), "the file is kept");
     return rule;
   }
   assertEquals(found.length, 1);
   for (const rule of rules) assertEquals(rule, "store/unfinished");
-  if (isForged(damage)) return "read, as its checksum is right";
-  assertOneOf(found[0], FILES.flatMap(({ contents }) => contents), "damage is read");
-  return rules.length > 0 ? "read as far as it was saved" : "read whole";
+  if (isForged(damage)) return "read with a valid checksum";
+  assertOneOf(found[0], FILES.flatMap(({ contents }) => contents), "read damaged data");
+  return rules.length > 0 ? "read up to the last complete save" : "read completely";
 }

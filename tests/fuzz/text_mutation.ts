@@ -1,5 +1,5 @@
 /**
- * Texts of files changed as texts: what editors, templates, torn writes and attackers make of YAML.
+ * Text-level mutations of YAML, modelled on editors, templates, torn writes and attackers.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { DAMAGE_NAMES, damaged, randomBytes } from "./byte_mutation.ts";
 
 type Change = (chance: Chance, text: string) => string;
 
-/** The text with its lines changed. */
+/** Returns a mutation that edits the lines of the text. */
 function byLines(change: (chance: Chance, lines: string[], at: number) => void): Change {
   return (chance, text) => {
     const lines = text.split("\n");
@@ -17,7 +17,7 @@ function byLines(change: (chance: Chance, lines: string[], at: number) => void):
   };
 }
 
-/** The text with something put in at any place. */
+/** Returns a mutation that inserts a string at a random position. */
 function inserted(make: (chance: Chance) => string): Change {
   return (chance, text) => {
     const at = chance.below(text.length + 1);
@@ -25,7 +25,7 @@ function inserted(make: (chance: Chance) => string): Change {
   };
 }
 
-/** The text with a value of one line, behind its colon, changed. */
+/** Returns a mutation that replaces the value on a random line. */
 function withValue(make: (chance: Chance) => string): Change {
   return byLines((chance, lines, at) => {
     lines[at] = lines[at]!.replace(
@@ -71,7 +71,7 @@ const TOKENS = [
   "\u0007",
 ];
 
-/** Changes as people and programs make them by mistake. */
+/** Accidental changes made by people and tools. */
 const MISTAKES: readonly Change[] = [
   byLines((_, lines, at) => lines.splice(at, 1)),
   byLines((_, lines, at) => lines.splice(at, 0, lines[at]!)),
@@ -99,7 +99,9 @@ const MISTAKES: readonly Change[] = [
 
 const times = (chance: Chance, ...counts: readonly number[]) => chance.of(counts);
 
-/** Of every value nine of the one before: how much is meant by so few bytes. */
+/**
+ * Returns a "billion laughs" document, in which each anchor repeats the previous one several times.
+ */
 function aliasBomb(chance: Chance): string {
   const width = 2 + chance.below(9);
   const lines = Array.from({ length: 3 + chance.below(12) }, (_, index) => {
@@ -109,7 +111,7 @@ function aliasBomb(chance: Chance): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** The same by merge keys. */
+/** Returns an expansion bomb that uses merge keys. */
 function mergeBomb(chance: Chance): string {
   const count = times(chance, 10, 100, 1000);
   const lines = Array.from({ length: count }, (_, index) => {
@@ -119,7 +121,7 @@ function mergeBomb(chance: Chance): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** What no person writes; some of it large. */
+/** Malicious changes, some of them large. */
 const ATTACKS: readonly Change[] = [
   (chance, text) => aliasBomb(chance) + text,
   (chance, text) => text + aliasBomb(chance),
@@ -157,13 +159,13 @@ const ATTACKS: readonly Change[] = [
 
 const encoder = new TextEncoder();
 
-/** Bytes that are no text, or another's. */
+/** Encodes the text incorrectly or corrupts its bytes. */
 function asBytes(chance: Chance, text: string): Uint8Array {
   const bytes = encoder.encode(text);
   switch (chance.below(6)) {
     case 0:
       return Uint8Array.from(text.slice(0, 5000), (char) => char.charCodeAt(0) & 0xff);
-    case 1: { // UTF-16, with its mark
+    case 1: { // UTF-16 with a byte order mark
       const units = Uint16Array.from(`\ufeff${text.slice(0, 5000)}`, (char) => char.charCodeAt(0));
       return new Uint8Array(units.buffer);
     }
@@ -176,7 +178,7 @@ function asBytes(chance: Chance, text: string): Uint8Array {
   }
 }
 
-/** The text of a file, changed once or a few times. */
+/** Applies one or more mutations to the text and returns its bytes. */
 export function mutatedText(chance: Chance, text: string): Uint8Array {
   let changed = text;
   for (let left = chance.once(2) ? 1 : 1 + chance.below(3); left > 0; left--) {

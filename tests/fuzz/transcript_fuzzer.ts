@@ -1,5 +1,6 @@
 /**
- * Random transcripts against the machines of every protocol: the schedules that the quick tests run a few of.
+ * Runs random transcripts against the state machine of every protocol. The unit tests run a few
+ * cases of the same schedules.
  *
  * @module
  */
@@ -8,8 +9,8 @@ import { ALL_SCHEDULES } from "../protocol/models/all_schedules.ts";
 import { type Fuzzer, MOST_FAILURES } from "./fuzzer.ts";
 
 /**
- * The fuzzer of the protocols. Its cases are shared out evenly among the schedules; `only` is the number of
- * one. A failure is made smaller by fast-check, which also says how to come back to it.
+ * Cases are divided evenly among the schedules, and `only` selects a schedule by number. fast-check
+ * shrinks failures and reports how to reproduce them.
  */
 export const transcriptFuzzer: Fuzzer = {
   name: "transcripts",
@@ -28,7 +29,7 @@ export const transcriptFuzzer: Fuzzer = {
       if (!details.failed) tally[protocol] = (tally[protocol] ?? 0) + details.numRuns;
       else {
         const again = `deno task fuzz transcripts --seed ${seed} --count ${count} --case ${number}`;
-        failures.push(`${title}\nagain: ${again}\n${fc.defaultReportMessage(details)}`);
+        failures.push(`${title}\nreproduce: ${again}\n${fc.defaultReportMessage(details)}`);
       }
     }
     return { cases, tally, failures };

@@ -1,5 +1,6 @@
 /**
- * Documents changed as data: values for others, keys that are wrong, missing or elsewhere.
+ * Structural mutations of parsed documents: replaced values, and misspelled, missing or misplaced
+ * keys.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import { NUMBER_POOL, TEXT_POOL } from "../interop/validation/mutation_pools.ts"
 
 type Mapping = Record<string, unknown>;
 
-/** What our own configuration has, and what no other text of the pools looks like. */
+/** Values specific to Pinnace's configuration, which the shared pools lack. */
 const OWN: readonly unknown[] = [
   "10ms",
   "1h30m",
@@ -73,18 +74,18 @@ const KEYS: readonly string[] = [
   "include",
 ];
 
-/** Where a value stands. */
+/** The location of a value. */
 interface Slot {
   readonly holder: Mapping | unknown[];
   readonly key: string | number;
 }
 
-/** Changes documents, each in ways that it learnt from all of them. */
+/** Mutates documents with keys and values collected from the whole corpus. */
 export class TreeMutator {
   readonly #values: unknown[] = [];
   readonly #keys: string[] = [...KEYS];
 
-  /** Learns keys and values of a document. */
+  /** Collects the keys and values of a document. */
   learn(document: unknown): void {
     for (const { holder, key } of slotsOf(document)) {
       if (typeof key === "string") this.#keys.push(key);
@@ -92,7 +93,7 @@ export class TreeMutator {
     }
   }
 
-  /** A copy of the document with one change, or a few. */
+  /** Returns a copy of the document with one or more changes. */
   mutate(chance: Chance, document: unknown): unknown {
     const root = [structuredClone(document)];
     for (let times = chance.once(2) ? 1 : 1 + chance.below(4); times > 0; times--) {
@@ -158,7 +159,7 @@ export class TreeMutator {
   }
 }
 
-/** Sets a key, `__proto__` too, as a parser would. */
+/** Sets an own property as a parser would, even for `__proto__`. */
 function put(holder: Mapping, key: string, value: unknown): void {
   Object.defineProperty(holder, key, {
     value,
