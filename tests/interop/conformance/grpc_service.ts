@@ -1,6 +1,6 @@
 /**
- * The ConformanceService on grpc-js's own handlers, as Pinnace serves gRPC health: every method, with
- * headers, trailers and error details.
+ * Implements every ConformanceService method, with headers, trailers and error details, on grpc-js
+ * handlers. Pinnace serves gRPC health the same way.
  *
  * @module
  */
@@ -24,7 +24,7 @@ import {
 
 const SERVICE = "/connectrpc.conformance.v1.ConformanceService";
 
-/** What all calls of grpc-js have. */
+/** The members common to all grpc-js calls. */
 interface AnyCall {
   readonly metadata: grpc.Metadata;
   getDeadline(): grpc.Deadline;
@@ -33,7 +33,7 @@ interface AnyCall {
 
 type Raw = Uint8Array;
 
-/** Definition of the service; every message as it is on the wire. */
+/** The service definition. Messages are passed as raw bytes. */
 export const definition: grpc.ServiceDefinition = {
   unary: method("Unary", false, false),
   clientStream: method("ClientStream", true, false),
@@ -41,7 +41,6 @@ export const definition: grpc.ServiceDefinition = {
   bidiStream: method("BidiStream", true, true),
 };
 
-/** The methods. */
 export const implementation: grpc.UntypedServiceImplementation = {
   unary(call: grpc.ServerUnaryCall<Raw, Raw>, done: grpc.sendUnaryData<Raw>) {
     const { responseDefinition } = decode<UnaryRequest>("UnaryRequest", call.request);
@@ -77,7 +76,7 @@ export const implementation: grpc.UntypedServiceImplementation = {
   },
 };
 
-/** A bidirectional call: responses in turn with the requests (full duplex) or after them. */
+/** A bidirectional call. Responses alternate with the requests (full duplex) or follow them. */
 class BidiCall {
   readonly #call: grpc.ServerDuplexStream<Raw, Raw>;
   #asked: StreamDefinition | undefined;
@@ -137,7 +136,7 @@ async function answerOnce(
   else done(null, encodeResponse(asked?.responseData, info), trailers);
 }
 
-/** Sends the responses that are still due, then the status. */
+/** Sends the remaining responses, then the status. */
 async function finishStream(
   call: grpc.ServerWritableStream<Raw, Raw> | grpc.ServerDuplexStream<Raw, Raw>,
   asked: StreamDefinition | undefined,

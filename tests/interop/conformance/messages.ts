@@ -1,5 +1,5 @@
 /**
- * The messages of the gRPC conformance suite, encoded and decoded.
+ * Encodes and decodes the messages of the gRPC conformance suite.
  *
  * @module
  */
@@ -11,7 +11,7 @@ export interface Any {
   readonly value: Uint8Array;
 }
 
-/** Header or trailer; a value of a `-bin` name is base64. */
+/** A header or trailer. Values of `-bin` names are base64. */
 export interface Header {
   readonly name: string;
   readonly value: readonly string[];
@@ -24,7 +24,7 @@ export interface RpcError {
   readonly details?: readonly Any[];
 }
 
-/** What a request asks of a method with one response. */
+/** The response requested from a method that responds once. */
 export interface UnaryDefinition {
   readonly responseHeaders?: readonly Header[];
   readonly responseTrailers?: readonly Header[];
@@ -33,30 +33,28 @@ export interface UnaryDefinition {
   readonly error?: RpcError;
 }
 
-/** What a request asks of a method with a stream of responses. */
+/** The responses requested from a server-streaming method. */
 export interface StreamDefinition extends Omit<UnaryDefinition, "responseData"> {
   readonly responseData?: readonly Uint8Array[];
 }
 
-/** A request of a method with one response. */
 export interface UnaryRequest {
   readonly responseDefinition?: UnaryDefinition;
 }
 
-/** A request of a method with a stream of responses. */
 export interface StreamRequest {
   readonly responseDefinition?: StreamDefinition;
   readonly fullDuplex?: boolean;
 }
 
-/** What came with the call, echoed. */
+/** The request details that the server echoes. */
 export interface RequestInfo {
   readonly requestHeaders?: readonly Header[];
   readonly timeoutMs?: number;
   readonly requests: readonly Any[];
 }
 
-/** What starts the server under test. */
+/** The suite's startup message to the server under test. */
 export interface ServerCompatRequest {
   readonly useTls?: boolean;
   readonly messageReceiveLimit?: number;
@@ -68,24 +66,23 @@ const root = protobuf.parse(
   await Deno.readTextFile(new URL("conformance.proto", import.meta.url)),
 ).root;
 
-/** Decodes a message of the suite; fields that are absent are absent. */
+/** Decodes a message of the suite. Unset fields are omitted. */
 export function decode<T>(type: string, bytes: Uint8Array): T {
   const message = root.lookupType(`${PACKAGE}.${type}`);
   return message.toObject(message.decode(bytes), { longs: Number }) as T;
 }
 
-/** Encodes a message of the suite. */
 export function encode(type: string, value: object): Uint8Array {
   const message = root.lookupType(`${PACKAGE}.${type}`);
   return message.encode(message.fromObject(value)).finish();
 }
 
-/** A request as it came, as an Any under its own name. */
+/** Wraps the bytes of a request in an Any. */
 export function requestAny(type: string, bytes: Uint8Array): Any {
   return { typeUrl: `type.googleapis.com/${PACKAGE}.${type}`, value: bytes };
 }
 
-/** A response that holds `data`, and what came with the call where `info` is given. */
+/** Encodes a response with `data` and, if given, the echoed request details. */
 export function encodeResponse(
   data: Uint8Array | undefined,
   info: RequestInfo | undefined,
@@ -98,7 +95,7 @@ export function encodeResponse(
   });
 }
 
-/** An error's details with what came with the call added. */
+/** Returns the error's details with the request details appended. */
 export function detailsWith(error: RpcError, info: RequestInfo): readonly Any[] {
   return [...error.details ?? [], {
     typeUrl: `type.googleapis.com/${PACKAGE}.ConformancePayload.RequestInfo`,

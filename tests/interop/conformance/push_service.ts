@@ -1,7 +1,7 @@
 /**
- * The ConformanceService on the streams that pushes travel on, written in pieces below grpc-js. These
- * carry messages and a status, no headers, trailers or details of their own, and are over when the
- * peer has closed its side.
+ * Implements the ConformanceService on push streams, which are written in pieces below grpc-js.
+ * They carry messages and a status but no custom headers, trailers or error details, and they end
+ * when the peer half-closes.
  *
  * @module
  */
@@ -27,7 +27,7 @@ import {
 
 const SERVICE = "/connectrpc.conformance.v1.ConformanceService";
 
-/** Adds the unary method, that with a stream of responses and that with streams both ways to a server. */
+/** Adds the unary, server-streaming and bidirectional methods to a server. */
 export function addPushService(server: PushServer): void {
   server.addCall(`${SERVICE}/Unary`, async (stream, bytes) => {
     const asked = decode<UnaryRequest>("UnaryRequest", bytes).responseDefinition;
@@ -58,7 +58,7 @@ export function addPushService(server: PushServer): void {
   });
 }
 
-/** One bidirectional call: a response to each request, as long as responses are left; then the status. */
+/** A bidirectional call. Answers each request while responses remain, then sends the status. */
 class BidiCall {
   readonly #stream: PushStream;
   #asked: StreamDefinition | undefined;
@@ -78,7 +78,7 @@ class BidiCall {
     if (data === undefined) return this.#end();
     await delay(this.#asked?.responseDelayMs);
     const response = encodeResponse(data, this.#info());
-    // In two pieces, as pushes are.
+    // Write two pieces, as a real push does.
     const cut = response.length >> 1;
     const pieces = [response.subarray(0, cut), response.subarray(cut)];
     await this.#stream.write({ pieces, length: response.length });

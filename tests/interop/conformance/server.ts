@@ -1,8 +1,8 @@
 /**
- * The server under test of the gRPC conformance suite: Pinnace's own server and listener, with the
- * suite's service. `grpc` as argument serves it with grpc-js's handlers, `push` on push streams.
- * Told by a message on standard input, tells by one on standard output where it listens, and ends
- * when it is asked to with SIGTERM.
+ * The server under test for the gRPC conformance suite: Pinnace's server and listener with the
+ * suite's service. The argument `grpc` selects grpc-js handlers and `push` selects push streams. It
+ * reads its settings from standard input, writes its address to standard output, and exits on
+ * SIGTERM.
  *
  * @module
  */
@@ -17,7 +17,7 @@ let unread = new Uint8Array(0);
 
 const length = new DataView((await read(4)).buffer).getUint32(0);
 const asked = decode<ServerCompatRequest>("ServerCompatRequest", await read(length));
-if (asked.useTls === true) throw new Error("this server speaks plaintext only");
+if (asked.useTls === true) throw new Error("this server supports plaintext only");
 
 const now = () => performance.now();
 const limit = asked.messageReceiveLimit;
@@ -38,11 +38,11 @@ Deno.addSignalListener("SIGTERM", resolve);
 await ending;
 Deno.exit(0);
 
-/** The next bytes of the input, that many. */
+/** Reads `count` bytes from standard input. */
 async function read(count: number): Promise<Uint8Array<ArrayBuffer>> {
   while (unread.length < count) {
     const { value, done } = await input.read();
-    if (done) throw new Error("the input ended early");
+    if (done) throw new Error("unexpected end of input");
     const joined = new Uint8Array(unread.length + value.length);
     joined.set(unread);
     joined.set(value, unread.length);

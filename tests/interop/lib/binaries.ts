@@ -1,20 +1,20 @@
 /**
- * The built peers, and what to do where one is not there.
+ * Locates the peer binaries, and defines tests that depend on them.
  *
  * @module
  */
 
-/** Folder of the built peers. */
+/** The directory of the peer binaries. */
 export const BIN = new URL("../bin/", import.meta.url);
 
-/** Path of a built peer. */
+/** Returns the path of a peer binary. */
 export function binary(name: string): string {
   return new URL(name, BIN).pathname;
 }
 
 /**
- * A test that needs these peers. Without them it is ignored, which the runner reports; where `CI` is
- * set it fails instead, so that nothing goes unproved in silence.
+ * Defines a test that needs the given peers. If one is missing the test is ignored, unless `CI` is
+ * set, in which case it fails.
  */
 export function interopTest(
   name: string,
@@ -28,7 +28,9 @@ export function interopTest(
     ignore: missing.length > 0 && !inCI,
     async fn() {
       if (missing.length > 0) {
-        throw new Error(`not built: ${missing.join(", ")}; \`deno task interop\` builds them`);
+        throw new Error(
+          `missing peers: ${missing.join(", ")}; run \`deno task interop\` to build them`,
+        );
       }
       await run();
     },

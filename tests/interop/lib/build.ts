@@ -1,6 +1,5 @@
 /**
- * Makes the peers ready, each only when what it is made of changed since: builds those that come as
- * source, fetches those that come ready made, installs those that need packages of their language.
+ * Builds, downloads or installs the peers. A peer is rebuilt only if its inputs changed.
  *
  * @module
  */
@@ -9,19 +8,21 @@ import { install, type InstalledPeer, INSTALLS, toolVersion } from "./installs.t
 import { type BuiltPeer, type Peer, PEERS } from "./peers.ts";
 import { fetchWheel, type WheelPeer, WHEELS, wheelStamp } from "./wheels.ts";
 
-/** What came of building. */
 export type BuildResult =
   | { readonly kind: "built" | "current"; readonly peer: Peer }
   | { readonly kind: "failed"; readonly peer: Peer; readonly reason: string };
 
-/** Programs to be made ready, by where they come from. */
+/** The peers to prepare, grouped by how they are obtained. */
 export interface Wanted {
   readonly wheels: readonly WheelPeer[];
   readonly installs: readonly InstalledPeer[];
   readonly built: readonly BuiltPeer[];
 }
 
-/** Makes peers ready, by default all of the interop tests; one that fails does not keep the others from it. */
+/**
+ * Prepares the peers, by default all that the interop tests use. A failure does not stop the
+ * others.
+ */
 export async function buildPeers(
   say: (line: string) => void,
   { wheels, installs, built }: Wanted = { wheels: WHEELS, installs: INSTALLS, built: PEERS },
@@ -77,7 +78,7 @@ async function buildPeer(
   });
 }
 
-/** Makes a peer unless what it was made of last is the same; a stamp beside it says that. */
+/** Runs `make` unless the peer's stamp file shows that its inputs are unchanged. */
 async function makeReady(
   peer: Peer,
   sources: string,
@@ -96,7 +97,7 @@ async function makeReady(
   return { kind: "built", peer };
 }
 
-/** SHA-256 over the paths and contents of a folder's files. */
+/** Returns a SHA-256 hash of the paths and contents of a directory's files. */
 async function hashFolder(folder: URL): Promise<string> {
   const hashes: string[] = [];
   for (const path of (await filesOf(folder)).sort()) {

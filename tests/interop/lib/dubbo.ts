@@ -1,7 +1,6 @@
 /**
- * Dubbo 3.2.8 as processes: providers and consumers, with a registry (`xds://`) or behind a sidecar.
- *
- * Both want a token where Kubernetes has it, so each runs in a mount namespace of its own; that needs
+ * Runs Dubbo 3.2.8 providers and consumers, with an `xds://` registry or behind a sidecar. Dubbo
+ * expects a token at the Kubernetes path, so each process gets its own mount namespace. Requires
  * Linux and root.
  *
  * @module
@@ -10,65 +9,66 @@ import { binary } from "./binaries.ts";
 import { type JsonLine, Process } from "./process.ts";
 import { WaitError } from "./wait.ts";
 
-/** What calls came to. */
+/** The results of a series of calls. */
 export interface DubboTally extends JsonLine {
-  /** Calls by the name of the provider that answered. */
+  /** Successful calls by provider name. */
   readonly answered: Readonly<Record<string, number>>;
-  /** Calls by what went wrong. */
+  /** Failed calls by error. */
   readonly failed: Readonly<Record<string, number>>;
 }
 
-/** The port at which consumers here ask providers for their metadata. */
+/** The port on which consumers request provider metadata. */
 export const METADATA_PORT = 20885;
 
-/** How long a start may take. It takes 2 to 10 s; one that Dubbo hangs in takes for ever. Milliseconds. */
+/** The startup timeout in milliseconds. A start takes 2 to 10 s unless Dubbo hangs. */
 const START = 45_000;
 
-/** Address of a Pinnace as a registry. */
+/** Returns the registry URL for a Pinnace address. */
 export function registryOf(address: string): string {
   return `xds://${address}?secure=plaintext`;
 }
 
-/** A provider to start. */
 export interface ProviderSpec {
-  /** What it answers. */
+  /** The name that the provider responds with. */
   readonly name: string;
   readonly application: string;
-  /** Where it listens; none that begins with 127., which Dubbo takes for any address. */
+  /** The listen address. It must not start with `127.`, which Dubbo treats as a wildcard. */
   readonly host: string;
   readonly port: number;
-  /** Default `tri`. */
+  /** Defaults to `tri`. */
   readonly protocol?: "tri" | "dubbo";
-  /** Port of its metadata service; absent: the same. */
+  /** The metadata service port. Defaults to `port`. */
   readonly metadata?: number;
-  /** Absent: none. */
+  /** If absent, no registry is used. */
   readonly registry?: string;
 }
 
-/** Starts a provider; resolves once it can be called. */
+/** Starts a provider and waits until it accepts calls. */
 export async function startProvider(spec: ProviderSpec): Promise<Dubbo> {
   const { name, application, host, port, protocol = "tri", metadata, registry } = spec;
   return await Dubbo.start(`Dubbo provider ${name}`, "interop.Provider", {
     ...{ name, application, host, port: String(port), protocol },
     ...(metadata === undefined ? {} : { metadata: String(metadata) }),
     ...(registry === undefined ? {} : { registry }),
-  }, { env: { DUBBO_IP_TO_BIND: host } }); // of the metadata service, too
+  }, { env: { DUBBO_IP_TO_BIND: host } }); // also applies to the metadata service
 }
 
-/** A consumer to start. */
 export interface ConsumerSpec {
-  /** The application that provides what it calls. */
+  /** The name of the provider application. */
   readonly providedBy: string;
-  /** Absent: it calls through a sidecar. */
+  /** If absent, the consumer calls through a sidecar. */
   readonly registry?: string;
-  /** Where it asks providers for their metadata; default {@link METADATA_PORT}; `endpoint`: where it calls them. */
+  /**
+   * The providers' metadata port, or `endpoint` to use the service port. Defaults to
+   * {@link METADATA_PORT}.
+   */
   readonly metadata?: number | "endpoint";
   readonly env?: Readonly<Record<string, string>>;
-  /** Names and their addresses, beside those of the machine. */
+  /** Additional /etc/hosts entries, from name to address. */
   readonly hosts?: Readonly<Record<string, string>>;
 }
 
-/** Starts a consumer; resolves once it says that it is up, whether there is a provider or not. */
+/** Starts a consumer and waits until it is up, even if it has no provider. */
 export async function startConsumer(
   { providedBy, registry, metadata = METADATA_PORT, ...surroundings }: ConsumerSpec,
 ): Promise<DubboConsumer> {
@@ -82,27 +82,27 @@ export async function startConsumer(
 }
 
 /**
- * As {@link startConsumer}, once more where Dubbo's own start hangs, which is said: it takes answers
- * and asks on two threads that do not wait for each other.
+ * Like {@link startConsumer}, but logs and retries once if startup hangs. Dubbo handles responses
+ * and sends requests on two unsynchronized threads.
  */
 export async function startConsumerPatiently(spec: ConsumerSpec): Promise<DubboConsumer> {
   try {
     return await startConsumer(spec);
   } catch (error) {
     if (!(error instanceof Error && error.cause instanceof WaitError)) throw error;
-    const text = `a Dubbo consumer did not start, another is started:\n${error.message}\n`;
+    const text = `a Dubbo consumer did not start; retrying:\n${error.message}\n`;
     Deno.stderr.writeSync(new TextEncoder().encode(text));
     return await startConsumer(spec);
   }
 }
 
-/** Where a process runs. */
+/** The environment of a process. */
 interface Surroundings {
   readonly env?: Readonly<Record<string, string>>;
   readonly hosts?: Readonly<Record<string, string>>;
 }
 
-/** A running program of Dubbo's. */
+/** A running Dubbo process. */
 export class Dubbo implements AsyncDisposable {
   readonly process: Process;
   readonly #folder: string;
@@ -112,7 +112,7 @@ export class Dubbo implements AsyncDisposable {
     this.#folder = folder;
   }
 
-  /** Starts a program; resolves once it says that it is up. Rejects where it is not in time. */
+  /** Starts a process and waits until it is up. Rejects on timeout. */
   static async start(
     name: string,
     program: string,
@@ -121,7 +121,7 @@ export class Dubbo implements AsyncDisposable {
   ): Promise<Dubbo> {
     const dubbo = Dubbo.launch(name, program, words, surroundings);
     try {
-      await dubbo.process.expectObject("it is up", ({ event }) => event === "up", {
+      await dubbo.process.expectObject("the process is up", ({ event }) => event === "up", {
         deadline: START,
       });
       return dubbo;
@@ -131,7 +131,7 @@ export class Dubbo implements AsyncDisposable {
     }
   }
 
-  /** Starts a program, which may never be up. */
+  /** Starts a process without waiting for it. */
   static launch(
     name: string,
     program: string,
@@ -155,14 +155,14 @@ export class Dubbo implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // It takes its leave of a registry and of its callers for longer than a test has.
+    // A graceful shutdown takes too long for a test.
     this.process.signal("SIGKILL");
     await this.process[Symbol.asyncDispose]();
     await Deno.remove(this.#folder, { recursive: true });
   }
 }
 
-/** Lays what Dubbo looks for, then becomes the program. */
+/** Creates the files that Dubbo expects, then executes the program. */
 const MOUNT = `
 run=$(readlink -f /var/run)
 mount -t tmpfs tmpfs "$run"
@@ -173,7 +173,7 @@ mount --bind "$1" /etc/hosts
 shift
 exec "$@"`;
 
-/** A consumer that calls when it is told to. */
+/** A consumer that makes calls on command. */
 export class DubboConsumer implements AsyncDisposable {
   readonly #dubbo: Dubbo;
 
@@ -181,30 +181,29 @@ export class DubboConsumer implements AsyncDisposable {
     this.#dubbo = dubbo;
   }
 
-  /** The process. */
   get process(): Process {
     return this.#dubbo.process;
   }
 
-  /** Makes so many calls, one after the other. */
+  /** Makes `count` sequential calls. */
   async call(count: number): Promise<DubboTally> {
     return await this.#tally(`call ${count}`);
   }
 
-  /** Starts to call without end; `pause` milliseconds between calls. */
+  /** Starts calling continuously, `pause` milliseconds apart. */
   async start(pause: number): Promise<void> {
     await this.process.say(`start ${pause}`);
   }
 
-  /** Ends the calls that {@link start} started. */
+  /** Stops the calls begun by {@link start}. */
   async stop(): Promise<DubboTally> {
     return await this.#tally("stop");
   }
 
-  /** Calls until only these providers answer, and each of them does; calls may fail meanwhile. */
+  /** Calls until exactly these providers respond. Calls may fail in the meantime. */
   async reaches(...providers: readonly string[]): Promise<void> {
     const wanted = [...providers].sort().join();
-    await this.process.expect(`${wanted || "nobody"} answers, and nobody else`, async () => {
+    await this.process.expect(`the responding providers are exactly [${wanted}]`, async () => {
       const { answered, failed } = await this.call(30);
       const all = Object.keys(failed).length === 0 || providers.length === 0;
       return all && Object.keys(answered).sort().join() === wanted;
@@ -219,7 +218,7 @@ export class DubboConsumer implements AsyncDisposable {
     const from = this.process.objects.length;
     await this.process.say(order);
     return await this.process.expectObject<DubboTally>(
-      `it did: ${order}`,
+      `the result of ${order}`,
       ({ event }) => event === "tally",
       { from },
     );

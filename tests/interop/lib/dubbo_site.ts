@@ -1,5 +1,5 @@
 /**
- * A Pinnace and two Dubbo providers that it serves to consumers.
+ * A Pinnace instance and two Dubbo providers that it serves to consumers.
  *
  * @module
  */
@@ -8,16 +8,16 @@ import { Dubbo, METADATA_PORT, registryOf, startProvider } from "./dubbo.ts";
 import { OwnAddresses } from "./own_addresses.ts";
 import { Pinnace, type ServiceConfig } from "./pinnace.ts";
 
-/** Name of the application that both provide. */
+/** The application name of both providers. */
 export const PROVIDER = "hello-provider";
 
-/** Their port. */
+/** The port of both providers. */
 export const TRI_PORT = 50051;
 
-/** An endpoint as it is written. */
+/** An endpoint in configuration syntax. */
 export type EndpointConfig = string | Readonly<Record<string, unknown>>;
 
-/** Two providers, each at an address of its own, which is what it answers. */
+/** Two providers, each of which responds with its own address. */
 export class DubboSite implements AsyncDisposable {
   readonly pinnace: Pinnace;
   readonly #addresses: OwnAddresses;
@@ -37,7 +37,7 @@ export class DubboSite implements AsyncDisposable {
     this.#service = service;
   }
 
-  /** Starts all. */
+  /** Starts Pinnace and the providers. */
   static async start(): Promise<DubboSite> {
     await using started = new AsyncDisposableStack();
     const addresses = started.use(await OwnAddresses.take(2));
@@ -55,30 +55,30 @@ export class DubboSite implements AsyncDisposable {
     return new DubboSite(pinnace, addresses, providers, service);
   }
 
-  /** Where they are. */
+  /** The providers' addresses. */
   get addresses(): readonly [string, string] {
     return this.#addresses.all as [string, string];
   }
 
-  /** The service has these endpoints from now on. */
+  /** Sets the endpoints of the service. */
   async endpoints(...endpoints: readonly EndpointConfig[]): Promise<void> {
     this.#service = [providerService(endpoints)];
     await this.#write();
   }
 
-  /** The service is gone. */
+  /** Removes the service. */
   async without(): Promise<void> {
     this.#service = [];
     await this.#write();
   }
 
-  /** These services are there, too. */
+  /** Sets the other services in the configuration. */
   async beside(...services: readonly ServiceConfig[]): Promise<void> {
     this.#others = services;
     await this.#write();
   }
 
-  /** What Pinnace says by this rule. */
+  /** Returns the messages of Pinnace's findings for a rule. */
   async findings(rule: string): Promise<readonly string[]> {
     const { findings } = await this.pinnace.status() as Pick<Status, "findings">;
     return findings.filter((one) => one.rule === rule).map(({ message }) => message);
@@ -99,7 +99,7 @@ function providerService(endpoints: readonly EndpointConfig[]): ServiceConfig {
   return { name: PROVIDER, ports: [`${TRI_PORT}/GRPC`], endpoints };
 }
 
-/** Tests make one change after another and wait for each: no need to wait for further ones. */
+/** Shortens the debounce, because tests wait for each change before making the next. */
 function quick(services: readonly ServiceConfig[]) {
   return { services, push: { quiet: "10ms", guard: 1 }, watch: { poll: "1s" } };
 }

@@ -1,5 +1,5 @@
 /**
- * Edges and the receiver that they dial: Pinnaces in all places.
+ * Helpers for tests in which Pinnace edges connect to a Pinnace receiver.
  *
  * @module
  */
@@ -7,14 +7,17 @@ import { Pinnace, type PinnaceConfig, type PinnaceOptions } from "./pinnace.ts";
 import { freePorts } from "./ports.ts";
 import type { Process } from "./process.ts";
 
-/** A receiver, with the address that edges dial. */
+/** A receiver and the address that edges connect to. */
 export interface Receiver {
   readonly pinnace: Pinnace;
-  /** `host:port` of its ResourceSink. */
+  /** The `host:port` of its ResourceSink. */
   readonly dialled: string;
 }
 
-/** The configuration of a receiver that is dialled at `host`, with more of `receive` and of everything else. */
+/**
+ * Returns the configuration of a receiver on `host`. `receive` and `more` add receiver and
+ * top-level settings.
+ */
 export function receiving(
   host = "127.0.0.1",
   receive: Readonly<Record<string, unknown>> = {},
@@ -32,7 +35,9 @@ export function receiving(
   return { config, dialled };
 }
 
-/** The configuration of an edge that dials a receiver and can be dialled by nobody but this machine. */
+/**
+ * Returns the configuration of an edge that connects to a receiver and listens on loopback only.
+ */
 export function edge(
   instance: string,
   dialled: string,
@@ -47,7 +52,10 @@ export function edge(
   };
 }
 
-/** Starts an edge; where it runs in a network of its own its admin listener cannot be asked from here. */
+/**
+ * Starts an edge. In another network namespace its admin listener is unreachable, so readiness is
+ * not awaited.
+ */
 export async function startEdge(
   config: PinnaceConfig,
   options: PinnaceOptions = {},
@@ -58,7 +66,7 @@ export async function startEdge(
   return pinnace;
 }
 
-/** Log lines of a process with this message, as objects. */
+/** Returns the JSON log lines of a process that have the given message. */
 export function said(process: Process, message: string): readonly Record<string, unknown>[] {
   return process.objects.filter((line) => line.message === message || line.msg === message);
 }

@@ -1,6 +1,6 @@
 /**
- * A stand-in for the API server of a Kubernetes cluster that has nothing in it: as much as an istiod
- * needs to start. Lists are empty; a watch says that there was nothing to begin with, and stays open.
+ * A fake API server for an empty Kubernetes cluster, sufficient for istiod to start. Lists are
+ * empty, and watches report no initial objects and stay open.
  *
  * @module
  */
@@ -20,7 +20,7 @@ const KINDS: Readonly<Record<string, string>> = {
   validatingwebhookconfigurations: "ValidatingWebhookConfiguration",
 };
 
-/** An API server without objects, on a loopback port. */
+/** An API server with no objects, on a loopback port. */
 export class EmptyKube implements AsyncDisposable {
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
   readonly #watches = new Set<ReadableStreamDefaultController<Uint8Array>>();
@@ -32,7 +32,7 @@ export class EmptyKube implements AsyncDisposable {
     );
   }
 
-  /** A kubeconfig that points here. */
+  /** A kubeconfig for this server. */
   get kubeconfig(): string {
     return JSON.stringify({
       apiVersion: "v1",
@@ -69,7 +69,7 @@ export class EmptyKube implements AsyncDisposable {
     return this.#watch(type, url.searchParams.get("sendInitialEvents") === "true");
   }
 
-  /** A watch that asks for initial events waits for the bookmark that ends them. */
+  /** A client that requests initial events waits for the bookmark that ends them. */
   #watch(type: { kind: string; apiVersion: string }, initial: boolean): Response {
     const watches = this.#watches;
     let self: ReadableStreamDefaultController<Uint8Array>;

@@ -1,10 +1,7 @@
 /**
- * A whole Envoy, as its project releases it: one that a control plane on this machine configures, one
- * that is configured by hand, and its verdict on a configuration.
- *
- * Each has an admin address and a shared-memory number of its own, so that several run at once; its
- * listeners are where its control plane says: each Envoy that is served alike on one machine needs
- * ports (`envoy.portOffset`) of its own.
+ * Runs an official Envoy release: configured by a local control plane, with a static bootstrap, or
+ * in validation mode. Each instance has its own admin address, so several can run at once. Envoys
+ * that receive the same listeners need different ports (`envoy.portOffset`).
  *
  * @module
  */
@@ -12,42 +9,41 @@ import { bootstrapFor, type EnvoyNode, type JsonObject } from "./envoy_bootstrap
 import { binary } from "./binaries.ts";
 import { Process } from "./process.ts";
 
-/** Name among the built peers. */
+/** The name of the peer binary. */
 export const ENVOY = "envoy";
 
-/** How an Envoy is served. */
 export interface EnvoyOptions extends EnvoyNode {
-  /** `host:port` of the control plane. */
+  /** The `host:port` of the control plane. */
   readonly ads: string;
-  /** Delta instead of state of the world. */
+  /** Whether to use delta xDS instead of state of the world. */
   readonly delta: boolean;
-  /** Whether to wait until it has everything; default true. */
+  /** Whether to wait until Envoy is ready. Defaults to true. */
   readonly ready?: boolean;
 }
 
-/** What Envoy says of a configuration. */
+/** The result of validating a configuration with Envoy. */
 export type Verdict =
   | { readonly kind: "accepted" }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** One endpoint as Envoy has it now. */
+/** An endpoint as currently known to Envoy. */
 export interface EnvoyHost {
   /** `address:port`, or the path of a pipe. */
   readonly address: string;
   readonly weight: number;
   readonly priority: number;
-  /** `region/zone/subzone`, as much as is there. */
+  /** `region/zone/subzone`, without the empty parts. */
   readonly locality: string;
-  /** `HEALTHY`, `DRAINING`, …, as EDS said. */
+  /** The EDS health status, such as `HEALTHY` or `DRAINING`. */
   readonly health: string;
-  /** Its statistics, for example `rq_total`. */
+  /** Per-host statistics, such as `rq_total`. */
   readonly stats: Readonly<Record<string, number>>;
 }
 
-/** A running Envoy. Disposing it ends it. */
+/** A running Envoy. Disposing it ends the process. */
 export class Envoy implements AsyncDisposable {
   readonly process: Process;
-  /** `host:port` of its admin interface. */
+  /** The `host:port` of the admin interface. */
   readonly admin: string;
   readonly #folder: string;
 
@@ -57,16 +53,18 @@ export class Envoy implements AsyncDisposable {
     this.admin = admin;
   }
 
-  /** Starts one that asks a control plane for everything; resolves once it serves all it was told. */
+  /** Starts an Envoy that gets its whole configuration over ADS, and waits until it is ready. */
   static async start(options: EnvoyOptions): Promise<Envoy> {
     const envoy = await Envoy.run(bootstrapFor(options));
     try {
       if (options.ready ?? true) {
         await envoy.ready();
-        // It is ready as well where it waited for an answer in vain.
+        // Envoy also becomes ready if the initial fetch times out.
         const answers = await envoy.stats("(cds|lds)\\.update_success$");
         if ([...answers.values()].some((count) => count === 0)) {
-          throw new Error(`Envoy got no answer from ${options.ads}\n${envoy.process.describe()}`);
+          throw new Error(
+            `Envoy received no response from ${options.ads}\n${envoy.process.describe()}`,
+          );
         }
       }
       return envoy;
@@ -76,7 +74,10 @@ export class Envoy implements AsyncDisposable {
     }
   }
 
-  /** Starts one with a bootstrap of your own, to which an admin address is added; resolves once that answers. */
+  /**
+   * Starts an Envoy with the given bootstrap plus an admin address, and waits until that address
+   * responds.
+   */
   static async run(bootstrap: JsonObject): Promise<Envoy> {
     const folder = await Deno.makeTempDir({ prefix: "pinnace-envoy-" });
     const file = `${folder}/bootstrap.json`;
@@ -92,7 +93,7 @@ export class Envoy implements AsyncDisposable {
       cwd: folder,
     });
     try {
-      const address = await process.expect("its admin address is open", async () => {
+      const address = await process.expect("the admin interface responds", async () => {
         if (process.ended !== undefined) return undefined;
         const written = await Deno.readTextFile(`${folder}/admin`);
         await (await fetch(`http://${written}/server_info`)).body?.cancel();
@@ -106,9 +107,9 @@ export class Envoy implements AsyncDisposable {
     }
   }
 
-  /** Waits until it serves: everything it was told of is there and warm. */
+  /** Waits until Envoy has received and warmed its configuration. */
   async ready(): Promise<void> {
-    await this.process.expect("it is ready", async () => {
+    await this.process.expect("Envoy is ready", async () => {
       const response = await fetch(`http://${this.admin}/ready`);
       const said = (await response.text()).trim();
       if (!response.ok) throw new Error(said);
@@ -116,7 +117,7 @@ export class Envoy implements AsyncDisposable {
     });
   }
 
-  /** What it holds, endpoints included: `@type` of each part to that part. */
+  /** Returns the sections of the config dump, including endpoints, keyed by short type name. */
   async configDump(): Promise<ReadonlyMap<string, JsonObject>> {
     const { configs } = JSON.parse(await this.#get("/config_dump?include_eds"));
     return new Map((configs as JsonObject[]).map((part) => {
@@ -125,7 +126,7 @@ export class Envoy implements AsyncDisposable {
     }));
   }
 
-  /** Its counters and gauges whose names match, by name. */
+  /** Returns the counters and gauges whose names match `filter`. */
   async stats(filter = ""): Promise<ReadonlyMap<string, number>> {
     const { stats } = JSON.parse(
       await this.#get(`/stats?format=json&filter=${encodeURIComponent(filter)}`),
@@ -136,12 +137,12 @@ export class Envoy implements AsyncDisposable {
     return new Map(named.map(({ name, value }) => [name!, value!]));
   }
 
-  /** One of its counters or gauges; 0 where there is none. */
+  /** Returns a counter or gauge, or 0 if it does not exist. */
   async stat(name: string): Promise<number> {
     return (await this.stats(`^${name.replaceAll(/[.|]/g, "\\$&")}$`)).get(name) ?? 0;
   }
 
-  /** The endpoints of each of its clusters, by the cluster's name. */
+  /** Returns the endpoints by cluster name. */
   async hosts(): Promise<ReadonlyMap<string, readonly EnvoyHost[]>> {
     const { cluster_statuses } = JSON.parse(await this.#get("/clusters?format=json"));
     return new Map((cluster_statuses as ClusterStatus[]).map((cluster) => [
@@ -150,7 +151,7 @@ export class Envoy implements AsyncDisposable {
     ]));
   }
 
-  /** The addresses that its listeners are bound to, by name. */
+  /** Returns the bound addresses by listener name. */
   async listeners(): Promise<ReadonlyMap<string, string>> {
     const { listener_statuses = [] } = JSON.parse(await this.#get("/listeners?format=json"));
     return new Map((listener_statuses as ListenerStatus[]).map(({ name, local_address }) => [
@@ -167,12 +168,17 @@ export class Envoy implements AsyncDisposable {
   async #get(path: string): Promise<string> {
     const response = await fetch(`http://${this.admin}${path}`);
     const text = await response.text();
-    if (!response.ok) throw new Error(`envoy's ${path}: ${response.status} ${text.slice(0, 200)}`);
+    if (!response.ok) {
+      throw new Error(`Envoy admin ${path}: ${response.status} ${text.slice(0, 200)}`);
+    }
     return text;
   }
 }
 
-/** Envoy's verdict on a whole bootstrap, whose `static_resources` may be anything a control plane sends. */
+/**
+ * Validates a complete bootstrap with Envoy. Its `static_resources` may hold anything that a
+ * control plane sends.
+ */
 export async function validate(bootstrap: JsonObject): Promise<Verdict> {
   const file = await Deno.makeTempFile({ prefix: "pinnace-envoy-", suffix: ".json" });
   try {

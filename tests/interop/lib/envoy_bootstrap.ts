@@ -1,33 +1,35 @@
 /**
- * Bootstraps of Envoy: nothing but who it is and where its control plane is.
+ * Minimal Envoy bootstraps that contain only the node identity and the control plane address.
  *
  * @module
  */
-/** A JSON object. */
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** Who an Envoy says it is. */
+/** The identity of an Envoy node. */
 export interface EnvoyNode {
-  /** Default `sidecar-1`. */
+  /** Defaults to `sidecar-1`. */
   readonly id?: string;
-  /** Default `interop`. */
+  /** Defaults to `interop`. */
   readonly cluster?: string;
   readonly metadata?: JsonObject;
   /** `region/zone/subzone`. */
   readonly locality?: string;
-  /** Whether it says who it is in the first request of a stream only; default: in every one, as Envoy's own. */
+  /**
+   * Whether to send the node only in a stream's first request. By default Envoy sends it in every
+   * request.
+   */
   readonly nodeOnce?: boolean;
 }
 
-/** How the control plane is dialled. */
+/** Credentials for the connection to the control plane. */
 interface Credentials {
-  /** A CommonTlsContext. Absent: plaintext. */
+  /** A CommonTlsContext. If absent, the connection is plaintext. */
   readonly tls?: JsonObject;
-  /** Goes along as a bearer token. */
+  /** Sent as a bearer token. */
   readonly token?: string;
 }
 
-/** The bootstrap of an Envoy that asks the control plane at `ads` (`host:port`) for everything. */
+/** Returns the bootstrap of an Envoy that gets its whole configuration from `ads` (`host:port`). */
 export function bootstrapFor(
   options: EnvoyNode & Credentials & { readonly ads: string; readonly delta: boolean },
 ): JsonObject {
@@ -50,7 +52,7 @@ export function bootstrapFor(
   };
 }
 
-/** A node as `node` of a bootstrap. */
+/** Returns the `node` field of a bootstrap. */
 export function nodeOf({ id, cluster, metadata, locality }: EnvoyNode): JsonObject {
   const [region = "", zone = "", sub_zone = ""] = (locality ?? "").split("/");
   return {

@@ -1,53 +1,50 @@
 /**
- * gRPC programs without a proxy, in four languages, as processes: they know nothing but their bootstrap,
- * which names the control plane, and the targets that they are told to call.
+ * Runs proxyless gRPC clients in four languages. Each knows only its bootstrap, which names the
+ * control plane, and the targets it is told to call.
  *
- * Commands go to their standard input, one a line, and each is answered by one JSON object: `call TARGET
- * COUNT HOLD` makes calls one after another; `start TARGET EVERY HOLD` begins to make one each EVERY
- * milliseconds, whatever became of those before, `report` tells what became of those that ended since
- * the last report, and `stop` ends that. The server answers each call after HOLD milliseconds.
+ * A client reads one command per line from standard input and answers each with a JSON object.
+ * `call TARGET COUNT HOLD` makes sequential calls. `start TARGET EVERY HOLD` starts a call every
+ * EVERY milliseconds without waiting for earlier ones. `report` returns the calls completed since
+ * the last report, and `stop` stops calling. The server delays each response by HOLD milliseconds.
  *
  * @module
  */
 import { binary } from "./binaries.ts";
 import { type JsonLine, Process } from "./process.ts";
 
-/** The languages, by the names of their peers. */
+/** The binary names of the clients. */
 export const GRPC_CLIENTS = ["grpc-python", "grpc-node", "grpc-java", "grpc-go"] as const;
 
-/** One of them. */
 export type GrpcClientName = typeof GRPC_CLIENTS[number];
 
-/** What became of calls. */
+/** The results of a series of calls. */
 export interface Calls {
-  /** How many each server answered, by its name. */
+  /** The number of responses by server name. */
   readonly answers: Readonly<Record<string, number>>;
-  /** Code and message of each that failed. */
+  /** The status code and message of each failed call. */
   readonly failures: readonly string[];
-  /** Calls that had not ended yet. */
+  /** The number of calls still in flight. */
   readonly unfinished: number;
 }
 
-/** How a client is started. */
 export interface GrpcClientOptions extends GrpcServer {
-  /** Of its environment, besides the bootstrap. */
+  /** Additional environment variables. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Where the control plane is. */
+/** The address and credentials of the control plane. */
 export interface GrpcServer {
   /** `host:port`. */
   readonly server: string;
-  /** Files, where the control plane is dialled with TLS. Absent: in plaintext. */
+  /** TLS files. If absent, the connection is plaintext. */
   readonly tls?: { readonly ca: string; readonly cert?: string; readonly key?: string };
-  /** File with a JWT that goes along (gRFC A97). */
+  /** A file with a JWT to send as call credentials (gRFC A97). */
   readonly jwtFile?: string;
 }
 
-/** Calls from which it is told who answers. */
+/** The minimum sample size for deciding which servers respond. */
 const ENOUGH = 10;
 
-/** A running client. */
 export class GrpcClient implements AsyncDisposable {
   readonly process: Process;
   readonly #folder: string;
@@ -57,7 +54,7 @@ export class GrpcClient implements AsyncDisposable {
     this.#folder = folder;
   }
 
-  /** Starts a client with a bootstrap file of its own; resolves once it takes commands. */
+  /** Starts a client with its own bootstrap file and waits until it accepts commands. */
   static async start(
     name: GrpcClientName,
     options: GrpcClientOptions | { readonly bootstrap: string; readonly env?: undefined },
@@ -76,7 +73,7 @@ export class GrpcClient implements AsyncDisposable {
     });
     const client = new GrpcClient(process, folder);
     try {
-      await process.expectObject("it is ready", ({ event }) => event === "ready");
+      await process.expectObject("the client is ready", ({ event }) => event === "ready");
       return client;
     } catch (error) {
       await client[Symbol.asyncDispose]();
@@ -84,49 +81,51 @@ export class GrpcClient implements AsyncDisposable {
     }
   }
 
-  /** Makes calls one after another and says what became of them. */
+  /** Makes sequential calls and returns the results. */
   call(target: string, count: number, hold = 0): Promise<Calls> {
     return this.#command(`call ${target} ${count} ${hold}`, "called");
   }
 
-  /** Begins to make calls. Milliseconds. */
+  /** Starts calling continuously. Both options are in milliseconds. */
   async start(target: string, { every = 10, hold = 0 } = {}): Promise<void> {
     await this.#command(`start ${target} ${every} ${hold}`, "started");
   }
 
-  /** What became of the calls that ended since the last report. */
+  /** Returns the calls completed since the last report. */
   report(): Promise<Calls> {
     return this.#command("report", "report");
   }
 
-  /** Makes no more calls, and waits for those that have not ended. */
+  /** Stops calling and waits for the calls in flight. */
   stop(): Promise<Calls> {
     return this.#command("stop", "stopped");
   }
 
   /**
-   * Waits, while calls go on, until all that ended between two reports, and not too few, were answered by
-   * exactly these servers; gives every call that failed meanwhile.
+   * Waits until a report has enough responses and they come from exactly these servers. Returns the
+   * failures seen in the meantime.
    */
   async settlesOn(servers: readonly string[]): Promise<readonly string[]> {
     const wanted = [...servers].sort().join(" ");
     const failures: string[] = [];
     let last: Calls | undefined;
-    await this.process.expect(`${wanted} answer, and nobody else`, async () => {
+    await this.process.expect(`the responding servers are exactly ${wanted}`, async () => {
       last = await this.report();
       failures.push(...last.failures);
       const seen = Object.keys(last.answers).sort().join(" ");
       if (seen === wanted && answered(last) >= ENOUGH) return true;
-      throw new Error(`answered by ${seen === "" ? "nobody" : seen}; ${last.failures[0] ?? ""}`);
+      throw new Error(
+        `responding servers: ${seen === "" ? "none" : seen}; ${last.failures[0] ?? ""}`,
+      );
     }, { every: 300 });
     return failures;
   }
 
-  /** Waits, while calls go on, until so many more were answered; gives every call that failed meanwhile. */
+  /** Waits for `count` more responses. Returns the failures seen in the meantime. */
   async goesOn(count: number): Promise<readonly string[]> {
     const failures: string[] = [];
     let total = 0;
-    await this.process.expect(`${count} more calls are answered`, async () => {
+    await this.process.expect(`${count} more calls succeed`, async () => {
       const calls = await this.report();
       failures.push(...calls.failures);
       total += answered(calls);
@@ -171,12 +170,12 @@ function bootstrapOf(name: GrpcClientName, { server, tls, jwtFile }: GrpcServer)
         { call_creds: [{ type: "jwt_token_file", config: { jwt_token_file: jwtFile } }] }),
       server_features: ["xds_v3"],
     }],
-    // Without a locality grpc-js-xds takes no bootstrap.
+    // grpc-js-xds rejects a bootstrap without a locality.
     node: { id: `${name}-1`, locality: { region: "eu" } },
   };
 }
 
-/** gRPC servers that say their names, in one process, each on a port of its own. */
+/** One process of gRPC servers, each of which has its own port and responds with its name. */
 export class GrpcBackends implements AsyncDisposable {
   readonly process: Process;
 
@@ -184,7 +183,9 @@ export class GrpcBackends implements AsyncDisposable {
     this.process = process;
   }
 
-  /** Starts them; `addresses` are `host:port` by name. Resolves once they take calls. */
+  /**
+   * Starts the servers and waits until they accept calls. `addresses` maps names to `host:port`.
+   */
   static async start(addresses: Readonly<Record<string, string>>): Promise<GrpcBackends> {
     const args = Object.entries(addresses).map(([name, address]) => `${name}=${address}`);
     const process = Process.start({
@@ -194,7 +195,7 @@ export class GrpcBackends implements AsyncDisposable {
     });
     const backends = new GrpcBackends(process);
     try {
-      await process.expectObject("they are ready", ({ event }) => event === "ready");
+      await process.expectObject("the backends are ready", ({ event }) => event === "ready");
       return backends;
     } catch (error) {
       await backends[Symbol.asyncDispose]();
@@ -202,7 +203,7 @@ export class GrpcBackends implements AsyncDisposable {
     }
   }
 
-  /** Ends a server and its connections at once. */
+  /** Closes a server and its connections immediately. */
   async close(name: string): Promise<void> {
     await this.process.say(`close ${name}`);
     await this.process.expectObject(

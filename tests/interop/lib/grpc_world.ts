@@ -1,5 +1,5 @@
 /**
- * What tests of gRPC programs without a proxy start from: two servers that say their names, a Pinnace that
+ * The fixture for proxyless gRPC tests: two servers that respond with their names, a Pinnace that
  * serves them as one service, and a client in each language.
  *
  * @module
@@ -9,12 +9,12 @@ import { type Calls, GRPC_CLIENTS, GrpcBackends, GrpcClient } from "./grpc_clien
 import { Pinnace, type ServiceConfig } from "./pinnace.ts";
 import { freePorts } from "./ports.ts";
 
-/** The host of the service. */
+/** The host name of the service. */
 export const HOST = "orders.shop.example.com";
-/** How programs call it. */
+/** The gRPC target of the service. */
 export const TARGET = `xds:///${HOST}:443`;
 
-/** Two servers, `a` and `b`, and how each is written as an endpoint. */
+/** Two gRPC servers, `a` and `b`. */
 export class Servers implements AsyncDisposable {
   readonly #ports: Readonly<Record<string, number>>;
   readonly #backends: GrpcBackends;
@@ -24,19 +24,19 @@ export class Servers implements AsyncDisposable {
     this.#backends = backends;
   }
 
-  /** Starts them on free ports. */
+  /** Starts the servers on free ports. */
   static async start(): Promise<Servers> {
     const [a, b] = freePorts(2) as [number, number];
     const backends = await GrpcBackends.start({ a: `127.0.0.1:${a}`, b: `127.0.0.1:${b}` });
     return new Servers({ a, b }, backends);
   }
 
-  /** The endpoint of a server. */
+  /** Returns the endpoint configuration of a server. */
   at(name: "a" | "b", more: Readonly<Record<string, unknown>> = {}): Record<string, unknown> {
     return { address: "127.0.0.1", ports: { "grpc-443": this.#ports[name] }, ...more };
   }
 
-  /** Ends a server at once, as a machine that goes away. */
+  /** Stops a server abruptly, as if its machine had failed. */
   close(name: "a" | "b"): Promise<void> {
     return this.#backends.close(name);
   }
@@ -46,7 +46,7 @@ export class Servers implements AsyncDisposable {
   }
 }
 
-/** The service, with these endpoints. */
+/** Returns the service with the given endpoints. */
 export function orders(endpoints: readonly unknown[], more: ServiceConfig = {}): ServiceConfig {
   return {
     name: "orders",
@@ -58,7 +58,10 @@ export function orders(endpoints: readonly unknown[], more: ServiceConfig = {}):
   };
 }
 
-/** A test of each client, with servers, a Pinnace that serves `service` and the client. */
+/**
+ * Defines one test per client. Each gets the servers, a Pinnace that serves `service`, and the
+ * client.
+ */
 export function eachClient(
   what: string,
   service: (servers: Servers) => ServiceConfig,
@@ -74,7 +77,7 @@ export function eachClient(
   }
 }
 
-/** Share of the calls that a server answered. */
+/** Returns the fraction of responses that came from a server. */
 export function share({ answers }: Calls, server: string): number {
   const total = Object.values(answers).reduce((sum, count) => sum + count, 0);
   return (answers[server] ?? 0) / total;

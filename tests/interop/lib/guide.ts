@@ -1,10 +1,10 @@
 /**
- * What docs/ shows: sections and their code, for tests that run it as it stands.
+ * Extracts sections and code blocks from docs/, so that tests can run them verbatim.
  *
  * @module
  */
 
-/** A section of a guide, by the file's name in docs/ and the heading of the second level. */
+/** Returns the section of docs/`file` under the second-level heading `title`. */
 export async function section(file: string, title: string): Promise<string> {
   const guide = await Deno.readTextFile(new URL(`../../../docs/${file}`, import.meta.url));
   const text = guide.split(`\n## ${title}\n`)[1];
@@ -12,7 +12,7 @@ export async function section(file: string, title: string): Promise<string> {
   return text.split("\n## ")[0]!;
 }
 
-/** The code blocks of a text that are in a language. */
+/** Returns the fenced code blocks in the given language. */
 export function blocks(text: string, language: string): string[] {
   const fenced = new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, "gms");
   return [...text.matchAll(fenced)].map(([, body]) => body!);

@@ -1,28 +1,28 @@
 /**
- * The peers that come with their language's own packages: a folder of `peers/` is copied beside the
- * built ones and made ready there by that language's own tools, which pin every version. A small
- * script under the peer's name starts it.
+ * Installs the peers that use their language's package manager. A directory of `peers/` is copied
+ * next to the binaries and its pinned dependencies are installed there. A small script with the
+ * peer's name launches it.
  *
  * @module
  */
 import { BIN, binary } from "./binaries.ts";
 import type { Peer } from "./peers.ts";
 
-/** A program in a language with packages of its own. */
+/** A peer that is installed with a package manager. */
 export interface InstalledPeer extends Peer {
-  /** Its sources, relative to `tests/interop/`. */
+  /** The source directory, relative to `tests/interop/`. */
   readonly folder: string;
-  /** Says the tool's version; where it cannot be run, the peer cannot be made. */
+  /** A command that prints the toolchain version. If it fails, the peer cannot be installed. */
   readonly tool: readonly string[];
-  /** Where to get the tool. */
+  /** The error message for a missing toolchain. */
   readonly missing: string;
-  /** What makes it ready, one after another, in the copy. */
+  /** The installation commands, run in order in the copy. */
   readonly steps: readonly (readonly string[])[];
-  /** What starts it; `@/` at the start of a word stands for the copy. */
+  /** The launch command. `@/` stands for the directory of the copy. */
   readonly run: readonly string[];
 }
 
-/** How a program in Java is made ready. */
+/** The installation steps for a Java peer. */
 export const MAVEN: Pick<InstalledPeer, "tool" | "missing" | "steps"> = {
   tool: ["mvn", "--version"],
   missing: "Maven, with a JDK of 17 or later, is not installed",
@@ -32,11 +32,10 @@ export const MAVEN: Pick<InstalledPeer, "tool" | "missing" | "steps"> = {
   ]],
 };
 
-/** Every peer that is installed. */
 export const INSTALLS: readonly InstalledPeer[] = [
   {
     binary: "grpc-python",
-    what: "gRPC client of Python (C-core)",
+    what: "Python gRPC client (C-core)",
     folder: "peers/grpc-python",
     tool: ["python3", "--version"],
     missing: "Python 3 is not installed",
@@ -51,7 +50,7 @@ export const INSTALLS: readonly InstalledPeer[] = [
   },
   {
     binary: "grpc-node",
-    what: "gRPC client of Node.js (grpc-js-xds)",
+    what: "Node.js gRPC client (grpc-js-xds)",
     folder: "peers/grpc-node",
     tool: ["node", "--version"],
     missing: "Node.js is not installed",
@@ -60,7 +59,7 @@ export const INSTALLS: readonly InstalledPeer[] = [
   },
   {
     binary: "grpc-java",
-    what: "gRPC client of Java (grpc-java)",
+    what: "Java gRPC client (grpc-java)",
     folder: "peers/grpc-java",
     ...MAVEN,
     run: ["java", "-XX:TieredStopAtLevel=1", "-cp", "@/target/classes:@/lib/*", "interop.Client"],
@@ -74,7 +73,7 @@ export const INSTALLS: readonly InstalledPeer[] = [
   },
 ];
 
-/** What the tool says of its version; undefined: there is none. */
+/** Returns the output of a version command, or undefined if the tool is unavailable. */
 export async function toolVersion(tool: readonly string[]): Promise<string | undefined> {
   try {
     const { success, stdout } = await new Deno.Command(tool[0]!, { args: tool.slice(1) }).output();
@@ -85,7 +84,10 @@ export async function toolVersion(tool: readonly string[]): Promise<string | und
   }
 }
 
-/** Copies the peer's folder, makes it ready there and writes its script. Throws with what the tools say. */
+/**
+ * Copies the peer's directory, installs it and writes its launch script. Throws with the tool's
+ * output on failure.
+ */
 export async function install(peer: InstalledPeer): Promise<void> {
   const copy = new URL(`${peer.binary}.d/`, BIN);
   await removeIfThere(copy);
@@ -97,7 +99,7 @@ export async function install(peer: InstalledPeer): Promise<void> {
 }
 
 async function step(cwd: URL, command: string, args: readonly string[]): Promise<void> {
-  // A path that is relative to the copy.
+  // A path is relative to the copy.
   const program = command.includes("/") ? new URL(command, cwd).pathname : command;
   const { success, stdout, stderr } = await new Deno.Command(program, {
     args: [...args],
@@ -106,7 +108,7 @@ async function step(cwd: URL, command: string, args: readonly string[]): Promise
     stderr: "piped",
   }).output();
   if (success) return;
-  // Maven says on standard output what is wrong.
+  // Maven reports errors on standard output.
   const said = new TextDecoder().decode(stderr) + new TextDecoder().decode(stdout);
   throw new Error(`${command} ${args.join(" ")}: ${said.trim().slice(-2000)}`);
 }
@@ -130,7 +132,7 @@ async function removeIfThere(folder: URL): Promise<void> {
   }
 }
 
-/** As the shell takes it for one word. */
+/** Quotes a string as one shell word. */
 function quoted(word: string): string {
   return `'${word.replaceAll("'", `'\\''`)}'`;
 }

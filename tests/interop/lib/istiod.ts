@@ -1,6 +1,5 @@
 /**
- * A whole istiod, unmodified, that takes its configuration from one xDS source, beside a cluster that
- * has nothing.
+ * Runs an unmodified istiod with one xDS config source and an empty Kubernetes cluster.
  *
  * @module
  */
@@ -10,7 +9,7 @@ import { Metrics } from "./metrics.ts";
 import { freePorts } from "./ports.ts";
 import { Process } from "./process.ts";
 
-/** An object as istiod shows it at its debug endpoint. */
+/** An object as returned by istiod's debug endpoint. */
 export interface IstioObject {
   readonly kind: string;
   readonly apiVersion: string;
@@ -25,18 +24,20 @@ export interface IstioObject {
   readonly spec: Readonly<Record<string, unknown>>;
 }
 
-/** Counters that move whenever configuration from a source makes istiod do work, or push to its proxies. */
+/** Counters that increase when a config source causes istiod to do work or push to proxies. */
 export interface Disturbance {
-  /** Objects that came as new, changed or removed. */
+  /** The number of objects added, changed or removed. */
   readonly updates: number;
-  /** Pushes to proxies (counted also with no proxy connected). */
+  /** The number of pushes, which are counted even if no proxy is connected. */
   readonly pushes: number;
 }
 
-/** A running istiod. */
 export class Istiod implements AsyncDisposable {
   readonly process: Process;
-  /** `host:port` of its xDS, in plaintext: it gives what it has to whoever asks as another istiod would. */
+  /**
+   * The `host:port` of its plaintext xDS server, which also serves its config to other control
+   * planes.
+   */
   readonly xds: string;
   readonly #kube: EmptyKube;
   readonly #folder: string;
@@ -56,8 +57,9 @@ export class Istiod implements AsyncDisposable {
   }
 
   /**
-   * Starts it with `xds://<source>` as its only source; resolves once it is ready, that is, was answered
-   * all it asked. `more`: further keys of the source, for example `tlsSettings`; `env`: further variables.
+   * Starts istiod with `xds://<source>` as its only source, and waits until all its requests are
+   * answered. `more` adds keys to the source, such as `tlsSettings`, and `env` adds environment
+   * variables.
    */
   static async start(
     source: string,
@@ -114,25 +116,25 @@ export class Istiod implements AsyncDisposable {
     }
   }
 
-  /** URL of its monitoring port. */
+  /** The URL of the monitoring port. */
   get monitoring(): string {
     return `http://127.0.0.1:${this.#monitoring}`;
   }
 
-  /** Every object it holds, by `namespace/name`. */
+  /** Returns all objects by `namespace/name`. */
   async objects(): Promise<ReadonlyMap<string, IstioObject>> {
     const objects = await this.allObjects();
     return new Map(objects.map((o) => [`${o.metadata.namespace}/${o.metadata.name}`, o]));
   }
 
-  /** Every object it holds: several kinds may have one name. */
+  /** Returns all objects as a list, because objects of different kinds may share a name. */
   async allObjects(): Promise<readonly IstioObject[]> {
     const response = await fetch(`http://127.0.0.1:${this.#http}/debug/configz`);
     if (!response.ok) throw new Error(`configz ${response.status}: ${await response.text()}`);
     return await response.json() as IstioObject[];
   }
 
-  /** How often it was disturbed since it started. */
+  /** Returns the update and push counts since startup. */
   async disturbance(): Promise<Disturbance> {
     const metrics = await Metrics.scrape(`${this.monitoring}/metrics`);
     return {
@@ -141,7 +143,7 @@ export class Istiod implements AsyncDisposable {
     };
   }
 
-  /** Number of responses with ServiceEntries that it received since it started. */
+  /** Returns the number of ServiceEntry responses received since startup. */
   responses(): number {
     const received = /\badsc\b.*\bReceived\b.*type=networking\.istio\.io\/\w+\/ServiceEntry/;
     return this.process.text.filter((line) => received.test(line)).length;

@@ -1,44 +1,42 @@
 /**
- * A steady stream of requests through a proxy, each of which is accounted for: who answered, or why
- * nobody did.
+ * Sends a steady stream of requests through a proxy, and records the upstream or the error of each.
  *
  * @module
  */
 import { assertEquals } from "@std/assert";
 import { pause } from "./wait.ts";
 
-/** What came of requests. */
+/** The results of a series of requests. */
 export interface Tally {
-  /** Requests that were answered well, by the name of who answered (`x-who`). */
+  /** Successful requests by upstream name (`x-who`). */
   readonly answers: ReadonlyMap<string, number>;
-  /** Requests that were not, by the reason: a status with the start of its text, or what broke. */
+  /** Failed requests by reason: the status and the start of the body, or the error. */
   readonly failures: ReadonlyMap<string, number>;
-  /** Slowest answer. Milliseconds. */
+  /** The highest latency in milliseconds. */
   readonly slowest: number;
 }
 
-/** Where requests go. */
+/** The destination of requests. */
 export interface Target {
-  /** Whole URL; the address of the proxy's listener. */
+  /** The full URL, with the address of the proxy's listener. */
   readonly url: string;
-  /** The host that requests name. */
+  /** The Host header. */
   readonly host: string;
 }
 
-/** Further settings of {@link Load}. */
 export interface LoadOptions {
-  /** Requests a second; default 100. */
+  /** Requests per second. Defaults to 100. */
   readonly rate?: number;
-  /** A request that takes longer has failed. Milliseconds; default 10,000. */
+  /** The request timeout in milliseconds. Defaults to 10,000. */
   readonly deadline?: number;
 }
 
-/** Requests under way at most; more come only where nothing is answered any more. */
+/** The maximum number of requests in flight, which is reached only if responses have stopped. */
 const UNDER_WAY = 1000;
 
 /**
- * Sends requests at a steady rate, whatever becomes of them, until it is stopped: by turns on a
- * connection of its own and on those that are kept. No request is tried again.
+ * Sends requests at a fixed rate until stopped, alternating between new and pooled connections.
+ * Requests are never retried.
  */
 export class Load implements AsyncDisposable {
   readonly #requester: Requester;
@@ -52,17 +50,17 @@ export class Load implements AsyncDisposable {
     this.#sender = this.#send();
   }
 
-  /** What came of the requests that are over. */
+  /** The results of the completed requests. */
   get tally(): Tally {
     return this.#requester.tally;
   }
 
-  /** Requests answered well so far. */
+  /** The number of successful requests so far. */
   get answered(): number {
     return sum(this.tally.answers);
   }
 
-  /** Stops sending; resolves, with all of them accounted for, once none is under way. */
+  /** Stops sending, waits for the requests in flight, and returns the results. */
   async stop(): Promise<Tally> {
     this.#stopped.abort();
     await this.#sender;
@@ -81,7 +79,7 @@ export class Load implements AsyncDisposable {
       const due = start + sent * 1000 / this.#rate - performance.now();
       if (due > 0) await pause(due);
       if (underWay.size >= UNDER_WAY) {
-        this.#requester.failed(`not sent: ${UNDER_WAY} requests are without an answer`);
+        this.#requester.failed(`not sent: ${UNDER_WAY} requests are in flight`);
         continue;
       }
       const request = this.#requester.request(sent % 2 === 0);
@@ -92,14 +90,17 @@ export class Load implements AsyncDisposable {
   }
 }
 
-/** Who answers 200 requests, sorted; throws where one of them fails. */
+/**
+ * Sends 200 requests and returns the sorted names of the upstreams that responded. Throws if any
+ * fails.
+ */
 export async function whoAnswers(target: Target): Promise<string> {
   const { answers, failures } = await sendMany(target, 200);
   assertEquals(Object.fromEntries(failures), {});
   return [...answers.keys()].sort().join(" ");
 }
 
-/** Sends that many requests, a few at a time. */
+/** Sends `count` requests, `atOnce` at a time. */
 export async function sendMany(target: Target, count: number, atOnce = 20): Promise<Tally> {
   using requester = new Requester(target, 30_000);
   let left = count;
@@ -110,7 +111,7 @@ export async function sendMany(target: Target, count: number, atOnce = 20): Prom
   return requester.tally;
 }
 
-/** Sends one request. Rejects with the reason where it is not answered well. */
+/** Sends one request and returns the upstream's name. Rejects with the reason if it fails. */
 export async function sendOne(target: Target): Promise<string> {
   const { answers, failures } = await sendMany(target, 1, 1);
   const [reason] = failures.keys();
@@ -118,12 +119,11 @@ export async function sendOne(target: Target): Promise<string> {
   return [...answers.keys()][0]!;
 }
 
-/** Sum of counts. */
 export function sum(counts: ReadonlyMap<string, number>): number {
   return counts.values().reduce((all, count) => all + count, 0);
 }
 
-/** What broke, with what that came of. */
+/** Formats an error with its chain of causes. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const cause = error.cause === undefined ? "" : `: ${reasonOf(error.cause)}`;

@@ -1,14 +1,14 @@
 /**
- * A Pinnace that is given Istio manifests beside its configuration.
+ * Runs Pinnace with Istio manifests in addition to its configuration.
  *
  * @module
  */
 import { dump } from "js-yaml";
 import { Pinnace, type ServiceConfig } from "./pinnace.ts";
 
-/** An Istio object as people write it. */
+/** An Istio object in abbreviated form. */
 export interface Manifest {
-  /** Default: networking.istio.io/v1. */
+  /** Defaults to networking.istio.io/v1. */
   readonly apiVersion?: string;
   readonly kind: string;
   /** `namespace/name`. */
@@ -16,7 +16,7 @@ export interface Manifest {
   readonly spec: Readonly<Record<string, unknown>>;
 }
 
-/** A running Pinnace with these services and objects. */
+/** Starts Pinnace with the given services and manifests. */
 export async function withManifests(
   services: readonly ServiceConfig[],
   manifests: readonly Manifest[],
@@ -34,7 +34,7 @@ export async function withManifests(
   }
 }
 
-/** Replaces its manifests, as an editor does. */
+/** Replaces the manifest file atomically. */
 export async function writeManifests(
   { folder }: Pinnace,
   manifests: readonly Manifest[],

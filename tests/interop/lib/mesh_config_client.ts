@@ -1,18 +1,18 @@
 /**
- * The MCP client that Istio 1.1 kept of Istio 1.0, as a process that dials AggregatedMeshConfigService,
- * and what it says it took.
+ * Runs Istio 1.1's legacy MCP client, which uses the AggregatedMeshConfigService of Istio 1.0, and
+ * collects its reports.
  *
  * @module
  */
 import { binary } from "./binaries.ts";
 import { type JsonLine, Process } from "./process.ts";
 
-/** The type URL of ServiceEntry as Istio 1.0 asks for it. */
+/** The ServiceEntry type URL that Istio 1.0 requests. */
 export const SERVICE_ENTRY_MESSAGE = "type.googleapis.com/istio.networking.v1alpha3.ServiceEntry";
 
-/** One response as the client took it. */
+/** A response as reported by the client. */
 export interface MeshConfigChange extends JsonLine {
-  /** As it was asked for. */
+  /** The type as the client requested it. */
   readonly collection: string;
   readonly version: string;
   readonly resources: readonly {
@@ -22,20 +22,19 @@ export interface MeshConfigChange extends JsonLine {
     readonly metadata: Readonly<Record<string, unknown>>;
     readonly body: Readonly<Record<string, unknown>>;
   }[];
-  /** What the client holds of the type after it: name to version. */
+  /** The client's resource versions for this type after the response, by name. */
   readonly held: Readonly<Record<string, string>>;
   readonly nack?: string;
 }
 
-/** How a client asks. */
 export interface MeshConfigClientOptions {
   /** Type URLs or collections. */
   readonly types: readonly string[];
-  /** Refuses responses with a resource whose name matches. */
+  /** The client rejects responses that contain a resource whose name matches this pattern. */
   readonly refuse?: string;
 }
 
-/** A running client. Its node says the annotation `purpose: interop`. */
+/** A running client. Its node has the annotation `purpose: interop`. */
 export class MeshConfigClient implements AsyncDisposable {
   readonly process: Process;
 
@@ -50,17 +49,17 @@ export class MeshConfigClient implements AsyncDisposable {
     });
   }
 
-  /** Every response so far to what was asked for as `type`. */
+  /** Returns the responses so far for the requested `type`. */
   changes(type: string): readonly MeshConfigChange[] {
     return this.process.objects.filter((o) =>
       o.event === "change" && o.collection === type
     ) as MeshConfigChange[];
   }
 
-  /** Waits until what the client holds of a type are exactly these; gives their versions. */
+  /** Waits until the client has exactly these resources of a type, and returns their versions. */
   async holds(type: string, names: readonly string[]): Promise<Readonly<Record<string, string>>> {
     const wanted = [...names].sort().join(" ");
-    return await this.process.expect(`it holds exactly ${wanted}`, () => {
+    return await this.process.expect(`the client has exactly ${wanted}`, () => {
       const held = this.changes(type).at(-1)?.held;
       return held !== undefined && Object.keys(held).sort().join(" ") === wanted && held;
     });

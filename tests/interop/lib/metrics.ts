@@ -1,10 +1,9 @@
 /**
- * Reading of Prometheus's text format, as far as tests ask.
+ * A minimal parser for the Prometheus text format.
  *
  * @module
  */
 
-/** One sample. */
 export interface Sample {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -19,15 +18,14 @@ export class Metrics {
     this.samples = text.split("\n").flatMap((line) => parseLine(line) ?? []);
   }
 
-  /** Scrapes an endpoint. */
   static async scrape(url: string): Promise<Metrics> {
     const response = await fetch(url);
     const text = await response.text();
-    if (!response.ok) throw new Error(`${url} answered ${response.status}: ${text.slice(0, 200)}`);
+    if (!response.ok) throw new Error(`${url} returned ${response.status}: ${text.slice(0, 200)}`);
     return new Metrics(text);
   }
 
-  /** Sum of the samples of this name whose labels hold these; 0 where there is none. */
+  /** Sums the samples that have this name and these labels. Returns 0 if there are none. */
   sum(name: string, labels: Readonly<Record<string, string>> = {}): number {
     const wanted = Object.entries(labels);
     return this.samples

@@ -1,19 +1,19 @@
 /**
- * A network of its own for a process, from which connections go out and none comes in: what an edge
- * site behind a firewall is. Needs Linux, root, `ip` and `nft`.
+ * A network namespace that allows only outbound connections, like an edge site behind a firewall.
+ * Requires Linux, root, `ip` and `nft`.
  *
  * @module
  */
 
-/** Addresses for benchmarks and tests (RFC 2544), which nobody routes: a /30 for each namespace. */
+/** Unrouted benchmarking addresses (RFC 2544). Each namespace gets a /30. */
 const NETWORK = "198.18";
 
-/** A namespace with one cable to ours. Disposing it takes both away. */
+/** A namespace connected to the host by a veth pair. Disposing it deletes both. */
 export class FirewalledNetwork implements AsyncDisposable {
   readonly #name: string;
-  /** Our end of the cable: what is dialled from inside. */
+  /** The host's address, which processes in the namespace connect to. */
   readonly outside: string;
-  /** The other end. */
+  /** The address inside the namespace. */
   readonly inside: string;
 
   private constructor(name: string, { outside, inside }: { outside: string; inside: string }) {
@@ -22,7 +22,10 @@ export class FirewalledNetwork implements AsyncDisposable {
     this.inside = inside;
   }
 
-  /** Lays the cable and puts up the firewall. `number` (0 to 63) tells namespaces of one test apart. */
+  /**
+   * Creates the namespace and its firewall. `number` (0 to 63) distinguishes the namespaces of a
+   * test.
+   */
   static async open(number: number): Promise<FirewalledNetwork> {
     const block = Deno.pid % 256;
     const [outside, inside] = [1, 2].map((host) => `${NETWORK}.${block}.${4 * number + host}`);
@@ -45,13 +48,13 @@ export class FirewalledNetwork implements AsyncDisposable {
     return network;
   }
 
-  /** What comes before a command that is to run inside. */
+  /** The command prefix that runs a program in the namespace. */
   get prefix(): readonly string[] {
     return ["ip", "netns", "exec", this.#name];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await run("ip", "netns", "del", this.#name); // the cable goes with it
+    await run("ip", "netns", "del", this.#name); // also deletes the veth pair
   }
 
   async #in(...command: readonly string[]): Promise<void> {
@@ -59,7 +62,7 @@ export class FirewalledNetwork implements AsyncDisposable {
   }
 }
 
-/** Answers to what went out come in, and what stays inside; nothing else does. */
+/** Accepts only loopback traffic and replies to outbound connections. */
 const FIREWALL = [
   "add table inet edge",
   "add chain inet edge input { type filter hook input priority 0; policy drop; }",

@@ -1,5 +1,5 @@
 /**
- * An operator who edits the files of an edge, and makes mistakes.
+ * Simulates an operator who edits an edge's files and makes mistakes.
  *
  * @module
  */
@@ -15,7 +15,7 @@ interface ServiceFile {
 
 const INCLUDE = ["core/", "shop/*.yaml"];
 
-/** Each action leaves {@link Operator.intended} as what the mesh should end up with. */
+/** After each action, {@link Operator.intended} is the state that the mesh should converge to. */
 export class Operator {
   /** Endpoint addresses by service name. */
   readonly intended = new Map<string, string>();
@@ -82,7 +82,7 @@ export class Operator {
   }
 
   #include(include: string[]): Promise<void> {
-    // With a service of its own, the edge starts however broken the other files are.
+    // An inline service lets the edge start even if all other files are broken.
     const services = [{ name: "main", ports: [80], endpoints: ["10.9.9.9"] }];
     this.intended.set("main", "10.9.9.9");
     return this.edge.write({ ...this.settings, include, services });

@@ -1,14 +1,14 @@
 /**
- * Addresses of this machine beside the loopback ones: what a provider is reached at that takes no
- * address beginning with 127. Needs Linux, root and `ip`.
+ * Adds non-loopback addresses to this machine, for providers that reject addresses starting with
+ * `127.`. Requires Linux, root and `ip`.
  *
  * @module
  */
 
-/** Addresses for benchmarks and tests (RFC 2544), which nobody routes; `netns.ts` has the other half of them. */
+/** Unrouted benchmarking addresses (RFC 2544). `netns.ts` uses the other half of the range. */
 const NETWORK = "198.19";
 
-/** Addresses that this machine has for as long as it is not disposed. */
+/** Local addresses that are removed on disposal. */
 export class OwnAddresses implements AsyncDisposable {
   readonly all: readonly string[];
 
@@ -16,7 +16,7 @@ export class OwnAddresses implements AsyncDisposable {
     this.all = all;
   }
 
-  /** So many addresses, at most 254. */
+  /** Adds `count` addresses, at most 254. */
   static async take(count: number): Promise<OwnAddresses> {
     const all = Array.from({ length: count }, (_, i) => `${NETWORK}.${Deno.pid % 256}.${i + 1}`);
     const taken = new OwnAddresses(all);
@@ -30,7 +30,7 @@ export class OwnAddresses implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const address of this.all) await ip("del", address).catch(() => {}); // it may be gone
+    for (const address of this.all) await ip("del", address).catch(() => {}); // may be gone already
   }
 }
 

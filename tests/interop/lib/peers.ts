@@ -1,26 +1,26 @@
 /**
- * The peers that are built from source: which binary comes from which module folder.
+ * Lists the peers that are built from source, with their Go modules.
  *
  * @module
  */
 
-/** One program, wherever it comes from. */
+/** A peer program. */
 export interface Peer {
-  /** Name of the binary in `bin/`. */
+  /** The name of the binary in `bin/`. */
   readonly binary: string;
-  /** For the person who waits. */
+  /** A description for progress messages. */
   readonly what: string;
 }
 
-/** A program that is built from source. */
+/** A peer that is built from source. */
 export interface BuiltPeer extends Peer {
-  /** Folder of its Go module, which pins every version. */
+  /** The directory of its Go module, which pins all versions. */
   readonly module: string;
-  /** Go package. */
+  /** The Go package to build. */
   readonly package: string;
 }
 
-/** Every peer, quick ones first. */
+/** All peers built from source, fastest builds first. */
 export const PEERS: readonly BuiltPeer[] = [
   {
     binary: "xds-client",
@@ -32,49 +32,49 @@ export const PEERS: readonly BuiltPeer[] = [
     binary: "grpc-go",
     module: "peers/grpc-go",
     package: "./cmd/grpc-go",
-    what: "gRPC client of Go (grpc-go)",
+    what: "Go gRPC client (grpc-go)",
   },
   {
     binary: "grpc-backend",
     module: "peers/grpc-go",
     package: "./cmd/grpc-backend",
-    what: "gRPC server that says its name",
+    what: "gRPC server that responds with its name",
   },
   {
     binary: "abuser",
     module: "peers/grpc-go",
     package: "./cmd/abuser",
-    what: "grpc-go and x/net/http2, going beyond limits",
+    what: "client that exceeds limits, using grpc-go and x/net/http2",
   },
   {
     binary: "ads-spoiler",
     module: "peers/grpc-go",
     package: "./cmd/ads-spoiler",
-    what: "proxy of ADS that makes answers wrong",
+    what: "ADS proxy that corrupts responses",
   },
   {
     binary: "go-control-plane",
     module: "peers/go-control-plane",
     package: "./cmd/go-control-plane",
-    what: "go-control-plane's server, and what it takes to compare ours with it",
+    what: "go-control-plane server, with a relay and a client for comparisons",
   },
   {
     binary: "side-client",
     module: "peers/grpc-tools",
     package: "./cmd/side-client",
-    what: "client of reflection and health, with the types of go-control-plane and grpc-go",
+    what: "reflection and health client, with go-control-plane's and grpc-go's types",
   },
   {
     binary: "grpcurl",
     module: "peers/grpc-tools",
     package: "github.com/fullstorydev/grpcurl/cmd/grpcurl",
-    what: "grpcurl, which calls what reflection describes",
+    what: "grpcurl, a reflection-based client",
   },
   {
     binary: "grpc-health-probe",
     module: "peers/grpc-tools",
     package: "github.com/grpc-ecosystem/grpc-health-probe",
-    what: "grpc-health-probe, as Kubernetes ran it",
+    what: "grpc-health-probe, a health checker for Kubernetes",
   },
   {
     binary: "h2spec",
@@ -104,24 +104,24 @@ export const PEERS: readonly BuiltPeer[] = [
     binary: "mcp-source",
     module: "peers/istio15",
     package: "./cmd/mcp-source",
-    what: "MCP source of Istio 1.5.10, as Galley runs it",
+    what: "MCP source of Istio 1.5.10, as used by Galley",
   },
   {
     binary: "mesh-config-client",
     module: "peers/istio11",
     package: "./cmd/mesh-config-client",
-    what: "MCP client that Istio 1.1 kept of 1.0",
+    what: "legacy MCP client of Istio 1.1, with the protocol of 1.0",
   },
   {
     binary: "pilot-1.5",
     module: "peers/istio15",
     package: "istio.io/istio/pilot/cmd/pilot-discovery",
-    what: "Pilot 1.5.10, whole (about 2 minutes the first time)",
+    what: "Pilot 1.5.10 (the first build takes about 2 minutes)",
   },
   {
     binary: "istiod",
     module: "peers/istiod",
     package: "istio.io/istio/pilot/cmd/pilot-discovery",
-    what: "istiod, whole (5 to 8 minutes the first time)",
+    what: "istiod (the first build takes 5 to 8 minutes)",
   },
 ];

@@ -1,5 +1,5 @@
 /**
- * A whole Pilot 1.5.10, the last that was an MCP sink, with one ResourceSource and nothing else.
+ * Runs Pilot 1.5.10, an MCP sink, with a single ResourceSource.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { binary } from "./binaries.ts";
 import { freePorts } from "./ports.ts";
 import { Process } from "./process.ts";
 
-/** An object as Pilot 1.5 shows it at its debug endpoint. */
+/** An object as returned by Pilot 1.5's debug endpoint. */
 export interface PilotObject {
   readonly type: string;
   readonly name: string;
@@ -18,7 +18,6 @@ export interface PilotObject {
   readonly Spec: Readonly<Record<string, unknown>>;
 }
 
-/** A running Pilot. */
 export class Pilot15 implements AsyncDisposable {
   readonly process: Process;
   readonly #folder: string;
@@ -30,7 +29,7 @@ export class Pilot15 implements AsyncDisposable {
     this.#http = http;
   }
 
-  /** Starts it; resolves once its HTTP port is open, that is, once all its collections were answered. */
+  /** Starts Pilot and waits for its HTTP port, which opens once all collections are answered. */
   static async start(source: string): Promise<Pilot15> {
     const folder = await Deno.makeTempDir({ prefix: "pinnace-pilot-" });
     const mesh = { configSources: [{ address: source }] };
@@ -61,7 +60,7 @@ export class Pilot15 implements AsyncDisposable {
     });
     const pilot = new Pilot15(process, folder, http);
     try {
-      await process.expect("its HTTP port is open", async () => {
+      await process.expect("the HTTP port is open", async () => {
         if (process.ended !== undefined) return undefined;
         const response = await fetch(`http://127.0.0.1:${http}/ready`);
         await response.body?.cancel();
@@ -74,19 +73,19 @@ export class Pilot15 implements AsyncDisposable {
     }
   }
 
-  /** Every object it holds, by `namespace/name`. */
+  /** Returns all objects by `namespace/name`. */
   async objects(): Promise<ReadonlyMap<string, PilotObject>> {
     const objects = await this.allObjects();
     return new Map(objects.map((o) => [`${o.namespace}/${o.name}`, o]));
   }
 
-  /** Every object it holds: several kinds may have one name. */
+  /** Returns all objects as a list, because objects of different kinds may share a name. */
   async allObjects(): Promise<readonly PilotObject[]> {
     const list = await this.#debug("configz") as PilotObject[];
     return list.filter(({ name }) => name !== undefined);
   }
 
-  /** Host names of the services that it made of them. */
+  /** Returns the host names in Pilot's service registry. */
   async hosts(): Promise<readonly string[]> {
     const list = await this.#debug("registryz") as { readonly hostname?: string }[];
     return list.flatMap((service) => service.hostname ?? []).sort();

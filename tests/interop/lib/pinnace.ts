@@ -1,6 +1,5 @@
 /**
- * The program under test: always the running program with the permissions of the start task, in a
- * process of its own, never imported.
+ * Runs Pinnace as a separate process, with the permissions of its `deno task`.
  *
  * @module
  */
@@ -9,19 +8,18 @@ import { Metrics } from "./metrics.ts";
 import { freePorts } from "./ports.ts";
 import { Process } from "./process.ts";
 
-/** A service as it is written in the configuration. */
+/** A service in configuration syntax. */
 export type ServiceConfig = Readonly<Record<string, unknown>>;
 
-/** What a test says of the configuration; the rest is chosen here. */
+/** The settings that a test specifies. The rest get test defaults. */
 export interface PinnaceConfig {
   readonly services: readonly ServiceConfig[];
-  /** Any other key. */
+  /** Any other setting. */
   readonly [key: string]: unknown;
 }
 
-/** How the program is run. */
 export interface PinnaceOptions {
-  /** What comes before the program: another network namespace, say. */
+  /** A command prefix, for example to enter another network namespace. */
   readonly prefix?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -41,9 +39,12 @@ export interface Rendered {
 
 const ROOT = new URL("../../../", import.meta.url);
 
-/** A Pinnace with a configuration and a store of its own, in a temporary folder that goes with it. */
+/**
+ * A Pinnace instance whose configuration and store are in a temporary directory, deleted on
+ * disposal.
+ */
 export class Pinnace implements AsyncDisposable {
-  /** Its own folder: the configuration's, whose relative paths start there. */
+  /** The directory of the configuration file, which is the base of relative paths. */
   readonly folder: string;
   readonly #options: PinnaceOptions;
   readonly #port: number;
@@ -58,7 +59,7 @@ export class Pinnace implements AsyncDisposable {
     this.#admin = admin!;
   }
 
-  /** Writes the configuration and starts the program; resolves once it can serve. */
+  /** Writes the configuration, starts the process and waits until it is ready. */
   static async start(config: PinnaceConfig, options: PinnaceOptions = {}): Promise<Pinnace> {
     const pinnace = await Pinnace.prepare(config, options);
     try {
@@ -78,23 +79,22 @@ export class Pinnace implements AsyncDisposable {
     return pinnace;
   }
 
-  /** `host:port` where sinks and clients dial. */
+  /** The `host:port` that serves sinks and clients. */
   get address(): string {
     return `127.0.0.1:${this.#port}`;
   }
 
-  /** `host:port` of the admin listener. */
+  /** The `host:port` of the admin listener. */
   get admin(): string {
     return `127.0.0.1:${this.#admin}`;
   }
 
-  /** The running process. */
   get process(): Process {
     if (this.#process === undefined) throw new Error("Pinnace is not running");
     return this.#process;
   }
 
-  /** Replaces the configuration file, as an editor does: another file, renamed. */
+  /** Replaces the configuration file atomically. */
   async write(config: PinnaceConfig): Promise<void> {
     const text = dump({
       instance: "interop",
@@ -107,7 +107,10 @@ export class Pinnace implements AsyncDisposable {
     await Deno.rename(`${this.#config}.new`, this.#config);
   }
 
-  /** Starts the program; resolves once it can serve, or, where its admin listener cannot be reached from here, at once. */
+  /**
+   * Starts the process and waits until it is ready. Pass `ready: false` if the admin listener is
+   * unreachable.
+   */
   async run({ ready = true } = {}): Promise<void> {
     const { prefix = [], env = {} } = this.#options;
     const [command, ...args] = [...prefix, Deno.execPath(), ...await runArguments()];
@@ -126,7 +129,7 @@ export class Pinnace implements AsyncDisposable {
     });
   }
 
-  /** Ends the program as an operator does; fails where it does not end well. */
+  /** Stops the process with SIGTERM. Throws if the exit code is not 0. */
   async stop(): Promise<void> {
     this.process.signal("SIGTERM");
     const { code } = await this.process.end();
@@ -134,39 +137,39 @@ export class Pinnace implements AsyncDisposable {
     this.#process = undefined;
   }
 
-  /** Ends the program as a power cut does. */
+  /** Kills the process with SIGKILL. */
   async kill(): Promise<void> {
     this.process.signal("SIGKILL");
     await this.process.end();
     this.#process = undefined;
   }
 
-  /** What `/metrics` says now. */
+  /** Scrapes `/metrics`. */
   metrics(): Promise<Metrics> {
     return Metrics.scrape(this.#url("/metrics"));
   }
 
-  /** What `/api/v1/status` says now. */
+  /** Fetches `/api/v1/status`. */
   async status(): Promise<Record<string, unknown>> {
     const response = await fetch(this.#url("/api/v1/status"));
     if (!response.ok) throw new Error(`status ${response.status}: ${await response.text()}`);
     return await response.json();
   }
 
-  /** What the command `render` prints for the configuration as it now is, by `namespace/name`. */
+  /** Runs `render` on the current configuration and returns the objects by `namespace/name`. */
   async render(): Promise<ReadonlyMap<string, Rendered>> {
     const documents = await this.renderAll();
     return new Map(documents.map((d) => [`${d.metadata.namespace}/${d.metadata.name}`, d]));
   }
 
-  /** All that the command `render` prints: objects of several kinds may have one name. */
+  /** Runs `render` and returns a list, because objects of different kinds may share a name. */
   async renderAll(): Promise<readonly Rendered[]> {
     const { code, out, err } = await this.#command(["render"]);
-    if (code !== 0) throw new Error(`render exits with ${code}: ${err}`);
+    if (code !== 0) throw new Error(`render exited with ${code}: ${err}`);
     return loadAll(out) as Rendered[];
   }
 
-  /** Runs `pinnace snapshots …` against it. */
+  /** Runs `pinnace snapshots …` on this instance's store. */
   snapshots(...args: string[]): Promise<{ code: number; out: string; err: string }> {
     return this.#command(["snapshots", ...args, "--store", `${this.folder}/store`]);
   }
@@ -193,13 +196,13 @@ export class Pinnace implements AsyncDisposable {
   }
 }
 
-/** `deno` arguments of the task that is the program, up to it; it is named absolutely. */
+/** Returns the `deno` arguments of the `pinnace` task, ending with the absolute path of main.ts. */
 export async function runArguments(): Promise<string[]> {
   const { tasks } = JSON.parse(await Deno.readTextFile(new URL("deno.json", ROOT)));
   const words = String(tasks.pinnace).split(" ");
   const program = words.indexOf("main.ts");
   if (words[0] !== "deno" || program < 0) {
-    throw new Error(`the task is not as the tests know it: ${tasks.pinnace}`);
+    throw new Error(`unexpected format of the pinnace task: ${tasks.pinnace}`);
   }
   return [...words.slice(1, program), new URL("main.ts", ROOT).pathname];
 }

@@ -1,35 +1,34 @@
 /**
- * Free ports of the loopback interface.
+ * Finds free loopback ports.
  *
  * @module
  */
 
 /**
- * Below what systems give to port 0 and to outgoing connections: seconds may pass until a program binds
- * its port, and it lets go of it at each restart.
+ * Below the ephemeral range, so that nothing else takes a port before a process binds it or while
+ * the process restarts.
  */
 const RANGE = { from: 23_000, size: 9000 };
 
-/** Ports that were tried. One that was handed out looks free until it is bound. */
+/** Ports already tried. A port that was handed out appears free until it is bound. */
 const tried = new Set<number>();
 
-/** That many ports as by {@link freePort}. */
+/** Returns `count` ports from {@link freePort}. */
 export function freePorts(count: number): number[] {
   return Array.from({ length: count }, freePort);
 }
 
 /**
- * A port that is free at this moment, and was not handed out before.
- *
+ * Returns a port that is currently free and has not been returned before.
  * @throws {Error} if there is none left
  */
 export function freePort(): number {
   while (tried.size < RANGE.size) {
-    // At random, since test files that run at once know nothing of each other.
+    // Choose at random, because concurrent test files do not coordinate.
     const port = RANGE.from + Math.floor(Math.random() * RANGE.size);
     if (take(port)) return port;
   }
-  throw new Error(`none of ${RANGE.size} ports from ${RANGE.from} on is free`);
+  throw new Error(`no free port among the ${RANGE.size} starting at ${RANGE.from}`);
 }
 
 function take(port: number): boolean {
@@ -45,10 +44,9 @@ function take(port: number): boolean {
 }
 
 /**
- * That many different ports, each free at this moment together with the port that far above it: for an
- * upstream, and for the listener of a proxy that is moved by that much.
- *
- * @throws {Error} if a hundred tries find none
+ * Returns `count` distinct free ports for which `port + offset` is also free, for an upstream and
+ * the proxy listener in front of it.
+ * @throws {Error} if 100 attempts find none
  */
 export function freePortsWithRoom(count: number, offset: number): number[] {
   const held: Deno.Listener[] = [];
@@ -65,7 +63,9 @@ export function freePortsWithRoom(count: number, offset: number): number[] {
         listen(port + offset);
         found.push(port);
       } catch (error) {
-        if (tries >= 100) throw new Error(`no two free ports ${offset} apart`, { cause: error });
+        if (tries >= 100) {
+          throw new Error(`cannot find two free ports ${offset} apart`, { cause: error });
+        }
       }
     }
     return found;

@@ -1,17 +1,19 @@
 /**
- * A program under test or beside it, as a process of its own: started, listened to line by line, ended.
+ * Runs a child process and collects its output line by line.
  *
  * @module
  */
 import { HopelessError, until, type WaitOptions } from "./wait.ts";
 
-/** What to run. */
 export interface ProcessSpec {
-  /** Names it in messages. */
+  /** The name used in error messages. */
   readonly name: string;
   readonly command: string;
   readonly args: readonly string[];
-  /** Besides PATH, HOME and what finds Deno's cache; nothing else is handed down (proxy settings above all). */
+  /**
+   * Added to PATH, HOME, TMPDIR and Deno's cache variables. Nothing else is inherited, in
+   * particular no proxy settings.
+   */
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
 }
@@ -19,13 +21,13 @@ export interface ProcessSpec {
 /** A line of output that is a JSON object. */
 export type JsonLine = Readonly<Record<string, unknown>>;
 
-/** Lines of text kept of each process. */
+/** The maximum number of output lines kept per process. */
 const KEPT_TEXT = 20_000;
 
-/** What is handed down of our own environment. */
+/** The environment variables that child processes inherit. */
 const HANDED_DOWN = ["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"];
 
-/** A running process. Disposing it ends it: asked first, after 10 s killed. */
+/** A running process. Disposing it sends SIGTERM, then SIGKILL after 10 s. */
 export class Process implements AsyncDisposable {
   static readonly #running = new Set<Process>();
   readonly name: string;
@@ -35,14 +37,14 @@ export class Process implements AsyncDisposable {
   readonly #text: string[] = [];
   readonly #objects: JsonLine[] = [];
   #status: Deno.CommandStatus | undefined;
-  /** Whether it has ended, and everything that it wrote was read. */
+  /** Whether the process has exited and all its output has been read. */
   #over = false;
 
   private constructor(name: string, child: Deno.ChildProcess) {
     this.name = name;
     this.#child = child;
     this.#stdin = child.stdin.getWriter();
-    this.#stdin.closed.catch(() => {}); // it may end first
+    this.#stdin.closed.catch(() => {}); // the process may exit first
     Process.#running.add(this);
     child.status.then((status) => {
       this.#status = status;
@@ -52,7 +54,7 @@ export class Process implements AsyncDisposable {
     Promise.all([child.status, this.#drained]).then(() => this.#over = true, () => {});
   }
 
-  /** Starts it. Throws where the program is not there. */
+  /** Starts a process. Throws if the command does not exist. */
   static start(spec: ProcessSpec): Process {
     const inherited = HANDED_DOWN.flatMap((key) => {
       const value = Deno.env.get(key);
@@ -70,37 +72,39 @@ export class Process implements AsyncDisposable {
     return new Process(spec.name, command.spawn());
   }
 
-  /** Kills every one that still runs: for a program that has to end without disposing them. */
+  /** Kills all running child processes, for a caller that must exit without disposing them. */
   static killAll(): void {
     for (const process of Process.#running) process.signal("SIGKILL");
   }
 
-  /** Process id. */
   get pid(): number {
     return this.#child.pid;
   }
 
-  /** How it ended, once it did. */
+  /** The exit status, once the process has exited. */
   get ended(): Deno.CommandStatus | undefined {
     return this.#status;
   }
 
-  /** Every JSON object it wrote to standard output or error, in order. */
+  /** All JSON objects written to standard output or standard error, in order. */
   get objects(): readonly JsonLine[] {
     return this.#objects;
   }
 
-  /** The last lines it wrote, whatever they are. */
+  /** The most recent lines of output. */
   get text(): readonly string[] {
     return this.#text;
   }
 
-  /** Writes a line to its standard input. */
+  /** Writes a line to standard input. */
   async say(line: string): Promise<void> {
     await this.#stdin.write(new TextEncoder().encode(line + "\n"));
   }
 
-  /** Waits for something of it; where it ends first, or the deadline is over, the error shows its last lines. */
+  /**
+   * Waits for a condition. If the process exits first or the deadline passes, the error includes
+   * its last output.
+   */
   async expect<T>(
     what: string,
     attempt: () => T | undefined | false | Promise<T | undefined | false>,
@@ -115,7 +119,7 @@ export class Process implements AsyncDisposable {
     }
   }
 
-  /** Waits for a JSON object, from the `from`-th that it wrote on. */
+  /** Waits for a matching JSON object, starting at index `from`. */
   expectObject<T extends JsonLine>(
     what: string,
     matches: (object: JsonLine) => boolean,
@@ -126,26 +130,26 @@ export class Process implements AsyncDisposable {
     }, options);
   }
 
-  /** Sends it a signal. */
+  /** Sends a signal if the process is still running. */
   signal(signal: Deno.Signal): void {
     if (this.#status === undefined) this.#child.kill(signal);
   }
 
-  /** Waits until it has ended, at most `deadline` milliseconds. */
+  /** Waits at most `deadline` milliseconds for the process to exit. */
   async end(deadline = 10_000): Promise<Deno.CommandStatus> {
-    const status = await this.expect("it ends", () => this.#status, { deadline });
+    const status = await this.expect("the process exits", () => this.#status, { deadline });
     await this.#drained;
     await this.#stdin.close().catch(() => {});
     return status;
   }
 
-  /** State and last lines. */
+  /** Returns the state and the last lines of output. */
   describe(): string {
     const state = this.#status === undefined
-      ? `runs as ${this.pid}`
-      : `ended with ${this.#status.signal ?? this.#status.code}`;
+      ? `running as pid ${this.pid}`
+      : `exited with ${this.#status.signal ?? this.#status.code}`;
     const lines = this.#text.slice(-40).map((line) => `  ${line.slice(0, 400)}`);
-    return `${this.name} (${state}) wrote last:\n${lines.join("\n")}`;
+    return `${this.name} (${state}), last output:\n${lines.join("\n")}`;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -158,7 +162,10 @@ export class Process implements AsyncDisposable {
     }
   }
 
-  /** An attempt, the last where all that the process will ever write was there before it. */
+  /**
+   * Makes one attempt. A failure is final if the process had exited and its output was fully read
+   * beforehand.
+   */
   async #try<T>(
     what: string,
     attempt: () => T | undefined | false | Promise<T | undefined | false>,
@@ -173,7 +180,9 @@ export class Process implements AsyncDisposable {
       cause = error;
     }
     const { code } = this.#status!;
-    throw new HopelessError(`${this.name} ended with ${code} before this: ${what}`, { cause });
+    throw new HopelessError(`${this.name} exited with ${code} while waiting for: ${what}`, {
+      cause,
+    });
   }
 
   async #read(stream: ReadableStream<Uint8Array>): Promise<void> {
@@ -192,6 +201,6 @@ export class Process implements AsyncDisposable {
     if (!line.startsWith("{")) return;
     try {
       this.#objects.push(JSON.parse(line));
-    } catch { /* it only looked like JSON; it is in the text */ }
+    } catch { /* not JSON after all; the line is still in `text` */ }
   }
 }

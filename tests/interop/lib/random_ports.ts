@@ -1,6 +1,6 @@
 /**
- * Services at random that share a few ports: every protocol, resolution and way to be told apart, as a
- * person may write them.
+ * Generates random services that share a few ports, with varying protocols, resolutions and
+ * addresses.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { below, type Random } from "./random_services.ts";
 const PROTOCOLS = ["HTTP", "HTTP2", "GRPC", "TCP", "TLS", "HTTPS", "GRPC-WEB"] as const;
 const NAMES = ["one", "two", "three", "four", "five"] as const;
 
-/** Between one and five services on these ports. */
+/** Returns one to five services on the given ports. */
 export function randomServices(random: Random, ports: readonly number[]): ServiceConfig[] {
   const names = NAMES.filter(() => below(random, 3) > 0);
   return (names.length === 0 ? [NAMES[0]] : names).map((name, i) =>
@@ -31,7 +31,7 @@ function randomService(
     ports: (own.length === 0 ? [ports[0]!] : own).map((port) =>
       `${port}:${9000 + below(random, 2)}/${PROTOCOLS[below(random, PROTOCOLS.length)]}`
     ),
-    // Addresses that differ: of two services with the same a person hears at validation already.
+    // Use distinct addresses, because validation already reports duplicates.
     ...(below(random, 3) === 0 ? { addresses: [`10.0.${index}.1`] } : {}),
   };
   switch (below(random, 5)) {

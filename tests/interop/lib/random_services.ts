@@ -1,15 +1,15 @@
 /**
- * Services that come, change and go at random, the same way for the same seed.
+ * Adds, changes and removes services at random, reproducibly for a seed.
  *
  * @module
  */
 import type { ServiceConfig } from "./pinnace.ts";
 import { nameOf } from "./services.ts";
 
-/** A number from 0 on below 1. */
+/** Returns a number in [0, 1). */
 export type Random = () => number;
 
-/** Random numbers that follow from a seed (mulberry32). */
+/** Returns a seeded generator (mulberry32). */
 export function randomFrom(seed: number): Random {
   let state = seed >>> 0;
   return () => {
@@ -20,7 +20,7 @@ export function randomFrom(seed: number): Random {
   };
 }
 
-/** A whole number below `end`. */
+/** Returns a random integer in [0, `end`). */
 export function below(random: Random, end: number): number {
   return Math.floor(random() * end);
 }
@@ -31,7 +31,7 @@ export function below(random: Random, end: number): number {
  */
 const BOUNDS = { permanent: 41, most: 80 };
 
-/** The services of one edge, in a namespace of their own. */
+/** The services of one edge, in their own namespace. */
 export class RandomServices {
   readonly #namespace: string;
   readonly #random: Random;
@@ -46,12 +46,12 @@ export class RandomServices {
     while (this.#services.size < BOUNDS.permanent) this.#add();
   }
 
-  /** As they are written. */
+  /** The services in configuration syntax. */
   get list(): readonly ServiceConfig[] {
     return [...this.#services.values()];
   }
 
-  /** By `namespace/name`, the address of the first endpoint, which each change changes. */
+  /** The first endpoint address of each service, by `namespace/name`. Every change alters it. */
   get addresses(): ReadonlyMap<string, string> {
     return new Map(this.list.map((service) => {
       const [endpoint] = service.endpoints as readonly { readonly address: string }[];
@@ -59,7 +59,7 @@ export class RandomServices {
     }));
   }
 
-  /** Adds one, changes one or removes one. */
+  /** Adds, changes or removes one service. */
   step(): void {
     const { size } = this.#services;
     const chance = this.#random();

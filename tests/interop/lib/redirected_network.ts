@@ -1,20 +1,20 @@
 /**
- * A network of its own in which connections to some ports are redirected to an Envoy, as those of a pod
- * with a sidecar are: a cable leads there, and every address of a range is there. Needs Linux, root,
- * `ip` and `nft`.
+ * A network namespace that redirects connections on some ports to Envoy, like a pod with a sidecar.
+ * It is reached over a veth pair and owns a range of addresses. Requires Linux, root, `ip` and
+ * `nft`.
  *
  * @module
  */
 
-/** Addresses for benchmarks and tests (RFC 2544), which nobody routes. */
+/** Unrouted benchmarking addresses (RFC 2544). */
 const NETWORK = "198.19";
 
-/** A namespace with one cable to ours. Disposing it takes both away. */
+/** A namespace connected to the host by a veth pair. Disposing it deletes both. */
 export class RedirectedNetwork implements AsyncDisposable {
   readonly #name = `pinnace-r${Deno.pid}`;
-  /** Address of the other end of the cable: where connections are redirected to. */
+  /** The address inside the namespace, to which connections are redirected. */
   readonly inside: string;
-  /** Addresses that are reached through the cable, and that programs inside have. */
+  /** The addresses that are routed to the namespace and are local inside it. */
   readonly range: string;
   readonly #outside: string;
 
@@ -25,7 +25,10 @@ export class RedirectedNetwork implements AsyncDisposable {
     this.range = `${block}.248/29`;
   }
 
-  /** Lays the cable. A connection to a port of the range goes to that port and `offset`. */
+  /**
+   * Creates the namespace. Connections to one of `ports` in the range are redirected to that port
+   * plus `offset`.
+   */
   static async open(ports: readonly number[], offset: number): Promise<RedirectedNetwork> {
     const network = new RedirectedNetwork();
     const [ours, theirs] = [`pr${Deno.pid}a`, `pr${Deno.pid}b`];
@@ -49,13 +52,13 @@ export class RedirectedNetwork implements AsyncDisposable {
     return network;
   }
 
-  /** What comes before a command that is to run inside. */
+  /** The `ip` arguments that run a program in the namespace. */
   get prefix(): readonly string[] {
     return ["netns", "exec", this.#name];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await run("ip", "netns", "del", this.#name); // the cable goes with it, and the route
+    await run("ip", "netns", "del", this.#name); // also deletes the veth pair and the route
   }
 
   async #in(...command: readonly string[]): Promise<void> {
@@ -63,7 +66,7 @@ export class RedirectedNetwork implements AsyncDisposable {
   }
 }
 
-/** What comes by the cable is redirected; what starts inside, Envoy's own connections, is not. */
+/** Redirects inbound connections only, so Envoy's own upstream connections are unaffected. */
 function rules(range: string, ports: readonly number[], offset: number): string {
   return [
     "add table ip mesh",

@@ -6,7 +6,7 @@
 import { TempFolder } from "../../net/tls/certificates.ts";
 import { Process } from "./process.ts";
 
-/** Which proxy to run, between which loopback ports. */
+/** The proxy to run, with its loopback listen and backend ports. */
 export interface ProxyOptions {
   readonly name: "nginx" | "haproxy";
   readonly port: number;
@@ -28,7 +28,7 @@ export async function startProxy(options: ProxyOptions): Promise<AsyncDisposable
     ? ["-p", folder.path, "-e", "stderr", "-c", await folder.write("conf", nginxMain(config))]
     : ["-db", "-n", "100", "-f", await folder.write("conf", config)];
   const process = stack.use(Process.start({ name, command: name, args }));
-  await process.expect("it listens", async () => {
+  await process.expect("the proxy is listening", async () => {
     (await Deno.connect({ hostname: "127.0.0.1", port })).close();
     return true;
   });

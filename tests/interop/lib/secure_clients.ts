@@ -1,6 +1,6 @@
 /**
- * grpc-go and Envoy as clients of a port with TLS, behind one face. Each comes with two backends, `a`
- * and `b`, that it can be told to call.
+ * A common interface to grpc-go and Envoy as clients of a TLS port. Each has two backends, `a` and
+ * `b`.
  *
  * @module
  */
@@ -16,31 +16,30 @@ import type { ServiceConfig } from "./pinnace.ts";
 import { freePorts } from "./ports.ts";
 import { through } from "./served_envoy.ts";
 
-/** What a client trusts and shows. PEM. */
+/** A client's trusted CA and credentials. Certificates and keys are PEM. */
 export interface Papers extends Partial<Pair> {
   readonly ca: string;
   readonly jwt?: string;
 }
 
-/** A running client. */
 export interface SecureClient extends AsyncDisposable {
-  /** Waits until it has failed to get anything; gives the reason in its own words. */
+  /** Waits until the client fails to get its configuration, and returns its error message. */
   refused(): Promise<string>;
-  /** Waits until its calls go to this backend. From the first time on it makes 100 calls a second. */
+  /** Waits until calls reach the backend. The first use starts 100 calls per second. */
   reaches(backend: "a" | "b"): Promise<void>;
-  /** Ends the calls; gives all that failed. */
+  /** Stops the calls and returns all failures. */
   failures(): Promise<readonly string[]>;
 }
 
-/** Backends, and clients of one sort. */
+/** The backends and a client factory for one implementation. */
 export interface Clients extends AsyncDisposable {
-  /** The service, with this backend as its one endpoint. */
+  /** Returns the service with this backend as its only endpoint. */
   service(backend: "a" | "b"): ServiceConfig;
-  /** Starts a client of the control plane at `127.0.0.1:port`. */
+  /** Starts a client of the control plane at `address`. */
   dial(address: string, papers: Papers): Promise<SecureClient>;
 }
 
-/** The sorts, with the peers that each needs. */
+/** The client implementations, with the peer binaries that each needs. */
 export const SECURE_CLIENTS = [
   { name: "grpc-go", peers: ["grpc-go", "grpc-backend"], open: grpcClients },
   { name: "envoy", peers: [ENVOY], open: envoyClients },
@@ -112,7 +111,7 @@ async function dialEnvoy(ads: string, papers: Papers, port: number): Promise<Sec
   return {
     async refused() {
       await envoy.process.expect(
-        "its stream fails",
+        "the xDS stream fails",
         async () => await envoy.stat("cluster_manager.cds.update_failure") > 0,
       );
       assertEquals(await envoy.stat("cluster_manager.cds.update_success"), 0);
@@ -122,11 +121,11 @@ async function dialEnvoy(ads: string, papers: Papers, port: number): Promise<Sec
     },
     async reaches(backend) {
       await envoy.process.expect(
-        `${backend} answers`,
+        `${backend} responds`,
         async () => await sendOne(target) === backend,
       );
       const before = (load ??= new Load(target)).answered;
-      await envoy.process.expect("calls go on", () => load!.answered >= before + 10);
+      await envoy.process.expect("more calls succeed", () => load!.answered >= before + 10);
     },
     failures: async () => [...(await load!.stop()).failures.keys()],
     async [Symbol.asyncDispose]() {

@@ -1,5 +1,5 @@
 /**
- * A Pinnace and an Envoy that knows nothing but its address.
+ * A Pinnace instance and an Envoy that gets its whole configuration from it.
  *
  * @module
  */
@@ -9,16 +9,15 @@ import { Envoy, type EnvoyHost, type EnvoyOptions } from "./envoy.ts";
 import { sendOne, type Target } from "./load.ts";
 import { Pinnace, type PinnaceConfig } from "./pinnace.ts";
 
-/** A subscription as Pinnace's status has it. */
+/** A subscription in Pinnace's status. */
 export type Subscription = Status["peers"][number]["subscriptions"][number];
 
-/** The two ways of asking; everything holds in both. */
+/** The xDS protocol variants. Tests must pass with both. */
 export const MODES = ["sotw", "delta"] as const;
 
-/** One of {@link MODES}. */
 export type Mode = typeof MODES[number];
 
-/** Both. Disposing it ends Envoy first. */
+/** Pinnace and Envoy together. Disposing it stops Envoy first. */
 export class ServedEnvoy implements AsyncDisposable {
   readonly pinnace: Pinnace;
   readonly envoy: Envoy;
@@ -28,7 +27,7 @@ export class ServedEnvoy implements AsyncDisposable {
     this.envoy = envoy;
   }
 
-  /** Starts both; resolves once Envoy serves all it was told. */
+  /** Starts both and waits until Envoy is ready. */
   static async start(
     mode: Mode,
     config: PinnaceConfig,
@@ -50,7 +49,10 @@ export class ServedEnvoy implements AsyncDisposable {
     }
   }
 
-  /** Replaces the configuration by one that publishes something else; resolves once it is published. */
+  /**
+   * Replaces the configuration and waits until it is published. It must produce a different
+   * snapshot.
+   */
   async write(config: PinnaceConfig): Promise<void> {
     const before = (await this.#status()).snapshot?.id;
     await this.pinnace.write(quick(config));
@@ -59,16 +61,16 @@ export class ServedEnvoy implements AsyncDisposable {
     }, { every: 20 });
   }
 
-  /** Waits until a request is answered by `who`. */
+  /** Waits until the upstream `who` responds to a request. */
   async answers(target: Target, who: string): Promise<void> {
-    await this.envoy.process.expect(`${who} answers ${target.host}`, async () => {
+    await this.envoy.process.expect(`${who} responds for ${target.host}`, async () => {
       return await sendOne(target) === who;
     });
   }
 
-  /** Waits until Envoy has answered everything, and nothing of what it has is still warming up. */
+  /** Waits until Envoy has ACKed or NACKed every response and nothing is warming. */
   async settled(): Promise<void> {
-    await this.pinnace.process.expect("everything is answered", async () => {
+    await this.pinnace.process.expect("no response is pending", async () => {
       const subscriptions = (await this.#status()).peers.flatMap((peer) => peer.subscriptions);
       return subscriptions.length > 0 && subscriptions.every(({ pending }) => !pending);
     }, { every: 20 });
@@ -78,14 +80,14 @@ export class ServedEnvoy implements AsyncDisposable {
     }, { every: 20 });
   }
 
-  /** Waits until Envoy is connected and has asked for every type. */
+  /** Waits until Envoy is connected and subscribed to every type. */
   async resubscribed(): Promise<void> {
-    await this.pinnace.process.expect("Envoy is back", async () => {
+    await this.pinnace.process.expect("Envoy has resubscribed", async () => {
       return (await this.subscriptions()).size === 4;
     }, { every: 20 });
   }
 
-  /** What Pinnace says of Envoy's subscriptions, by the last part of their type URLs. */
+  /** Returns Envoy's subscriptions from Pinnace's status, keyed by short type name. */
   async subscriptions(): Promise<ReadonlyMap<string, Subscription>> {
     const { peers } = await this.#status();
     return new Map(
@@ -99,7 +101,7 @@ export class ServedEnvoy implements AsyncDisposable {
     return await this.pinnace.status() as Status;
   }
 
-  /** Waits until Envoy's endpoints of a cluster are exactly these, in any order, as `show` shows them. */
+  /** Waits until a cluster's endpoints, formatted by `show`, are exactly `wanted` in any order. */
   async endpoints(
     cluster: string,
     wanted: readonly string[],
@@ -112,13 +114,13 @@ export class ServedEnvoy implements AsyncDisposable {
     }, { every: 20 });
   }
 
-  /** Waits until Envoy has these clusters (`present`) and not those (`absent`). */
+  /** Waits until Envoy has all the `present` clusters and none of the `absent` ones. */
   async clusters(present: readonly string[], absent: readonly string[] = []): Promise<void> {
     const what = `clusters ${present.join(" ")}, and not ${absent.join(" ")}`;
     await this.envoy.process.expect(what, async () => {
       const held = [...(await this.envoy.hosts()).keys()];
       assertEquals(present.filter((name) => !held.includes(name)), [], "missing");
-      assertEquals(absent.filter((name) => held.includes(name)), [], "too many");
+      assertEquals(absent.filter((name) => held.includes(name)), [], "unexpected");
       return true;
     }, { every: 20 });
   }
@@ -129,17 +131,17 @@ export class ServedEnvoy implements AsyncDisposable {
   }
 }
 
-/** Tests make one change after another and wait for each: no need to wait for further ones. */
+/** Shortens the debounce, because tests wait for each change before making the next. */
 function quick(config: PinnaceConfig): PinnaceConfig {
   return { push: { quiet: "10ms", guard: 1 }, watch: { poll: "1s" }, ...config };
 }
 
-/** Name of a cluster. */
+/** Returns the name of an outbound cluster. */
 export function cluster(port: number, host: string, subset = ""): string {
   return `outbound|${port}|${subset}|${host}`;
 }
 
-/** Where requests to `host` go that leave through the listener of `port`. */
+/** Returns the target for requests to `host` through the listener on `port`. */
 export function through(port: number, host: string, path = "/"): Target {
   return { url: `http://127.0.0.1:${port}${path}`, host };
 }

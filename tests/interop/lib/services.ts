@@ -1,14 +1,14 @@
 /**
- * The services that the tests serve, and what sinks must make of them, written down by hand.
+ * The test services and the ServiceEntries that sinks are expected to receive for them.
  *
  * @module
  */
 import type { ServiceConfig } from "./pinnace.ts";
 
-/** The collection of ServiceEntries, as MCP sinks ask for it. */
+/** The MCP collection name of ServiceEntries. */
 export const SERVICE_ENTRIES = "istio/networking/v1alpha3/serviceentries";
 
-/** A service in the long form: every kind of field that travels. */
+/** A service in the long form that uses every kind of field sent to sinks. */
 export const ORDERS: ServiceConfig = {
   name: "orders",
   namespace: "shop",
@@ -33,7 +33,7 @@ export const ORDERS: ServiceConfig = {
   labels: { team: "shop" },
 };
 
-/** The ServiceEntry of {@link ORDERS} in Istio's JSON, written down by hand. */
+/** The expected ServiceEntry of {@link ORDERS}, in Istio's JSON. */
 export const ORDERS_SPEC: Readonly<Record<string, unknown>> = {
   hosts: ["orders.shop.example.com"],
   addresses: ["240.0.0.10"],
@@ -46,7 +46,8 @@ export const ORDERS_SPEC: Readonly<Record<string, unknown>> = {
   endpoints: [
     {
       address: "10.0.0.1",
-      // Where a port has a targetPort, each endpoint says its ports itself: older sinks know no other way.
+      // If a port has a targetPort, every endpoint lists its ports, because older sinks ignore
+      // targetPort.
       ports: { http: 8080, grpc: 443 },
       weight: 3,
       labels: { version: "v1" },
@@ -63,7 +64,7 @@ export const ORDERS_SPEC: Readonly<Record<string, unknown>> = {
   subjectAltNames: ["spiffe://example.org/ns/shop/sa/orders"],
 };
 
-/** The same as sinks of Istio 1.5 decode it: they do not know `targetPort` and `serviceAccount` yet. */
+/** {@link ORDERS_SPEC} as decoded by Istio 1.5, which lacks `targetPort` and `serviceAccount`. */
 export const ORDERS_SPEC_15: Readonly<Record<string, unknown>> = {
   ...ORDERS_SPEC,
   ports: [
@@ -82,7 +83,7 @@ export const ORDERS_SPEC_15: Readonly<Record<string, unknown>> = {
   ],
 };
 
-/** A service in the short form, with one endpoint. */
+/** Returns a service in the short form, with one endpoint. */
 export function simple(name: string, endpoint = "10.1.0.1"): ServiceConfig {
   return {
     name,
@@ -93,12 +94,12 @@ export function simple(name: string, endpoint = "10.1.0.1"): ServiceConfig {
   };
 }
 
-/** `namespace/name` of a service. */
+/** Returns the `namespace/name` of a service. */
 export function nameOf(service: ServiceConfig): string {
   return `${service.namespace}/${service.name}`;
 }
 
-/** The names of services, sorted. */
+/** Returns the sorted names of the services. */
 export function namesOf(services: readonly ServiceConfig[]): string[] {
   return services.map(nameOf).sort();
 }

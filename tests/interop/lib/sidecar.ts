@@ -1,5 +1,5 @@
 /**
- * Asks an istiod as the Envoy of a pod would, so that a test sees what its sidecars are told.
+ * Queries istiod as a pod's Envoy would, so that tests can inspect the sidecar configuration.
  *
  * @module
  */
@@ -17,7 +17,7 @@ const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAgg
 
 const text = (value: string) => ({ stringValue: value });
 
-/** A pod of namespace `shop`. It has to have labels: of an Envoy without any istiod heeds no priorities. */
+/** A pod in namespace `shop`. It needs labels, or istiod ignores failover priorities for it. */
 const NODE: Partially<Node> = {
   id: "sidecar~10.9.9.9~client-1.shop~shop.svc.cluster.local",
   cluster: "client.shop",
@@ -31,10 +31,13 @@ const NODE: Partially<Node> = {
   },
 };
 
-/** Milliseconds until an answer has to be there. */
+/** The response timeout in milliseconds. */
 const PATIENCE = 10_000;
 
-/** The resources of a type that istiod gives a sidecar; of these names, where any are given. */
+/**
+ * Returns the resources of a type that istiod sends to a sidecar, limited to `resourceNames` if
+ * given.
+ */
 export async function askAsSidecar(
   address: string,
   typeUrl: string,

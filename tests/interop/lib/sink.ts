@@ -1,5 +1,5 @@
 /**
- * The sink of Istio 1.5.10 as a process, dialling us or dialled by us, and what it says it took.
+ * Runs the MCP sink of Istio 1.5.10, as a client or as a server, and collects its reports.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { binary } from "./binaries.ts";
 import { type JsonLine, Process } from "./process.ts";
 import { SERVICE_ENTRIES } from "./services.ts";
 
-/** A resource as Istio's sink decoded it. */
+/** A resource as decoded by the sink. */
 export interface SinkResource {
   readonly name: string;
   readonly version: string;
@@ -16,32 +16,30 @@ export interface SinkResource {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** One response as the sink took it. */
+/** A response as reported by the sink. */
 export interface SinkChange extends JsonLine {
   readonly collection: string;
   readonly version: string;
   readonly incremental: boolean;
   readonly resources: readonly SinkResource[];
   readonly removed: readonly string[];
-  /** What the sink holds of the collection after it: name to version. */
+  /** The sink's resource versions for this collection after the response, by name. */
   readonly held: Readonly<Record<string, string>>;
   readonly nack?: string;
 }
 
-/** How a sink asks. */
 export interface SinkOptions {
-  /** Absent: ServiceEntries. `pilot`: all that a Pilot 1.5 asks for. */
+  /** `pilot` requests every collection that Pilot 1.5 does. The default is ServiceEntries only. */
   readonly collections?: "pilot";
   readonly incremental?: boolean;
-  /** Refuses responses with a resource whose name matches. */
+  /** The sink rejects responses that contain a resource whose name matches this pattern. */
   readonly refuse?: string;
-  /** Of a sink that listens: files with its certificate and key, and with the CA of its clients. */
+  /** For a server: the files of its certificate, key and client CA. */
   readonly tls?: { readonly cert: string; readonly key: string; readonly clientCa?: string };
-  /** Of a sink that dials: files with the source's CA, and with the certificate and key it shows. */
+  /** For a client: the files of the source's CA and of its own certificate and key. */
   readonly trust?: { readonly ca: string; readonly cert?: string; readonly key?: string };
 }
 
-/** A running sink. */
 export class Sink implements AsyncDisposable {
   readonly process: Process;
 
@@ -49,49 +47,49 @@ export class Sink implements AsyncDisposable {
     this.process = process;
   }
 
-  /** A sink that dials a ResourceSource. */
+  /** Starts a sink that connects to a ResourceSource. */
   static dialling(source: string, options: SinkOptions = {}): Sink {
     const args = ["-address", source, ...argumentsOf(options)];
     const command = binary("mcp-sink-client");
     return new Sink(Process.start({ name: "sink client", command, args }));
   }
 
-  /** A sink that listens as a ResourceSink; resolves once it does. */
+  /** Starts a ResourceSink server and waits until it is listening. */
   static async listening(address: string, options: SinkOptions = {}): Promise<Sink> {
     const args = ["-address", address, ...argumentsOf(options)];
     const command = binary("mcp-sink-server");
     const sink = new Sink(Process.start({ name: `sink server ${address}`, command, args }));
-    await sink.process.expectObject("it listens", (o) => o.event === "listening");
+    await sink.process.expectObject("the sink is listening", (o) => o.event === "listening");
     return sink;
   }
 
-  /** Every response so far, of one collection or of all. */
+  /** Returns the responses so far, optionally for one collection. */
   changes(collection?: string): readonly SinkChange[] {
     return this.process.objects.filter((o) =>
       o.event === "change" && (collection === undefined || o.collection === collection)
     ) as SinkChange[];
   }
 
-  /** How many streams were opened so far. */
+  /** The number of streams opened so far. */
   get streams(): number {
     return this.opened.length;
   }
 
-  /** What is known of each stream that was opened: `headers`, `from`, `certificate`. */
+  /** The `headers`, `from` and `certificate` of each stream opened. */
   get opened(): readonly JsonLine[] {
     return this.process.objects.filter((o) => o.event === "stream-open");
   }
 
-  /** Waits until the sink took the `index`-th response (from 0) with ServiceEntries. */
+  /** Waits for the ServiceEntry response with the given zero-based index. */
   change(index: number): Promise<SinkChange> {
     const what = `response ${index} with ServiceEntries`;
     return this.process.expect(what, () => this.changes(SERVICE_ENTRIES)[index]);
   }
 
-  /** Waits until what the sink holds are exactly these ServiceEntries; gives their versions. */
+  /** Waits until the sink has exactly these ServiceEntries, and returns their versions. */
   async holds(names: readonly string[]): Promise<Readonly<Record<string, string>>> {
     const wanted = [...names].sort().join(" ");
-    return await this.process.expect(`it holds exactly ${wanted}`, () => {
+    return await this.process.expect(`the sink has exactly ${wanted}`, () => {
       const held = this.changes(SERVICE_ENTRIES).at(-1)?.held;
       return held !== undefined && Object.keys(held).sort().join(" ") === wanted && held;
     });

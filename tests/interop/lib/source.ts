@@ -1,16 +1,15 @@
 /**
- * The source of Istio 1.5.10 as a process, as Galley runs it, that dials a ResourceSink, and what it
- * says of the answers.
+ * Runs the MCP source of Istio 1.5.10, as used by Galley, against a ResourceSink, and counts the
+ * ACKs and NACKs.
  *
  * @module
  */
 import { binary } from "./binaries.ts";
 import { Process } from "./process.ts";
 
-/** ServiceEntries: `namespace/name` to the address of the one endpoint; "" is no address. */
+/** Maps each ServiceEntry's `namespace/name` to its only endpoint address, or "" for no address. */
 export type Entries = Readonly<Record<string, string>>;
 
-/** A running source. */
 export class Source implements AsyncDisposable {
   readonly process: Process;
 
@@ -18,7 +17,7 @@ export class Source implements AsyncDisposable {
     this.process = process;
   }
 
-  /** A source that dials a ResourceSink. */
+  /** Starts a source that connects to a ResourceSink. */
   static dialling(
     sink: string,
     options: { readonly incremental?: boolean; readonly prefix?: readonly string[] } = {},
@@ -29,12 +28,12 @@ export class Source implements AsyncDisposable {
     return new Source(Process.start({ name: "Istio's source", command: command!, args }));
   }
 
-  /** Makes these all that it has. */
+  /** Replaces all of the source's entries. */
   async publish(entries: Entries): Promise<void> {
     await this.process.say(JSON.stringify(entries));
   }
 
-  /** How many of its pushes were acknowledged and refused so far. */
+  /** Returns the number of ACKs and NACKs so far. */
   answers(): { readonly acks: number; readonly nacks: number } {
     const count = (event: string) => this.process.objects.filter((o) => o.event === event).length;
     return { acks: count("ack"), nacks: count("nack") };

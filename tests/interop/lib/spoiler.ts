@@ -1,6 +1,6 @@
 /**
- * A proxy between an xDS client and its server that makes answers wrong when it is told to, so that the
- * client must refuse them.
+ * A proxy between an xDS client and its server that corrupts responses on command, to provoke
+ * NACKs.
  *
  * @module
  */
@@ -8,14 +8,14 @@ import { binary } from "./binaries.ts";
 import { freePort } from "./ports.ts";
 import { Process } from "./process.ts";
 
-/** Which answers are made wrong. */
+/** The type of responses to corrupt. */
 export type Spoiled = "cds" | "eds";
 
 const TYPES = { cds: /\.Cluster$/, eds: /\.ClusterLoadAssignment$/ };
 
-/** A running proxy; at first it passes on everything as it is. */
+/** A running proxy. It initially forwards everything unchanged. */
 export class Spoiler implements AsyncDisposable {
-  /** `host:port` where clients dial. */
+  /** The `host:port` that clients connect to. */
   readonly address: string;
   readonly process: Process;
 
@@ -24,7 +24,7 @@ export class Spoiler implements AsyncDisposable {
     this.process = process;
   }
 
-  /** Starts one in front of a server, `host:port`. */
+  /** Starts a proxy in front of `server` (`host:port`). */
   static async start(server: string): Promise<Spoiler> {
     const address = `127.0.0.1:${freePort()}`;
     const process = Process.start({
@@ -34,7 +34,7 @@ export class Spoiler implements AsyncDisposable {
     });
     const spoiler = new Spoiler(address, process);
     try {
-      await process.expectObject("it is ready", ({ event }) => event === "ready");
+      await process.expectObject("the proxy is ready", ({ event }) => event === "ready");
       return spoiler;
     } catch (error) {
       await spoiler[Symbol.asyncDispose]();
@@ -42,20 +42,20 @@ export class Spoiler implements AsyncDisposable {
     }
   }
 
-  /** Makes every answer of this type wrong from now on. */
+  /** Starts corrupting every response of this type. */
   spoil(type: Spoiled): Promise<void> {
     return this.#command(`spoil ${type}`);
   }
 
-  /** Passes on everything as it is from now on. */
+  /** Resumes forwarding responses unchanged. */
   pass(): Promise<void> {
     return this.#command("pass");
   }
 
-  /** Waits until a client refused an answer of this type; gives its reason. */
+  /** Waits for a NACK of this type and returns its reason. */
   async refusal(type: Spoiled): Promise<string> {
     const { reason } = await this.process.expectObject(
-      `an answer of ${type} is refused`,
+      `a NACK of ${type}`,
       (object) => object.event === "refused" && TYPES[type].test(String(object.type)),
     );
     return String(reason);

@@ -1,14 +1,17 @@
 /**
- * Resources as a bootstrap of Envoy holds them, so that `envoy --mode validate` looks at every one.
+ * Embeds xDS resources in an Envoy bootstrap, so that `envoy --mode validate` checks them.
  *
  * @module
  */
 import type { Json, JsonObject } from "../../../lib/wire/proto_json.ts";
 
-/** Resources by CDS, EDS, LDS and RDS, of each type by name. */
+/** Resources by type (CDS, EDS, LDS, RDS) and name. */
 export type Resources = Readonly<Record<string, Readonly<Record<string, JsonObject>>>>;
 
-/** The resources as they are: Envoy asks a control plane for endpoints and routes. */
+/**
+ * Returns a bootstrap with the clusters and listeners unchanged, so endpoints and routes refer to
+ * ADS.
+ */
 export function asServed(resources: Resources): JsonObject {
   const { CDS: clusters = {}, LDS: listeners = {} } = resources;
   return {
@@ -27,7 +30,10 @@ export function asServed(resources: Resources): JsonObject {
   };
 }
 
-/** The resources with endpoints within clusters and routes within listeners, so that they are looked at as well, routes to clusters that are not there included. */
+/**
+ * Returns a bootstrap with endpoints and routes inlined, so that Envoy also validates those,
+ * including routes to missing clusters.
+ */
 export function inline({ CDS = {}, EDS = {}, LDS = {}, RDS = {} }: Resources): JsonObject {
   const clusters = Object.values(CDS).map((cluster) => {
     if (cluster["type"] !== "EDS") return cluster;
@@ -41,7 +47,7 @@ export function inline({ CDS = {}, EDS = {}, LDS = {}, RDS = {} }: Resources): J
   };
 }
 
-/** Every `rds` replaced by the route configuration that it names. */
+/** Replaces every `rds` with the route configuration that it names. */
 function withRoutes<T extends Json>(json: T, routes: Readonly<Record<string, JsonObject>>): T;
 function withRoutes(json: Json, routes: Readonly<Record<string, JsonObject>>): Json {
   if (Array.isArray(json)) return json.map((item) => withRoutes(item, routes));
@@ -73,7 +79,7 @@ const CONTROL_PLANE: JsonObject = {
   },
 };
 
-/** The resources with a cluster for every name that something leads to and that has none. */
+/** Adds an empty cluster for every cluster name that is referenced but not defined. */
 export function withClusters(resources: Resources): Resources {
   const { CDS = {} } = resources;
   const missing = new Set<string>();

@@ -1,5 +1,5 @@
 /**
- * Terminals of one person who tries things out: in each a command at a time, all in one folder.
+ * Simulates a user's terminals. They share a directory, and each runs one command at a time.
  *
  * @module
  */
@@ -8,32 +8,31 @@ import { Process } from "./process.ts";
 import type { Commands } from "./tour.ts";
 import { until } from "./wait.ts";
 
-/** What a command printed, and how it ended. */
+/** The output and exit code of a command. */
 interface Outcome {
   readonly lines: readonly string[];
   readonly code: number;
 }
 
-/** Terminals in a temporary folder. Disposing them ends what runs in them. */
+/** Terminals in a temporary directory. Disposing them stops their processes. */
 export class Terminals implements AsyncDisposable {
   readonly #folder: string;
   readonly #running = new Map<number, Process>();
-  /** What printed last, and what it printed. */
+  /** The last completed command and its outcome. */
   #last: { readonly command: string; outcome: Outcome } | undefined;
 
   private constructor(folder: string) {
     this.#folder = folder;
   }
 
-  /** Opens them. */
   static async open(): Promise<Terminals> {
     return new Terminals(await Deno.makeTempDir({ prefix: "pinnace-tour-" }));
   }
 
-  /** Types the commands of a block; gives how many lines of commands they are. */
+  /** Runs a block of commands and returns the number of command lines. */
   async run({ terminal, stops, serves, before, last }: Commands): Promise<number> {
     if (stops) await this.#stop(terminal);
-    assert(!this.#running.has(terminal), `in terminal ${terminal} something runs`);
+    assert(!this.#running.has(terminal), `terminal ${terminal} is busy`);
     if (before !== "") assertEquals((await this.#type(before)).code, 0, before);
     if (serves) await this.#serve(terminal, last);
     else if (last !== "") this.#last = { command: last, outcome: await this.#type(last) };
@@ -41,8 +40,8 @@ export class Terminals implements AsyncDisposable {
   }
 
   /**
-   * The last command printed these lines. A person is slower than a test, so it is typed again until it
-   * does; what it says of errors goes with exit code 1, everything else with 0.
+   * Checks the output of the last command. The command is rerun until it matches, because a test is
+   * faster than a user. The exit code must be 1 if the output shows an error, and 0 otherwise.
    */
   async expect(shown: readonly string[]): Promise<void> {
     const last = this.#last!;
@@ -52,7 +51,7 @@ export class Terminals implements AsyncDisposable {
       if (wanted.test(plain(last.outcome.lines)) && last.outcome.code === code) return true;
       const { lines } = last.outcome;
       last.outcome = await this.#type(last.command);
-      throw new Error(`it printed ${lines.join(" ⏎ ")}`);
+      throw new Error(`actual output: ${lines.join(" ⏎ ")}`);
     });
   }
 
@@ -70,14 +69,17 @@ export class Terminals implements AsyncDisposable {
       env: { NO_COLOR: "1" },
     });
     this.#running.set(terminal, process);
-    // A Pinnace that only dials out says that instead.
+    // An instance without listeners logs the second message instead.
     const started = /\bserving\b|no port for sinks and clients is open/;
-    await process.expect("it serves", () => process.text.some((line) => started.test(line)));
+    await process.expect(
+      "Pinnace is serving",
+      () => process.text.some((line) => started.test(line)),
+    );
   }
 
   async #stop(terminal: number): Promise<void> {
     const process = this.#running.get(terminal);
-    assert(process !== undefined, `nothing runs in terminal ${terminal}`);
+    assert(process !== undefined, `nothing is running in terminal ${terminal}`);
     process.signal("SIGINT");
     assertEquals((await process.end()).code, 0);
     this.#running.delete(terminal);
@@ -97,7 +99,7 @@ export class Terminals implements AsyncDisposable {
   }
 }
 
-/** Output without what differs from run to run: ports, durations, and how wide columns are. */
+/** Normalizes ports, durations and column widths, which vary between runs. */
 function plain(lines: readonly string[]): string {
   return lines.map((line) =>
     line.replaceAll(/127\.0\.0\.1:\d+/g, "127.0.0.1:PORT").replaceAll(/\b\d+(?:ms|s|m)\b/g, "TIME")

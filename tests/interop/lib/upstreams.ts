@@ -1,42 +1,41 @@
 /**
- * What stands behind a proxy: servers that say who answered, on addresses of the loopback network
- * (127.0.0.2 and so on), so that several share a port number.
+ * Upstream servers that respond with their name. They can listen on different loopback addresses
+ * (127.0.0.2 and so on) to share a port number.
  *
  * @module
  */
 
-/** Where a server listens. */
 export interface UpstreamOptions {
-  /** It says so in each answer. */
+  /** Included in every response. */
   readonly name: string;
-  /** Default 127.0.0.1. */
+  /** Defaults to 127.0.0.1. */
   readonly hostname?: string;
-  /** Default: a free one. */
+  /** Defaults to a free port. */
   readonly port?: number;
 }
 
-/** A certificate and its key, PEM. */
+/** A certificate and its key, in PEM. */
 export interface Papers {
   readonly cert: string;
   readonly key: string;
 }
 
-/** What an HTTP upstream says of a request. */
+/** The request details that an HTTP upstream echoes. */
 export interface Echo {
-  /** Name of the upstream. */
+  /** The name of the upstream. */
   readonly who: string;
   readonly method: string;
-  /** With the query. */
+  /** Includes the query string. */
   readonly path: string;
-  /** What the request named as its host. */
+  /** The Host header. */
   readonly host: string;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /**
- * An HTTP upstream: HTTP/1.1 and HTTP/2 (without TLS by prior knowledge), told apart by what comes. It
- * answers each request with an {@link Echo}; `/hold` with its name on a line and then, once
- * {@link HttpUpstream.release} is called, `done` on another.
+ * An upstream that speaks HTTP/1.1 and HTTP/2 (with prior knowledge if plaintext). It responds with
+ * an {@link Echo}, except on `/hold`, where it sends a line with its name and then a line with
+ * `done` once {@link HttpUpstream.release} is called.
  */
 export class HttpUpstream implements AsyncDisposable {
   readonly name: string;
@@ -57,38 +56,36 @@ export class HttpUpstream implements AsyncDisposable {
     }, (request) => this.#answer(request));
   }
 
-  /** IP address. */
   get hostname(): string {
     return this.#server.addr.hostname;
   }
 
-  /** Port. */
   get port(): number {
     return this.#server.addr.port;
   }
 
-  /** Requests that are being held. */
+  /** The number of `/hold` requests in progress. */
   get held(): number {
     return this.#held;
   }
 
-  /** Requests that came so far, held ones included. */
+  /** The number of requests received, including held ones. */
   get requests(): number {
     return this.#requests;
   }
 
-  /** Lets all go that is held. */
+  /** Completes all held requests. */
   release(): void {
     this.#released.resolve();
     this.#released = Promise.withResolvers();
   }
 
-  /** Ends it once what is under way is answered. */
+  /** Stops the server after its in-flight requests complete. */
   async end(): Promise<void> {
     await this.#server.shutdown();
   }
 
-  /** Ends it at once, with what is under way, as a power cut does. */
+  /** Stops the server immediately and aborts its in-flight requests. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#cut.abort();
     this.release();
@@ -125,7 +122,7 @@ export class HttpUpstream implements AsyncDisposable {
   }
 }
 
-/** A TCP or, with a certificate, TLS upstream: says its name on a line, then sends back what comes. */
+/** A TCP or TLS upstream that sends a line with its name and then echoes its input. */
 export class StreamUpstream implements AsyncDisposable {
   readonly name: string;
   readonly #listener: Deno.Listener;
@@ -139,12 +136,10 @@ export class StreamUpstream implements AsyncDisposable {
     this.#ended = this.#serve();
   }
 
-  /** IP address. */
   get hostname(): string {
     return (this.#listener.addr as Deno.NetAddr).hostname;
   }
 
-  /** Port. */
   get port(): number {
     return (this.#listener.addr as Deno.NetAddr).port;
   }
@@ -167,25 +162,27 @@ export class StreamUpstream implements AsyncDisposable {
       await conn.write(new TextEncoder().encode(`${this.name}\n`));
       await conn.readable.pipeTo(conn.writable);
     } catch {
-      /* it went; that is the other end's business */
+      /* the client disconnected */
     } finally {
       this.#open.delete(conn);
       try {
         conn.close();
-      } catch { /* it is closed */ }
+      } catch { /* already closed */ }
     }
   }
 }
 
-/** How a stream upstream is dialled through a proxy. */
+/** A connection to a stream upstream through a proxy. */
 export interface StreamCall {
-  /** `host:port` of the proxy's listener. */
+  /** The `host:port` of the proxy's listener. */
   readonly at: string;
-  /** By TLS, with this server name, trusting these authorities (PEM). Absent: plain TCP. */
+  /** The server name and trusted CAs (PEM). If absent, plain TCP is used. */
   readonly tls?: { readonly serverName: string; readonly caCerts: readonly string[] };
 }
 
-/** Dials, says a line, and gives the name of who sent it back. Rejects where it comes back otherwise. */
+/**
+ * Sends a line and returns the name of the upstream that echoed it. Rejects if the echo differs.
+ */
 export async function callStream({ at, tls }: StreamCall): Promise<string> {
   const { hostname, port } = new URL(`http://${at}`);
   let conn: Deno.Conn = await Deno.connect({ hostname, port: Number(port) });
@@ -203,7 +200,9 @@ export async function callStream({ at, tls }: StreamCall): Promise<string> {
     const line = crypto.randomUUID();
     await conn.write(new TextEncoder().encode(`${line}\n`));
     const back = (await lines.next()).value;
-    if (who === undefined || back !== line) throw new Error(`${who} sent ${back} back for ${line}`);
+    if (who === undefined || back !== line) {
+      throw new Error(`${who} echoed ${back}, expected ${line}`);
+    }
     return who;
   } finally {
     conn.close();

@@ -1,6 +1,6 @@
 /**
- * An Envoy that holds, by its bootstrap, what Envoys are served of some services and Istio objects; and
- * requests to it.
+ * Runs an Envoy whose static bootstrap is the Envoy view of some services and Istio objects, and
+ * sends requests to it.
  *
  * @module
  */
@@ -14,7 +14,10 @@ import { catalogueOf, type World } from "../../view/world.ts";
 import { Envoy } from "./envoy.ts";
 import { inline } from "./static_envoy.ts";
 
-/** Starts an Envoy with the listeners, routes, clusters and endpoints of this world; resolves once it serves. */
+/**
+ * Starts an Envoy with the listeners, routes, clusters and endpoints of `world`, and waits until it
+ * is ready.
+ */
 export async function viewedEnvoy(world: World): Promise<Envoy> {
   const view = createViewBuilder(envoyTranslator).build(catalogueOf(world), NO_ADDRESSES);
   const envoy = await Envoy.run(inline(resourcesOf(view)) as JsonObject);
@@ -27,27 +30,27 @@ export async function viewedEnvoy(world: World): Promise<Envoy> {
   }
 }
 
-/** A request to a listener of Envoy's. */
+/** A request to an Envoy listener. */
 export interface Asked {
   readonly port: number;
   readonly host: string;
-  /** Default `/`. */
+  /** Defaults to `/`. */
   readonly path?: string;
-  /** Default GET. */
+  /** Defaults to GET. */
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** What came back. */
+/** An HTTP response. */
 export interface Answer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
-  /** Milliseconds. */
+  /** The latency in milliseconds. */
   readonly took: number;
 }
 
-/** Sends one request, on a connection of its own. Rejects where the connection breaks. */
+/** Sends one request on a new connection. Rejects if the connection fails. */
 export function ask(
   { port, host, path = "/", method = "GET", headers = {} }: Asked,
 ): Promise<Answer> {

@@ -1,33 +1,33 @@
 /**
- * Waiting for what a test expects, on machines that may be slow: always for a condition, never for a
- * time, and with a deadline that says what was seen last.
+ * Polling helpers. Tests wait for conditions rather than fixed times, so that they pass on slow
+ * machines.
  *
  * @module
  */
 
-/** How long to wait unless a test says otherwise. Generous: it passes only where something is broken. Milliseconds. */
+/** The default deadline in milliseconds. It is generous, so that only real failures reach it. */
 export const DEADLINE = 60_000;
 
-/** How to wait. Milliseconds. */
+/** Both values are in milliseconds. */
 export interface WaitOptions {
   readonly deadline?: number;
   readonly every?: number;
 }
 
-/** A condition did not come true in time. */
+/** Thrown when a condition is not met before the deadline. */
 export class WaitError extends Error {
   override readonly name = "WaitError";
 }
 
-/** Thrown by an attempt that no other can follow: waiting ends at once. */
+/** Thrown by an attempt to end the wait immediately, because the condition can never be met. */
 export class HopelessError extends Error {
   override readonly name = "HopelessError";
 }
 
 /**
- * Calls `attempt` until it neither throws nor gives undefined or false, and gives what it gave. Rejects
- * with a {@link WaitError}, whose cause is what the last attempt threw, once the deadline is over, or
- * with a {@link HopelessError} that it threw.
+ * Calls `attempt` until it returns something other than undefined or false without throwing, and
+ * returns that value. Rejects with a {@link WaitError} at the deadline, with the last error as its
+ * cause. A {@link HopelessError} is rethrown immediately.
  */
 export async function until<T>(
   what: string,
@@ -46,14 +46,14 @@ export async function until<T>(
       cause = error;
     }
     if (performance.now() >= end) {
-      const seen = cause === undefined ? "" : `; last: ${describe(cause)}`;
-      throw new WaitError(`waited ${deadline} ms in vain: ${what}${seen}`, { cause });
+      const seen = cause === undefined ? "" : `; last error: ${describe(cause)}`;
+      throw new WaitError(`timed out after ${deadline} ms waiting for: ${what}${seen}`, { cause });
     }
     await pause(every);
   }
 }
 
-/** Resolves after that many milliseconds. Proves nothing; only for pacing and for watching that nothing happens. */
+/** Resolves after `ms` milliseconds. Use it only for pacing, or to check that nothing happens. */
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -1,24 +1,24 @@
 /**
- * The xDS client with go-control-plane's types as a process, and what it says it took.
+ * Runs an xDS client built on go-control-plane's types, and collects its reports.
  *
  * @module
  */
 import { binary } from "./binaries.ts";
 import { type JsonLine, Process } from "./process.ts";
 
-/** A resource as the client decoded it. */
+/** A resource as decoded by the client. */
 export interface XdsResource {
   readonly name: string;
   readonly version: string;
-  /** `type_url` of the Any in the response. */
+  /** The `type_url` of the Any in the response. */
   readonly anyType: string;
-  /** `type_url` of the body inside. */
+  /** The `type_url` of the wrapped body. */
   readonly bodyType: string;
   readonly metadata: Readonly<Record<string, unknown>>;
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** One response as the client took it. */
+/** A response as reported by the client. */
 export interface XdsResponse extends JsonLine {
   readonly type: string;
   readonly version: string;
@@ -26,25 +26,23 @@ export interface XdsResponse extends JsonLine {
   readonly controlPlane: string;
   readonly resources: readonly XdsResource[];
   readonly removed: readonly string[];
-  /** What the client holds of the type after it: name to version. */
+  /** The client's resource versions for this type after the response, by name. */
   readonly held: Readonly<Record<string, string>>;
-  /** Why it was refused; empty: it was not. */
+  /** The reason for the NACK, or empty if the response was accepted. */
   readonly nack: string;
 }
 
-/** How a client subscribes. */
 export interface XdsOptions {
   readonly mode: "sotw" | "delta";
   readonly types: readonly string[];
-  /** Its node id. */
+  /** The node ID. */
   readonly node?: string;
-  /** Absent: all (the wildcard). */
+  /** If absent, the subscription is a wildcard. */
   readonly names?: readonly string[];
-  /** Refuses responses with a resource whose name matches. */
+  /** The client rejects responses that contain a resource whose name matches this pattern. */
   readonly refuse?: string;
 }
 
-/** A running client. */
 export class XdsClient implements AsyncDisposable {
   readonly process: Process;
 
@@ -61,50 +59,50 @@ export class XdsClient implements AsyncDisposable {
     });
   }
 
-  /** Every response so far, of one type or of all. */
+  /** Returns the responses so far, optionally for one type. */
   responses(type?: string): readonly XdsResponse[] {
     return this.process.objects.filter((o) =>
       o.event === "response" && (type === undefined || o.type === type)
     ) as XdsResponse[];
   }
 
-  /** Why streams ended so far. */
+  /** The errors with which streams have ended. */
   get ends(): readonly string[] {
     return this.process.objects.filter((o) => o.event === "stream-end").map((o) => String(o.error));
   }
 
-  /** How many streams were opened so far. */
+  /** The number of streams opened so far. */
   get streams(): number {
     return this.process.objects.filter((o) => o.event === "stream-open").length;
   }
 
-  /** Waits for the `index`-th response (from 0) of a type. */
+  /** Waits for the response of a type with the given zero-based index. */
   response(type: string, index: number): Promise<XdsResponse> {
     return this.process.expect(`response ${index} of ${type}`, () => this.responses(type)[index]);
   }
 
-  /** Waits until what it holds of a type are exactly these; gives their versions. */
+  /** Waits until the client has exactly these resources of a type, and returns their versions. */
   async holds(type: string, names: readonly string[]): Promise<Readonly<Record<string, string>>> {
     const wanted = [...names].sort().join(" ");
-    return await this.process.expect(`it holds exactly ${wanted}`, () => {
+    return await this.process.expect(`the client has exactly ${wanted}`, () => {
       const held = this.responses(type).at(-1)?.held;
       return held !== undefined && Object.keys(held).sort().join(" ") === wanted && held;
     });
   }
 
-  /** Ends the stream; the client opens another with what it holds. Resolves once that is open. */
+  /** Closes the stream and waits until the client opens another. The client keeps its resources. */
   async reconnect(): Promise<void> {
     const { streams } = this;
     await this.process.say("reconnect");
-    await this.process.expect("it has another stream", () => this.streams > streams);
+    await this.process.expect("a new stream is open", () => this.streams > streams);
   }
 
-  /** Subscribes to further names of a type. */
+  /** Subscribes to more names of a type. */
   subscribe(type: string, names: readonly string[]): Promise<void> {
     return this.process.say(["subscribe", type, ...names].join(" "));
   }
 
-  /** Ends the subscription to names of a type. */
+  /** Unsubscribes from names of a type. */
   unsubscribe(type: string, names: readonly string[]): Promise<void> {
     return this.process.say(["unsubscribe", type, ...names].join(" "));
   }

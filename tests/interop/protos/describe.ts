@@ -1,29 +1,27 @@
 /**
- * Our wire types in the form in which the Go programs of this folder describe theirs.
+ * Describes Pinnace's wire types in the format that the Go programs in this directory print.
  *
  * @module
  */
 import protobuf from "protobufjs/light.js";
 import { descriptorJson } from "../../../proto/descriptor.ts";
 
-/** One field of a message. */
 export interface Field {
   readonly name: string;
   readonly jsonName: string;
   readonly number: number;
-  /** A scalar type, `message` or `enum`; of a map, that of its values. */
+  /** A scalar type, `message` or `enum`. For a map, the type of its values. */
   readonly type: string;
   readonly typeName?: string;
   readonly repeated?: boolean;
-  /** Type of the keys of a map. */
+  /** The key type of a map. */
   readonly mapKey?: string;
   /** In camelCase. */
   readonly oneof?: string;
-  /** Marked `optional`. */
+  /** Whether the field is declared `optional`. */
   readonly optional?: boolean;
 }
 
-/** One method of a service. */
 export interface Method {
   readonly name: string;
   readonly input: string;
@@ -36,19 +34,19 @@ export interface Method {
 export interface Description {
   readonly name: string;
   readonly fields: readonly Field[];
-  /** Full names of the types within it. */
+  /** The full names of the nested types. */
   readonly nested: readonly string[];
   readonly values: Readonly<Record<string, number>>;
   readonly methods: readonly Method[];
 }
 
-/** Every message, enum and service of the embedded descriptor, by full name. */
+/** Returns every message, enum and service in the embedded descriptor, by full name. */
 export function describeOurs(): Map<string, Description> {
   const root = protobuf.Root.fromJSON(JSON.parse(descriptorJson)).resolveAll();
   return byName([...describeScope(root)]);
 }
 
-/** What a Go program printed, by full name. */
+/** Parses the output of a Go program into descriptions by full name. */
 export function parseTheirs(json: string): Map<string, Description> {
   const list = JSON.parse(json) as (Partial<Description> & { name: string })[];
   return byName(list.map((d) => ({

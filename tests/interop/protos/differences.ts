@@ -1,11 +1,11 @@
 /**
- * What sets two descriptions of one type apart, in words.
+ * Compares two descriptions of a protobuf type.
  *
  * @module
  */
 import type { Description, Field, Method } from "./describe.ts";
 
-/** A line for each difference; none: the two are the same. */
+/** Returns one line per difference. */
 export function differences(ours: Description, theirs: Description | undefined): string[] {
   const { name } = ours;
   if (theirs === undefined) return [`${name}: only we have it`];

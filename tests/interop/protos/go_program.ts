@@ -1,14 +1,14 @@
 /**
- * Builds and runs the Go programs of this folder.
+ * Builds and runs the Go programs in this directory.
  *
  * @module
  */
 
-/** A Go program, built. Its binary is removed when it is disposed. */
+/** A compiled Go program. Disposing it deletes the binary. */
 export class GoProgram implements AsyncDisposable {
   private constructor(readonly path: string, readonly folder: string) {}
 
-  /** Builds the module in a folder beside this file. Throws an Error with what the compiler said. */
+  /** Builds the module in a subdirectory. Throws with the compiler output on failure. */
   static async build(module: string): Promise<GoProgram> {
     const folder = await Deno.makeTempDir();
     const program = new GoProgram(`${folder}/${module}`, folder);
@@ -22,7 +22,9 @@ export class GoProgram implements AsyncDisposable {
     throw new Error(`go build in ${module} failed:\n${new TextDecoder().decode(stderr)}`);
   }
 
-  /** What the program writes, given these arguments and this input. Throws an Error with what it complained of. */
+  /**
+   * Runs the program and returns its standard output. Throws with its standard error on failure.
+   */
   async run(args: readonly string[], input = ""): Promise<string> {
     const child = new Deno.Command(this.path, {
       args: [...args],
@@ -42,7 +44,7 @@ export class GoProgram implements AsyncDisposable {
   }
 }
 
-/** Whether tests that need Go must be skipped: it is not there, and this is not CI, where it has to be. */
+/** Whether tests that need Go must be skipped. Throws if Go is missing in CI. */
 export async function withoutGo(): Promise<boolean> {
   try {
     await new Deno.Command("go", { args: ["version"] }).output();
@@ -50,7 +52,7 @@ export async function withoutGo(): Promise<boolean> {
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
-  const message = "the wire types are not compared with Istio's and Envoy's: no `go` on the PATH";
+  const message = "cannot compare the wire types with Istio's and Envoy's: `go` is not on the PATH";
   if ((Deno.env.get("CI") ?? "") !== "") throw new Error(message);
   // deno-lint-ignore no-console
   console.warn(`skipped: ${message}`);

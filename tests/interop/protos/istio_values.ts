@@ -1,6 +1,6 @@
 /**
- * Values by chance such as people write as the specs of Istio objects: right ones in all the ways of writing that Istio
- * takes, and ones that are spoilt.
+ * Generates random specs of Istio objects: valid ones in every notation that Istio accepts, and
+ * corrupted ones.
  *
  * @module
  */
@@ -10,13 +10,13 @@ import { type JsonPath, MAX_PROBLEMS } from "../../../lib/wire/istio_json.ts";
 import { Chance } from "../validation/chance.ts";
 import * as pools from "./value_pools.ts";
 
-/** Messages within messages, at most. */
+/** The maximum nesting depth of messages. */
 const MAX_DEPTH = 4;
 
-/** Makes values of message types. */
+/** Generates values of message types. */
 export class IstioValues {
   #chance: Chance;
-  /** A part is spoilt once in so many times; 0: never. */
+  /** One in this many parts is corrupted; 0 disables corruption. */
   #spoil = 0;
 
   constructor(private readonly seed: number) {
@@ -24,8 +24,8 @@ export class IstioValues {
   }
 
   /**
-   * Value `number` of a type; each can be made without those before it. Of four, one has nothing
-   * spoilt, two have a little, and one has much.
+   * Returns value `number` of a type, independently of earlier values. Of every four values, one is
+   * valid, two are slightly corrupted and one is heavily corrupted.
    */
   value(type: protobuf.Type, number: number): unknown {
     this.#start(type, number);
@@ -34,14 +34,14 @@ export class IstioValues {
     return this.#message(type, 0);
   }
 
-  /** A value of a type in which nothing is spoilt. */
+  /** Returns an uncorrupted value of a type. */
   rightValue(type: protobuf.Type, number: number): unknown {
     this.#start(type, number);
     this.#spoil = 0;
     return this.#message(type, 0);
   }
 
-  /** Puts keys that are no fields into a value's messages; gives their paths, in the order of the value. */
+  /** Adds unknown keys to the messages in a value, and returns their paths in document order. */
   addUnknown(type: protobuf.Type, value: unknown): JsonPath[] {
     const found: JsonPath[] = [];
     const visit = (type: protobuf.Type, value: unknown, path: JsonPath) => {
@@ -76,7 +76,10 @@ export class IstioValues {
     return this.#spoil > 0 && this.#chance.once(this.#spoil);
   }
 
-  /** Something right; where it is spoilt, something wrong, or a right text with a character put in or taken out. */
+  /**
+   * Picks a valid value or, when corrupting, an invalid one or a valid string with a character
+   * changed.
+   */
   #of<T>({ right, wrong }: pools.Pool<T>): T | string {
     if (!this.#spoils()) return this.#chance.of(right);
     const text = this.#chance.of(right);
@@ -109,7 +112,7 @@ export class IstioValues {
     return Object.fromEntries(entries);
   }
 
-  /** Mostly one of the two ways to write a field's name. */
+  /** Returns one of the two spellings of a field name, or both when corrupting. */
   #spellings({ name, protoName }: protobuf.Field): string[] {
     if (name === protoName) return [name];
     if (this.#spoils()) return this.#shuffled([name, protoName]);
@@ -142,7 +145,7 @@ export class IstioValues {
     return this.#chance.of(this.#spoils() ? wrong : right);
   }
 
-  /** An item of a list or a value of a map. */
+  /** Returns a list item or a map value. */
   #part(field: protobuf.Field, depth: number): unknown {
     if (this.#chance.once(20)) return null;
     return this.#spoils() ? this.#chance.of(pools.ANYTHING) : this.#item(field, depth);
@@ -165,7 +168,10 @@ export class IstioValues {
     return this.#of(type.endsWith("64") ? pools.INTEGERS_64 : pools.INTEGERS_32);
   }
 
-  /** Undefined: a mapping of its fields. */
+  /**
+   * Returns a value of a well-known type, or undefined if the type is written as an ordinary
+   * message.
+   */
   #wellKnown(name: string, depth: number): unknown {
     switch (name) {
       case "Duration":
@@ -201,7 +207,7 @@ export class IstioValues {
       : this.#chance.list(3, () => this.#anyValue(depth + 1));
   }
 
-  /** Mostly made of parts. */
+  /** Returns a duration, usually assembled from random parts. */
   #duration(): string {
     if (this.#chance.once(3)) return this.#of(pools.DURATIONS);
     const part = () => {
@@ -217,7 +223,7 @@ function isGoogles({ fullName }: protobuf.Type): boolean {
   return fullName.startsWith(".google.protobuf.");
 }
 
-/** A value as JSON. Unlike `JSON.stringify`, it tells -0 from 0, as YAML and Go do. */
+/** Serializes a value as JSON. Unlike `JSON.stringify` it preserves -0, as YAML and Go do. */
 export function jsonOf(value: unknown): string {
   if (Object.is(value, -0)) return "-0";
   if (Array.isArray(value)) return `[${value.map(jsonOf).join(",")}]`;

@@ -1,5 +1,5 @@
 /**
- * Envoy's types of which we have only the fields that we set or read.
+ * The Envoy types for which Pinnace defines only the fields that it sets or reads.
  *
  * @module
  */
@@ -8,7 +8,7 @@ const FILTERS = "envoy.extensions.filters";
 
 const SOCKETS = "envoy.extensions.transport_sockets";
 
-/** Those that lack fields, of what routes ask and DestinationRules say. */
+/** The partial types used for route policies and DestinationRules. */
 const PARTIAL_POLICIES: readonly string[] = [
   "envoy.config.route.v3.RedirectAction",
   "envoy.config.route.v3.RouteAction.RequestMirrorPolicy",
@@ -33,7 +33,7 @@ const PARTIAL_POLICIES: readonly string[] = [
   `${SOCKETS}.proxy_protocol.v3.ProxyProtocolUpstreamTransport`,
 ];
 
-/** Those of them that travel in an Any. */
+/** The policy types that are sent in an Any. */
 const PARTLY_CODED_POLICIES: readonly string[] = [
   `${FILTERS}.http.fault.v3.HTTPFault`,
   `${FILTERS}.http.cors.v3.Cors`,
@@ -42,7 +42,7 @@ const PARTLY_CODED_POLICIES: readonly string[] = [
   `${SOCKETS}.proxy_protocol.v3.ProxyProtocolUpstreamTransport`,
 ];
 
-/** Those that lack fields. */
+/** All partially defined types. */
 export const PARTIAL_XDS: readonly string[] = [
   "envoy.config.cluster.v3.CircuitBreakers",
   "envoy.config.cluster.v3.CircuitBreakers.Thresholds",
@@ -101,7 +101,7 @@ export const PARTIAL_XDS: readonly string[] = [
   ...PARTIAL_POLICIES,
 ];
 
-/** Those that travel by themselves or in an Any. */
+/** The types that are sent as top-level messages or in an Any. */
 export const PARTLY_CODED_XDS: readonly string[] = [
   "envoy.config.cluster.v3.Cluster",
   "envoy.config.endpoint.v3.ClusterLoadAssignment",

@@ -1,6 +1,6 @@
 /**
- * Decoded messages in the forms in which the Go programs print their own: that of today, integers as text, floating point
- * numbers as the hexadecimal of their bits or NaN, bytes in base64. Compared so, two codecs agree to the bit.
+ * Converts decoded messages to the formats that the Go programs print, so that two codecs can be
+ * compared bit for bit.
  *
  * @module
  */
@@ -8,7 +8,10 @@ import protobuf from "protobufjs/light.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The message in that form. */
+/**
+ * Converts a message to the current format: integers as strings, floats as their bits in
+ * hexadecimal or as NaN, and bytes in base64.
+ */
 export function plainMessage(type: protobuf.Type, message: object): Fields {
   const out: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(message)) {
@@ -55,8 +58,8 @@ function bits(value: number): string {
 }
 
 /**
- * Decoded messages in the form that an old Go struct has as JSON: names as in the .proto file, what is
- * zero or empty left out, bytes in base64. 64-bit integers as numbers, rounded where they must be.
+ * Converts a message to the JSON of a legacy Go struct: proto field names, no zero or empty values,
+ * bytes in base64, and 64-bit integers as numbers, rounded if necessary.
  */
 export function sparseMessage(type: protobuf.Type, message: object): Fields {
   const out: Record<string, unknown> = {};

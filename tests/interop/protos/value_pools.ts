@@ -1,29 +1,28 @@
 /**
- * What values by chance are made of.
+ * Pools of values for the random generators.
  *
  * @module
  */
 
-/** What is taken in some place, and what looks as if it were. */
+/** Valid values, and invalid ones that resemble them. */
 export interface Pool<T> {
   readonly right: readonly T[];
   readonly wrong: readonly T[];
 }
 
-/** Texts. */
 export const TEXTS: readonly string[] = [
   ...["", "a", "*.example.com", "shop/billing", "é", "日本語", "🚢", "half \ud83d of a pair"],
   ...["<&>\u2028", "\0", "constructor", "7", "10", "9", "true", "null"],
   "a text of more than sixty-four bytes, so that another way of reading it is taken: é and on",
 ];
 
-/** Keys of maps of numbers. No two of them are the same number. */
+/** Keys of integer-keyed maps. No two denote the same number. */
 export const NUMBER_KEYS: Pool<string> = {
   right: ["5", " 6", '"7"', "\t8\n", "null", "4294967295"],
   wrong: ["", " ", "-1", "1.0", "1e1", "01", "4294967296", "abc", '"', '""', "é", "half \udea2"],
 };
 
-/** Integers of 32 bits, without a sign; with one, 4294967295 is wrong. */
+/** Unsigned 32-bit integers. 4294967295 is invalid if the field is signed. */
 export const INTEGERS_32: Pool<unknown> = {
   right: [0, 1, 443, "443", " 80 ", "null", 1e3, "0", 2147483647, "2147483647"],
   wrong: [
@@ -32,7 +31,10 @@ export const INTEGERS_32: Pool<unknown> = {
   ],
 };
 
-/** The same of 64 bits. Between 2^53 and 2^64 they are texts: as numbers we refuse them, and Go does not. */
+/**
+ * 64-bit integers. Those between 2^53 and 2^64 are strings, because Pinnace rejects them as numbers
+ * and Go does not.
+ */
 export const INTEGERS_64: Pool<unknown> = {
   right: [0, 7, " 5", "9007199254740993", "9223372036854775807", 9007199254740991],
   wrong: [
@@ -41,7 +43,7 @@ export const INTEGERS_64: Pool<unknown> = {
   ],
 };
 
-/** Floating point numbers; to 32 bits, 1e39 is too large. */
+/** Floating-point numbers. 1e39 overflows 32 bits. */
 export const FLOATS: Pool<unknown> = {
   right: [
     ...[0, -0, 0.1, -1.5, 1e21, 123456789012345680000, "NaN", "Infinity", "-Infinity"],
@@ -50,7 +52,7 @@ export const FLOATS: Pool<unknown> = {
   wrong: ["1e400", "-1e309", 1e39, 1e300, "nan", "1.", ".5", "+1", "1e", "0x1p3", "1_0", "inf"],
 };
 
-/** Base64, and what Go takes for it. */
+/** Base64, and the other forms that Go accepts for bytes. */
 export const BYTES: Pool<unknown> = {
   right: [
     ...["", "AAAA", "AAE=", "AB==", "AA==\n", "A\r\nA=\n=", "+/+/"],
@@ -62,7 +64,6 @@ export const BYTES: Pool<unknown> = {
   ],
 };
 
-/** Durations. */
 export const DURATIONS: Pool<string> = {
   right: [
     ...["30ms", "1h30m", "24h", "0", "-0", "+0", "0s", "-1.5s", "+5s", ".5s", "5.s", "1µs", "1μs"],
@@ -78,22 +79,22 @@ export const DURATIONS: Pool<string> = {
   ],
 };
 
-/** Digits of a duration, before the point or after it. */
+/** The digits before or after the decimal point of a duration. */
 export const DIGITS: Pool<string> = {
   right: ["0", "5", "999", "000001", "33333"],
   wrong: ["", "123456789012", "99999999999999999999"],
 };
 
-/** Units of a duration. */
+/** Duration units. */
 export const UNITS: Pool<string> = {
   right: ["ns", "us", "µs", "μs", "ms", "s", "m", "h"],
   wrong: ["d", "sec", "", " s", "H"],
 };
 
-/** What stands before a duration. */
+/** Duration prefixes. */
 export const SIGNS: Pool<string> = { right: ["", "", "", "-", "+"], wrong: ["--", " ", "−"] };
 
-/** Points in time. */
+/** Timestamps. */
 export const TIMES: Pool<string> = {
   right: [
     ...["2020-01-31T12:00:00Z", "2020-01-31T12:00:00.5Z", "2020-01-31T12:00:00,25Z"],
@@ -116,7 +117,7 @@ const OF = "type.googleapis.com/";
 const GOOGLE = `${OF}google.protobuf`;
 const PORT = `${OF}istio.networking.v1alpha3.ServicePort`;
 
-/** Messages in an Any. Those with maps have one entry at the most: Go writes more in any order. */
+/** Messages in an Any. Maps have at most one entry, because Go encodes entries in random order. */
 export const ANYS: Pool<unknown> = {
   right: [
     { "@type": `${GOOGLE}.Duration`, value: "1.5s" },
@@ -145,10 +146,10 @@ export const ANYS: Pool<unknown> = {
   ],
 };
 
-/** What a text is spoilt with. */
+/** The characters used to corrupt strings. */
 export const CHARACTERS = '0123456789.,-+eEhmsuµn :TZ=/_"';
 
-/** Wrong nearly everywhere; what is right somewhere is there too. None has a key. */
+/** Values that are invalid for most fields, though valid for some. None has a key. */
 export const ANYTHING: readonly unknown[] = [
   ...[null, true, false, 0, 1, -1, 5, 1.5, 1e3, 1e21, 1e-7, 4294967296],
   ...["", " ", "text", "5", " 5 ", "5.0", "05", "+5", "0x10", "1e3", "\t5", "5\n", "true", "null"],

@@ -1,5 +1,5 @@
 /**
- * The clients that are recorded: each started so that it asks a relay for everything.
+ * The clients that can be recorded. Each is started with a relay as its control plane.
  *
  * @module
  */
@@ -9,17 +9,16 @@ import { GRPC_CLIENTS, GrpcClient, type GrpcClientName } from "../lib/grpc_clien
 import { Istiod } from "../lib/istiod.ts";
 import { DUBBO_TARGET, GRPC_TARGET } from "./worlds.ts";
 
-/** A client that can be recorded. */
 export interface RecordedClient {
-  /** Start of the name of its transcript's file. */
+  /** The prefix of the transcript's file name. */
   readonly file: string;
-  /** Program and version, for people. */
+  /** The program name and version, for display. */
   readonly name: string;
-  /** Starts it; resolves once it has asked. */
+  /** Starts the client and waits until it has sent its requests. */
   start(address: string): Promise<AsyncDisposable>;
 }
 
-/** An Envoy that says who it is and opens listeners as it is told. */
+/** An Envoy that opens the listeners it receives. */
 function envoy(delta: boolean): RecordedClient {
   return {
     file: "envoy",
@@ -28,7 +27,7 @@ function envoy(delta: boolean): RecordedClient {
   };
 }
 
-/** A gRPC program that goes on calling what {@link GRPC_TARGET} names; nobody need answer. */
+/** A gRPC client that keeps calling {@link GRPC_TARGET}. The calls do not need to succeed. */
 function grpc(name: GrpcClientName, version: string): RecordedClient {
   return {
     file: name,
@@ -48,7 +47,6 @@ const GRPC_VERSIONS: Readonly<Record<GrpcClientName, string>> = {
   "grpc-go": "1.85.0",
 };
 
-/** Every client. */
 export const CLIENTS: readonly RecordedClient[] = [
   envoy(false),
   envoy(true),

@@ -1,27 +1,27 @@
 /**
- * The programs of `peers/go-control-plane` as processes: a server of go-control-plane's, a relay that
- * tells what passes, a client without a will of its own.
+ * Runs the programs in `peers/go-control-plane`: a go-control-plane server, a relay that reports
+ * the traffic, and a scripted client.
  *
  * @module
  */
 import { binary } from "../lib/binaries.ts";
 import { type JsonLine, Process } from "../lib/process.ts";
 
-/** Name among the built peers. */
+/** The name of the peer binary. */
 export const GO_CONTROL_PLANE = "go-control-plane";
 
-/** A resource as it is on the wire. */
+/** A resource in wire format. */
 export interface WireResource {
   readonly name: string;
-  /** Of delta; else empty. */
+  /** Empty except in delta xDS. */
   readonly version: string;
-  /** `type_url` of the Any. */
+  /** The `type_url` of the Any. */
   readonly anyType: string;
-  /** Content of the Any, base64. */
+  /** The value of the Any, in base64. */
   readonly bytes: string;
 }
 
-/** A response as a client or the relay reports it. */
+/** A response as reported by a client or the relay. */
 export interface WireResponse extends JsonLine {
   readonly event: "response";
   readonly stream: number;
@@ -32,22 +32,27 @@ export interface WireResponse extends JsonLine {
   readonly removed: readonly string[];
 }
 
-/** What a control plane serves: by type URL. */
+/** The resources that a control plane serves, by type URL. */
 export interface World {
   readonly types: Readonly<
     Record<string, { readonly version: string; readonly resources: readonly WireResource[] }>
   >;
 }
 
-/** How go-control-plane's server is set up. */
 export interface ServerOptions {
-  /** Whether its clients ask for every resource of every type, as Envoys do: then answers are held back until they do. */
+  /**
+   * Whether clients request every resource of every type, as Envoy does. If so, the server
+   * withholds responses until they do.
+   */
   readonly asksForAll: boolean;
-  /** Whether naming nothing asks for all; not for gRPC. Default: as {@link asksForAll}. */
+  /**
+   * Whether an empty name list is a wildcard, which it is not for gRPC. Defaults to
+   * {@link asksForAll}.
+   */
   readonly wildcard?: boolean;
 }
 
-/** go-control-plane's server, with a snapshot cache that every client is served from. */
+/** A go-control-plane server with one snapshot cache for all clients. */
 export class RivalServer implements AsyncDisposable {
   readonly process: Process;
   readonly address: string;
@@ -58,7 +63,10 @@ export class RivalServer implements AsyncDisposable {
     this.address = address;
   }
 
-  /** Starts it, set up as its documentation says for such clients, and hands it a world. */
+  /**
+   * Starts the server, configured as its documentation recommends for such clients, and loads
+   * `world`.
+   */
   static async start(
     world: World,
     { asksForAll, wildcard = asksForAll }: ServerOptions,
@@ -72,11 +80,11 @@ export class RivalServer implements AsyncDisposable {
     return server;
   }
 
-  /** Hands it another world; resolves once it is served. */
+  /** Replaces the resources and waits until they are served. */
   async serve(world: World): Promise<void> {
     const count = ++this.#worlds;
     await this.process.say(JSON.stringify(world));
-    await this.process.expect("it took the resources", () => {
+    await this.process.expect("the resources are loaded", () => {
       return this.process.objects.filter(({ event }) => event === "set").length === count;
     });
   }
@@ -86,10 +94,10 @@ export class RivalServer implements AsyncDisposable {
   }
 }
 
-/** Stands between clients and a control plane. */
+/** A proxy that reports the traffic between clients and a control plane. */
 export class Relay implements AsyncDisposable {
   readonly process: Process;
-  /** For clients. */
+  /** The address that clients connect to. */
   readonly address: string;
 
   private constructor(process: Process, address: string) {
@@ -97,21 +105,21 @@ export class Relay implements AsyncDisposable {
     this.address = address;
   }
 
-  /** Starts it before the control plane at `upstream`. */
+  /** Starts a relay in front of the control plane at `upstream`. */
   static async start(upstream: string): Promise<Relay> {
     const { process, address } = await listening("relay", ["-upstream", upstream]);
     return new Relay(process, address);
   }
 
-  /** Notes a word between what passed before and what passes after. */
+  /** Inserts a marker into the reported traffic. */
   async mark(word: string): Promise<void> {
     await this.process.say(JSON.stringify({ mark: word }));
-    await this.process.expect("it took the mark", () => {
+    await this.process.expect("the marker is recorded", () => {
       return this.process.objects.some(({ event, mark }) => event === "mark" && mark === word);
     });
   }
 
-  /** Ends every stream, as a control plane does that goes away. */
+  /** Closes every stream, as if the control plane had stopped. */
   async cut(): Promise<void> {
     await this.process.say(JSON.stringify({ cut: true }));
   }
@@ -121,7 +129,7 @@ export class Relay implements AsyncDisposable {
   }
 }
 
-/** A client that sends what it is told, and nothing else. */
+/** A client that sends only the requests it is given. */
 export class RawClient implements AsyncDisposable {
   readonly process: Process;
   #streams = 0;
@@ -134,28 +142,28 @@ export class RawClient implements AsyncDisposable {
     });
   }
 
-  /** Opens a stream in place of the one before; gives its number. */
+  /** Replaces the current stream with a new one and returns its number. */
   async open(mode: "sotw" | "delta"): Promise<number> {
     await this.process.say(JSON.stringify({ open: mode }));
     return ++this.#streams;
   }
 
-  /** Ends the stream. */
+  /** Closes the stream. */
   async lose(): Promise<void> {
     await this.process.say(JSON.stringify({ lose: true }));
   }
 
-  /** Sends a request, in protobuf's JSON. */
+  /** Sends a request given as protobuf JSON. */
   async send(request: object): Promise<void> {
     await this.process.say(JSON.stringify({ request }));
   }
 
-  /** Asks for some of a type without a stream, by the full name of a method; gives the answer. */
+  /** Calls a unary Fetch method by its full name and returns the response. */
   async fetch(method: string, request: object): Promise<WireResponse> {
     const before = this.process.objects.length;
     await this.process.say(JSON.stringify({ fetch: method, request }));
     const answer = await this.process.expectObject(
-      `${method} is answered`,
+      `a response to ${method}`,
       ({ stream }) => stream === 0,
       { from: before },
     );
@@ -163,14 +171,14 @@ export class RawClient implements AsyncDisposable {
     return answer as unknown as WireResponse;
   }
 
-  /** What came on a stream so far. */
+  /** Returns the responses received on a stream so far. */
   responses(stream: number): readonly WireResponse[] {
     return this.process.objects.filter((o) =>
       o.event === "response" && o.stream === stream
     ) as WireResponse[];
   }
 
-  /** Why a stream ended, if it did. */
+  /** Returns the error with which a stream ended, if it has. */
   ended(stream: number): string | undefined {
     const end = this.process.objects.find((o) => o.event === "ended" && o.stream === stream);
     return end === undefined ? undefined : String(end.error);
@@ -192,7 +200,7 @@ async function listening(
   });
   try {
     const line = await process.expectObject<JsonLine>(
-      "it listens",
+      "the process is listening",
       ({ event }) => event === "listening",
     );
     return { process, address: String(line.address) };

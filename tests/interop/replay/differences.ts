@@ -1,5 +1,5 @@
 /**
- * What two servers answered to one transcript, compared.
+ * Compares the responses of two servers to one transcript.
  *
  * @module
  */
@@ -7,35 +7,35 @@ import { xdsTypeByUrl } from "../../../lib/model/xds_type.ts";
 import type { WireResource, WireResponse } from "./control_planes.ts";
 import type { Phase } from "./player.ts";
 
-/** A difference between the answers of two servers in one phase. */
+/** A difference between the responses of two servers in one phase. */
 export type Difference =
   & {
-    /** Client and mode. */
+    /** The client and mode. */
     readonly transcript: string;
     readonly mode: "sotw" | "delta";
-    /** Which phase. */
+    /** The label of the phase. */
     readonly phase: string;
   }
   & (
-    /** One type was answered otherwise; see {@link shown}. */
+    /** The responses for one type differ. */
     | {
       readonly kind: "answers";
-      /** Last part of the type URL. */
+      /** The last part of the type URL. */
       readonly type: string;
       readonly ours: readonly string[];
       readonly theirs: readonly string[];
     }
-    /** After a change the types came in another order. */
+    /** The types were sent in a different order after a change. */
     | {
       readonly kind: "order";
       readonly ours: readonly string[];
       readonly theirs: readonly string[];
     }
-    /** A stream ended. */
+    /** The streams ended differently. */
     | { readonly kind: "end"; readonly ours: string; readonly theirs: string }
   );
 
-/** What is compared. */
+/** The phases recorded from both servers for one transcript. */
 export interface Comparison {
   readonly transcript: string;
   readonly mode: "sotw" | "delta";
@@ -43,7 +43,7 @@ export interface Comparison {
   readonly theirs: readonly Phase[];
 }
 
-/** Every difference. */
+/** Returns all differences. */
 export function differences({ transcript, mode, ours, theirs }: Comparison): Difference[] {
   const place = (phase: string) => ({ transcript, mode, phase });
   const found: Difference[] = [];
@@ -59,7 +59,7 @@ export function differences({ transcript, mode, ours, theirs }: Comparison): Dif
     }
     const order = { ours: firstOf(our), theirs: firstOf(their) };
     const common = ({ ours, theirs }: typeof order) => ours.filter((type) => theirs.includes(type));
-    // What a new stream asks for comes when it asks, sooner or later.
+    // On a new stream, the order depends on the timing of the requests.
     const isChange = our.label.includes(", ");
     if (
       isChange && `${common(order)}` !== `${common({ ours: order.theirs, theirs: order.ours })}`
@@ -67,27 +67,30 @@ export function differences({ transcript, mode, ours, theirs }: Comparison): Dif
       found.push({ ...place(our.label), kind: "order", ...order });
     }
     if (our.ended !== their.ended) {
-      const end = { ours: our.ended ?? "goes on", theirs: their.ended ?? "goes on" };
+      const end = { ours: our.ended ?? "open", theirs: their.ended ?? "open" };
       found.push({ ...place(our.label), kind: "end", ...end });
     }
   }
   return found;
 }
 
-/** Last part of a type URL. */
+/** Returns the last part of a type URL. */
 export function shortOf(typeUrl: string): string {
   return typeUrl.slice(Math.max(typeUrl.lastIndexOf("."), typeUrl.lastIndexOf("/")) + 1);
 }
 
-/** The xDS types of a phase, in the order in which they came first. Of Istio's kinds, which need none, there is none. */
+/**
+ * Returns the xDS types of a phase in order of first appearance. Istio kinds are omitted, because
+ * their order does not matter.
+ */
 function firstOf({ responses }: Phase): string[] {
   const types = responses.filter(({ type }) => xdsTypeByUrl(type) !== undefined);
   return [...new Set(types.map(({ type }) => shortOf(type)))];
 }
 
 /**
- * Shows the responses of one server without what is its own: for versions, and for contents, which two
- * do not write alike, those of each resource are numbered as they were first seen.
+ * Formats a server's responses for comparison. Versions and encodings differ between servers, so
+ * the contents of each resource are numbered in order of first appearance.
  */
 class Shower {
   readonly #contents = new Map<string, string[]>();

@@ -1,6 +1,6 @@
 /**
- * What our server serves the client of a transcript in each world, to be handed to another server:
- * the very bytes.
+ * Collects the exact bytes that Pinnace serves to a transcript's client, so that another server can
+ * serve them too.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Pinnace } from "../lib/pinnace.ts";
 import { RawClient, type WireResponse, type World } from "./control_planes.ts";
 import type { Ask, Transcript } from "./transcript.ts";
 
-/** Everything of the world served now that a transcript asks for. */
+/** Returns all currently served resources that the transcript requests. */
 export async function gather(pinnace: Pinnace, transcript: Transcript): Promise<World> {
   await using client = new RawClient(pinnace.address);
   const types: Record<string, World["types"][string]> = {};
@@ -22,7 +22,7 @@ export async function gather(pinnace: Pinnace, transcript: Transcript): Promise<
   return { types };
 }
 
-/** Every name that is asked for; none where all are. */
+/** Returns all requested names, or an empty list for a wildcard subscription. */
 function namesOf(asks: readonly Ask[]): readonly string[] {
   const [first] = asks;
   const names = asks.flatMap(({ names, subscribe }) => [...names ?? [], ...subscribe ?? []]);
@@ -30,7 +30,7 @@ function namesOf(asks: readonly Ask[]): readonly string[] {
   return all ? [] : [...new Set(names)].sort();
 }
 
-/** What is answered to a request of its own: for xDS types without a stream, since that is always answered. */
+/** Requests one type. xDS types use the unary Fetch method, which always responds. */
 async function answer(
   client: RawClient,
   { node }: Transcript,
@@ -44,5 +44,5 @@ async function answer(
   }
   const stream = await client.open("sotw");
   await client.send(request);
-  return await client.process.expect(`${typeUrl} is answered`, () => client.responses(stream)[0]);
+  return await client.process.expect(`a ${typeUrl} response`, () => client.responses(stream)[0]);
 }

@@ -1,24 +1,23 @@
 /**
- * The differences between go-control-plane's answers and ours that are meant. docs/differences.md
- * argues each under its name.
+ * The intended differences between go-control-plane's responses and Pinnace's. docs/differences.md
+ * explains each under its name.
  *
  * @module
  */
 import { XDS_TYPES, type XdsTypeName } from "../../../lib/model/xds_type.ts";
 import type { Difference } from "./differences.ts";
 
-/** A difference that is meant. */
+/** An intended difference. */
 export interface Known {
-  /** Heading in docs/differences.md. */
+  /** The heading in docs/differences.md. */
   readonly name: string;
   /** Whether a difference is of this kind. */
   readonly fits: (difference: Difference) => boolean;
 }
 
-/** A difference between answers of one type. */
+/** A difference between the responses for one type. */
 type Answers = Extract<Difference, { kind: "answers" }>;
 
-/** Every one. */
 export const KNOWN: readonly Known[] = [
   {
     name: "Type of MCP-over-xDS resources",
@@ -89,7 +88,7 @@ export const KNOWN: readonly Known[] = [
     ),
   },
   {
-    // Unsubscribed in the phase before; what comes unasked comes in whatever order.
+    // The client unsubscribed in the previous phase, and unrequested responses arrive in any order.
     name: "An empty name list unsubscribes",
     fits: (difference) =>
       /^grpc-(java|node)-sotw$/.test(difference.transcript) &&
@@ -135,7 +134,7 @@ function same(some: readonly string[], others: readonly string[]): boolean {
   return JSON.stringify(some) === JSON.stringify(others);
 }
 
-/** Without what only says again what was said before. */
+/** Removes repeated responses. */
 function distinct(shown: readonly string[]): string[] {
   return [...new Set(shown)];
 }
@@ -144,12 +143,12 @@ function words(shown: string): string[] {
   return shown.split(" ");
 }
 
-/** Whether a type is only ever asked for by name. */
+/** Whether a type is always requested by name. */
 function isNamed(type: string): boolean {
   return XDS_TYPES.some(({ name, wildcard }) => name === type && !wildcard);
 }
 
-/** CDS, EDS, LDS, RDS. */
+/** Returns the position of a type in the order CDS, EDS, LDS, RDS. */
 function rank(type: string): number {
   return XDS_TYPES.findIndex(({ name }) => name === type as XdsTypeName);
 }
@@ -158,7 +157,7 @@ function inOrder(types: readonly string[]): boolean {
   return same(types.toSorted((a, b) => rank(a) - rank(b)), types);
 }
 
-/** What leads to clusters before clusters and their endpoints. */
+/** Sorts listeners and routes before clusters and endpoints. */
 function byAge(a: string, b: string): number {
   const age = (type: string) => (rank(type) + 2) % 4;
   return age(a) - age(b);

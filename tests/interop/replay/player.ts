@@ -1,6 +1,6 @@
 /**
- * Plays a transcript against a control plane: asks what the recorded client asked, when the responses
- * have come that it asked after, and acknowledges what its recorded requests leave unanswered.
+ * Replays a transcript against a control plane. Each request is sent once the responses that
+ * preceded it in the recording have arrived. Responses that no recorded request answers are ACKed.
  *
  * @module
  */
@@ -8,35 +8,35 @@ import { pause } from "../lib/wait.ts";
 import { RawClient, type WireResponse } from "./control_planes.ts";
 import type { Ask, Transcript } from "./transcript.ts";
 
-/** What is played against. */
+/** The control plane under test. */
 export interface Stage {
   /** `host:port`. */
   readonly address: string;
-  /** Serves a world in place of the one before. */
+  /** Switches to serving the named world. */
   change(world: string): Promise<void>;
 }
 
-/** What came between two changes of the world, or of the stream. */
+/** The responses between two changes of world or stream. */
 export interface Phase {
-  /** For people: which change. */
+  /** Names the change that started the phase. */
   readonly label: string;
   readonly responses: readonly WireResponse[];
-  /** Why the stream ended, where it did. */
+  /** The error with which the stream ended, if it did. */
   readonly ended?: string;
 }
 
-/** How long a recorded response is waited for before the play goes on without it. Milliseconds. */
+/** Milliseconds to wait for a recorded response before continuing without it. */
 const PATIENCE = 3000;
-/** Nothing for this long, and nothing more is coming. Milliseconds. */
+/** Milliseconds of silence after which no more responses are expected. */
 const QUIET = 700;
 
-/** Plays it from its first stream on, which sees the world that is served now. */
+/** Replays a transcript. Its first stream sees the world that is currently served. */
 export async function play(transcript: Transcript, stage: Stage): Promise<readonly Phase[]> {
   await using client = new RawClient(stage.address);
   return await new Player(transcript, stage, client).play();
 }
 
-/** What is known of a type on a stream. */
+/** The state of one type on a stream. */
 class Subscription {
   readonly responses: WireResponse[] = [];
   readonly answered = new Set<string>();
@@ -52,7 +52,7 @@ class Player {
   readonly #stage: Stage;
   readonly #client: RawClient;
   readonly #phases: Phase[] = [];
-  /** Of every stream: what a client still has when one is lost. */
+  /** Kept across streams, as a client keeps its state when it reconnects. */
   readonly #accepted = new Map<string, string>();
   readonly #held = new Map<string, Map<string, string>>();
   #subscriptions = new Map<string, Subscription>();
@@ -102,7 +102,7 @@ class Player {
     const response = ask.answer === undefined ? undefined : await this.#toAnswer(ask);
     const changes = (ask.subscribe ?? ask.unsubscribe) !== undefined ||
       `${ask.names ?? []}` !== `${subscription.names}`;
-    // A client has nothing to acknowledge here, so it says nothing.
+    // There is nothing to acknowledge, so a real client would send nothing.
     if (ask.answer !== undefined && response === undefined && !changes) return;
     subscription.names = ask.names ?? [];
     if (response !== undefined) subscription.answered.add(response.nonce);
@@ -121,7 +121,10 @@ class Player {
     });
   }
 
-  /** The response that a recorded answer is for: the newest, or, where it answered an earlier one, the first that is left. */
+  /**
+   * Returns the response that a recorded ACK or NACK refers to: the newest, or the oldest
+   * unanswered one if the recording answered an earlier response.
+   */
   async #toAnswer({ type, nonce }: Ask): Promise<WireResponse | undefined> {
     const subscription = this.#of(type);
     await this.#until(() => subscription.unanswered.length > 0);
@@ -157,7 +160,7 @@ class Player {
     for (const name of response.removed) held.delete(name);
   }
 
-  /** Takes what has come; says whether anything has. */
+  /** Collects new responses and returns whether there were any. */
   #take(): boolean {
     if (this.#stream === 0) return false;
     const fresh = this.#client.responses(this.#stream).slice(this.#taken);
@@ -169,11 +172,11 @@ class Player {
     return fresh.length > 0;
   }
 
-  /** Waits until as many responses came on the stream as the recorded client had here. */
+  /** Waits until the stream has as many responses as the recording had at this point. */
   async #wait(answers: number): Promise<void> {
     this.#recorded += answers;
     await this.#until(() => this.#taken >= this.#recorded);
-    // What was waited for in vain once is not waited for again.
+    // Do not wait again for responses that already timed out.
     this.#recorded = Math.min(this.#recorded, this.#taken);
   }
 
@@ -182,7 +185,7 @@ class Player {
     while (!(this.#take(), condition()) && performance.now() < end) await pause(5);
   }
 
-  /** Ends a phase: takes and acknowledges what comes, until nothing does. */
+  /** Ends a phase by collecting and acknowledging responses until the stream is quiet. */
   async #close(): Promise<void> {
     if (this.#phase === undefined) return;
     do {
@@ -215,7 +218,7 @@ class Player {
   }
 }
 
-/** The nonce of a request that answers nothing. */
+/** Returns the nonce for a request that is not an ACK or NACK. */
 function nonceOf({ nonce }: Ask, { responses }: Subscription): string {
   switch (nonce) {
     case undefined:

@@ -1,8 +1,8 @@
 /**
- * `deno run --allow-all tests/interop/replay/record.ts [CLIENT…]`: records what real clients ask into
- * `tests/testdata/recorded/`. Each is served through a relay while every world of `worlds.ts` passes
- * beneath it; then it loses its stream, once with nothing and once with something changed meanwhile.
- * `deno task interop --build-only` makes the clients ready.
+ * `deno run --allow-all tests/interop/replay/record.ts [CLIENT…]` records the requests of real
+ * clients in `tests/testdata/recorded/`. Each client is served every world in `worlds.ts` through a
+ * relay. It is then disconnected twice, once without and once with a change in the meantime. `deno
+ * task interop --build-only` builds the clients.
  *
  * @module
  */
@@ -14,13 +14,12 @@ import { Relay } from "./control_planes.ts";
 import { distil, type Transcript } from "./transcript.ts";
 import { TAKEN, WORLDS } from "./worlds.ts";
 
-/** Where transcripts are. */
+/** The directory of the transcripts. */
 export const RECORDED = new URL("../../testdata/recorded/", import.meta.url);
 
-/** Nothing passes for this long, and the client has had its say. Milliseconds. */
+/** Milliseconds of silence after which the client is considered idle. */
 const QUIET = 3000;
 
-/** Records a client. */
 async function record(client: RecordedClient): Promise<readonly Transcript[]> {
   const [first, ...others] = Object.entries(WORLDS);
   const config = (services: typeof first) => ({
@@ -45,22 +44,25 @@ async function record(client: RecordedClient): Promise<readonly Transcript[]> {
   return distil(client.name, relay.process.objects);
 }
 
-/** Resolves once nothing passes any more. */
+/** Waits until the relay sees no more traffic. */
 async function quiet({ objects }: Process): Promise<void> {
   let seen = objects.length;
   let since = performance.now();
-  await until("nothing passes", () => {
+  await until("the relay is idle", () => {
     if (objects.length !== seen) [seen, since] = [objects.length, performance.now()];
     return performance.now() - since > QUIET;
   });
 }
 
-/** Ends the stream; resolves once the client has noticed, and before it has another where it waits at all. */
+/**
+ * Closes the stream and waits until the relay reports it. Returns before the client reconnects, if
+ * the client backs off.
+ */
 async function cut(relay: Relay): Promise<void> {
   const count = () => relay.process.objects.filter(({ event }) => event === "closed").length;
   const before = count();
   await relay.cut();
-  await relay.process.expect("the stream is gone", () => count() > before, { every: 1 });
+  await relay.process.expect("the stream is closed", () => count() > before, { every: 1 });
 }
 
 if (import.meta.main) {

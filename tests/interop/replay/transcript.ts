@@ -1,55 +1,58 @@
 /**
- * A recorded transcript: what a real client asked, in a form that fits any control plane. Nonces and
- * versions are a server's own, so a transcript says which response they were of instead.
+ * A recording of a real client's requests that can be replayed against any control plane. Nonces
+ * and versions are server-specific, so a transcript records which response they refer to instead.
  *
  * @module
  */
 import type { JsonLine } from "../lib/process.ts";
 import type { WireResponse } from "./control_planes.ts";
 
-/** What a client did on ADS, while the world changed beneath it. */
+/** A client's ADS requests during a series of configuration changes. */
 export interface Transcript {
-  /** Program and version. */
+  /** The program name and version. */
   readonly client: string;
   readonly mode: "sotw" | "delta";
-  /** Its node, without Envoy's list of extensions. */
+  /** The client's node, without Envoy's list of extensions. */
   readonly node: Readonly<Record<string, unknown>>;
   readonly steps: readonly Step[];
 }
 
-/** One thing that happened; `answers` is how many responses came before the next. */
+/** One event. `answers` is the number of responses received before the next event. */
 export type Step =
   & { readonly answers?: number }
   & (
     | { readonly do: "open" }
-    /** The stream is over. */
+    /** The stream ends. */
     | { readonly do: "lost" }
-    /** From now on another world is served. */
+    /** The server switches to another world. */
     | { readonly do: "world"; readonly world: string }
     | Ask
   );
 
-/** A request. */
+/** A discovery request. */
 export interface Ask {
   readonly do: "ask";
   readonly type: string;
-  /** Whether it says who it is. */
+  /** Whether the request includes the node. */
   readonly node?: true;
-  /** Whose nonce it bears: the newest response of its type, an earlier one, or one that was never sent. Absent: none. */
+  /**
+   * The source of the nonce, if any: the newest response of the type, an earlier one, or one that
+   * was never sent.
+   */
   readonly nonce?: "newest" | "earlier" | "unknown";
-  /** Whether it is the first answer to that response. */
+  /** Whether this is the first reply to that response. */
   readonly answer?: true;
-  /** Whose version it bears: of the response that it answers, or the last that it accepted. Absent: none. */
+  /** The source of the version, if any: the response being answered, or the last one accepted. */
   readonly version?: "answered" | "accepted";
-  /** State of the world: the names asked for. Absent: none. */
+  /** State of the world only: the requested names, if any. */
   readonly names?: readonly string[];
-  /** Delta. */
+  /** Delta only. */
   readonly subscribe?: readonly string[];
-  /** Delta. */
+  /** Delta only. */
   readonly unsubscribe?: readonly string[];
-  /** Delta: names whose versions it says it has. */
+  /** Delta only: the names in `initial_resource_versions`. */
   readonly holds?: readonly string[];
-  /** It refuses the response. */
+  /** The error detail of a NACK. */
   readonly refusal?: { readonly code: number; readonly message: string };
 }
 
@@ -65,13 +68,13 @@ interface Request {
   readonly errorDetail?: { readonly code: number; readonly message: string };
 }
 
-/** Makes transcripts of what a relay reported: one of each mode in which the client asked. */
+/** Converts a relay's report to transcripts, one per mode that the client used. */
 export function distil(client: string, lines: readonly JsonLine[]): readonly Transcript[] {
   const modes = [...new Set(lines.flatMap((l) => l.event === "opened" ? String(l.mode) : []))];
   return modes.map((mode) => new Distiller(client, mode as Transcript["mode"]).of(lines));
 }
 
-/** Names in the order of the alphabet: maps of other languages have none. */
+/** Sorts the names, because maps in other languages are unordered. */
 function sorted(names: readonly string[] | undefined): { names: readonly string[] } | undefined {
   return names === undefined || names.length === 0 ? undefined : { names: [...names].sort() };
 }

@@ -1,19 +1,19 @@
 /**
- * What is served while a client is recorded and when its transcript is played: services that change
- * in every way that makes a control plane say something.
+ * The configurations served during recording and replay. They cover every kind of change that makes
+ * a control plane send a response.
  *
  * @module
  */
 import type { ServiceConfig } from "../lib/pinnace.ts";
 
-/** Ports are fixed: transcripts hold them, in the names of clusters. */
+/** Ports are fixed, because transcripts contain them in cluster names. */
 const WEB = 18480;
 const GRPC = 18451;
 const PLAIN = 18432;
-/** Of a listener that a recorded Envoy cannot open, since the recorder has the port. */
+/** A port that the recorder occupies, so that Envoy cannot open its listener. */
 export const TAKEN = 18499;
 
-/** HTTP, two endpoints with versions, and another name. */
+/** An HTTP service with an alias and two versioned endpoints. */
 function orders(more: ServiceConfig = {}): ServiceConfig {
   return {
     name: "orders",
@@ -28,7 +28,7 @@ function orders(more: ServiceConfig = {}): ServiceConfig {
   };
 }
 
-/** What gRPC clients call. */
+/** The service that gRPC clients call. */
 function echo(endpoint: string, more: ServiceConfig = {}): ServiceConfig {
   return {
     name: "echo",
@@ -58,7 +58,7 @@ const taken: ServiceConfig = { ...ledger, name: "taken", ports: [`${TAKEN}:8080/
 
 const patient = echo("127.0.5.4", { minHealthy: 0.5 });
 
-/** The services of each world, in the order in which a recording goes through them. */
+/** The services of each world, in recording order. */
 export const WORLDS: Readonly<Record<string, readonly ServiceConfig[]>> = {
   first: [orders(), echo("127.0.5.3"), database],
   "endpoint changed": [orders(), echo("127.0.5.4"), database],
@@ -78,8 +78,8 @@ export const WORLDS: Readonly<Record<string, readonly ServiceConfig[]>> = {
   "service of gRPC back": [orders(), patient, ledger],
 };
 
-/** How a gRPC client names what it calls. */
+/** The target that gRPC clients call. */
 export const GRPC_TARGET = `echo.shop.svc.cluster.local:${GRPC}`;
 
-/** How an application is named that a Dubbo consumer calls. */
+/** The application that the Dubbo consumer calls. */
 export const DUBBO_TARGET = "echo-provider";

@@ -1,5 +1,5 @@
 /**
- * Objects made by chance, the same ones for the same seed.
+ * Generates random objects, reproducibly for a seed.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { Partially, ServiceEntry, WorkloadEntry } from "../../../lib/wire/m
 import * as pools from "./pools.ts";
 import type { Subject } from "./subjects.ts";
 
-/** Numbers by chance, the same ones for the same seed (mulberry32). */
+/** A seeded random number generator (mulberry32). */
 export class Chance {
   #state: number;
 
@@ -15,7 +15,7 @@ export class Chance {
     this.#state = seed >>> 0;
   }
 
-  /** 0 or more, below 1. */
+  /** Returns a number in [0, 1). */
   next(): number {
     this.#state = (this.#state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 15), 1 | this.#state);
@@ -23,34 +23,36 @@ export class Chance {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   }
 
-  /** A whole number from 0 to `below - 1`. */
+  /** Returns an integer from 0 to `below - 1`. */
   below(below: number): number {
     return Math.floor(this.next() * below);
   }
 
-  /** True once in `times`. */
+  /** Returns true with probability 1/`times`. */
   once(times: number): boolean {
     return this.below(times) === 0;
   }
 
-  /** One of these. */
+  /** Returns a random item. */
   of<T>(items: readonly T[]): T {
     return items[this.below(items.length)]!;
   }
 
-  /** Up to `most` items. */
+  /** Returns a list of up to `most` items. */
   list<T>(most: number, make: () => T): T[] {
     return Array.from({ length: this.below(most + 1) }, make);
   }
 }
 
-/** `count` objects. Most of what is in them is right, so that they fail for one reason, or for none. */
+/**
+ * Yields `count` objects. Most fields are valid, so that an object usually has at most one error.
+ */
 export function* byChance(seed: number, count: number): Iterable<Subject> {
   for (let number = 0; number < count; number++) {
-    // Each has a seed of its own, so that one can be made again without those before it.
+    // Each object has its own seed, so that it can be reproduced on its own.
     const own = (seed + Math.imul(number, 0x9e3779b1)) >>> 0;
     const chance = new Chance(own);
-    const title = `by chance, number ${number} of seed ${seed}`;
+    const title = `random object ${number} of seed ${seed}`;
     const metadata = {
       name: "orders",
       namespace: chance.once(10) ? chance.of(pools.NAMESPACES) : "default",
@@ -123,14 +125,14 @@ function labels(chance: Chance): Record<string, string> {
   );
 }
 
-/** What is right, but for once in eight. */
+/** Returns `right`, or one time in eight a value from the pool. */
 function usually<T>(chance: Chance, right: T, pool: readonly T[]): T {
   return chance.once(8) ? chance.of(pool) : right;
 }
 
 const CHARACTERS = [..."0123456789abcfgzAFZ-._:/%*@ \n\0üé１"];
 
-/** The text, once in six with one or two characters put in, taken out or changed. */
+/** Returns the string, one time in six with one or two characters inserted, deleted or replaced. */
 export function mutated(chance: Chance, text: string): string {
   if (!chance.once(6)) return text;
   const characters = [...text];

@@ -1,6 +1,6 @@
 /**
- * Makes `proto/envoy_types.ts`: the types of Envoy that Istio's validation knows, out of Istio's own Go
- * module. Run by `deno task envoy-types`, which needs Go.
+ * Generates `proto/envoy_types.ts`, the Envoy types known to Istio's validation, from Istio's Go
+ * module. Run it with `deno task envoy-types`, which needs Go.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import { brotliCompressSync, constants } from "node:zlib";
 const FOLDER = new URL("./", import.meta.url);
 const FILE = new URL("../../../proto/envoy_types.ts", import.meta.url);
 
-/** The types as the Go module has them: JSON in protobufjs's form. Throws an Error with what Go said. */
+/**
+ * Returns the Go module's types as a protobufjs JSON descriptor. Throws with Go's output on
+ * failure.
+ */
 export async function describeEnvoyTypes(): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command("go", {
     args: ["run", "./envoy_types"],
@@ -24,7 +27,7 @@ export async function describeEnvoyTypes(): Promise<string> {
   return text.decode(stdout).trim();
 }
 
-/** The text of the generated module. */
+/** Returns the source code of the generated module. */
 export function envoyTypesModule(json: string): string {
   const bytes = brotliCompressSync(Buffer.from(json), {
     params: { [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS },

@@ -1,5 +1,5 @@
 /**
- * Our verdict and Istio's on objects of one kind, and which objects both are asked about.
+ * Compares Pinnace's and Istio's verdicts on the objects of one kind, and supplies those objects.
  *
  * @module
  */
@@ -14,56 +14,55 @@ import { ANNOTATIONS, NAMESPACES, OBJECT_LABELS } from "./pools.ts";
 import type { Verdict } from "./program.ts";
 import { type KindObject, objectsOf } from "./samples.ts";
 
-/** Every kind. */
 export const KIND_NAMES: readonly KindName[] = KINDS.map(({ kind }) => kind).filter(isKindName);
 
-/** Seed and number of the mutations whose verdicts are kept. */
+/** The seed and number of the mutations whose verdicts are recorded. */
 export const KEPT = { seed: 1, count: 1000 } as const;
 
-/** What a judge said: refused, taken with a warning, or taken. */
+/** A validator's verdict: rejected, accepted with a warning, or accepted. */
 export type Said = "error" | "warning" | "fine";
 
-/** What our `istio/*` rules find; none is held back. */
+/** Returns all findings of the `istio/*` rules, without a limit. */
 export function findIn({ kind, metadata, spec }: KindObject): Finding[] {
   const subject = { metadata, spec: spec as SpecByKind[typeof kind] };
   return runRules(rulesOf(kind), subject, { limit: Infinity })
     .filter(({ rule }) => rule.startsWith("istio/"));
 }
 
-/** The verdict of findings. */
+/** Returns the verdict that the findings amount to. */
 export function saidByUs(findings: readonly Finding[]): Said {
   if (findings.some(({ severity }) => severity === "error")) return "error";
   return findings.length > 0 ? "warning" : "fine";
 }
 
-/** Istio's verdict. */
+/** Returns the verdict that Istio's errors and warnings amount to. */
 export function saidByIstio({ errors, warnings }: Verdict): Said {
   if (errors.length > 0) return "error";
   return warnings.length > 0 ? "warning" : "fine";
 }
 
-/** Rules that can find something in another kind only, whose objects hold those of this one. */
+/** Rules that apply to a kind only when it is embedded in another kind. */
 const OF_OTHERS: { readonly [K in KindName]?: readonly string[] } = {
   WorkloadEntry: ["istio/endpoint-port-undefined", "istio/endpoint-unix-service-port"],
 };
 
-/** Names of the rules that are to give Istio's verdict on the kind. */
+/** Returns the IDs of the rules that mirror Istio's validation of the kind. */
 export function istioRulesOf(kind: KindName): string[] {
   return [...new Set(rulesOf(kind).map(({ id }) => id))]
     .filter((id) => id.startsWith("istio/") && !OF_OTHERS[kind]?.includes(id)).sort();
 }
 
-/** What Istio's program is asked about an object. */
+/** Returns the input for Istio's validation program. */
 export function questionOf({ kind, metadata, spec }: KindObject): unknown {
   return { kind, ...metadata, spec: specCodec(kind).encode(spec).toBase64() };
 }
 
-/** The objects made by hand, right ones first. */
+/** Returns the fixed sample objects, valid ones first. */
 export function byHand(kind: KindName): KindObject[] {
   return [...objectsOf(kind, "samples"), ...objectsOf(kind, "corners")];
 }
 
-/** Objects made of those by hand. */
+/** Yields mutations of the sample objects. */
 export function* mutations(kind: KindName, seed: number, count: number): Iterable<KindObject> {
   const all = byHand(kind);
   if (all.length === 0) return;
@@ -71,7 +70,7 @@ export function* mutations(kind: KindName, seed: number, count: number): Iterabl
   const mutator = new Mutator();
   for (const { spec } of all) mutator.learn(typeName, spec);
   for (let number = 0; number < count; number++) {
-    // Each has a seed of its own, so that one can be made again without those before it.
+    // Each mutation has its own seed, so that it can be reproduced on its own.
     const chance = new Chance((seed + Math.imul(number, 0x9e3779b1)) >>> 0);
     const { metadata, spec } = chance.of(all);
     yield {
@@ -90,23 +89,23 @@ export function* mutations(kind: KindName, seed: number, count: number): Iterabl
 
 const LETTERS = { error: "e", warning: "w", fine: "." } as const;
 
-/** File with the verdicts kept of a kind. */
+/** Returns the file with the recorded verdicts of a kind. */
 export function keptFile(kind: KindName): URL {
   return new URL(`../../testdata/istio_verdicts/${kind}.txt`, import.meta.url);
 }
 
-/** Verdicts as text, a letter each. */
+/** Encodes verdicts as one letter each. */
 export function writeVerdicts(verdicts: readonly Said[]): string {
   return verdicts.map((said) => LETTERS[said]).join("").replace(/.{1,98}/g, "$&\n");
 }
 
-/** For a failed test: the object, and what either side says. */
+/** Formats the object and both verdicts for a failure message. */
 export function describeKind(object: KindObject, istio: Verdict | Said, ours: readonly Finding[]) {
   const { kind, metadata, title } = object;
   const shown = (_key: string, value: unknown) => typeof value === "bigint" ? `${value}` : value;
   return [
     `${kind}, ${title}: ${JSON.stringify({ metadata, spec: object.spec }, shown)}`,
     `  Istio: ${JSON.stringify(istio)}`,
-    `  ours:  ${JSON.stringify(ours.map(({ rule, message }) => `${rule}: ${message}`))}`,
+    `  Pinnace: ${JSON.stringify(ours.map(({ rule, message }) => `${rule}: ${message}`))}`,
   ].join("\n");
 }

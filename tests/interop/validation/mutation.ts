@@ -1,6 +1,6 @@
 /**
- * Objects made of others by changing a field or a few: to what the same field has elsewhere, to what is
- * wrong in some way, to nothing. Works on any message, by its descriptor.
+ * Mutates any protobuf message by its descriptor. A field is cleared, or set to an invalid value or
+ * to one seen in the same field elsewhere.
  *
  * @module
  */
@@ -14,21 +14,21 @@ import { StructMutator } from "./struct_mutation.ts";
 
 type Fields = Record<string, unknown>;
 
-/** One field of one message within an object. */
+/** A field of a message nested in an object. */
 interface Slot {
   readonly holder: Fields;
   readonly field: protobuf.Field;
 }
 
-/** Changes objects, each in ways that it learnt from all of them. */
+/** Mutates objects with values collected from the whole corpus. */
 export class Mutator {
-  /** What was seen in fields of this name, single values: of a list each item. */
+  /** The values seen, by field name. Lists contribute their items. */
   readonly #byField = new Map<string, unknown[]>();
-  /** Messages that were seen of each type. */
+  /** The messages seen, by type. */
   readonly #byType = new Map<protobuf.Type, Fields[]>();
   readonly #structs = new StructMutator();
 
-  /** Learns from an object: a decoded message of this type. */
+  /** Collects the values in a decoded message of the given type. */
   learn(typeName: string, message: object): void {
     const type = root.lookupType(typeName);
     for (const { holder, field } of slotsOf(type, message as Fields)) {
@@ -43,7 +43,7 @@ export class Mutator {
     }
   }
 
-  /** A copy of the message with one change, or up to three. */
+  /** Returns a copy of the message with one to three changes. */
   mutate(chance: Chance, typeName: string, message: object): object {
     const copy = clone(message) as Fields;
     const type = root.lookupType(typeName);
@@ -52,7 +52,8 @@ export class Mutator {
       const structs = slots.flatMap(({ holder, field }) =>
         isStruct(field.resolvedType) ? valuesOf(field, holder[field.name]) : []
       ) as Struct[];
-      // A Struct is made of more parts than what is around it; by chance of parts, nothing else would change.
+      // A Struct has many more parts than the rest of the message, so a uniform choice would rarely
+      // change anything else.
       if (structs.length > 0 && chance.once(2)) {
         this.#structs.mutate(chance, chance.of(structs));
       } else this.#change(chance, chance.of(chance.once(2) ? slots : slots.filter(isOutside)));
@@ -110,7 +111,7 @@ export class Mutator {
     return map;
   }
 
-  /** A value for the field: one that such a field has somewhere, or one that is made up. */
+  /** Returns a value for the field, either seen in the corpus or generated. */
   #value(chance: Chance, field: protobuf.Field, had: unknown): unknown {
     const { resolvedType } = field;
     if (resolvedType instanceof protobuf.Type) {
@@ -138,7 +139,7 @@ function isStruct(type: protobuf.ReflectionObject | null): boolean {
   return type?.fullName === ".google.protobuf.Struct";
 }
 
-/** Whether a slot is in no Struct. */
+/** Whether the slot is outside any Struct. */
 function isOutside({ field }: Slot): boolean {
   return !field.parent!.fullName.startsWith(".google.protobuf.");
 }
@@ -149,7 +150,7 @@ function number(type: string, value: number | bigint): number | bigint {
   return /^(?:uint|fixed)/.test(type) ? Math.abs(whole) : whole;
 }
 
-/** Every field of a message and of those within it, there or not. */
+/** Returns every field, set or not, of a message and its nested messages. */
 function slotsOf(type: protobuf.Type, message: Fields): Slot[] {
   return type.fieldsArray.flatMap((field): Slot[] => {
     field.resolve();
@@ -175,7 +176,7 @@ function emptyMessage(type: protobuf.Type): Fields {
   return clone(decode<Fields>(nameOf(type), new Uint8Array(0)));
 }
 
-/** A deep copy that may be changed; maps stay without a prototype. */
+/** Returns a mutable deep copy. Maps keep their null prototype. */
 function clone<T>(value: T): T {
   if (Array.isArray(value)) return value.map(clone) as T;
   if (value instanceof Uint8Array || typeof value !== "object" || value === null) return value;

@@ -1,12 +1,11 @@
 /**
- * What mutation puts into fields besides what it saw in others: texts and numbers of every sort that
- * validation tells apart.
+ * Strings and numbers for mutations, covering every category that validation distinguishes.
  *
  * @module
  */
 import { ADDRESSES, HOSTS, NAMESPACES, PORT_NAMES, PROTOCOLS } from "./pools.ts";
 
-/** Numbers at the edges of what is allowed somewhere. */
+/** Numbers at the boundaries of some valid range. */
 export const NUMBER_POOL: readonly number[] = [
   0,
   1,
@@ -88,7 +87,6 @@ const OTHERS = [
   "a".repeat(254),
 ];
 
-/** Texts. */
 export const TEXT_POOL: readonly string[] = [
   ...HOSTS,
   ...ADDRESSES,

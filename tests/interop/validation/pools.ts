@@ -1,12 +1,10 @@
 /**
- * What the objects that both judges are asked about are made of: for each field values that pass, and
- * all the ways in which one can fail.
+ * Valid and invalid values for each field, from which the objects for both validators are built.
  *
  * @module
  */
 import type { ServiceEntry } from "../../../lib/wire/messages.ts";
 
-/** Hosts. */
 export const HOSTS: readonly string[] = [
   "api.example.com",
   "www.example.org",
@@ -208,7 +206,6 @@ export const ADDRESSES: readonly string[] = [
   "10.0.0.0/8\n",
 ];
 
-/** Names of ports. */
 export const PORT_NAMES: readonly string[] = [
   "http",
   "tcp",
@@ -230,7 +227,6 @@ export const PORT_NAMES: readonly string[] = [
   "toString",
 ];
 
-/** Protocols of ports. */
 export const PROTOCOLS: readonly string[] = [
   "HTTP",
   "HTTPS",
@@ -267,7 +263,7 @@ export const PROTOCOLS: readonly string[] = [
   "constructor",
 ];
 
-/** Numbers of ports. */
+/** Port numbers. */
 export const NUMBERS: readonly number[] = [
   0,
   1,
@@ -280,7 +276,7 @@ export const NUMBERS: readonly number[] = [
   2 ** 32 - 1,
 ];
 
-/** Keys and values of labels. */
+/** Label keys and values. */
 export const LABELS: readonly (readonly [string, string])[] = [
   ["app", "orders"],
   ["version", "v1"],
@@ -325,7 +321,7 @@ export const LABELS: readonly (readonly [string, string])[] = [
   ["constructor", "x"],
 ];
 
-/** Who may see a service. */
+/** Values of `exportTo`. */
 export const EXPORTS: readonly (readonly string[])[] = [
   [],
   ["*"],
@@ -359,10 +355,10 @@ export const EXPORTS: readonly (readonly string[])[] = [
   ["shop", "*", "~", "."],
 ];
 
-/** Namespaces of objects, also such as no cluster has. */
+/** Namespaces, including invalid ones. */
 export const NAMESPACES: readonly string[] = ["default", "shop", "NS", "*", "~", ".", "", "a_b"];
 
-/** Resolutions; numbers are such as this release has no name for. */
+/** Resolutions. The numbers are enum values that this release does not know. */
 export const RESOLUTIONS: readonly ServiceEntry["resolution"][] = [
   "NONE",
   "STATIC",
@@ -374,7 +370,6 @@ export const RESOLUTIONS: readonly ServiceEntry["resolution"][] = [
   -1,
 ];
 
-/** Locations. */
 export const LOCATIONS: readonly ServiceEntry["location"][] = [
   "MESH_EXTERNAL",
   "MESH_INTERNAL",
@@ -382,7 +377,7 @@ export const LOCATIONS: readonly ServiceEntry["location"][] = [
   -1,
 ];
 
-/** Labels of objects that change a verdict. */
+/** Object labels that affect validation. */
 export const OBJECT_LABELS: readonly Readonly<Record<string, string>>[] = [
   {},
   { app: "orders" },
@@ -398,7 +393,7 @@ export const OBJECT_LABELS: readonly Readonly<Record<string, string>>[] = [
   { "istio.io/use-waypoint": "no\u0274e" },
 ];
 
-/** Annotations of objects that change a verdict. */
+/** Object annotations that affect validation. */
 export const ANNOTATIONS: readonly Readonly<Record<string, string>>[] = [
   {},
   { note: "x" },

@@ -1,5 +1,5 @@
 /**
- * Istio's own validation, built from its module and asked.
+ * Builds Istio's validation from its Go module and runs it.
  *
  * @module
  */
@@ -8,23 +8,26 @@ import { assert } from "@std/assert";
 const FOLDER = new URL("./", import.meta.url);
 const PROGRAM = new URL("../bin/istio-validation", import.meta.url).pathname;
 
-/** What Istio says of an object. */
+/** Istio's validation result for an object. */
 export interface Verdict {
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
-  /** How our rendering of the object, read by Istio, differs from our encoding; empty if it does not. */
+  /**
+   * The difference between Pinnace's rendering, as parsed by Istio, and Pinnace's encoding. Empty
+   * if they match.
+   */
   readonly unlike: string;
 }
 
-/** Whether the Go toolchain is there. Where `CI` is set it has to be: throws an Error. */
+/** Whether the Go toolchain is installed. Throws if it is missing and `CI` is set. */
 export async function hasGo(): Promise<boolean> {
   if (await succeeds("go", ["version"])) return true;
-  const message = "the Go toolchain is needed to build Istio's validation, and `go` is not there";
+  const message = "cannot build Istio's validation: `go` is not on the PATH";
   if ((Deno.env.get("CI") ?? "") !== "") throw new Error(message);
   return false;
 }
 
-/** Builds the program. Throws an Error with what the compiler said. */
+/** Builds the program. Throws with the compiler output on failure. */
 export async function buildValidation(): Promise<void> {
   const { success, stderr } = await new Deno.Command("go", {
     args: ["build", "-o", PROGRAM, "."],
@@ -36,10 +39,10 @@ export async function buildValidation(): Promise<void> {
   assert(success, `go build: ${new TextDecoder().decode(stderr)}`);
 }
 
-/** Istio's verdict on each object, in their order. */
+/** Returns Istio's verdict on each object, in order. */
 export async function askIstio(questions: readonly unknown[]): Promise<Verdict[]> {
   const lines = questions.map((one) => JSON.stringify(one) + "\n");
-  // Istio's features are switched by the environment: none, so that its defaults hold.
+  // Istio's feature flags are environment variables, so clear them to get the defaults.
   const child = new Deno.Command(PROGRAM, {
     clearEnv: true,
     stdin: "piped",
@@ -54,7 +57,7 @@ export async function askIstio(questions: readonly unknown[]): Promise<Verdict[]
   const verdicts: Verdict[] = decoder.decode(stdout).trimEnd().split("\n").map((line) =>
     JSON.parse(line)
   );
-  assert(verdicts.length === questions.length, "one verdict a question");
+  assert(verdicts.length === questions.length, "expected one verdict per object");
   return verdicts;
 }
 

@@ -1,5 +1,6 @@
 /**
- * The same object, written otherwise: fields by either name, enums by number, durations as Go has them.
+ * Rewrites an object in equivalent notation: either spelling of field names, enums as numbers, and
+ * Go-style durations.
  *
  * @module
  */
@@ -9,14 +10,16 @@ import type { Chance } from "./chance.ts";
 
 type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
-/** A message as protobuf's JSON writes it, with some fields, enums and durations in their other forms. */
+/**
+ * Returns the protobuf JSON with some field names, enums and durations in their alternative forms.
+ */
 export function restyled(chance: Chance, typeName: string, json: Json): Json {
   return message(chance, root.lookupType(typeName), json);
 }
 
 function message(chance: Chance, type: protobuf.Type, json: Json): Json {
   if (type.fullName === ".google.protobuf.Duration") return duration(chance, json);
-  // The others of Google's well-known types are no mappings of their fields.
+  // The other well-known types are not written as mappings of their fields.
   if (type.fullName.startsWith(".google.protobuf.") || !isMapping(json)) return json;
   return Object.fromEntries(
     Object.entries(json).map(([key, value]) => {
@@ -42,7 +45,7 @@ function single(chance: Chance, { resolvedType }: protobuf.Field, json: Json): J
   return chance.once(2) ? resolvedType.values[json] ?? json : json;
 }
 
-/** `1.500s` as `1500ms`, `5400s` as `1h30m0s`. */
+/** Rewrites `1.500s` as `1500ms`, and `5400s` as `1h30m0s`. */
 function duration(chance: Chance, json: Json): Json {
   const [, seconds, fraction = ""] = /^(\d{1,9})(?:\.(\d{3}))?s$/.exec(String(json)) ?? [];
   if (seconds === undefined || chance.once(3)) return json;

@@ -1,6 +1,6 @@
 /**
- * Objects of every kind as people write them: `samples/<Kind>.yaml` holds such as Istio takes,
- * `corners/<Kind>.yaml` such as it takes or not. `${x*3}` stands for `xxx`.
+ * Loads sample objects of every kind. `samples/<Kind>.yaml` contains objects that Istio accepts,
+ * and `corners/<Kind>.yaml` contains edge cases that it may reject. `${x*3}` expands to `xxx`.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { decode, encode } from "../../../lib/wire/codec.ts";
 import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
 
-/** An object of a kind, its body as decoding gives it. */
+/** An object with its decoded spec. */
 export interface KindObject {
   readonly title: string;
   readonly kind: KindName;
@@ -18,7 +18,7 @@ export interface KindObject {
   readonly spec: object;
 }
 
-/** The objects of these files, in their order. Throws an Error for what is no object. */
+/** Returns the objects of a sample file, in order. Throws if a document cannot be parsed. */
 export function objectsOf(kind: KindName, folder: "samples" | "corners"): KindObject[] {
   const text = readFile(new URL(`./${folder}/${kind}.yaml`, import.meta.url));
   return text === undefined

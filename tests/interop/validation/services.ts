@@ -1,5 +1,5 @@
 /**
- * Services made by chance as a person may write them, with everything that directs their traffic.
+ * Generates random services that use every traffic setting.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type { GeneratedKind } from "../../../lib/model/generated_names.ts";
 import { mcpResourceCodec } from "../../../lib/wire/messages.ts";
 import { Chance } from "./chance.ts";
 
-/** An object that a service became, as both forms say it. */
+/** An object generated from a service, in both encoded and rendered form. */
 export interface Made {
   readonly title: string;
   readonly kind: GeneratedKind;
@@ -38,7 +38,7 @@ const VERSIONS = ["v1", "v2", "v3", "1.10", "a b", "canary"];
 const LOCALITIES = ["eu/fra/a", "eu/fra/b", "eu/ams", "eu", "us/nyc", undefined];
 const FAILOVERS = [["eu/fra", "eu"], ["us/nyc", "eu/fra/a", "eu"], ["ap"], ["eu"]];
 
-/** The objects of `count` services; of those that are refused, none. */
+/** Yields the objects generated from `count` services, skipping services that are rejected. */
 export function* objectsByChance(seed: number, count: number): Iterable<Made> {
   for (let number = 0; number < count; number++) {
     const chance = new Chance((seed + Math.imul(number, 0x9e3779b1)) >>> 0);
@@ -54,7 +54,7 @@ export function* objectsByChance(seed: number, count: number): Iterable<Made> {
       const spec = body!.value.toBase64();
       const rendered = renderResource(resource).spec;
       yield {
-        title: `number ${number} of seed ${seed}: ${JSON.stringify(written)}`,
+        title: `service ${number} of seed ${seed}: ${JSON.stringify(written)}`,
         kind,
         question: { kind, name, namespace, labels, annotations, spec, written: rendered },
       };
@@ -62,7 +62,7 @@ export function* objectsByChance(seed: number, count: number): Iterable<Made> {
   }
 }
 
-/** Most of it is right, so that most services become something. */
+/** Returns a service with mostly valid fields, so that most services are accepted. */
 function serviceByChance(chance: Chance): unknown {
   const hosts = chance.of(HOSTS);
   const ports = chance.once(4) && hosts.length === 1

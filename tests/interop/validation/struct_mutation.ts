@@ -1,6 +1,6 @@
 /**
- * Structs changed as what they stand for is changed: they hold messages of another system, whose fields are
- * keys and whose types are texts.
+ * Mutates Structs that hold another system's messages, in which fields are keys and types are
+ * strings.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Chance } from "./chance.ts";
 
 type Fields = Record<string, Value>;
 
-/** What stands for one and the same in one system, and for another, or nothing, in the next. */
+/** Strings that different parsers interpret differently. */
 const SPELLINGS: readonly string[] = [
   "",
   " ",
@@ -85,12 +85,12 @@ const TYPE_URLS: readonly string[] = [
   "",
 ];
 
-/** Changes Structs; what stood at a key in one is put at that key in another. */
+/** Mutates Structs with values seen at the same key in other Structs. */
 export class StructMutator {
   readonly #byKey = new Map<string, Value[]>();
   readonly #keys: string[] = [];
 
-  /** Learns from a Struct and those within it. */
+  /** Collects the keys and values of a Struct and its nested Structs. */
   learn({ fields }: Struct): void {
     for (const [key, value] of Object.entries(fields)) {
       const seen = this.#byKey.get(key);
@@ -102,7 +102,7 @@ export class StructMutator {
     }
   }
 
-  /** Changes one thing somewhere in a Struct that may be changed. */
+  /** Makes one change in place, anywhere in the Struct. */
   mutate(chance: Chance, struct: Struct): void {
     const fields = chance.of(fieldsWithin(struct));
     const keys = Object.keys(fields);
@@ -116,7 +116,7 @@ export class StructMutator {
       case 0:
         delete fields[key];
         break;
-      case 1: // The other way to write the name, both, or one that is none.
+      case 1: // Use the other spelling, both spellings, or an unknown name.
         fields[chance.once(3) ? `${key}x` : respelled(key)] = value;
         if (!chance.once(3)) delete fields[key];
         break;
@@ -156,7 +156,7 @@ function plain(chance: Chance): Value {
   }
 }
 
-/** `some_name` as `someName`, and back. */
+/** Converts between `some_name` and `someName`. */
 function respelled(key: string): string {
   return key.includes("_")
     ? key.replaceAll(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase())

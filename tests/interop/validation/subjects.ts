@@ -1,6 +1,6 @@
 /**
- * The objects that both judges are asked about: each value of each pool by itself in an object that is
- * right otherwise, the corners of Istio's rules by hand, and objects made by chance from a seed.
+ * The objects given to both validators: each pool value in an otherwise valid object, and edge
+ * cases of Istio's rules.
  *
  * @module
  */
@@ -21,7 +21,7 @@ import {
   RESOLUTIONS,
 } from "./pools.ts";
 
-/** An object for both judges. */
+/** An object to validate. */
 export type Subject =
   & { readonly title: string; readonly metadata: Metadata }
   & (
@@ -33,7 +33,7 @@ const METADATA: Metadata = { name: "orders", namespace: "default", labels: {}, a
 const PORT = { number: 80, name: "http", protocol: "HTTP" };
 const TCP = { number: 5432, name: "tcp", protocol: "TCP" };
 
-/** A ServiceEntry of each resolution that Istio takes as it is. */
+/** One valid ServiceEntry per resolution. */
 const SOUND: readonly Partially<ServiceEntry>[] = [
   { hosts: ["*.example.com"], ports: [PORT], resolution: "NONE" },
   {
@@ -52,7 +52,7 @@ const SOUND: readonly Partially<ServiceEntry>[] = [
   { hosts: ["*.example.com"], ports: [PORT], resolution: "DYNAMIC_DNS" },
 ];
 
-/** Every value of every pool, by itself, under every resolution. */
+/** Yields one object per pool value and resolution. */
 export function* singleChanges(): Iterable<Subject> {
   for (const sound of SOUND) {
     const title = String(sound.resolution);
@@ -151,7 +151,7 @@ function* workloads(): Iterable<Subject> {
   }
 }
 
-/** What no single value brings about. */
+/** Yields edge cases that no single value produces. */
 export function* corners(): Iterable<Subject> {
   const [none, stat, dns, rr, dynamic] = SOUND as [
     Partially<ServiceEntry>,

@@ -1,5 +1,5 @@
 /**
- * Two judges on one object: our `istio/*` rules, and Istio's validation as its program answered.
+ * Compares the `istio/*` rules with Istio's own validation of an object.
  *
  * @module
  */
@@ -10,21 +10,21 @@ import { SERVICE_ENTRY_RULES } from "../../../lib/convert/rules/service_entry_ru
 import { WORKLOAD_ENTRY_RULES } from "../../../lib/convert/rules/workload_entry_rules.ts";
 import type { Subject } from "./subjects.ts";
 
-/** After these Istio looks no further, so that the number of complaints says nothing. */
+/** Istio stops validating after these errors, so the counts are not comparable. */
 const FINAL = ["istio/dry-run-annotation", "istio/internal-annotation", "istio/selector-labels"];
 
-/** Every rule that is to give Istio's verdict, by name. */
+/** The IDs of the rules that mirror Istio's validation. */
 export const ISTIO_RULES: readonly string[] = [
   ...new Set([...SERVICE_ENTRY_RULES, ...WORKLOAD_ENTRY_RULES].map(({ id }) => id)),
 ].filter((id) => id.startsWith("istio/")).sort();
 
-/** How often a judge complained. */
+/** The number of problems that a validator reported. */
 export interface Count {
   readonly errors: number;
   readonly warnings: number;
 }
 
-/** Our findings, by the rules that are to agree with Istio; none is held back. */
+/** Returns all findings of the `istio/*` rules, without a limit. */
 export function judge({ kind, metadata, spec }: Subject): Finding[] {
   const options = { limit: Infinity };
   const findings = kind === "ServiceEntry"
@@ -33,30 +33,30 @@ export function judge({ kind, metadata, spec }: Subject): Finding[] {
   return findings.filter(({ rule }) => rule.startsWith("istio/"));
 }
 
-/** Whether Istio's complaints are ours. */
+/** Whether Istio's error and warning counts match the findings. */
 export function agree(istio: Count, ours: readonly Finding[]): boolean {
   const errors = ours.filter(({ severity }) => severity === "error");
   if (errors.some(({ rule }) => FINAL.includes(rule))) return istio.errors > 0;
   return istio.errors === errors.length && istio.warnings === ours.length - errors.length;
 }
 
-/** For a failed test: the object, and what either side says. */
+/** Formats the object and both results for a failure message. */
 export function describe(subject: Subject, istio: unknown, ours: readonly Finding[]): string {
   return [
     `${subject.title}: ${JSON.stringify({ ...subject, title: undefined })}`,
     `  Istio: ${JSON.stringify(istio)}`,
-    `  ours:  ${JSON.stringify(ours.map(({ rule, message }) => `${rule}: ${message}`))}`,
+    `  Pinnace: ${JSON.stringify(ours.map(({ rule, message }) => `${rule}: ${message}`))}`,
   ].join("\n");
 }
 
-/** Counts as text: objects divided by spaces, errors and warnings by a comma, left out where there are none. */
+/** Encodes counts as space-separated `errors,warnings` pairs. Zero warnings are omitted. */
 export function writeCounts(counts: readonly Count[]): string {
   return counts.map(({ errors, warnings }) =>
     warnings === 0 ? `${errors}` : `${errors},${warnings}`
   ).join(" ");
 }
 
-/** The counts that {@link writeCounts} wrote. */
+/** Parses the output of {@link writeCounts}. */
 export function readCounts(text: string): Count[] {
   return text.trim().split(/\s+/).map((count) => {
     const [errors, warnings] = count.split(",").map(Number);
