@@ -165,7 +165,7 @@ Deno.test("log: odd values are written, not thrown over", () => {
   });
   const line = JSON.parse(lines[0]!);
   assertEquals([line.big, line.nan, line.date], ["12", "NaN", "1970-01-01T00:00:00.000Z"]);
-  assertEquals([line.bad, line.set, line.symbol], ["no date", ["a"], "Symbol(s)"]);
+  assertEquals([line.bad, line.set, line.symbol], ["invalid date", ["a"], "Symbol(s)"]);
   assertEquals(["fn" in line, "none" in line], [false, false]);
 });
 

@@ -34,10 +34,10 @@ Deno.test("jwt: only what the issuer signed for us, and is valid now, names anyb
     [first.issue("a", { aud: "other" }), /wrong `aud`/],
     [first.issue("a", { iss: "other" }), /wrong `iss`/],
     [first.issue("a\nb"), /needs a `sub`/],
-    [second.issue("a", {}, { jwk: second.jwk }), /not signed by a key that is trusted/],
-    [`${head}.${first.issue("b").split(".")[1]}.${signature}`, /not signed by a key/],
-    [`${part({ alg: "none" })}.${body}.`, /must be signed by/],
-    [`${shared}.${mac}`, /must be signed by/],
+    [second.issue("a", {}, { jwk: second.jwk }), /not signed by a trusted key/],
+    [`${head}.${first.issue("b").split(".")[1]}.${signature}`, /not signed by a trusted key/],
+    [`${part({ alg: "none" })}.${body}.`, /must be signed with/],
+    [`${shared}.${mac}`, /must be signed with/],
     ["a.b.c", /is malformed/],
   ];
   for (const [token, expected] of cases) assertMatch(await verdict(keys, token), expected);
@@ -58,7 +58,10 @@ Deno.test("jwt: keys follow their file; a broken one leaves them, a removed one 
   await until("it is read", () => changes === 2);
   assertEquals(await both(), ["a", "b"]);
   for (
-    const [text, said] of [["{", "not a JWK Set"], ['{"keys":[{"k":"x"}]}', "shared key"]] as const
+    const [text, said] of [["{", "not a JWK Set"], [
+      '{"keys":[{"k":"x"}]}',
+      "symmetric key",
+    ]] as const
   ) {
     await folder.write("jwks", text);
     await until(said, () => problem.includes(said));
@@ -66,5 +69,5 @@ Deno.test("jwt: keys follow their file; a broken one leaves them, a removed one 
   }
   await Deno.remove(path);
   await until("it is missed", () => changes === 3);
-  for (const said of await both()) assertMatch(said, /no keys here/);
+  for (const said of await both()) assertMatch(said, /no keys are loaded/);
 });

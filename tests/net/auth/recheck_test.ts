@@ -53,7 +53,7 @@ Deno.test("tls: a connection ends when its authority is withdrawn or its certifi
   await until("one is out", () => other.closed);
   ahead = DAY;
   await bench.security.reload();
-  assertMatch(said.join("\n"), /^.*other.example.*not signed by an authority.*$/);
+  assertMatch(said.join("\n"), /^.*other.example.*not signed by a trusted CA.*$/);
   ahead = 31 * DAY;
   await until("all are out", () => direct.closed && chained.closed);
   assertMatch(said.at(-1)!, /expired on/);

@@ -18,7 +18,7 @@ Deno.test("source tokens: each is its source's; a file that cannot be used keeps
   assertEquals(owners(tokens, "alpha", "beta"), ["edge-a", undefined]);
   assertEquals(problems.sort(), [
     "edge-b: the token file missing does not exist",
-    "edge-c: the sources edge-a and edge-c have the same token; it counts as edge-a's",
+    "edge-c: sources edge-a and edge-c have the same token; it authenticates as edge-a",
   ]);
   folder.write("missing", "beta");
   await until("it is read", () => tokens.current.ownerOf("beta") === "edge-b");
@@ -52,10 +52,10 @@ Deno.test("source tokens: a file that is taken away or emptied takes its token w
   for (
     const said of [
       "edge-a: the token file a does not exist",
-      "edge-a: the token file a does not exist: nobody comes in as this source",
+      "edge-a: the token file a does not exist: no caller can authenticate as this source",
       "edge-b: the token file b is empty",
-      "edge-b: the token file b is empty: nobody comes in as this source",
-      "edge-c: the token file c has more than two lines; it must hold one token, or the old and the new one",
+      "edge-b: the token file b is empty: no caller can authenticate as this source",
+      "edge-c: the token file c has more than two lines; it must contain one token, or the old and the new one",
     ]
   ) assert(problems.includes(said), `${said} is not among ${problems.join("; ")}`);
   folder.write("a", "alpha-2");

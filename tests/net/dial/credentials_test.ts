@@ -49,7 +49,7 @@ Deno.test("credentials: tokens do not travel in plaintext", () => {
   assertThrows(
     () => credentials.compose(grpc.credentials.createEmpty()),
     TypeError,
-    "must not travel in plaintext",
+    "must not be sent in plaintext",
   );
 });
 

@@ -37,9 +37,9 @@ Deno.test("dial target: the token is read at each attempt; what is wrong with it
   const wrongs: readonly (readonly [string, string])[] = [
     ["", "is empty"],
     [" \n", "is empty"],
-    ["secret\nsecret", "has more than one line; it must hold the token alone"],
-    ["secret secret", "holds spaces or characters that a header cannot carry"],
-    ["sécret", "holds spaces or characters that a header cannot carry"],
+    ["secret\nsecret", "has more than one line; it must contain only the token"],
+    ["secret secret", "contains spaces or characters that are invalid in a header"],
+    ["sécret", "contains spaces or characters that are invalid in a header"],
     ["s".repeat(8193), "is larger than 8192 bytes"],
   ];
   for (const [content, reason] of wrongs) {
@@ -111,28 +111,32 @@ const REFUSALS: readonly (readonly [string, Answer, RegExp])[] = [
     (_, socket) => {
       socket.end("HTTP/1.1 407 Proxy Authentication Required\r\nProxy-Authenticate: Basic\r\n\r\n");
     },
-    /^the proxy refused: 407 Proxy Authentication Required; give it a user and a password: http:/,
+    /^the proxy refused: 407 Proxy Authentication Required; add credentials to the proxy URL: http:/,
   ],
   [
     "a status without a reason",
     (_, socket) => void socket.end("HTTP/1.0 502\r\n\r\n"),
     /^the proxy refused: 502$/,
   ],
-  ["garbage", (_, socket) => void socket.write("SSH-2.0-x\r\n"), /^what answers is no HTTP proxy$/],
+  [
+    "garbage",
+    (_, socket) => void socket.write("SSH-2.0-x\r\n"),
+    /^the server is not an HTTP proxy$/,
+  ],
   [
     "something like HTTP",
     (_, socket) => void socket.write("HTTP/1.1 yes\r\n\r\n"),
-    /^what answers is no HTTP proxy$/,
+    /^the server is not an HTTP proxy$/,
   ],
   [
     "a head without an end",
     (_, socket) => void socket.write(`HTTP/1.1 200 OK\r\n${"x: y\r\n".repeat(2000)}`),
-    /^the head of the proxy's answer is larger than 8192 bytes$/,
+    /^the proxy's response headers exceed 8192 bytes$/,
   ],
   [
     "an end",
     (_, socket) => void socket.end(),
-    /^the proxy closed the connection without an answer$/,
+    /^the proxy closed the connection without a response$/,
   ],
   [
     "a reset",
@@ -158,7 +162,7 @@ Deno.test("dial target: a proxy that does not take our password is not asked to 
   const proxy = { host: "127.0.0.1", port: refusing.port, authorization };
   assertMatch(
     await reasonOf(dial(9901, { proxy })),
-    /^the proxy refused: 407 No; the user or the password given to it is wrong/,
+    /^the proxy refused: 407 No; the user or password is wrong/,
   );
 });
 
@@ -166,11 +170,14 @@ Deno.test("dial target: a proxy that is not there is said not to be, and so is a
   await using gone = await TestProxy.start();
   const proxy = { host: "127.0.0.1", port: gone.port };
   await gone[Symbol.asyncDispose]();
-  assertMatch(await reasonOf(dial(9901, { proxy })), /^the proxy is not reached: .*ECONNREFUSED/);
+  assertMatch(
+    await reasonOf(dial(9901, { proxy })),
+    /^cannot connect to the proxy: .*ECONNREFUSED/,
+  );
   const nowhere = { host: "no-such-host.invalid", port: 3128 };
   assertEquals(
     await reasonOf(dial(9901, { proxy: nowhere })),
-    "the proxy is not reached: the name no-such-host.invalid does not resolve",
+    "cannot connect to the proxy: the name no-such-host.invalid does not resolve",
   );
 });
 

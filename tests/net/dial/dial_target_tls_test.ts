@@ -70,18 +70,18 @@ Deno.test("dial target: a server's certificate that is not right is said to be w
     ],
     [
       await stranger.issue({ names: "DNS:sink.example" }),
-      /^the server's certificate is signed by an authority that is not among ca \(Other Authority\); if that is an intermediate one, the server must send its/,
+      /^the server's certificate is signed by a CA that is not in ca \(Other Authority\); if that is an intermediate CA, the server must also send its/,
     ],
     [
       await authority.issue({
         names: "DNS:sink.example",
         extensions: ["extendedKeyUsage=clientAuth"],
       }),
-      /^the server's certificate is none for servers: its extended key usage has no serverAuth$/,
+      /^the server's certificate is not valid for servers: its extended key usage lacks serverAuth$/,
     ],
     [
       { cert: strange.cert + intermediate.cert, key: strange.key },
-      /not among ca \(Other Authority\)$/,
+      /not in ca \(Other Authority\)$/,
     ],
     [
       await authority.issue({
@@ -103,7 +103,7 @@ Deno.test("dial target: without a ca the system's authorities count, which know 
   const reason = await reasonOf(dial(serving.port, { tls: { files: { kind: "files" } } }));
   assertMatch(
     reason,
-    /authority that this system does not know \(Test Authority\); .*; give it as ca$/,
+    /CA that this system does not trust \(Test Authority\); .*; set ca to that CA$/,
   );
 });
 
@@ -135,13 +135,13 @@ Deno.test("dial target: a server that wants another client certificate, or any, 
   await using _none = none.folder;
   assertMatch(
     await fateOf(dial(serving.port, { tls: none.tls })),
-    /a client certificate is needed here/,
+    /a client certificate is required/,
   );
   const other = await files({ ...await stranger.issue({}), ca: authority.cert });
   await using _other = other.folder;
   assertMatch(
     await fateOf(dial(serving.port, { tls: other.tls })),
-    /your certificate is not signed by an authority/,
+    /your certificate is not signed by a trusted CA/,
   );
   for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
     // One that only knows TLS's own words.
@@ -149,11 +149,11 @@ Deno.test("dial target: a server that wants another client certificate, or any, 
     await using plain = await Secured.start(demand);
     assertEquals(
       await reasonOf(dial(plain.port, { tls: none.tls })),
-      "the server wants a client certificate, and none is configured",
+      "the server requires a client certificate, but none is configured",
     );
     assertMatch(
       await fateOf(dial(plain.port, { tls: other.tls })),
-      /may not accept our certificate/,
+      /may have rejected the client certificate/,
     );
   }
 });
@@ -164,10 +164,13 @@ Deno.test("dial target: a server that speaks no TLS, no HTTP/2 or nothing is sai
   await using plain = await Serving.start();
   assertMatch(
     await reasonOf(dial(plain.port, { tls })),
-    /the server closed the connection during the TLS handshake; it may not speak TLS/,
+    /the server closed the connection during the TLS handshake; the port may be plaintext/,
   );
   await using http1 = await Secured.start({ ...server, ALPNProtocols: ["http/1.1"] });
-  assertEquals(await reasonOf(dial(http1.port, { tls })), "the server speaks TLS, but not HTTP/2");
+  assertEquals(
+    await reasonOf(dial(http1.port, { tls })),
+    "the server supports TLS, but not HTTP/2",
+  );
   const greeter = net.createServer((socket) => {
     socket.on("error", () => {}).write("220 mail.example ESMTP\r\n");
   });
@@ -205,7 +208,7 @@ Deno.test("dial target: files are read at each attempt; what is wrong with them 
   await using serving = await SecureServing.start({ ...server, ca: authority.cert });
   const { folder, tls } = await files({ ...client, ca: stranger.cert });
   await using _ = folder;
-  assertMatch(await reasonOf(dial(serving.port, { tls })), /not among ca/);
+  assertMatch(await reasonOf(dial(serving.port, { tls })), /not in ca/);
   await folder.writeTls({ ca: authority.cert });
   const stream = await dial(serving.port, { tls });
   await echo(stream, 10);
@@ -213,7 +216,7 @@ Deno.test("dial target: files are read at each attempt; what is wrong with them 
   await folder.writeTls({ cert: renewed.cert });
   assertMatch(
     await reasonOf(dial(serving.port, { tls })),
-    /tls\.key is not that of the certificate/,
+    /tls\.key does not match the certificate/,
   );
   await folder.writeTls({ key: renewed.key });
   const next = await dial(serving.port, { tls });
@@ -227,7 +230,7 @@ Deno.test("dial target: files are read at each attempt; what is wrong with them 
   await folder.writeTls(old);
   assertEquals(
     await reasonOf(dial(serving.port, { tls })),
-    "our certificate me expired on 2021-01-01T00:00:00Z; renew it",
+    "the client certificate me expired on 2021-01-01T00:00:00Z; renew it",
   );
   stream.end();
   next.end();

@@ -102,7 +102,7 @@ Deno.test("dial: a header that cannot be sent is refused, not dropped", async ()
   const error = await assertRejects(
     () => dial(1, { metadata: { "x-name": "Ünïcode\n" } }),
     DialError,
-    "these headers cannot be sent",
+    "invalid request headers",
   );
   assert(error.cause instanceof Error);
 });
@@ -196,7 +196,7 @@ Deno.test("dial: ACKs that nobody asked for do no harm; a broken rule ends the s
   assert(!stream.signal.aborted);
   raw.sockets[0]!.write(frame(FrameType.pushPromise, 4, 1, bytes(30)));
   await until(() => stream.signal.aborted, "the stream is over");
-  assertEquals(stream.failure, "the peer broke the rules of HTTP/2: PUSH_PROMISE");
+  assertEquals(stream.failure, "the peer violated the HTTP/2 protocol: PUSH_PROMISE");
 });
 
 Deno.test("dial: a connection that breaks ends the stream and what is being written", async () => {

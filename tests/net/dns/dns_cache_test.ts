@@ -110,7 +110,7 @@ Deno.test("address book: a name that is not found is looked up again sooner, eac
   assertEquals(gaps, [1, 2, 4, 8]);
   desk.zone.set("b", []);
   await desk.clock.advance(200_000);
-  assertEquals(desk.book.status("b"), { failure: "no address is behind that name" });
+  assertEquals(desk.book.status("b"), { failure: "the name resolves to no address" });
   const later = desk.times("b").slice(-2);
   assertEquals(Math.round((later[1]! - later[0]!) / 1000), 30);
   assertEquals(desk.told, [["a"]]);

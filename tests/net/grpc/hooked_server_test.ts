@@ -20,7 +20,11 @@ Deno.test("grpc-js internals: a server that makes its HTTP/2 server otherwise is
     assertThrows(() => new HookedServer({}), GrpcInternalsError, "no createHttp2Server");
     prototype["createHttp2Server"] = original;
     prototype["experimentalCreateConnectionInjectorWithChannelzRef"] = () => ({});
-    assertThrows(() => new HookedServer({}), GrpcInternalsError, "in another way");
+    assertThrows(
+      () => new HookedServer({}),
+      GrpcInternalsError,
+      "does not call createHttp2Server as expected",
+    );
   } finally {
     prototype["createHttp2Server"] = original;
     prototype["experimentalCreateConnectionInjectorWithChannelzRef"] = otherwise;
@@ -29,7 +33,7 @@ Deno.test("grpc-js internals: a server that makes its HTTP/2 server otherwise is
 
 Deno.test("grpc-js internals: a call opened outside its stream's event is refused", () => {
   const hooked = new HookedServer({ "grpc.enable_channelz": 0 });
-  assertThrows(() => hooked.transport(), GrpcInternalsError, "opens calls in another way");
+  assertThrows(() => hooked.transport(), GrpcInternalsError, "does not open calls as expected");
   hooked.close();
 });
 
@@ -73,10 +77,10 @@ Deno.test("grpc-js internals: a channel that works otherwise is refused", () => 
     unframedClient("127.0.0.1:1", grpc.credentials.createInsecure(), () => never, {});
   try {
     prototype["getChannel"] = () => ({ internalChannel: {} });
-    assertThrows(dial, GrpcInternalsError, "frames its messages in another way");
+    assertThrows(dial, GrpcInternalsError, "does not frame messages as expected");
     const filterStackFactory = { factories: [{ createFilter: () => ({}) }] };
     prototype["getChannel"] = () => ({ internalChannel: { filterStackFactory } });
-    assertThrows(dial, GrpcInternalsError, "gets its subchannels in another way");
+    assertThrows(dial, GrpcInternalsError, "does not create subchannels as expected");
   } finally {
     prototype["getChannel"] = original;
   }

@@ -192,8 +192,8 @@ Deno.test("sender: a peer that takes nothing for a minute is cut, with a reason,
   assertEquals(cuts, []);
   desk.pass(10);
   await settle();
-  assertEquals(cuts, ["it took nothing for 60 s"]);
-  assertEquals(reader.stream.failure, "it took nothing for 60 s");
+  assertEquals(cuts, ["the peer accepted no data for 60 s"]);
+  assertEquals(reader.stream.failure, "the peer accepted no data for 60 s");
   assertEquals(desk.sender.inFlight, 0);
 });
 
@@ -280,7 +280,7 @@ Deno.test("sender: a message that cannot be made ends its own stream alone", asy
   await settle();
   assertEquals(broken.ended, {
     code: "INTERNAL",
-    message: "no response could be made: too deep",
+    message: "cannot build the response: too deep",
   });
   assert(fine.stream.busy);
 });

@@ -102,7 +102,7 @@ Deno.test("server: a stream that the peer cancels is over, and so is what is bei
   const stream = serving.streams[0]!;
   const write = stream.write(messageOf(new Uint8Array(20_000_000)));
   call.raw.cancel();
-  await assertRejects(() => write, StreamOverError, "the peer left");
+  await assertRejects(() => write, StreamOverError, "the peer disconnected");
   assertEquals([stream.signal.aborted, stream.failure], [true, undefined]);
   await until(() => serving.server.streams === 0, "the stream is forgotten");
 });

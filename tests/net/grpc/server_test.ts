@@ -100,7 +100,7 @@ Deno.test("server: one write at a time", async () => {
   await until(() => serving.streams.length === 1, "the stream is open");
   const stream = serving.streams[0]!;
   const first = stream.write(messageOf(bytes(200_000)));
-  await assertRejects(() => stream.write(messageOf(bytes(1))), TypeError, "unfinished");
+  await assertRejects(() => stream.write(messageOf(bytes(1))), TypeError, "has not finished");
   await first;
   await stream.write(messageOf(bytes(1)));
   await until(() => call.received.length === 2, "both came");

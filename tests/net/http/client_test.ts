@@ -38,7 +38,7 @@ Deno.test("HTTP client: posts JSON with a token over mutual TLS", async () => {
     ca: authority.cert,
   });
   const target = await secureTarget(folder, peer.port);
-  await assertRejects(() => get(target), HttpCallError, "wants a client certificate");
+  await assertRejects(() => get(target), HttpCallError, "requires a client certificate");
   const files = { kind: "folder", folder: folder.path } as const;
   await postJson({ ...target, tls: { ...target.tls, files } }, "é", NEVER);
   await until(() => peer.received.endsWith('"é"'), "the body has arrived");

@@ -156,7 +156,7 @@ Deno.test("listener: a host name that is not known is said to be so", async () =
   await assertRejects(
     () => listen({ host: "no-such-host.invalid", port: 0 }, { inject: () => {} }, { now }),
     ListenError,
-    "cannot listen on no-such-host.invalid:0: the host name is not known",
+    "cannot listen on no-such-host.invalid:0: the host name does not resolve",
   );
 });
 

@@ -97,7 +97,7 @@ Deno.test("listeners: a port without TLS files that can be used waits for them, 
   const pair = await authority.issue({ names: "DNS:localhost" });
   await files.writeTls({ key: pair.key });
   await until(() => told.length === 2, "another reason is told");
-  assertMatch(told[1]!, /waits: .* there is the key .*, but no certificate/);
+  assertMatch(told[1]!, /waits: .* found the key .*, but no certificate/);
   await files.writeTls({ cert: pair.cert });
   await until(() => listeners.ports[0]!.alive, "it is open");
   assertEquals(told.slice(2), ["localhost:0 opened"]);
@@ -164,10 +164,10 @@ Deno.test("listeners: where every port waits and nobody is dialled there is noth
   };
   assertEquals(
     idle({ listen: [waitingReason], receive: [waitingReason] }),
-    "cannot listen on a:1; `listen` in the configuration changes it",
+    "cannot listen on a:1; check `listen` in the configuration",
   );
   assertEquals(
     idle({ listen: [], receive: [waitingReason] }),
-    "cannot listen on a:1; `receive` in the configuration changes it",
+    "cannot listen on a:1; check `receive` in the configuration",
   );
 });

@@ -72,7 +72,7 @@ export const CHAINS: Cases = {
   "six intermediates": valid(...Array.from({ length: 7 }, () => ca()), leaf()),
   "twelve intermediates": stricter(/too long/, ...Array.from({ length: 13 }, () => ca()), leaf()),
   "unordered, with duplicates": { ...valid(ca(), ca(), ca(), leaf()), send: [0, 3, 1, 2, 1] },
-  "missing intermediate": { ...refused(/must send its/, ca(), ca(), leaf()), send: [] },
+  "missing intermediate": { ...refused(/must also send its/, ca(), ca(), leaf()), send: [] },
   "intermediate in the bundle": { ...valid(ca(), ca(), leaf()), trust: [0, 1], send: [] },
   "only the intermediate is trusted": { ...valid(ca(), ca(), leaf()), trust: [1] },
   "trusted intermediate of an expired trusted root": {
@@ -179,11 +179,11 @@ export const CHAINS: Cases = {
     refusal: /not valid before/,
   }),
   ...atEveryLevel("serverAuth", bare("extendedKeyUsage=serverAuth"), {
-    refusal: /no clientAuth/,
+    refusal: /lacks clientAuth/,
     validFor: "server",
   }),
   ...atEveryLevel("clientAuth", bare("extendedKeyUsage=clientAuth"), {
-    refusal: /no serverAuth/,
+    refusal: /lacks serverAuth/,
     validFor: "client",
   }),
   ...atEveryLevel("wrong key usage", bare("keyUsage=cRLSign"), { refusal: /key usage without/ }),

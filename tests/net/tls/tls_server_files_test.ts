@@ -66,16 +66,16 @@ Deno.test("tls: what does not fit keeps the last good files in use, is told once
   const weak = await authority.issue({ rsa: 1024 });
   await using old = await authority.subordinate("Old", LONG_AGO, "20210101000000Z");
   const wrongs: readonly [Parameters<TempFolder["writeTls"]>[0], RegExp][] = [
-    [{ key: other.key }, /tls\.key is not that of the certificate .*tls\.crt/],
-    [{ key: "nonsense" }, /tls\.key holds no private key/],
-    [{ cert: "nonsense" }, /tls\.crt holds no certificate/],
-    [expired, /the new files are not used: .* expired on 2021-01-01/],
-    [early, /the new files are not used: the certificate early.example is not valid before /],
-    [forClients, /tls\.crt is none for servers: its extended key usage has no serverAuth/],
-    [weak, /tls\.key is too weak: RSA of 1024 bits/],
-    [{ ...server, ca: "nonsense" }, /ca\.crt holds no certificate/],
-    [{ ca: other.cert }, /ca\.crt holds no authority: other.example may not issue/],
-    [{ ca: old.cert }, /ca\.crt holds no authority that is still valid; one expired on 2021-01-01/],
+    [{ key: other.key }, /tls\.key does not match the certificate .*tls\.crt/],
+    [{ key: "nonsense" }, /tls\.key contains no valid private key/],
+    [{ cert: "nonsense" }, /tls\.crt contains no certificate/],
+    [expired, /ignoring the new files: .* expired on 2021-01-01/],
+    [early, /ignoring the new files: the certificate early.example is not valid before /],
+    [forClients, /tls\.crt is not valid for servers: its extended key usage lacks serverAuth/],
+    [weak, /tls\.key is too weak: 1024-bit RSA/],
+    [{ ...server, ca: "nonsense" }, /ca\.crt contains no certificate/],
+    [{ ca: other.cert }, /ca\.crt contains no CA: other.example cannot issue/],
+    [{ ca: old.cert }, /ca\.crt contains no valid CA; one expired on 2021-01-01/],
   ];
   for (const [wrong, expected] of wrongs) {
     await bench.folder.writeTls(wrong);
@@ -95,10 +95,13 @@ Deno.test("tls: a ca.crt that vanishes does not let clients in without certifica
   await using bench = await Bench.open(mutual);
   await Deno.remove(bench.folder.at("ca.crt"));
   await until(() => bench.problems.length > 0, "told");
-  assertMatch(bench.problems[0]!.message, /ca\.crt is gone; clients are still asked/);
+  assertMatch(
+    bench.problems[0]!.message,
+    /ca\.crt is missing; client certificates are still verified/,
+  );
   await using one = bench.dial();
   await until(() => one.closed && bench.said.length > 0, "refused");
-  assertEquals(bench.said, ["handshake: the client showed no certificate"]);
+  assertEquals(bench.said, ["handshake: the client presented no certificate"]);
 });
 
 Deno.test("tls: a certificate that expires within a week is worth a warning, an expired one an error", async () => {
@@ -128,7 +131,7 @@ Deno.test("tls: a certificate without its issuer is used, with a warning", async
   await bench.folder.writeTls({ cert, key });
   await until(() => bench.problems.length > 0, "told");
   assertEquals(bench.problems[0]?.severity, "warning");
-  assertMatch(bench.problems[0]!.message, /^clients may refuse localhost: its issuer CN=Intermedi/);
+  assertMatch(bench.problems[0]!.message, /^clients may reject localhost: its issuer CN=Intermedi/);
   await bench.folder.writeTls({ cert: cert + intermediate.cert });
   await until(() => bench.problems.at(-1) === undefined, "healed");
   await using _one = bench.dial(client);
@@ -147,7 +150,7 @@ Deno.test("tls: a certificate or an authority that will be valid is said to be s
   const { cert, key } = await authority.issue({ names: "DNS:b.example", from: LONG_AGO });
   await folder.writeTls({ cert, key });
   await security.reload(); // better than nothing
-  assertMatch(message(), /ca\.crt holds no authority that is valid yet; one will be on /);
+  assertMatch(message(), /ca\.crt contains no valid CA; one becomes valid on /);
   time = Date.now();
   await security.reload();
   assertEquals(message(), "");
@@ -168,11 +171,11 @@ Deno.test("tls: what cannot work is refused at once, with what would", async () 
     assertRejects(() => TlsServer.open({ files, ...options }), TlsFilesError);
   assertMatch((await opening()).message, /tls\.crt does not exist$/);
   await folder.writeTls({ cert: server.cert });
-  assertMatch((await opening()).message, /^there is the certificate .*tls\.crt, but no key$/);
+  assertMatch((await opening()).message, /^found the certificate .*tls\.crt, but no key$/);
   await folder.writeTls({ key: server.key, ca: server.cert });
-  assertMatch((await opening()).message, /ca\.crt holds no authority: localhost may not issue/);
+  assertMatch((await opening()).message, /ca\.crt contains no CA: localhost cannot issue/);
   await Deno.remove(folder.at("ca.crt"));
-  assertMatch((await opening({ allow: ["*"] })).message, /^`allow` is of no use without a ca/);
+  assertMatch((await opening({ allow: ["*"] })).message, /^`allow` requires a ca/);
   const absent = { kind: "files", cert: folder.at("tls.crt"), key: folder.at("no.key") } as const;
   assertMatch((await opening({ files: absent })).message, /no\.key does not exist$/);
   const nowhere = { kind: "folder", folder: folder.at("nowhere") } as const;

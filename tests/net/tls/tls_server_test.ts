@@ -42,7 +42,7 @@ globalThis.addEventListener("unload", () => void old[Symbol.asyncDispose]());
 const ofOld = await old.issue({ names: "DNS:a.example" });
 
 const REFUSED: readonly (readonly [string, Pair | Record<never, never>, RegExp])[] = [
-  ["none", {}, /^handshake: the client showed no certificate$/],
+  ["none", {}, /^handshake: the client presented no certificate$/],
   [
     "one of an unknown authority",
     await stranger.issue({ names: "URI:spiffe://example.org/ns/edge/sa/fra" }),
@@ -61,12 +61,12 @@ const REFUSED: readonly (readonly [string, Pair | Record<never, never>, RegExp])
   [
     "one whose issuer expired",
     { cert: ofOld.cert + old.cert, key: ofOld.key },
-    /^handshake: .* \(a.example\) does not count: the certificate of its issuer Old expired on 2021/,
+    /^handshake: .* \(a.example\) is invalid: the certificate of its issuer Old expired on 2021/,
   ],
   [
     "one for servers only",
     await authority.issue({ names: "DNS:a.example", extensions: ["extendedKeyUsage=serverAuth"] }),
-    /^handshake: the client's certificate \(a.example\) is none for clients: .* no clientAuth$/,
+    /^handshake: the client's certificate \(a.example\) is not valid for clients: .* lacks clientAuth$/,
   ],
 ];
 
@@ -101,9 +101,9 @@ Deno.test("tls: who is not allowed is refused by name, and told so", async () =>
   await using one = bench.dial(client);
   await until(() => one.closed && bench.said.length > 0, "refused");
   assertEquals(bench.said, [
-    "allow: spiffe://example.org/ns/edge/sa/fra, edge.example is none of those allowed",
+    "allow: spiffe://example.org/ns/edge/sa/fra, edge.example is not in the allow list",
   ]);
-  assertMatch(one.received, /none of your certificate's names may connect here/);
+  assertMatch(one.received, /none of your certificate's names is allowed to connect/);
   await using _two = bench.dial(await authority.issue({ names: "DNS:mesh.example" }));
   await using _three = bench.dial(
     await authority.issue({ names: "URI:spiffe://example.org/ns/mesh/sa/x" }),
@@ -161,7 +161,7 @@ Deno.test("tls: a client that does not trust us is named as the cause", async ()
   await using bench = await Bench.open(server);
   await using one = bench.dial({ ca: stranger.cert });
   await until(() => one.closed && bench.said.length > 0, "given up");
-  assertMatch(bench.said[0]!, /^handshake: the client does not accept our certificate/);
+  assertMatch(bench.said[0]!, /^handshake: the client rejected the server certificate/);
 });
 
 Deno.test("tls: another ca counts at once, for sessions that are taken up again too", async () => {
@@ -179,7 +179,7 @@ Deno.test("tls: another ca counts at once, for sessions that are taken up again 
   await until(() => bench.rotations === 1, "in use");
   assertMatch(await resuming(bench.port, files, ["-sess_in", session]), /^Reused, /m);
   await until(() => bench.said.length === 1, "refused");
-  assertMatch(bench.said[0]!, /is not signed by an authority that is trusted here/);
+  assertMatch(bench.said[0]!, /is not signed by a trusted CA/);
   assertEquals(bench.gates.length, 2);
 });
 
